@@ -8,6 +8,7 @@ from __future__ import annotations
 import random
 import re
 import time
+from contextvars import copy_context
 from dataclasses import dataclass
 from functools import partial
 from http import HTTPMethod, HTTPStatus
@@ -16,20 +17,19 @@ from typing import TYPE_CHECKING, Any
 import structlog
 
 from store_manager import logs, metrics
-from store_manager.controllers import origins, problems, rates
-from store_manager.controllers.fields import DECIMAL_PLACES, STAFF_IS_SHOWN
+from store_manager.controllers import origins, problems, proxies, rates
+from store_manager.controllers.fields import DECIMAL_PLACES
 from store_manager.controllers.operations import ATTEMPTS, COORDINATOR, KEY, REPLAYED, STALE
 from store_manager.controllers.origins import REQUEST_ID
-from store_manager.controllers.proxies import reader_of_forwarded
 from store_manager.controllers.requests import LEVEL_HEADER
 from store_manager.database import context
 from store_manager.database.stats import StatementStats
 from store_manager.metrics import UNKNOWN
-from store_manager.services import access
 from store_manager.services.currencies import decimal_places
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterable
+    from wsgiref.types import WSGIApplication
 
     from flask import Flask, Request
 
@@ -60,10 +60,12 @@ def install(app: Flask, settings: Settings) -> None:
     surroundings = _Surroundings(
         timeout_s=settings.request_timeout_s,
         decimal_places=decimal_places(settings.store_currency),
-        read_forwarded=reader_of_forwarded(settings.http_trusted_proxies),
         allowed_origins=frozenset(settings.http_allowed_origins),
     )
-    app.wsgi_app = partial(_surround, app.wsgi_app, surroundings)  # type: ignore[method-assign]
+    answer: WSGIApplication = partial(_surround, app.wsgi_app, surroundings)
+    if settings.http_trusted_proxies:
+        answer = proxies.behind(settings.http_trusted_proxies, answer)
+    app.wsgi_app = answer  # type: ignore[assignment, method-assign]
 
 
 @dataclass(frozen=True)
@@ -72,7 +74,6 @@ class _Surroundings:
 
     timeout_s: float
     decimal_places: int
-    read_forwarded: Callable[[dict[str, Any]], None]
     allowed_origins: frozenset[str]
 
 
@@ -83,14 +84,12 @@ def _surround(
     start_response: Any,
 ) -> Iterable[bytes]:
     started_s, end_s = time.perf_counter(), time.monotonic() + same.timeout_s
-    same.read_forwarded(environ)
     given_id = environ.get("HTTP_X_REQUEST_ID", "")
-    request_id = given_id if _REQUEST_ID_FORM.fullmatch(given_id) else _make_request_id()
+    # The id guards nothing, and `os.urandom` would let other threads run, which costs more than all of this.
+    request_id = given_id if _REQUEST_ID_FORM.fullmatch(given_id) else random.randbytes(16).hex()  # noqa: S311
     environ[problems.REQUEST_ID] = request_id
     stats = StatementStats()
     DECIMAL_PLACES.set(same.decimal_places)
-    access.set_caller(None)  # the thread still has that of its last request
-    STAFF_IS_SHOWN.set(True)
 
     def start(status: str, headers: Headers, *failed: Any) -> Any:
         """Begin the answer: Flask's context is still there, and every statement has ended."""
@@ -98,7 +97,8 @@ def _surround(
         headers += [header for header in _DEFAULT_HEADERS if header[0] not in names]
         headers += [(REQUEST_ID, request_id), *_describe_statements(stats)]
         headers += environ.get(rates.HEADERS, ())
-        headers += origins.headers_for(environ, same.allowed_origins)
+        if same.allowed_origins:
+            headers += origins.headers_for(environ, same.allowed_origins)
         key: IdempotencyKey | None = environ.get(KEY)
         code = int(status[:3])
         if key is not None and key.replayed and code < HTTPStatus.INTERNAL_SERVER_ERROR:
@@ -108,15 +108,8 @@ def _surround(
 
     logs.request_id.set(request_id)  # until the thread answers the next one
     with context.statements(end_s=end_s, stats=stats):
-        return answer(environ, start)
-
-
-def _make_request_id() -> str:
-    """Return a new id, which names a request and guards nothing.
-
-    `os.urandom` would ask the system for it, and let other threads run meanwhile: that costs more than all of this.
-    """
-    return random.randbytes(16).hex()  # noqa: S311 - see above
+        # In a copy of the context, so that the thread's next request inherits nothing, such as the caller.
+        return copy_context().run(answer, environ, start)
 
 
 def _describe_statements(stats: StatementStats) -> Headers:

@@ -8,8 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass
-from datetime import timedelta
-from functools import partial, wraps
+from functools import cached_property, partial, wraps
 from http import HTTPStatus
 from typing import TYPE_CHECKING, Any
 
@@ -134,7 +133,7 @@ class Contract:
     asks_database: bool = True
     media_type: str = "application/json"
 
-    def read_request(self, environ: dict[str, Any], path: dict[str, str]) -> dict[str, Any]:
+    def read_request(self, environ: dict[str, Any], path: dict[str, str]) -> dict[str, Any]:  # noqa: C901 - a flat list
         """Return the arguments that the request gives to the operation, those of its path included.
 
         Raises RequestInvalid that names everything that is wrong in the request.
@@ -154,14 +153,13 @@ class Contract:
             if self.if_match:
                 arguments["version"] = version
         if self.max_file_bytes:
-            arguments["file"] = requests.read_file(self.max_file_bytes)
-        elif self.body is None:
-            requests.refuse_body(environ, errors)
-        else:
+            arguments["file"] = requests.read_bytes(self.max_file_bytes)
+        elif self.body is not None:
             arguments["body"] = self._read_body(self.body, errors)
+        elif requests.has_body(environ):
+            requests.refuse_body(errors)
         if self.keyed:
-            lease = timedelta(seconds=store().settings.request_timeout_s)
-            arguments["key"] = requests.read_key(arguments.get("body"), lease, errors)
+            arguments["key"] = requests.read_key(arguments.get("body"), errors)
         if errors:
             raise RequestInvalid(f"{len(errors)} field{'s are' if len(errors) > 1 else ' is'} not valid", errors)
         return arguments
@@ -174,7 +172,7 @@ class Contract:
                 raise
             return {}
 
-    @property
+    @cached_property
     def preconditions(self) -> tuple[str, ...]:
         """The headers of the preconditions that the operation heeds."""
         return (*(["If-Match"] if self.if_match else []), *(["If-None-Match"] if self.if_none_match else []))
@@ -207,6 +205,8 @@ def operation(namespace: Namespace, contract: Contract) -> Callable[[Handler], H
     The access key is checked before the request is read, so that a caller without one learns nothing about its errors.
     """
     NEEDS[contract.name] = contract.needs
+    shown = contract.answers[200].shows if contract.reads else None
+    has_pages = shown is not None and bool(shown.rows) and tables.NEXT in shown.model
 
     def decorate(handler: Handler) -> Handler:
         @wraps(handler)
@@ -223,9 +223,8 @@ def operation(namespace: Namespace, contract: Contract) -> Callable[[Handler], H
                 environ[KEY] = arguments["key"]
             if contract.reads is None:
                 return handler(self, **arguments)
-            shown = contract.answers[200].shows
             with statements(**contract.reads.terms(context.settings, level)):
-                if shown is not None and tables.is_whole_wanted(shown):
+                if has_pages and tables.is_wanted() and "limit" not in request.args:
                     query = arguments.pop("query")
                     return _revalidate(environ, tables.read_whole(partial(handler, self, **arguments), query))
                 return _revalidate(environ, handler(self, **arguments))
@@ -246,7 +245,7 @@ class _CompleteResponse(Response):
 def answer(representation: Representation, thing: Any, *, status: int = 200, location: str | None = None) -> Response:
     """Return the answer that shows this thing, with its ETag if it has versions; a list or report also as CSV."""
     content = representation.serialise(thing)
-    if tables.is_wanted(representation):
+    if representation.rows and tables.is_wanted():
         return tables.answer(representation, content)
     body = orjson.dumps(content)
     headers = [("Content-Type", "application/json"), ("Content-Length", str(len(body)))]

@@ -14,7 +14,8 @@ from typing import TYPE_CHECKING, Any
 from flask import request
 
 if TYPE_CHECKING:
-    from collections.abc import Callable, Iterable
+    from collections.abc import Iterable
+    from wsgiref.types import StartResponse, WSGIApplication
 
 SCHEMES = ("http", "https")
 
@@ -22,8 +23,8 @@ _BY_PROXY = "store_manager.by_proxy"
 _PREFIX = re.compile(r"((?:/[A-Za-z0-9._~-]+)+)/?")
 
 
-def reader_of_forwarded(proxies: Iterable[str]) -> Callable[[dict[str, Any]], None]:
-    """Return the function that corrects the WSGI environment of a request that one of these proxies sent."""
+def behind(proxies: Iterable[str], app: WSGIApplication) -> WSGIApplication:
+    """Wrap an application, so that it sees each request from one of these proxies as its caller sent it."""
     networks = [ipaddress.ip_network(proxy, strict=False) for proxy in proxies]
 
     @lru_cache(maxsize=256)
@@ -35,9 +36,9 @@ def reader_of_forwarded(proxies: Iterable[str]) -> Callable[[dict[str, Any]], No
         plain = getattr(parsed, "ipv4_mapped", None) or parsed
         return any(plain in network for network in networks)
 
-    def read_forwarded(environ: dict[str, Any]) -> None:
+    def read_forwarded(environ: dict[str, Any], start_response: StartResponse) -> Iterable[bytes]:
         if not is_proxy(environ.get("REMOTE_ADDR", "")):
-            return
+            return app(environ, start_response)
         environ[_BY_PROXY] = True
         if given := environ.get("HTTP_X_FORWARDED_FOR"):
             addresses = [address.strip() for address in given.split(",")]
@@ -50,6 +51,7 @@ def reader_of_forwarded(proxies: Iterable[str]) -> Callable[[dict[str, Any]], No
             environ["wsgi.url_scheme"] = scheme
         if prefix := _PREFIX.fullmatch(environ.get("HTTP_X_FORWARDED_PREFIX", "")):
             environ["SCRIPT_NAME"] = prefix[1]
+        return app(environ, start_response)
 
     return read_forwarded
 

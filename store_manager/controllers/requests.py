@@ -10,6 +10,7 @@ import hashlib
 import json
 import re
 from collections import Counter
+from datetime import timedelta
 from decimal import Decimal, InvalidOperation
 from typing import TYPE_CHECKING, Any
 from urllib.parse import unquote_to_bytes
@@ -27,7 +28,6 @@ from store_manager.services.rules import ABSENT, EXISTING, UNKNOWN_VERSION
 
 if TYPE_CHECKING:
     from collections.abc import Collection, Iterable
-    from datetime import timedelta
     from uuid import UUID
 
     from store_manager.controllers.fields import ColumnField
@@ -93,13 +93,11 @@ def read_body(expected: Input, errors: list[FieldError], *, is_optional: bool) -
     return {}
 
 
-def refuse_body(environ: dict[str, Any], errors: list[FieldError]) -> None:
+def refuse_body(errors: list[FieldError]) -> None:
     """Add an error if the request has a body, other than an empty object, although the operation takes none.
 
     It may say something that the operation would not heed, such as which part of an order to hand over.
     """
-    if not _has_body(environ):
-        return
     try:
         is_empty = _is_empty(_read_body_text(errors) or "")
     except HttpError:
@@ -112,26 +110,13 @@ def _is_empty(text: str) -> bool:
     return "".join(text.split()) in ("", "{}")
 
 
-def _has_body(environ: dict[str, Any]) -> bool:
+def has_body(environ: dict[str, Any]) -> bool:
+    """Tell whether a request announces a body."""
     return environ.get("CONTENT_LENGTH", "0") not in ("0", "") or "HTTP_TRANSFER_ENCODING" in environ
 
 
-def read_file(max_bytes: int) -> bytes:
-    """Return a body that is a file. Raises BodySizeError, BodyIncomplete and MediaTypeError."""
-    _require_plain_body()
-    return _read_body(max_bytes)
-
-
-def _require_plain_body() -> None:
-    encoding = request.environ.get("HTTP_CONTENT_ENCODING", "identity")
-    if encoding.lower() not in ("identity", ""):
-        encoding = make_printable(encoding, MAX_NAME_LENGTH)
-        raise MediaTypeError(f"The body's encoding is {encoding}, but it must not be compressed.")
-
-
 def _read_body_text(errors: list[FieldError]) -> str | None:
-    _require_plain_body()
-    body = _read_body(store().settings.max_body_bytes)
+    body = read_bytes(store().settings.max_body_bytes)
     try:
         return body.removeprefix(codecs.BOM_UTF8).decode("utf-8")
     except UnicodeDecodeError:
@@ -139,9 +124,13 @@ def _read_body_text(errors: list[FieldError]) -> str | None:
         return None
 
 
-def _read_body(limit: int) -> bytes:
-    """Return the bytes of the body. Raises BodySizeError, BodyIncomplete."""
-    if not _has_body(request.environ):
+def read_bytes(limit: int) -> bytes:
+    """Return the bytes of the body. Raises BodySizeError, BodyIncomplete and MediaTypeError."""
+    encoding = request.environ.get("HTTP_CONTENT_ENCODING", "identity")
+    if encoding.lower() not in ("identity", ""):
+        encoding = make_printable(encoding, MAX_NAME_LENGTH)
+        raise MediaTypeError(f"The body's encoding is {encoding}, but it must not be compressed.")
+    if not has_body(request.environ):
         return b""
     length = request.content_length
     if length is None:  # sent in chunks: one byte more than allowed tells a body that is too large
@@ -260,7 +249,7 @@ def read_precondition(errors: list[FieldError], heeded: Collection[str]) -> int 
     return int(tag[2]) if is_ours else UNKNOWN_VERSION
 
 
-def read_key(body: dict[str, Any] | None, lease: timedelta, errors: list[FieldError]) -> IdempotencyKey | None:
+def read_key(body: dict[str, Any] | None, errors: list[FieldError]) -> IdempotencyKey | None:
     """Return the request's idempotency key, None if it has none.
 
     The id that it gives follows from the key, the method and the path, in which an id may be written in capitals or
@@ -274,6 +263,7 @@ def read_key(body: dict[str, Any] | None, lease: timedelta, errors: list[FieldEr
     if not re.fullmatch(rf"[\x21-\x7e]{{1,{MAX_KEY_LENGTH}}}", key):
         errors.append(FieldError(KEY_HEADER, f"must be 1 to {MAX_KEY_LENGTH} printable characters without spaces"))
         return None
+    lease = timedelta(seconds=store().settings.request_timeout_s)
     return IdempotencyKey(_derive_id(key), digest_of(body), lease, former_id=_derive_id(given) if quoted else None)
 
 

@@ -38,9 +38,9 @@ BYTE_ORDER_MARK = "\ufeff"
 """Without it, Excel does not read UTF-8."""
 
 
-def is_wanted(representation: Representation) -> bool:
-    """Tell whether the request asks for CSV rather than JSON, and the representation has rows."""
-    if not representation.rows or MEDIA_TYPE not in request.environ.get("HTTP_ACCEPT", "").lower():
+def is_wanted() -> bool:
+    """Tell whether the request asks for CSV rather than JSON."""
+    if MEDIA_TYPE not in request.environ.get("HTTP_ACCEPT", "").lower():
         return False
     # Without parameters such as `charset=utf-8`, which would make another type of it.
     accepted = MIMEAccept((media_type.partition(";")[0], quality) for media_type, quality in request.accept_mimetypes)
@@ -51,11 +51,6 @@ class Table(Response):
     """An answer in CSV, and the cursor of the next page if there is one."""
 
     next_cursor: str | None = None
-
-
-def is_whole_wanted(representation: Representation) -> bool:
-    """Tell whether the request asks for a list as a table, and for no number of entries."""
-    return NEXT in representation.model and is_wanted(representation) and "limit" not in request.args
 
 
 def read_whole(read_page: Callable[..., Response], query: dict[str, Any]) -> Response:

@@ -6,6 +6,7 @@ Nothing here sends or logs. `store_manager.database.context` says which statisti
 from __future__ import annotations
 
 import threading
+from collections import defaultdict
 from typing import TYPE_CHECKING, NamedTuple
 
 if TYPE_CHECKING:
@@ -34,7 +35,7 @@ class StatementStats:
         self.seconds = 0.0
         self.attempts = 0
         self.may_miss = False
-        self.answers: dict[tuple[str, Kind], int] = {}
+        self.answers: defaultdict[tuple[str, Kind], int] = defaultdict(int)
         self.levels: dict[str, None] = {}
         self._lock = threading.Lock()
 
@@ -50,7 +51,7 @@ class StatementStats:
             self.seconds += seconds
             self.attempts = max(self.attempts, attempts)
             if result is not None:
-                self._count((result.coordinator, result.kind), 1)
+                self.answers[result.coordinator, result.kind] += 1
                 self.levels[result.level] = None
                 self.may_miss |= result.may_miss
 
@@ -62,8 +63,5 @@ class StatementStats:
             self.attempts = max(self.attempts, other.attempts)
             self.may_miss |= other.may_miss
             for answered, number in other.answers.items():
-                self._count(answered, number)
+                self.answers[answered] += number
             self.levels |= other.levels
-
-    def _count(self, answered: tuple[str, Kind], number: int) -> None:
-        self.answers[answered] = self.answers.get(answered, 0) + number

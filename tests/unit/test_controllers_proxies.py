@@ -11,7 +11,7 @@ from store_manager.app import create_app
 from store_manager.controllers import problems
 from store_manager.controllers.health import LIFE, _Alive
 from store_manager.controllers.operations import answer
-from store_manager.controllers.proxies import reader_of_forwarded
+from store_manager.controllers.proxies import behind as behind_proxies
 from store_manager.database.connections import Database
 from store_manager.errors import OutcomeUnknown
 from store_manager.settings import Settings
@@ -41,7 +41,7 @@ def behind() -> FlaskClient:
 def forwarded(remote: str, **headers: str) -> dict[str, Any]:
     environ = {"REMOTE_ADDR": remote, "SCRIPT_NAME": "", "wsgi.url_scheme": "http", "HTTP_HOST": "store:5000"}
     environ |= {f"HTTP_{name.upper()}": value for name, value in headers.items()}
-    reader_of_forwarded(("192.0.2.0/28", "fd00::1"))(environ)
+    behind_proxies(("192.0.2.0/28", "fd00::1"), lambda *_: [])(environ, None)
     return environ
 
 
