@@ -27,7 +27,8 @@ if TYPE_CHECKING:
 SILENCE_S = 10.0
 """How long a node may be silent before it counts as away: longer than a pause of its garbage collection."""
 
-POLL_S = 0.2
+POLL_S = 0.05
+"""A sync on several nodes waits at least once for each statement, so a longer pause adds up."""
 
 _TABLES = "SELECT * FROM system_schema.tables WHERE keyspace_name = %s"
 _DROPPED_COLUMNS = "SELECT * FROM system_schema.dropped_columns WHERE keyspace_name = %s"
