@@ -152,24 +152,6 @@ def test_a_node_that_is_back_gets_what_it_missed(
     sync_patiently(tools, own, First, Second, Third)
 
 
-def test_nodes_that_do_not_agree_stop_a_sync_before_anything_is_run(
-    own: Settings, tools: Database, other: Node, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    monkeypatch.setattr(tools.cluster, "max_schema_agreement_wait", 2.0)
-    host = next(host for host in tools.cluster.metadata.all_hosts() if host.address == other.address)
-    (row,) = tools.raw.execute("SELECT schema_version FROM system.local", host=host)
-    pretend = "UPDATE system.local SET schema_version = {} WHERE key = 'local'"
-    tools.raw.execute(pretend.format(uuid.uuid4()), host=host)
-    told: list[SyncProgress] = []
-    try:
-        with pytest.raises(SchemaDisagreement, match=re.escape(f"{other.address} has ")):
-            sync(tools, own, (First, Second, Third, Fourth), on_progress=told.append)
-        assert told == []
-    finally:
-        tools.raw.execute(pretend.format(row["schema_version"]), host=host)
-    sync_patiently(tools, own, First, Second, Third, Fourth)
-
-
 def test_first_comers_on_three_coordinators_make_each_table_once(own: Settings, tools: Database) -> None:
     with new_keyspace(own, tools) as new:
         sync_at_once(tools, [replace(new, cassandra_hosts=(host,)) for host in new.cassandra_hosts])
@@ -209,3 +191,23 @@ def test_copies_are_added_one_at_a_time_so_that_no_quorum_misses_a_row(own: Sett
             # Reading a row at a quorum of two repairs it: what stands for the repair that the step asks for.
             assert read_all(tools, keyspace, rows) == rows
         assert plan(tools, new, (SHELVES,)).is_in_line
+
+
+def test_nodes_that_do_not_agree_stop_a_sync_before_anything_is_run(
+    own: Settings, tools: Database, other: Node, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """Not right after a thaw: while a node catches up, it writes its real version over the pretended one."""
+    monkeypatch.setattr(tools.cluster, "max_schema_agreement_wait", 2.0)
+    host = next(host for host in tools.cluster.metadata.all_hosts() if host.address == other.address)
+    pretend = "UPDATE system.local SET schema_version = {} WHERE key = 'local'"
+    tools.raw.execute(pretend.format(uuid.uuid4()), host=host)
+    told: list[SyncProgress] = []
+    try:
+        with pytest.raises(SchemaDisagreement, match=re.escape(f"{other.address} has ")):
+            sync(tools, own, (First, Second, Third, Fourth), on_progress=told.append)
+        assert told == []
+    finally:
+        truthful = next(one for one in tools.cluster.metadata.all_hosts() if one != host)
+        (row,) = tools.raw.execute("SELECT schema_version FROM system.local", host=truthful)
+        tools.raw.execute(pretend.format(row["schema_version"]), host=host)
+    sync_patiently(tools, own, First, Second, Third, Fourth)
