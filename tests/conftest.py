@@ -6,10 +6,10 @@ of them in turn as HOST, the same tests pass. Helpers for the tests of one area 
 
 from __future__ import annotations
 
+import gc
 import logging
 import os
 import signal
-from contextlib import ExitStack
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
@@ -17,7 +17,7 @@ import pytest
 import structlog
 from xdist.scheduler import LoadScopeScheduling
 
-from tests.support import containers
+from tests.support import containers, java_options
 from tests.support.places import Place, lab_cluster, settings_for, store_keyspace
 
 if TYPE_CHECKING:
@@ -48,8 +48,23 @@ class ByNodes(LoadScopeScheduling):  # type: ignore[misc]
 
 
 def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
-    """Begin with the folders whose files stay together: they take longest, and all workers shall end together."""
-    items.sort(key=lambda item: item.path.parent.name in {"integration", "unit"})
+    """Run the files in the order that costs least. Each of them also passes alone."""
+    items.sort(
+        key=lambda item: (
+            # Folders whose files stay together come first: they take longest, and all workers shall end together.
+            item.path.parent.name in {"integration", "unit"},
+            item.path.parent,
+            # A node reads all its table definitions for each schema change, so these come before there are many.
+            "schema" not in item.path.name,
+            # A restarted node has to compile its code again.
+            item.get_closest_marker("restarts_nodes") is not None,
+        )
+    )
+
+
+def pytest_collection_finish() -> None:
+    """Spare the garbage collector the modules and the thousands of tests, which live until the end."""
+    gc.freeze()
 
 
 def pytest_xdist_make_scheduler(config: pytest.Config, log: Any) -> Any:
@@ -100,10 +115,7 @@ def cassandra(request: pytest.FixtureRequest, worker: int) -> Iterator[Place]:
         with containers.start_container() as (host, port):
             yield Place((host,), port, temporary=True)
     elif chosen == "embedded":
-        with ExitStack() as stack:
-            with pytest.MonkeyPatch.context() as patch:
-                patch.setenv("JDK_JAVA_OPTIONS", containers.NEVER_STARTED_AGAIN)
-                cluster = stack.enter_context(lab_cluster(f"test-{worker}", 1, NETWORK.format(worker % 10)))
+        with lab_cluster(f"test-{worker}", 1, NETWORK.format(worker % 10), java_options.DISPOSABLE) as cluster:
             yield Place(tuple(cluster.addresses), temporary=True)
     else:
         host, _, port_text = chosen.partition(":")

@@ -18,7 +18,7 @@ import pytest
 from benchmarks.server_processes import ServerProcess
 from store_manager.app import create_app
 from store_manager.lab import processes
-from tests.support import beacons, ring_page
+from tests.support import beacons, java_options, ring_page
 from tests.support.browsers import start_chrome
 from tests.support.places import Place, lab_cluster, settings_for, store_keyspace
 from tests.support.waiting import until
@@ -41,8 +41,11 @@ NAME = "Gamer mouse <b>7</b>"
 
 @pytest.fixture(scope="package")
 def three_nodes(worker: int) -> Iterator[Cluster]:
-    """Three nodes, whatever `--cassandra` says."""
-    with lab_cluster(f"test-three-{worker}", 3, NETWORK.format(worker % 10)) as cluster:
+    """Three nodes, whatever `--cassandra` says. Tables that have to outlive a kill need `java_options.flush`."""
+    with (
+        java_options.given(*java_options.NO_MBEANS),
+        lab_cluster(f"test-three-{worker}", 3, NETWORK.format(worker % 10), java_options.NO_SYSTEM_FLUSH) as cluster,
+    ):
         yield cluster
 
 
@@ -57,6 +60,7 @@ def database(settings: Settings) -> Iterator[Database]:
     """The connection of this process, in a keyspace with all tables and beacons."""
     with store_keyspace(settings, kept=True) as database:
         beacons.light(database)
+        java_options.flush(database)
         yield database
 
 

@@ -18,7 +18,7 @@ from store_manager.database.health import Coverage
 from store_manager.errors import DatabaseUnavailable, OutcomeUnknown
 from store_manager.services import drains, orders, placing, reservations, stocks
 from store_manager.services.placing import Item
-from tests.support import ledgers, shops
+from tests.support import java_options, ledgers, shops
 from tests.support.beacons import CHANGE, KEYS, readers
 from tests.support.browsers import CHROMIUM, DRIVER
 from tests.support.keyspaces import own_keyspace, used
@@ -36,6 +36,8 @@ if TYPE_CHECKING:
     from store_manager.database.connections import Database
     from store_manager.lab.clusters import Cluster
     from store_manager.settings import Settings
+
+pytestmark = pytest.mark.restarts_nodes
 
 KILLED, STOPPED = 2, 1
 TOO_FEW = {"replicas_required": 2, "replicas_alive": 1}
@@ -98,6 +100,7 @@ class TwoCopies:
 def two_copies(settings: Settings, database: Database, three_nodes: Cluster) -> Iterator[TwoCopies]:
     address = three_nodes.node(KILLED).address
     with own_keyspace(database, replace(settings, cassandra_replication_factor=2), kept=True) as own:
+        java_options.flush(database)
         with used(own):
             client: Any = create_app(own, database).test_client()
             made: dict[bool, dict[str, str]] = {}

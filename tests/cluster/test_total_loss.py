@@ -21,6 +21,8 @@ if TYPE_CHECKING:
     from store_manager.lab.clusters import Cluster
     from store_manager.models.orders import Order
 
+pytestmark = pytest.mark.restarts_nodes
+
 
 def test_a_read_that_every_node_is_at_work_on_outlives_the_death_of_one(
     three_nodes: Cluster, database: Database, monkeypatch: pytest.MonkeyPatch

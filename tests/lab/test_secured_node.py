@@ -24,7 +24,7 @@ from store_manager.lab import processes
 from store_manager.lab.clusters import Cluster
 from store_manager.lab.nodes import CQL_PORT
 from store_manager.settings import Settings
-from tests.support import operators
+from tests.support import java_options, operators
 from tests.support.certificates import make_certificate
 from tests.support.places import LAB
 from tests.support.waiting import until
@@ -82,9 +82,8 @@ def secured(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Secured]:
     node.write_files()
     java, jars = cluster._prepare([node])
     secure(node, made)
-    process = processes.spawn(
-        [str(java), *open_management(node, made), *node.command(java, jars)[1:]], node.console_path, os.getpid()
-    )
+    options = [*java_options.NO_SYSTEM_FLUSH, *java_options.QUICK_LOGIN, *open_management(node, made)]
+    process = processes.spawn([str(java), *options, *node.command(java, jars)[1:]], node.console_path, os.getpid())
     environment = {
         "CASSANDRA_HOSTS": ADDRESS,
         "CASSANDRA_KEYSPACE": "secured",

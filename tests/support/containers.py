@@ -12,6 +12,7 @@ from testcontainers.community.cassandra import CassandraContainer
 from testcontainers.core.config import testcontainers_config as config
 
 from store_manager.lab.nodes import FEWER_OVERHEAD_SAMPLES
+from tests.support import java_options
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
@@ -19,8 +20,6 @@ if TYPE_CHECKING:
 CASSANDRA_IMAGE = os.environ.get("CASSANDRA_IMAGE", "cassandra:4.1")
 LOOPBACK = "127.0.0.1"
 DATA_CENTER = "dc1"
-NEVER_STARTED_AGAIN = "-Dcassandra.test.flush_local_schema_changes=false"
-"""Tests make thousands of tables. For each a node writes the whole schema out, which it needs when it starts again."""
 
 # The image's own defaults would lose the last writes on a kill, answer conditional writes the older way, and read the
 # copies of nodes that have just died.
@@ -31,7 +30,7 @@ OPTIONS = (
     "-Dcassandra.settings.paxos_variant=v2",
     "-Dcassandra.settings.dynamic_snitch=false",
     FEWER_OVERHEAD_SAMPLES,
-    NEVER_STARTED_AGAIN,
+    *java_options.DISPOSABLE,
 )
 
 

@@ -15,6 +15,7 @@ from store_manager.lab.clusters import Cluster
 from store_manager.models import MODELS
 from store_manager.schema import syncs
 from store_manager.settings import Settings
+from tests.support import java_options
 from tests.support.waiting import PATIENCE_S
 
 if TYPE_CHECKING:
@@ -36,14 +37,21 @@ class Place:
 
 
 @contextmanager
-def lab_cluster(name: str, nodes: int, network: str) -> Iterator[Cluster]:
-    """A cluster of processes that has no past, and of which nothing is left afterwards."""
+def lab_cluster(name: str, nodes: int, network: str, options: tuple[str, ...] = ()) -> Iterator[Cluster]:
+    """A cluster of processes that has no past, and of which nothing is left afterwards.
+
+    The Java `options` are for its first start only.
+    """
     cluster = Cluster(LAB, nodes, name=name, network=network, owned=True)
     cluster.destroy()
-    cluster.up()
+    with java_options.given(*options):
+        cluster.up()
     try:
         yield cluster
     finally:
+        for node in cluster.nodes:  # a graceful stop would flush what is deleted next
+            if cluster.process(node):
+                cluster.kill(node.number)
         cluster.down()
         cluster.destroy()
 

@@ -1,0 +1,54 @@
+"""Java options that spare the nodes of tests some work. None changes how a node reads, writes or replicates rows."""
+
+from __future__ import annotations
+
+from contextlib import contextmanager
+from typing import TYPE_CHECKING
+
+import pytest
+
+if TYPE_CHECKING:
+    from collections.abc import Iterator
+
+    from store_manager.database.connections import Database
+
+NO_SYSTEM_FLUSH = (
+    "-Dcassandra.unsafesystem=true",
+    # With a schema that is not flushed, a node may count 1 MiB for each prepared statement. Its default cache then
+    # holds nine of them, and nearly every request has to prepare its statements again.
+    "-Dcassandra.config.allow_system_properties=true",
+    "-Dcassandra.settings.prepared_statements_cache_size=1024MiB",
+)
+"""The node does not flush its own tables after each change, which is half the work of creating a table.
+
+It needs them flushed to start again: see `flush`.
+"""
+
+NO_MBEANS = ("-Dorg.apache.cassandra.disable_mbean_registration=true",)
+"""The node registers nothing with JMX, where each table has hundreds of metrics. `cluster repair` does not work."""
+
+NO_FSYNC = ("-Dcassandra.skip_sync=true",)
+"""The node does not wait for the disk. For nodes that no test kills."""
+
+QUICK_LOGIN = ("-Dcassandra.superuser_setup_delay_ms=0", "-Dcassandra.auth_bcrypt_gensalt_log2_rounds=4")
+"""The node creates its first user at once, not after ten seconds, and hashes passwords cheaply."""
+
+DISPOSABLE = (*NO_SYSTEM_FLUSH, *NO_MBEANS, *NO_FSYNC)
+"""For a node that only answers CQL, and is never started again."""
+
+
+@contextmanager
+def given(*options: str) -> Iterator[None]:
+    """Give these options to the nodes that start meanwhile."""
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setenv("JDK_JAVA_OPTIONS", " ".join(options), prepend=" ")
+        yield
+
+
+def flush(database: Database) -> None:
+    """Let all nodes flush all tables, so that they still have the present schema after a kill.
+
+    CQL has no statement for that, but Cassandra does it when a table is dropped.
+    """
+    database.raw.execute(f"CREATE TABLE {database.keyspace}.dropped (key int PRIMARY KEY)")
+    database.raw.execute(f"DROP TABLE {database.keyspace}.dropped")
