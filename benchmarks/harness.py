@@ -68,12 +68,15 @@ def new_cluster(
 
 
 def create_keyspace(cluster: Cluster) -> Settings:
-    """Create a keyspace with all tables of the store, and return the settings to use it."""
+    """Create a keyspace with all tables of the store, and return the settings to use it.
+
+    BENCHMARK_KEYSPACE in the environment names it, so that short runs on one cluster can share a keyspace.
+    """
     logs.configure("WARNING", "console")  # so that the output shows the figures
     settings = replace(
         Settings(),
         cassandra_hosts=tuple(cluster.addresses),
-        cassandra_keyspace=f"bench_{uuid.uuid4().hex[:10]}",
+        cassandra_keyspace=os.environ.get("BENCHMARK_KEYSPACE") or f"bench_{uuid.uuid4().hex[:10]}",
         cassandra_replication_factor=min(3, len(cluster.addresses)),
     )
     with closing(open_database(settings)) as database:

@@ -33,6 +33,7 @@ def options(agent: str) -> list[str]:
         f"-javaagent:/opt/cassandra/lib/{agent}",
         "-Xss256k",
         "-XX:+UseSerialGC",
+        "-XX:TieredStopAtLevel=1",  # as in the lab: these nodes end before the second compiler pays off
         "-XX:+ExitOnOutOfMemoryError",
         "-Djava.net.preferIPv4Stack=true",
         "-Djdk.attach.allowAttachSelf=true",
