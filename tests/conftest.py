@@ -49,11 +49,14 @@ class ByNodes(LoadScopeScheduling):  # type: ignore[misc]
 
 def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
     """Run the files in the order that costs least. Each of them also passes alone."""
+    folders = list(dict.fromkeys(item.path.parent for item in items))
     items.sort(
         key=lambda item: (
             # Folders whose files stay together come first: they take longest, and all workers shall end together.
             item.path.parent.name in {"integration", "unit"},
-            item.path.parent,
+            folders.index(item.path.parent),
+            # This one looks at nodes that have just come up.
+            item.path.name != "test_cluster_up.py",
             # A node reads all its table definitions for each schema change, so these come before there are many.
             "schema" not in item.path.name,
             # A restarted node has to compile its code again.

@@ -85,7 +85,7 @@ def _surround(
 ) -> Iterable[bytes]:
     started_s, end_s = time.perf_counter(), time.monotonic() + same.timeout_s
     given_id = environ.get("HTTP_X_REQUEST_ID", "")
-    # The id guards nothing, and `os.urandom` would let other threads run, which costs more than all of this.
+    # The id is no secret, and `os.urandom` would cost each request a thread switch.
     request_id = given_id if _REQUEST_ID_FORM.fullmatch(given_id) else random.randbytes(16).hex()  # noqa: S311
     environ[problems.REQUEST_ID] = request_id
     stats = StatementStats()
@@ -108,7 +108,7 @@ def _surround(
 
     logs.request_id.set(request_id)  # until the thread answers the next one
     with context.statements(end_s=end_s, stats=stats):
-        # In a copy of the context, so that the thread's next request inherits nothing, such as the caller.
+        # In a copy of the context, so that the thread's next request does not inherit the caller.
         return copy_context().run(answer, environ, start)
 
 

@@ -97,7 +97,10 @@ class TwoCopies:
 
 
 @pytest.fixture(scope="module", autouse=True)
-def two_copies(settings: Settings, database: Database, three_nodes: Cluster) -> Iterator[TwoCopies]:
+def two_copies(
+    settings: Settings, database: Database, three_nodes: Cluster, thinner: dict[int, Database]
+) -> Iterator[TwoCopies]:
+    assert thinner  # so that the flush includes those keyspaces
     address = three_nodes.node(KILLED).address
     with own_keyspace(database, replace(settings, cassandra_replication_factor=2), kept=True) as own:
         java_options.flush(database)

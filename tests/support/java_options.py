@@ -1,4 +1,7 @@
-"""Java options that spare the nodes of tests some work. None changes how a node reads, writes or replicates rows."""
+"""Java options that spare the nodes of tests some work.
+
+`tests/lab/test_lab.py`, the drills on three nodes and the benchmarks use nodes without them.
+"""
 
 from __future__ import annotations
 
@@ -6,6 +9,8 @@ from contextlib import contextmanager
 from typing import TYPE_CHECKING
 
 import pytest
+
+from store_manager.schema.agreements import require_agreement
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
@@ -50,5 +55,7 @@ def flush(database: Database) -> None:
 
     CQL has no statement for that, but Cassandra does it when a table is dropped.
     """
-    database.raw.execute(f"CREATE TABLE {database.keyspace}.dropped (key int PRIMARY KEY)")
-    database.raw.execute(f"DROP TABLE {database.keyspace}.dropped")
+    table = f"{database.keyspace}.dropped"
+    for cql in (f"CREATE TABLE {table} (key int PRIMARY KEY)", f"DROP TABLE {table}"):
+        database.raw.execute(cql)
+        require_agreement(database)  # a node that gets both changes at once drops nothing

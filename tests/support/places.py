@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING
 import pytest
 
 from store_manager.database.connections import Database, connect
+from store_manager.lab import lifecycle
 from store_manager.lab.clusters import Cluster
 from store_manager.models import MODELS
 from store_manager.schema import syncs
@@ -50,8 +51,8 @@ def lab_cluster(name: str, nodes: int, network: str, options: tuple[str, ...] = 
         yield cluster
     finally:
         for node in cluster.nodes:  # a graceful stop would flush what is deleted next
-            if cluster.process(node):
-                cluster.kill(node.number)
+            if process := cluster.process(node):
+                lifecycle.kill(node, process)
         cluster.down()
         cluster.destroy()
 
