@@ -70,13 +70,14 @@ def new_cluster(
 def create_keyspace(cluster: Cluster) -> Settings:
     """Create a keyspace with all tables of the store, and return the settings to use it.
 
-    BENCHMARK_KEYSPACE in the environment names it, so that short runs on one cluster can share a keyspace.
+    On a BENCHMARK_CLUSTER, BENCHMARK_KEYSPACE may name it. If that one exists, it is used with the rows that it has.
     """
+    shared = os.environ.get("BENCHMARK_CLUSTER") and os.environ.get("BENCHMARK_KEYSPACE")
     logs.configure("WARNING", "console")  # so that the output shows the figures
     settings = replace(
         Settings(),
         cassandra_hosts=tuple(cluster.addresses),
-        cassandra_keyspace=os.environ.get("BENCHMARK_KEYSPACE") or f"bench_{uuid.uuid4().hex[:10]}",
+        cassandra_keyspace=shared or f"bench_{uuid.uuid4().hex[:10]}",
         cassandra_replication_factor=min(3, len(cluster.addresses)),
     )
     with closing(open_database(settings)) as database:
