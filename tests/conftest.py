@@ -48,7 +48,7 @@ class ByNodes(LoadScopeScheduling):  # type: ignore[misc]
 
 
 def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
-    """Run the files in the order that costs least. Each of them also passes alone."""
+    """Run the files in the order that costs least."""
     folders = list(dict.fromkeys(item.path.parent for item in items))
     items.sort(
         key=lambda item: (

@@ -97,8 +97,7 @@ def _surround(
         headers += [header for header in _DEFAULT_HEADERS if header[0] not in names]
         headers += [(REQUEST_ID, request_id), *_describe_statements(stats)]
         headers += environ.get(rates.HEADERS, ())
-        if same.allowed_origins:
-            headers += origins.headers_for(environ, same.allowed_origins)
+        headers += origins.headers_for(environ, same.allowed_origins)
         key: IdempotencyKey | None = environ.get(KEY)
         code = int(status[:3])
         if key is not None and key.replayed and code < HTTPStatus.INTERNAL_SERVER_ERROR:

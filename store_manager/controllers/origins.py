@@ -38,6 +38,8 @@ _PREFLIGHT = [
 
 def headers_for(environ: dict[str, Any], allowed: Collection[str]) -> list[tuple[str, str]]:
     """Return the headers by which an answer lets the page that asked for it read it, if its origin is allowed."""
+    if not allowed:
+        return []
     headers = [("Vary", "Origin")]
     origin = environ.get("HTTP_ORIGIN", "")
     if origin in allowed:

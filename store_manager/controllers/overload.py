@@ -51,8 +51,7 @@ def make_refuser(settings: Settings) -> Callable[[dict[str, Any], Any], list[byt
             log.warning("overloaded", refused=refused)
             refused, logged_s = 0, now_s
         metrics.count_refusal(kind.status)
-        cors = origins.headers_for(environ, allowed) if allowed else []
-        start_response(f"{kind.status} Service Unavailable", [*headers, *cors])
+        start_response(f"{kind.status} Service Unavailable", [*headers, *origins.headers_for(environ, allowed)])
         return [body]
 
     return refuse

@@ -265,7 +265,7 @@ class PreparingSession:
             shortage = shortage or self._find_shortage(out)
             if shortage is not None and isinstance(error, OperationTimedOut):
                 self._breaker.record_failure(shortage)
-            raise_translated(error, out.kind, 0 if future is None else len(set(future.attempted_hosts)), shortage)
+            raise_translated(error, out.kind, _count_asked(future), shortage)
         finally:
             self._record(out, future, time.perf_counter() - started_s, result, failed)
         if shortage is not None:
@@ -310,7 +310,7 @@ class PreparingSession:
         terms = context.current()
         answered = None
         if future is not None:
-            out.resends.asked += len(set(future.attempted_hosts))  # a node that had to prepare it is listed again
+            out.resends.asked += _count_asked(future)
             if result is not None:
                 answered = self._describe(out, future.coordinator_host)
             if error is not None or len(future.attempted_hosts) > 1:
@@ -344,3 +344,9 @@ class PreparingSession:
             silent = silent[: silent.index(future.coordinator_host)]
         for host in silent:
             self._prober.suspect(host)
+
+
+def _count_asked(future: Any | None) -> int:
+    """Return to how many nodes a statement was sent; the driver lists one twice that first has to prepare it."""
+    hosts = future.attempted_hosts if future is not None else ()
+    return len(hosts) if len(hosts) < 2 else len(set(hosts))  # noqa: PLR2004 - nearly always there is only one

@@ -69,8 +69,6 @@ log = structlog.get_logger(__name__)
 def note_change(placed_at: datetime) -> None:
     """Have the sums made again that contain this time (naive UTC), if they may have been made already."""
     now = clocks.now()
-    if now <= placed_at + CLOSED_AFTER:  # as for every new order
-        return
     containing = periods.containing(placed_at)
     if now > containing[-1].end + CLOSED_AFTER:
         places = [_place_of(period, dimension) for period in containing for dimension in Dimension]
