@@ -11,7 +11,7 @@ from dataclasses import dataclass, field
 from typing import TYPE_CHECKING
 
 from benchmarks.strategies import new_sale
-from store_manager.services.rules import Action, Operation
+from store_manager.services.stock.rules import Action, Operation
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -19,7 +19,7 @@ if TYPE_CHECKING:
     from uuid import UUID
 
     from benchmarks.strategies import Writers
-    from store_manager.services.stock_writers import CompletedOperation
+    from store_manager.services.stock.writers import CompletedOperation
 
 
 @dataclass

@@ -17,7 +17,7 @@ from store_manager.models import Product, Stock, User
 from store_manager.models.claims import ACTIVE
 from store_manager.models.orders import CONFIRMED, OrderRow
 from store_manager.models.stocks import HEAD, NO_OPERATION
-from store_manager.services.search import PRODUCT_INDEX, beginnings_of
+from store_manager.services.indexes.search import PRODUCT_INDEX, beginnings_of
 
 if TYPE_CHECKING:
     from collections.abc import Collection, Iterable, Iterator

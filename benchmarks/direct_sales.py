@@ -16,11 +16,12 @@ from uuid import UUID, uuid4
 
 from benchmarks.strategies import PLENTIFUL_UNITS, STRATEGIES, new_sale, sell, try_once
 from benchmarks.write_counters import WriteCounter
-from store_manager import logs, memory
+from store_manager import logs
 from store_manager.database import connections
 from store_manager.database.context import deadline
 from store_manager.errors import Contended
-from store_manager.services.rules import Action, Operation
+from store_manager.server import memory
+from store_manager.services.stock.rules import Action, Operation
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterator

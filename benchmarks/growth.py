@@ -31,7 +31,8 @@ from benchmarks.thresholds import quantile
 from store_manager.dao import listings, order_numbers, recovery
 from store_manager.database.connections import connect
 from store_manager.models.orders import CONFIRMED, number_of
-from store_manager.services import clocks, sales_sums
+from store_manager.services.common import clocks
+from store_manager.services.indexes import sales_sums
 
 if TYPE_CHECKING:
     from collections.abc import Iterator

@@ -36,7 +36,9 @@ from benchmarks.strategies import PLENTIFUL_UNITS, STRATEGIES
 from benchmarks.thresholds import Threshold, quantile
 from store_manager import logs
 from store_manager.database import connections
-from store_manager.services import products, stocks, users
+from store_manager.services.catalogue import products
+from store_manager.services.customers import users
+from store_manager.services.stock import balances
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
@@ -110,7 +112,7 @@ def make_row(measured: Measurement, seconds: float, **labels: Any) -> Row:
 def new_product() -> UUID:
     """Create a product with more units than are ever sold."""
     product_id: UUID = products.create({"name": "Hot", "sku": uuid4().hex, "price": Decimal(1)}, "CAD").product_id
-    stocks.count(product_id, PLENTIFUL_UNITS, None)
+    balances.count(product_id, PLENTIFUL_UNITS, None)
     return product_id
 
 

@@ -19,8 +19,8 @@ from uuid import uuid4
 
 from history_checker.clients import UNKNOWN_OUTCOME_CODES, HttpServer, NoAnswerError
 from history_checker.shoppers import create, create_shop
-from store_manager.controllers.requests import KEY_HEADER
 from store_manager.errors import KeySpent
+from store_manager.http.requests import KEY_HEADER
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterable

@@ -31,13 +31,14 @@ from benchmarks import harness, partitions, thresholds
 from benchmarks.buyers import Buyers, fulfilment_of
 from benchmarks.strategies import PLENTIFUL_UNITS, new_sale
 from benchmarks.thresholds import Threshold, quantile
-from store_manager import logs, memory
+from store_manager import logs
 from store_manager.audit.findings import GracePeriod
 from store_manager.audit.stocks import StockCheck
 from store_manager.dao import stocks
 from store_manager.database import connections
-from store_manager.services.rules import Action, Operation
-from store_manager.services.stock_writers import StockWriters, await_completion
+from store_manager.server import memory
+from store_manager.services.stock.rules import Action, Operation
+from store_manager.services.stock.writers import StockWriters, await_completion
 
 if TYPE_CHECKING:
     from collections.abc import Callable

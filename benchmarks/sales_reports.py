@@ -28,17 +28,20 @@ from rich.console import Console
 
 from benchmarks import harness
 from benchmarks.catalogues import Writer
-from store_manager import logs, memory
+from store_manager import logs
 from store_manager.dao import listings, orders, sales_sums
 from store_manager.database import connections, context
 from store_manager.database.stats import StatementStats
 from store_manager.models.orders import CONFIRMED, Order, OrderRow
 from store_manager.schema.syncs import sync
-from store_manager.services import clocks, periods, reports, tallies
-from store_manager.services import orders as order_service
-from store_manager.services import sales_sums as sums
-from store_manager.services.reports import DayRange
-from store_manager.services.tallies import Dimension
+from store_manager.server import memory
+from store_manager.services.common import clocks
+from store_manager.services.indexes import periods, tallies
+from store_manager.services.indexes import sales_sums as sums
+from store_manager.services.indexes.tallies import Dimension
+from store_manager.services.orders import lifecycle as order_service
+from store_manager.services.reports import sales
+from store_manager.services.reports.sales import DayRange
 from store_manager.settings import Settings
 
 if TYPE_CHECKING:
@@ -126,9 +129,9 @@ def run(options: argparse.Namespace) -> None:
     made = make_orders(options.orders, options.customers, options.products, now)
     table = harness.new_table("report", "p50 ms", "max ms", "CPU ms", "statements")
     all_reports: dict[str, Callable[[], object]] = {
-        "sales by day": partial(reports.sum_by_day, days),
-        "best sellers": partial(reports.find_best_sellers, days, limit=20),
-        "highest spenders": partial(reports.find_highest_spenders, days, limit=20),
+        "sales by day": partial(sales.sum_by_day, days),
+        "best sellers": partial(sales.find_best_sellers, days, limit=20),
+        "highest spenders": partial(sales.find_highest_spenders, days, limit=20),
     }
     with closing(connections.connect(options.settings)) as database:
         database.prepare()

@@ -4,7 +4,7 @@
   another one was faster;
 - lock: the same, but in each process only one caller at a time changes a product, and reuses the head that the last one
   wrote;
-- combining: the strategy of the store (`store_manager.services.stock_writers`).
+- combining: the strategy of the store (`store_manager.services.stock.writers`).
 
 All of them write the same rows by the same conditional batch.
 """
@@ -24,9 +24,10 @@ from store_manager.dao import conditional, stocks
 from store_manager.errors import Contended
 from store_manager.models import Product
 from store_manager.models.stocks import HEAD, NO_OPERATION, Stock
-from store_manager.services import clocks, stock_writers
-from store_manager.services.rules import Action, Balance, Operation, decide_all
-from store_manager.services.stock_writers import CompletedOperation, StockWriters
+from store_manager.services.common import clocks
+from store_manager.services.stock import writers as stock_writers
+from store_manager.services.stock.rules import Action, Balance, Operation, decide_all
+from store_manager.services.stock.writers import CompletedOperation, StockWriters
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterable

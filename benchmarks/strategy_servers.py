@@ -12,9 +12,10 @@ from typing import TYPE_CHECKING
 from benchmarks.strategies import STRATEGIES
 from benchmarks.write_counters import WriteCounter
 from store_manager import app as composition
-from store_manager import server, settings
+from store_manager import settings
 from store_manager.database import connections
-from store_manager.services import reservations, stocks
+from store_manager.server import main as server
+from store_manager.services.stock import balances, reservations
 
 if TYPE_CHECKING:
     from flask import Flask
@@ -39,7 +40,7 @@ def load(strategy: str, settings: Settings) -> Flask:
 
     setattr(composition, "connect", connect_and_count)  # noqa: B010 - mypy knows the real one
     writers = STRATEGIES[strategy]()
-    for service in (stocks, reservations):
+    for service in (balances, reservations):
         setattr(service, "WRITERS", writers)  # noqa: B010
     app = _load_store(settings)
     app.add_url_rule(COUNTS_PATH, view_func=counter.reset)

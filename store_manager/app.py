@@ -11,32 +11,32 @@ from typing import TYPE_CHECKING, Any
 from flask import Flask
 
 from store_manager.controllers import (
-    apis,
     batches,
     changes,
     counter,
     explanations,
     health,
-    hosts,
     keys,
-    middleware,
     order_changes,
     products,
-    rates,
     reports,
     sign_in,
     spreadsheets,
     stocks,
     users,
 )
-from store_manager.controllers.contexts import EXTENSION, StoreContext
-from store_manager.controllers.operations import NEEDS
 from store_manager.database.connections import connect
 from store_manager.database.connectors import DatabaseConnector
 from store_manager.errors import DatabaseUnavailable, SchemaBehind, SettingError
+from store_manager.http import apis, hosts, middleware, rates
+from store_manager.http.contexts import EXTENSION, StoreContext
+from store_manager.http.operations import NEEDS
 from store_manager.ring import cluster_api, page
-from store_manager.services import currencies, recovery, roles, sales_sums
-from store_manager.services.access import AccessKeys
+from store_manager.services.access import roles
+from store_manager.services.access.callers import AccessKeys
+from store_manager.services.indexes import sales_sums
+from store_manager.services.orders import recovery
+from store_manager.services.upkeep import currency_check
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -108,7 +108,7 @@ def create_app(settings: Settings, database: Database | None = None) -> Flask:
 
 def _check_data(settings: Settings, keys: AccessKeys) -> None:
     """Read what every request relies on, before the first one is answered from the database."""
-    currencies.require_unchanged(settings.store_currency)
+    currency_check.require_unchanged(settings.store_currency)
     keys.read()
 
 

@@ -18,7 +18,7 @@ from typing import TYPE_CHECKING, Any
 from flask import Flask
 
 from store_manager.app import NAMESPACES
-from store_manager.controllers import apis
+from store_manager.http import apis
 
 if TYPE_CHECKING:
     from collections.abc import Iterator

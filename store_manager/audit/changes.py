@@ -16,13 +16,14 @@ from store_manager.dao import scans
 from store_manager.models import Product
 from store_manager.models.changes import KEPT_DAYS
 from store_manager.models.claims import DRAFT, REFUSED
-from store_manager.services import changes, clocks
+from store_manager.services.common import clocks
+from store_manager.services.indexes import changes
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
 
     from store_manager.dao.scans import ScanPage
-    from store_manager.services.unique_resources import UniqueResource
+    from store_manager.services.unique.resources import UniqueResource
 
 
 class ChangeCheck(Check[Any, UUID]):

@@ -25,8 +25,10 @@ from store_manager.dao import users as user_rows
 from store_manager.models.claims import ACTIVE, DRAFT, REFUSED, SKU, Claim
 from store_manager.models.products import RETIRED
 from store_manager.models.users import DELETED
-from store_manager.services import claims, products, users
-from store_manager.services.unique_resources import ClaimKey
+from store_manager.services.catalogue import products
+from store_manager.services.customers import users
+from store_manager.services.unique import claims
+from store_manager.services.unique.resources import ClaimKey
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterable, Iterator
@@ -34,7 +36,7 @@ if TYPE_CHECKING:
 
     from store_manager.dao.listing_checks import ExpectedRow
     from store_manager.dao.scans import ScanPage
-    from store_manager.services.unique_resources import UniqueResource
+    from store_manager.services.unique.resources import UniqueResource
 
 
 @dataclass(frozen=True)

@@ -15,7 +15,7 @@ from store_manager.dao.listing_checks import ExpectedRow, ListingRow
 from store_manager.dao.scans import ScopedBucket
 from store_manager.models.claims import ACTIVE, DRAFT
 from store_manager.models.orders import STATUSES_LISTED_APART, VOID
-from store_manager.services.products import category_scopes
+from store_manager.services.catalogue.products import category_scopes
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterable, Iterator

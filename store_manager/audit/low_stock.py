@@ -12,8 +12,8 @@ from uuid import UUID
 from store_manager.audit.findings import Check, Code, Finding
 from store_manager.dao import products, scans, stocks
 from store_manager.models import Product
-from store_manager.services import low_stock
-from store_manager.services.products import is_on_sale
+from store_manager.services.catalogue.products import is_on_sale
+from store_manager.services.indexes import low_stock
 
 if TYPE_CHECKING:
     from collections.abc import Iterator

@@ -18,12 +18,15 @@ from store_manager.audit.order_numbers import find_unnumbered, missing_number
 from store_manager.dao import conditional, listing_checks, listings, scans
 from store_manager.dao import orders as order_rows
 from store_manager.dao import stocks as stock_rows
-from store_manager.models.orders import FULFILLED, STATUSES, VOID, Order
+from store_manager.models.handovers import RETURNED
+from store_manager.models.orders import FULFILLED, SALE_STATUSES, STATUSES, VOID, Order
 from store_manager.models.stocks import DONE, HELD, RELEASED
 from store_manager.models.stocks import FULFILLED as TAKEN
 from store_manager.models.stocks import VOID as VOIDED
-from store_manager.models.transfers import RETURNED
-from store_manager.services import access, recovery, reservations, rules
+from store_manager.money import line_total
+from store_manager.services.access import callers
+from store_manager.services.orders import recovery
+from store_manager.services.stock import reservations
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Iterator
@@ -82,9 +85,7 @@ class OrderCheck(Check[Order, UUID]):
         settled = [order for order in written if order.head.settled and not any(_find_missing_data(order))]
         correct = {order.head.order_id for order in settled if not any(_find_wrong_totals(order))}
         yield from (order.head.order_id for order in written if order.head.order_id not in correct)
-        yield from self._select_by_reservations(
-            [order for order in settled if order.head.status in rules.SALE_STATUSES]
-        )
+        yield from self._select_by_reservations([order for order in settled if order.head.status in SALE_STATUSES])
         listed = [order for order in settled if not order.was_refused]
         yield from (expected.key for expected in listing_checks.find_unlisted(_expected_listings(listed)))
         yield from find_unnumbered(order.head.order_id for order in listed)
@@ -134,7 +135,7 @@ class OrderCheck(Check[Order, UUID]):
             yield _finding(Code.ORDER_TOTAL_WRONG, order, text)
         if not head.settled:
             yield self._judge_unsettled(order)
-        elif head.status in rules.SALE_STATUSES:
+        elif head.status in SALE_STATUSES:
             yield from self._judge_operations(order)
         if head.settled and not order.was_refused:
             found = [find_missing(expected) for expected in _expected_listings([order])]
@@ -209,7 +210,7 @@ def _take_once(expected: Expected) -> None:
     """Take the units of a fulfilled order, or release them if a movement shows that they were taken before."""
     order_id, product_id = expected.order.head.order_id, expected.product_id
     left = _find_unmoved(product_id, {expected.operation_id: (order_id, expected.delta)})
-    (reservations.fulfil if left else reservations.release)(order_id, [product_id], access.caller_name())
+    (reservations.fulfil if left else reservations.release)(order_id, [product_id], callers.caller_name())
 
 
 def _find_unmoved(product_id: UUID, wanted: dict[UUID, tuple[UUID, int]]) -> list[tuple[UUID, int]]:
@@ -244,7 +245,7 @@ def _find_missing_data(order: Order) -> Iterator[str]:
 
 def _find_wrong_totals(order: Order) -> Iterator[str]:
     for line in order.lines:
-        if line.total != rules.line_total(line.unit_price, line.quantity):
+        if line.total != line_total(line.unit_price, line.quantity):
             yield f"the total of line {line.line} is {line.total}, not {line.quantity} x {line.unit_price}"
     total = sum((line.total for line in order.lines), Decimal(0))
     if total != order.head.order_total:

@@ -27,8 +27,10 @@ from store_manager.audit.words import MissingWordCheck, WordCheck
 from store_manager.dao.conditional import retry_until_answered
 from store_manager.database import context
 from store_manager.errors import StoreError
-from store_manager.services import access, products, users
-from store_manager.services.search import INDEXES
+from store_manager.services.access import callers
+from store_manager.services.catalogue import products
+from store_manager.services.customers import users
+from store_manager.services.indexes.search import INDEXES
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
@@ -104,7 +106,7 @@ def _repair(finding: Finding) -> Finding:
     if finding.repair is None or finding.severity is not Severity.WRONG:
         return finding
     try:
-        with context.deadline(REPAIR_TIMEOUT_S), access.as_service():
+        with context.deadline(REPAIR_TIMEOUT_S), callers.as_service():
             finding.repair()
             left = finding.inspect_again() if finding.inspect_again else []
     except StoreError as error:

@@ -7,8 +7,8 @@ from typing import TYPE_CHECKING, TypeAlias
 
 from store_manager.audit.findings import Check, Code, Finding
 from store_manager.dao import listings, scans
-from store_manager.services import sales_sums
-from store_manager.services.periods import Length
+from store_manager.services.indexes import sales_sums
+from store_manager.services.indexes.periods import Length
 
 if TYPE_CHECKING:
     from collections.abc import Iterator

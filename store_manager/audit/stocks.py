@@ -19,7 +19,9 @@ from store_manager.dao import scans
 from store_manager.dao import stocks as stock_rows
 from store_manager.models.orders import CANCELLED, REJECTED, VOID
 from store_manager.models.stocks import HEAD, HELD, NO_OPERATION
-from store_manager.services import access, recovery, reservations
+from store_manager.services.access import callers
+from store_manager.services.orders import recovery
+from store_manager.services.stock import reservations
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Iterator
@@ -90,7 +92,7 @@ class StockCheck(Check[UUID, UUID]):
         """
         recovery.finish_placing(order_id, pending_before=self.grace.start())
         if _why_dead(order_rows.find(order_id, serial=True), product_id, held):
-            reservations.release(order_id, [product_id], access.caller_name())
+            reservations.release(order_id, [product_id], callers.caller_name())
 
 
 def _why_dead(order: Order | None, product_id: UUID, held: StockRow) -> str:

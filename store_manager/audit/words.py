@@ -11,8 +11,8 @@ from store_manager.dao import scans, words
 from store_manager.dao.words import WordRow
 from store_manager.models import Product
 from store_manager.models.claims import ACTIVE
-from store_manager.services import clocks
-from store_manager.services.search import INDEXES, Index, beginnings_of
+from store_manager.services.common import clocks
+from store_manager.services.indexes.search import INDEXES, Index, beginnings_of
 
 if TYPE_CHECKING:
     from collections.abc import Iterator

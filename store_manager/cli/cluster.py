@@ -21,8 +21,8 @@ from store_manager.dao import conditional
 from store_manager.dao import repairs as repair_records
 from store_manager.database import connections
 from store_manager.errors import DatabaseUnavailable, OutcomeUnknown
-from store_manager.services import clocks
-from store_manager.services.repair_alarms import FULL, PAXOS
+from store_manager.services.common import clocks
+from store_manager.services.upkeep.repair_alarms import FULL, PAXOS
 from store_manager.settings import load
 
 if TYPE_CHECKING:

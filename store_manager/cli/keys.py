@@ -1,4 +1,4 @@
-"""`store-manager keys`: options and output. `store_manager.services.access_keys` does the work."""
+"""`store-manager keys`: options and output. `store_manager.services.access.keys` does the work."""
 
 from __future__ import annotations
 
@@ -15,7 +15,8 @@ from store_manager import logs
 from store_manager.app import roles_of
 from store_manager.controllers.keys import LINK_NEW
 from store_manager.database import connections
-from store_manager.services import access_keys, clocks
+from store_manager.services.access import keys as access_keys
+from store_manager.services.common import clocks
 from store_manager.settings import load
 
 if TYPE_CHECKING:

@@ -15,7 +15,7 @@ from typing import TYPE_CHECKING
 import click
 from rich.console import Console
 
-from store_manager import logs, readiness, server
+from store_manager import logs, readiness
 from store_manager.cluster import replication
 from store_manager.database import connections
 from store_manager.lab import jars, owners
@@ -23,7 +23,8 @@ from store_manager.lab.clusters import Cluster
 from store_manager.lab.errors import LabError
 from store_manager.lab.nodes import CQL_PORT, DATA_CENTER, MAX_NODES
 from store_manager.schema.syncs import describe_progress, sync
-from store_manager.services import samples
+from store_manager.server import main as server
+from store_manager.services.upkeep import samples
 from store_manager.settings import load
 
 if TYPE_CHECKING:

@@ -8,7 +8,7 @@ import click
 
 from store_manager import logs
 from store_manager.database import connections
-from store_manager.services import samples
+from store_manager.services.upkeep import samples
 from store_manager.settings import load
 
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import click
 
-from store_manager import server
+from store_manager.server import main as server
 from store_manager.settings import load
 
 

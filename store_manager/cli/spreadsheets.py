@@ -14,13 +14,17 @@ from rich.console import Console
 from rich.progress import BarColumn, MofNCompleteColumn, Progress, TextColumn, TimeRemainingColumn
 
 from store_manager import logs
-from store_manager.controllers.fields import DECIMAL_PLACES
 from store_manager.controllers.spreadsheets import check_line, read_lines
 from store_manager.database import connections
 from store_manager.errors import Contended, DatabaseUnavailable, KeyInUse
+from store_manager.http.fields import DECIMAL_PLACES
 from store_manager.models.batches import CHANGED, CREATED, REFUSED, UNCHANGED, UNKNOWN
-from store_manager.services import batches, products, stocks, texts, users
-from store_manager.services.currencies import decimal_places
+from store_manager.money import decimal_places
+from store_manager.services.batches import runs
+from store_manager.services.catalogue import products
+from store_manager.services.common import texts
+from store_manager.services.customers import users
+from store_manager.services.stock import balances
 from store_manager.settings import load
 from store_manager.spreadsheets import imports, reading, writing
 from store_manager.spreadsheets.columns import DELIVERY, KINDS, NAMES
@@ -31,8 +35,8 @@ if TYPE_CHECKING:
     from collections.abc import Callable, Iterator
     from typing import BinaryIO
 
-    from store_manager.services.batches import Batch
-    from store_manager.services.pages import Page
+    from store_manager.services.batches.runs import Batch
+    from store_manager.services.common.pages import Page
     from store_manager.settings import Settings
     from store_manager.spreadsheets.imports import Plan
     from store_manager.spreadsheets.reading import Line, Sheet
@@ -113,7 +117,7 @@ def import_(file: Path | None, *, preview: bool, undo: bool, yes: bool, show_all
         if not (undo and reference):
             raise click.UsageError("Name a file; `--undo` takes a --reference instead")
         with _connected(settings):
-            _take_back(reference)
+            _undo(reference)
         return
     hints = reading.Hints(
         kind=options["kind"],
@@ -129,7 +133,7 @@ def import_(file: Path | None, *, preview: bool, undo: bool, yes: bool, show_all
         reference = reference or imports.reference_of(sheet, file.name)
         if undo:
             with _connected(settings):
-                _take_back(reference)
+                _undo(reference)
             return
         shown = sheet.rows if show_all else SHOWN
         _describe(sheet, file.name, shown)
@@ -229,11 +233,11 @@ class _Importer:
         end = time.monotonic() + PATIENCE_S
         while True:
             try:
-                batch = batches.run(
+                batch = runs.run(
                     kind,
                     given,
                     reference=self._plan.reference,
-                    key=None if preview else batches.key_of(kind, self._plan.key_of(piece)),
+                    key=None if preview else runs.key_of(kind, self._plan.key_of(piece)),
                     preview=preview,
                     currency=self._currency,
                 )
@@ -252,7 +256,7 @@ class _Importer:
                 out.print(f"  {_describe_outcome(self._sheet, line, done)}", markup=False)
 
 
-def _describe_outcome(sheet: Sheet, line: Line, done: batches.Line) -> str:
+def _describe_outcome(sheet: Sheet, line: Line, done: runs.Line) -> str:
     name = next(str(line.values[key]) for key in sheet.kind.keys if key in line.values)
     if done.problem is not None:
         errors = done.problem.details.get("errors") or [{"param": sheet.kind.keys[0]}]
@@ -272,7 +276,7 @@ def _show(value: Any) -> str:
     return "(none)" if value is None else str(value)
 
 
-def _take_back(reference: str) -> None:
+def _undo(reference: str) -> None:
     """Take back all batches with a reference, the newest first."""
     heads = list(imports.find_batches(reference))
     if not heads:
@@ -280,7 +284,7 @@ def _take_back(reference: str) -> None:
     counts: Counter[str] = Counter()
     with _progress("Taking back", len(heads)) as advance:
         for head in heads:
-            batch = _take_back_one(head.batch_id)
+            batch = _undo_one(head.batch_id)
             for line in batch.lines:
                 if line.taken_back is not None:
                     counts[line.taken_back] += 1
@@ -291,17 +295,17 @@ def _take_back(reference: str) -> None:
     raise SystemExit(bool(counts[REFUSED] or counts[UNKNOWN]))
 
 
-def _name_of(line: batches.Line) -> str:
+def _name_of(line: runs.Line) -> str:
     """Return the SKU of the product of a line; without a product that is on sale, the id."""
     found = products.find_named([{"product_id": line.product_id}])[0] if line.product_id else []
     return found[0].sku if found else str(line.product_id or line.user_id)
 
 
-def _take_back_one(batch_id: Any) -> Batch:
+def _undo_one(batch_id: Any) -> Batch:
     end = time.monotonic() + PATIENCE_S
     while True:
         try:
-            return batches.take_back(batch_id)
+            return runs.undo(batch_id)
         except (Contended, DatabaseUnavailable):
             if time.monotonic() > end:
                 raise
@@ -339,7 +343,7 @@ def _read_products() -> Iterator[list[Value]]:
 
 
 def _read_stock() -> Iterator[list[Value]]:
-    for one in _read_all(stocks.overview):
+    for one in _read_all(balances.overview):
         units = one.stock.on_hand if one.counted else None
         yield [one.product.sku, one.product.barcode, one.product.name, units]
 

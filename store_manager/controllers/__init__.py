@@ -1,1 +1,1 @@
-"""The API over HTTP: one Flask-RESTX namespace for each noun, and what they share. HTTP in, HTTP out, no rule."""
+"""The API's resources: one Flask-RESTX namespace for each noun. HTTP in, HTTP out, no business rule."""

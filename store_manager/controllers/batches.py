@@ -1,4 +1,4 @@
-"""`/batches`: many changes by one call. The use cases are in `store_manager.services.batches`."""
+"""`/batches`: many changes by one call. The use cases are in `store_manager.services.batches.runs`."""
 
 from __future__ import annotations
 
@@ -7,9 +7,10 @@ from typing import TYPE_CHECKING, Any, ClassVar
 from flask_restx import Namespace
 from flask_restx import fields as restx
 
-from store_manager.controllers import problems
-from store_manager.controllers.contexts import store
-from store_manager.controllers.fields import (
+from store_manager.errors import BatchNotFound, FieldError, RequestInvalid
+from store_manager.http import problems
+from store_manager.http.contexts import store
+from store_manager.http.fields import (
     Convert,
     FlagField,
     IdField,
@@ -18,7 +19,7 @@ from store_manager.controllers.fields import (
     TextField,
     WholeField,
 )
-from store_manager.controllers.operations import (
+from store_manager.http.operations import (
     READS_OTHER,
     Answer,
     Contract,
@@ -27,8 +28,8 @@ from store_manager.controllers.operations import (
     operation,
     path_id,
 )
-from store_manager.controllers.pages import page_of, page_query
-from store_manager.controllers.representations import (
+from store_manager.http.pagination import page_of, page_query
+from store_manager.http.representations import (
     Fields,
     Input,
     Query,
@@ -38,7 +39,6 @@ from store_manager.controllers.representations import (
     given_field,
     shown_fields,
 )
-from store_manager.errors import BatchNotFound, FieldError, RequestInvalid
 from store_manager.models import BatchLine, LedgerMovement, Product, User
 from store_manager.models.base import MAX_QUANTITY
 from store_manager.models.batches import (
@@ -54,16 +54,16 @@ from store_manager.models.batches import (
     UNCHANGED,
     UNKNOWN,
 )
-from store_manager.services import batches
-from store_manager.services.roles import CLERK, MANAGER
+from store_manager.services.access.roles import CLERK, MANAGER
+from store_manager.services.batches import runs
 
 if TYPE_CHECKING:
     from uuid import UUID
 
     from flask import Response
 
-    from store_manager.services.batches import Problem
-    from store_manager.services.idempotency_keys import IdempotencyKey
+    from store_manager.services.batches.runs import Problem
+    from store_manager.services.common.idempotency_keys import IdempotencyKey
 
 ns = Namespace("batches", description="Many changes by one call, such as a delivery")
 
@@ -231,7 +231,7 @@ def _contract(name: str, body: Input, needs: str) -> Contract:
 def _run(
     kind: str, body: dict[str, Any], query: dict[str, Any], key: IdempotencyKey | None, currency: str = ""
 ) -> Response:
-    batch = batches.run(
+    batch = runs.run(
         kind,
         body["lines"],
         reference=body.get("reference"),
@@ -243,7 +243,7 @@ def _run(
     return _answer(batch)
 
 
-def _answer(batch: batches.Batch) -> Response:
+def _answer(batch: runs.Batch) -> Response:
     if batch.head.batch_id is None:
         return answer(BATCH, batch)
     return answer(BATCH, batch, status=207, location=f"/batches/{batch.head.batch_id}")
@@ -284,7 +284,7 @@ class PriceBatches(StoreResource):
             raise RequestInvalid("Give either lines, or a category.", [FieldError(name, message) for name in wrong])
         if "lines" in body:
             return _run(PRICES, body, query, key)
-        return _answer(batches.reprice(**{"key": key, **query, **body}))
+        return _answer(runs.reprice(**{"key": key, **query, **body}))
 
 
 @ns.route("/adjustments")
@@ -346,7 +346,7 @@ class Batches(StoreResource):
 
         They are kept for 400 days.
         """
-        return answer(BATCH_PAGE, batches.find_page(**query))
+        return answer(BATCH_PAGE, runs.find_page(**query))
 
 
 @ns.route("/<batch_id>")
@@ -362,7 +362,7 @@ class OneBatch(StoreResource):
     )
     def get(self, batch_id: UUID) -> Response:
         """Read a batch with its lines."""
-        return answer(BATCH, batches.get(batch_id))
+        return answer(BATCH, runs.get(batch_id))
 
     @operation(
         ns,
@@ -380,4 +380,4 @@ class OneBatch(StoreResource):
         Stock gets the opposite movement. A price or another value is set back if nobody has changed it since. A new
         product is retired, a new customer deleted. Sent again, the call finishes what is left.
         """
-        return answer(BATCH, batches.take_back(batch_id), status=207)
+        return answer(BATCH, runs.undo(batch_id), status=207)

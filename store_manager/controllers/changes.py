@@ -1,4 +1,4 @@
-"""`/changes`: who did what. The use case is in `store_manager.services.changes`."""
+"""`/changes`: who did what. The use case is in `store_manager.services.indexes.changes`."""
 
 from __future__ import annotations
 
@@ -6,15 +6,15 @@ from typing import TYPE_CHECKING, Any
 
 from flask_restx import Namespace
 
-from store_manager.controllers.contexts import store
-from store_manager.controllers.fields import DayField, IdField, TextField, TimeField
-from store_manager.controllers.operations import READS_OTHER, Answer, Contract, StoreResource, answer, operation
-from store_manager.controllers.pages import page_of, page_query
-from store_manager.controllers.representations import Representation, shown_fields
+from store_manager.http.contexts import store
+from store_manager.http.fields import DayField, IdField, TextField, TimeField
+from store_manager.http.operations import READS_OTHER, Answer, Contract, StoreResource, answer, operation
+from store_manager.http.pagination import page_of, page_query
+from store_manager.http.representations import Representation, shown_fields
 from store_manager.models.changes import KINDS, Change
-from store_manager.services import changes
-from store_manager.services.clocks import bounds_of_day
-from store_manager.services.roles import MANAGER
+from store_manager.services.access.roles import MANAGER
+from store_manager.services.common.clocks import bounds_of_day
+from store_manager.services.indexes import changes
 
 if TYPE_CHECKING:
     from flask import Response

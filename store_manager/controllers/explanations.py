@@ -7,12 +7,12 @@ from typing import TYPE_CHECKING
 
 from flask_restx import Namespace
 
-from store_manager.controllers.fields import TextField, WholeField
-from store_manager.controllers.operations import Answer, Contract, StoreResource, answer, operation
-from store_manager.controllers.problems import PROBLEM_TYPES, ProblemType
-from store_manager.controllers.representations import Representation
 from store_manager.errors import NotFound
-from store_manager.services.roles import NO_KEY
+from store_manager.http.fields import TextField, WholeField
+from store_manager.http.operations import Answer, Contract, StoreResource, answer, operation
+from store_manager.http.problems import PROBLEM_TYPES, ProblemType
+from store_manager.http.representations import Representation
+from store_manager.services.access.roles import NO_KEY
 
 if TYPE_CHECKING:
     from flask import Response

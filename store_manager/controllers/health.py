@@ -11,14 +11,14 @@ from flask_restx import fields as restx
 
 from store_manager import __version__, metrics
 from store_manager.builds import describe_build
-from store_manager.controllers.contexts import store
-from store_manager.controllers.fields import FlagField, NumberField, TextField
-from store_manager.controllers.operations import Answer, Contract, StoreResource, answer, operation
-from store_manager.controllers.representations import Representation
 from store_manager.database.health import Availability, Coverage
 from store_manager.errors import DatabaseUnavailable, SchemaBehind, StoreError
-from store_manager.services import repair_alarms
-from store_manager.services.roles import MONITOR, NO_KEY
+from store_manager.http.contexts import store
+from store_manager.http.fields import FlagField, NumberField, TextField
+from store_manager.http.operations import Answer, Contract, StoreResource, answer, operation
+from store_manager.http.representations import Representation
+from store_manager.services.access.roles import MONITOR, NO_KEY
+from store_manager.services.upkeep import repair_alarms
 
 if TYPE_CHECKING:
     from collections.abc import Mapping

@@ -1,4 +1,4 @@
-"""`/keys`: the access keys. The use cases are in `store_manager.services.access_keys`."""
+"""`/keys`: the access keys. The use cases are in `store_manager.services.access.keys`."""
 
 from __future__ import annotations
 
@@ -9,16 +9,16 @@ from flask import request
 from flask_restx import Namespace
 from flask_restx import fields as restx
 
-from store_manager.controllers.access import require_grantable
-from store_manager.controllers.contexts import store
-from store_manager.controllers.fields import TextField, WholeField
-from store_manager.controllers.operations import Answer, Contract, StoreResource, answer, nothing, operation, path_id
-from store_manager.controllers.proxies import locate
-from store_manager.controllers.representations import Input, Representation, fields_on_create, shown_fields
 from store_manager.errors import AccessKeyLimit, AccessKeyNotFound, Conflict
+from store_manager.http.access import require_grantable
+from store_manager.http.contexts import store
+from store_manager.http.fields import TextField, WholeField
+from store_manager.http.operations import Answer, Contract, StoreResource, answer, nothing, operation, path_id
+from store_manager.http.proxies import locate
+from store_manager.http.representations import Input, Representation, fields_on_create, shown_fields
 from store_manager.models import AccessKey
-from store_manager.services import access_keys
-from store_manager.services.roles import OWNER
+from store_manager.services.access import keys
+from store_manager.services.access.roles import OWNER
 
 if TYPE_CHECKING:
     from uuid import UUID
@@ -54,9 +54,9 @@ ACCESS_KEY_NEW = Input(
         **fields_on_create(AccessKey),
         "days": WholeField(
             description="After how many days it ends",
-            limits={"minimum": 1, "maximum": access_keys.MAX_DAYS},
-            default=access_keys.DEFAULT_DAYS,
-            example=access_keys.DEFAULT_DAYS,
+            limits={"minimum": 1, "maximum": keys.MAX_DAYS},
+            default=keys.DEFAULT_DAYS,
+            example=keys.DEFAULT_DAYS,
         ),
     },
 )
@@ -98,7 +98,7 @@ class Keys(StoreResource):
     @operation(ns, Contract("list_keys", {200: Answer("The keys, without their secrets", ACCESS_KEYS)}, needs=OWNER))
     def get(self) -> Response:
         """List the access keys, the signed-in browsers and the open links."""
-        return answer(ACCESS_KEYS, _Listed(access_keys.list_all()))
+        return answer(ACCESS_KEYS, _Listed(keys.list_all()))
 
     @operation(
         ns,
@@ -118,7 +118,7 @@ class Keys(StoreResource):
         than their own. A name has two keys at most, so that a program can change its key without a gap.
         """
         require_grantable(body["role"])
-        new = access_keys.create(**body)
+        new = keys.create(**body)
         store().keys.read_if_possible()
         return answer(ACCESS_KEY_SECRET, new, status=201)
 
@@ -144,9 +144,9 @@ class Links(StoreResource):
         Open it there within 15 minutes, or scan its QR code. It leads to the host by which you call the store.
         """
         require_grantable(body["role"])
-        new = access_keys.create_link(**body)
+        new = keys.create_link(**body)
         store().keys.read_if_possible()
-        return answer(LINK, _Link(new.key, access_keys.url_of(new, f"{request.host_url[:-1]}{locate('')}")), status=201)
+        return answer(LINK, _Link(new.key, keys.url_of(new, f"{request.host_url[:-1]}{locate('')}")), status=201)
 
 
 @ns.route("/<key_id>")
@@ -166,9 +166,9 @@ class OneKey(StoreResource):
     )
     def delete(self, key_id: UUID) -> Response:
         """Revoke an access key, or end the session of a signed-in browser, within seconds."""
-        key = access_keys.get(key_id)
+        key = keys.get(key_id)
         if key.role in store().roles:  # that of a role that the settings no longer have is of no use to anybody
             require_grantable(key.role)
-        access_keys.revoke(key)
+        keys.revoke(key)
         store().keys.read_if_possible()
         return nothing()

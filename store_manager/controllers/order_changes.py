@@ -6,24 +6,25 @@ from typing import TYPE_CHECKING, Any
 
 from flask_restx import fields as restx
 
-from store_manager.controllers.fields import FlagField, MoneyField, TextField
-from store_manager.controllers.operations import Answer, Contract, StoreResource, answer, operation, path_id
 from store_manager.controllers.orders import MAX_LINES, ORDER, ORDER_NEW, ns
-from store_manager.controllers.representations import Input, given_field
 from store_manager.errors import OrderNotFound, OrderStateConflict, ReferenceInvalid, StockShort
+from store_manager.http.fields import FlagField, MoneyField, TextField
+from store_manager.http.operations import Answer, Contract, StoreResource, answer, operation, path_id
+from store_manager.http.representations import Input, given_field
 from store_manager.models import OrderRow
 from store_manager.models.base import MAX_QUANTITY
-from store_manager.services import order_items, transfers
-from store_manager.services.placing import Item
-from store_manager.services.roles import CLERK, MANAGER
-from store_manager.services.transfers import ReturnedItem
+from store_manager.services.access.roles import CLERK, MANAGER
+from store_manager.services.orders import handovers
+from store_manager.services.orders import items as order_items
+from store_manager.services.orders.handovers import ReturnedItem
+from store_manager.services.orders.placing import Item
 
 if TYPE_CHECKING:
     from uuid import UUID
 
     from flask import Response
 
-    from store_manager.services.idempotency_keys import IdempotencyKey
+    from store_manager.services.common.idempotency_keys import IdempotencyKey
 
 __all__ = ["ns"]  # the namespace of all calls on orders, these included
 
@@ -110,7 +111,7 @@ class Returns(StoreResource):
         Never more than were handed over and not returned yet. The store does not pay anybody: it records the refund.
         Sales reports take both off the day of the order.
         """
-        order = transfers.take_back(
+        order = handovers.return_items(
             order_id,
             [ReturnedItem(**item) for item in body["items"]],
             refund=body.get("refund"),

@@ -1,4 +1,4 @@
-"""`/orders`: orders, their payment and fulfilment. The use cases are in `store_manager.services.orders`."""
+"""`/orders`: orders, their payment and fulfilment. The use cases are in `store_manager.services.orders.lifecycle`."""
 
 from __future__ import annotations
 
@@ -7,10 +7,11 @@ from typing import TYPE_CHECKING, Any
 from flask_restx import Namespace
 from flask_restx import fields as restx
 
-from store_manager.controllers import requests
-from store_manager.controllers.access import require_price_change
-from store_manager.controllers.contexts import store
-from store_manager.controllers.fields import (
+from store_manager.errors import OrderGivenUp, OrderNotFound, OrderStateConflict, ReferenceInvalid, StockShort
+from store_manager.http import requests
+from store_manager.http.access import require_price_change
+from store_manager.http.contexts import store
+from store_manager.http.fields import (
     DayField,
     FlagField,
     IdField,
@@ -20,7 +21,7 @@ from store_manager.controllers.fields import (
     TimeField,
     WholeField,
 )
-from store_manager.controllers.operations import (
+from store_manager.http.operations import (
     READS_OTHER,
     Answer,
     Contract,
@@ -29,8 +30,8 @@ from store_manager.controllers.operations import (
     operation,
     path_id,
 )
-from store_manager.controllers.pages import page_of, page_query
-from store_manager.controllers.representations import (
+from store_manager.http.pagination import page_of, page_query
+from store_manager.http.representations import (
     Input,
     Representation,
     fields_on_change,
@@ -38,21 +39,20 @@ from store_manager.controllers.representations import (
     given_field,
     shown_fields,
 )
-from store_manager.errors import OrderGivenUp, OrderNotFound, OrderStateConflict, ReferenceInvalid, StockShort
 from store_manager.models import OrderRow, Product
 from store_manager.models.base import MAX_QUANTITY
 from store_manager.models.orders import CONFIRMED, STATUSES
-from store_manager.services import orders, placing, transfers
-from store_manager.services.clocks import bounds_of_day
-from store_manager.services.placing import Item
-from store_manager.services.roles import CLERK, MANAGER
+from store_manager.services.access.roles import CLERK, MANAGER
+from store_manager.services.common.clocks import bounds_of_day
+from store_manager.services.orders import handovers, lifecycle, placing
+from store_manager.services.orders.placing import Item
 
 if TYPE_CHECKING:
     from uuid import UUID
 
     from flask import Response
 
-    from store_manager.services.idempotency_keys import IdempotencyKey
+    from store_manager.services.common.idempotency_keys import IdempotencyKey
 
 MAX_LINES = 100
 
@@ -237,7 +237,7 @@ class Orders(StoreResource):
         """
         day, sort = query.pop("day"), query.pop("sort")
         placed = bounds_of_day(day, store().settings.timezone) if day else None
-        return answer(ORDER_PAGE, orders.find_page(placed=placed, oldest_first=sort == OLDEST, **query))
+        return answer(ORDER_PAGE, lifecycle.find_page(placed=placed, oldest_first=sort == OLDEST, **query))
 
 
 @ns.route("/<order_id>")
@@ -253,7 +253,7 @@ class OneOrder(StoreResource):
     )
     def get(self, order_id: UUID) -> Response:
         """Read an order."""
-        return answer(ORDER, orders.get(order_id))
+        return answer(ORDER, lifecycle.get(order_id))
 
     @operation(
         ns,
@@ -272,7 +272,7 @@ class OneOrder(StoreResource):
 
         Fields that are left out do not change; null clears one.
         """
-        return answer(ORDER, orders.change(order_id, body, version))
+        return answer(ORDER, lifecycle.change(order_id, body, version))
 
     @operation(
         ns,
@@ -290,7 +290,7 @@ class OneOrder(StoreResource):
 
         An order that is already cancelled is returned as it is. A fulfilled order can't be cancelled.
         """
-        return answer(ORDER, orders.cancel(order_id, version))
+        return answer(ORDER, lifecycle.cancel(order_id, version))
 
 
 @ns.route("/<order_id>/repeat")
@@ -343,7 +343,7 @@ class Payment(StoreResource):
         The store does not contact any bank. The body is optional.
         """
         method, reference = body.get("payment_method"), body.get("payment_reference")
-        return answer(ORDER, orders.pay(order_id, method, reference, version, key))
+        return answer(ORDER, lifecycle.pay(order_id, method, reference, version, key))
 
 
 @ns.route("/<order_id>/fulfilment")
@@ -372,7 +372,7 @@ class Fulfilment(StoreResource):
         """
         if "items" in body:
             items = [Item(**item) for item in body["items"]]
-            return answer(ORDER, transfers.hand_over(order_id, items, version, key))
+            return answer(ORDER, handovers.hand_over(order_id, items, version, key))
         if key is not None:  # the first call may have been sent to an older version, which took no body
             key.digest = requests.digest_of(None)
-        return answer(ORDER, orders.fulfil(order_id, version, key))
+        return answer(ORDER, lifecycle.fulfil(order_id, version, key))

@@ -1,4 +1,4 @@
-"""`/products`: the products of the store. The use cases are in `store_manager.services.products`."""
+"""`/products`: the products of the store. The use cases are in `store_manager.services.catalogue.products`."""
 
 from __future__ import annotations
 
@@ -6,8 +6,9 @@ from typing import TYPE_CHECKING, Any
 
 from flask_restx import Namespace
 
-from store_manager.controllers.contexts import store
-from store_manager.controllers.operations import (
+from store_manager.errors import BarcodeTaken, ProductNotFound, SkuTaken
+from store_manager.http.contexts import store
+from store_manager.http.operations import (
     READS_CATALOGUE,
     Answer,
     Contract,
@@ -17,8 +18,8 @@ from store_manager.controllers.operations import (
     operation,
     path_id,
 )
-from store_manager.controllers.pages import page_of, page_query, search_field
-from store_manager.controllers.representations import (
+from store_manager.http.pagination import page_of, page_query, search_field
+from store_manager.http.representations import (
     Input,
     Representation,
     fields_on_change,
@@ -26,17 +27,16 @@ from store_manager.controllers.representations import (
     given_field,
     shown_fields,
 )
-from store_manager.errors import BarcodeTaken, ProductNotFound, SkuTaken
 from store_manager.models import Product
-from store_manager.services import products
-from store_manager.services.roles import MANAGER, VIEWER
+from store_manager.services.access.roles import MANAGER, VIEWER
+from store_manager.services.catalogue import products
 
 if TYPE_CHECKING:
     from uuid import UUID
 
     from flask import Response
 
-    from store_manager.services.idempotency_keys import IdempotencyKey
+    from store_manager.services.common.idempotency_keys import IdempotencyKey
 
 ns = Namespace("products", description="The products of the store")
 

@@ -1,4 +1,4 @@
-"""`/orders/reports`: sales reports. The use cases are in `store_manager.services.reports`."""
+"""`/orders/reports`: sales reports. The use cases are in `store_manager.services.reports.sales`."""
 
 from __future__ import annotations
 
@@ -9,15 +9,16 @@ from typing import TYPE_CHECKING, Any
 from flask_restx import Namespace
 from flask_restx import fields as restx
 
-from store_manager.controllers.contexts import store
-from store_manager.controllers.fields import DayField, IdField, MoneyField, TextField, WholeField
-from store_manager.controllers.operations import READS_REPORT, Answer, Contract, StoreResource, answer, operation
-from store_manager.controllers.pages import limit_field
-from store_manager.controllers.representations import Query, Representation
 from store_manager.errors import ReportNotReady
-from store_manager.services import clocks, reports, takings
-from store_manager.services.reports import DayRange
-from store_manager.services.roles import MANAGER
+from store_manager.http.contexts import store
+from store_manager.http.fields import DayField, IdField, MoneyField, TextField, WholeField
+from store_manager.http.operations import READS_REPORT, Answer, Contract, StoreResource, answer, operation
+from store_manager.http.pagination import limit_field
+from store_manager.http.representations import Query, Representation
+from store_manager.services.access.roles import MANAGER
+from store_manager.services.common import clocks
+from store_manager.services.reports import sales, takings
+from store_manager.services.reports.sales import DayRange
 
 if TYPE_CHECKING:
     from flask import Response
@@ -166,7 +167,7 @@ class SalesByDayReport(StoreResource):
         Confirmed, paid and fulfilled orders count. Days without any are left out.
         """
         days = _days_of(query)
-        return _answer_report(SALES_BY_DAY, days, reports.sum_by_day(days))
+        return _answer_report(SALES_BY_DAY, days, sales.sum_by_day(days))
 
 
 @ns.route("/best-sellers")
@@ -190,7 +191,7 @@ class BestSellersReport(StoreResource):
         Confirmed, paid and fulfilled orders count.
         """
         days = _days_of(query)
-        return _answer_report(BEST_SELLERS, days, reports.find_best_sellers(days, limit=query["limit"]))
+        return _answer_report(BEST_SELLERS, days, sales.find_best_sellers(days, limit=query["limit"]))
 
 
 @ns.route("/highest-spenders")
@@ -214,7 +215,7 @@ class HighestSpendersReport(StoreResource):
         Confirmed, paid and fulfilled orders count.
         """
         days = _days_of(query)
-        return _answer_report(HIGHEST_SPENDERS, days, reports.find_highest_spenders(days, limit=query["limit"]))
+        return _answer_report(HIGHEST_SPENDERS, days, sales.find_highest_spenders(days, limit=query["limit"]))
 
 
 @ns.route("/takings")

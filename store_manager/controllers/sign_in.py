@@ -9,17 +9,17 @@ from flask import request
 from flask_restx import Namespace
 from flask_restx import fields as restx
 
-from store_manager.controllers import access as entrance
-from store_manager.controllers.contexts import store
-from store_manager.controllers.fields import TextField
-from store_manager.controllers.html import Page
-from store_manager.controllers.operations import Answer, Contract, StoreResource, answer, nothing, operation
-from store_manager.controllers.problems import OriginNotAllowed
-from store_manager.controllers.representations import Input, Representation
 from store_manager.errors import AccessKeyNeeded, SignInLinkSpent
+from store_manager.http import access as entrance
+from store_manager.http.contexts import store
+from store_manager.http.fields import TextField
+from store_manager.http.html import Page
+from store_manager.http.operations import Answer, Contract, StoreResource, answer, nothing, operation
+from store_manager.http.problems import OriginNotAllowed
+from store_manager.http.representations import Input, Representation
 from store_manager.models.access_keys import LINK, SESSION
-from store_manager.services import access, access_keys
-from store_manager.services.roles import EVERY_ROLE, NO_KEY, OWNER
+from store_manager.services.access import callers, keys
+from store_manager.services.access.roles import EVERY_ROLE, NO_KEY, OWNER
 
 if TYPE_CHECKING:
     from flask import Flask, Response
@@ -58,7 +58,7 @@ class _Shown:
     roles: list[str]
 
 
-def _show(caller: access.Caller | None) -> _Shown:
+def _show(caller: callers.Caller | None) -> _Shown:
     roles = store().roles
     own = roles.get(OWNER if caller is None else caller.role, frozenset())
     given = [role for role, operations in roles.items() if operations <= own]
@@ -75,7 +75,7 @@ class Session(StoreResource):
     )
     def get(self) -> Response:
         """Show who calls, and what they may do."""
-        return answer(SESSION_SHOWN, _show(access.caller()))
+        return answer(SESSION_SHOWN, _show(callers.caller()))
 
     @operation(
         ns,
@@ -99,12 +99,12 @@ class Session(StoreResource):
         try:
             link = context.keys.identify(body["code"], LINK)
         except AccessKeyNeeded as error:
-            raise access_keys.sign_in_link_spent_error() from error
+            raise keys.sign_in_link_spent_error() from error
         hours = context.settings.store_session_hours
-        new = access_keys.sign_in(link.key_id, hours)
+        new = keys.sign_in(link.key_id, hours)
         former_id = entrance.find_session()
         if former_id is not None:
-            access_keys.end_former_session(former_id)
+            keys.end_former_session(former_id)
         context.keys.read_if_possible()
         response = answer(SESSION_SHOWN, _show(link), status=201)
         response.set_cookie(
@@ -120,11 +120,11 @@ class Session(StoreResource):
     @operation(ns, Contract("sign_out", {204: Answer("The session has ended")}, needs=EVERY_ROLE, writes=True))
     def delete(self) -> Response:
         """End the session of this browser. An access key that a program sends stays."""
-        caller = access.caller()
+        caller = callers.caller()
         if caller is not None:
-            key = access_keys.get(caller.key_id)
+            key = keys.get(caller.key_id)
             if key.kind == SESSION:
-                access_keys.revoke(key)
+                keys.revoke(key)
                 store().keys.read_if_possible()
         response = nothing()
         response.delete_cookie(entrance.cookie_name(), secure=request.is_secure, httponly=True, samesite="Strict")

@@ -16,15 +16,15 @@ from store_manager.controllers.batches import (
     PRICE_BATCH,
     PRODUCT_BATCH,
 )
-from store_manager.controllers.contexts import store
-from store_manager.controllers.fields import ObjectField, TextField, WholeField
-from store_manager.controllers.html import Page
-from store_manager.controllers.operations import Answer, Contract, StoreResource, answer, operation
-from store_manager.controllers.representations import Query, Representation, given_field
 from store_manager.errors import ReferenceTaken, SpreadsheetUnreadable
+from store_manager.http.contexts import store
+from store_manager.http.fields import ObjectField, TextField, WholeField
+from store_manager.http.html import Page
+from store_manager.http.operations import Answer, Contract, StoreResource, answer, operation
+from store_manager.http.representations import Query, Representation, given_field
 from store_manager.models import BatchLine
 from store_manager.models.batches import ADJUSTMENTS, COUNTS, CUSTOMERS, KINDS, MAX_LINES, PRICES, PRODUCTS
-from store_manager.services.roles import CLERK
+from store_manager.services.access.roles import CLERK
 from store_manager.spreadsheets import columns, imports, reading
 from store_manager.spreadsheets.encodings import ENCODINGS
 from store_manager.spreadsheets.faults import LANGUAGES
@@ -35,8 +35,8 @@ if TYPE_CHECKING:
 
     from flask import Flask, Response
 
-    from store_manager.controllers.representations import Input
     from store_manager.errors import FieldError
+    from store_manager.http.representations import Input
     from store_manager.spreadsheets.imports import Plan
     from store_manager.spreadsheets.reading import Sheet
 

@@ -1,4 +1,4 @@
-"""`/stocks`: the stock of each product. The use cases are in `store_manager.services.stocks`."""
+"""`/stocks`: the stock of each product. The use cases are in `store_manager.services.stock.balances`."""
 
 from __future__ import annotations
 
@@ -7,25 +7,6 @@ from typing import TYPE_CHECKING, Any
 
 from flask_restx import Namespace
 
-from store_manager.controllers.fields import FlagField, WholeField
-from store_manager.controllers.operations import (
-    READS_STOCK,
-    Answer,
-    Contract,
-    StoreResource,
-    answer,
-    operation,
-    path_id,
-)
-from store_manager.controllers.pages import page_of, page_query
-from store_manager.controllers.representations import (
-    Fields,
-    Input,
-    Representation,
-    fields_on_create,
-    given_field,
-    shown_fields,
-)
 from store_manager.errors import (
     CountBelowReserved,
     ProductNotFound,
@@ -34,11 +15,30 @@ from store_manager.errors import (
     StockNotFound,
     StockShort,
 )
+from store_manager.http.fields import FlagField, WholeField
+from store_manager.http.operations import (
+    READS_STOCK,
+    Answer,
+    Contract,
+    StoreResource,
+    answer,
+    operation,
+    path_id,
+)
+from store_manager.http.pagination import page_of, page_query
+from store_manager.http.representations import (
+    Fields,
+    Input,
+    Representation,
+    fields_on_create,
+    given_field,
+    shown_fields,
+)
 from store_manager.models import LedgerMovement, Product, Stock
 from store_manager.models.base import MAX_QUANTITY
-from store_manager.services import stocks
-from store_manager.services.low_stock import DEFAULT_LOW
-from store_manager.services.roles import CLERK, MANAGER, VIEWER
+from store_manager.services.access.roles import CLERK, MANAGER, VIEWER
+from store_manager.services.indexes.low_stock import DEFAULT_LOW
+from store_manager.services.stock import balances
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
@@ -46,7 +46,7 @@ if TYPE_CHECKING:
 
     from flask import Response
 
-    from store_manager.services.idempotency_keys import IdempotencyKey
+    from store_manager.services.common.idempotency_keys import IdempotencyKey
 
 ns = Namespace("stocks", description="Units on hand, reserved and available, and their movements")
 
@@ -133,7 +133,7 @@ class Stocks(StoreResource):
 
         The same as `PUT /stocks/{product_id}`, with the product in the body.
         """
-        return _answer_count(*stocks.count(body["product_id"], body["on_hand"], version, key))
+        return _answer_count(*balances.count(body["product_id"], body["on_hand"], version, key))
 
     @operation(
         ns,
@@ -147,7 +147,7 @@ class Stocks(StoreResource):
     )
     def get(self, query: dict[str, Any]) -> Response:
         """List the stocks, newest product first, without products that were never counted."""
-        return answer(STOCK_PAGE, stocks.find_page(**query))
+        return answer(STOCK_PAGE, balances.find_page(**query))
 
 
 @ns.route("/<product_id>")
@@ -163,7 +163,7 @@ class OneStock(StoreResource):
     )
     def get(self, product_id: UUID) -> Response:
         """Read the stock of a product."""
-        return answer(STOCK, stocks.get(product_id))
+        return answer(STOCK, balances.get(product_id))
 
     @operation(
         ns,
@@ -187,7 +187,7 @@ class OneStock(StoreResource):
         They can't be fewer than open orders have reserved.
         """
         with _product_of_the_path():
-            return _answer_count(*stocks.count(product_id, body["on_hand"], version))
+            return _answer_count(*balances.count(product_id, body["on_hand"], version))
 
 
 @ns.route("/<product_id>/adjustments")
@@ -214,7 +214,7 @@ class Adjustments(StoreResource):
         An adjustment that would leave fewer units than open orders have reserved is refused.
         """
         with _product_of_the_path():
-            movement = stocks.adjust(product_id, body, version, key)
+            movement = balances.adjust(product_id, body, version, key)
         return answer(MOVEMENT, movement, status=201)
 
 
@@ -236,7 +236,7 @@ class Movements(StoreResource):
     )
     def get(self, product_id: UUID, query: dict[str, Any]) -> Response:
         """List the movements of a stock, newest first; their sums are the units on hand and reserved."""
-        return answer(MOVEMENT_PAGE, stocks.find_movements(product_id, **query))
+        return answer(MOVEMENT_PAGE, balances.find_movements(product_id, **query))
 
 
 @ns.route("/reports/overview-stocks")
@@ -255,7 +255,7 @@ class StockOverview(StoreResource):
     )
     def get(self, query: dict[str, Any]) -> Response:
         """Show products with their stock, newest first, including those that were never counted."""
-        return answer(STOCK_LINE_PAGE, stocks.overview(**query))
+        return answer(STOCK_LINE_PAGE, balances.overview(**query))
 
 
 @ns.route("/reports/low-stock")
@@ -274,4 +274,4 @@ class LowStock(StoreResource):
     )
     def get(self, query: dict[str, Any]) -> Response:
         """Show the products with few available units, newest first, including those that were never counted."""
-        return answer(STOCK_LINE_PAGE, stocks.find_low(**query))
+        return answer(STOCK_LINE_PAGE, balances.find_low(**query))

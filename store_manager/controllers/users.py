@@ -1,4 +1,4 @@
-"""`/users`: the customers. The use cases are in `store_manager.services.users`."""
+"""`/users`: the customers. The use cases are in `store_manager.services.customers.users`."""
 
 from __future__ import annotations
 
@@ -6,7 +6,8 @@ from typing import TYPE_CHECKING, Any
 
 from flask_restx import Namespace
 
-from store_manager.controllers.operations import (
+from store_manager.errors import EmailTaken, UserNotFound
+from store_manager.http.operations import (
     READS_OTHER,
     Answer,
     Contract,
@@ -16,8 +17,8 @@ from store_manager.controllers.operations import (
     operation,
     path_id,
 )
-from store_manager.controllers.pages import page_of, page_query, search_field
-from store_manager.controllers.representations import (
+from store_manager.http.pagination import page_of, page_query, search_field
+from store_manager.http.representations import (
     Input,
     Representation,
     fields_on_change,
@@ -25,17 +26,16 @@ from store_manager.controllers.representations import (
     given_field,
     shown_fields,
 )
-from store_manager.errors import EmailTaken, UserNotFound
 from store_manager.models import User
-from store_manager.services import users
-from store_manager.services.roles import CLERK, MANAGER
+from store_manager.services.access.roles import CLERK, MANAGER
+from store_manager.services.customers import users
 
 if TYPE_CHECKING:
     from uuid import UUID
 
     from flask import Response
 
-    from store_manager.services.idempotency_keys import IdempotencyKey
+    from store_manager.services.common.idempotency_keys import IdempotencyKey
 
 ns = Namespace("users", description="The customers")
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 from uuid import UUID, uuid4
 
-from store_manager.dao import conditional, keys
+from store_manager.dao import chunks, conditional
 from store_manager.database.statements import declare, run_batch
 from store_manager.models.batches import BatchLine
 
@@ -63,7 +63,7 @@ def find_heads(batch_ids: Iterable[UUID]) -> dict[UUID, BatchLine]:
 
     Consistency: the read level. Idempotent. Partitions: each (batch_id), `MAX_KEYS` a statement.
     """
-    return {row.batch_id: row for ids in keys.split(batch_ids, MAX_KEYS) for row in _FIND_HEADS.all(ids)}
+    return {row.batch_id: row for ids in chunks.split(batch_ids, MAX_KEYS) for row in _FIND_HEADS.all(ids)}
 
 
 def change(head: BatchLine, lines: Iterable[BatchLine], *, busy_until: datetime | None) -> bool:

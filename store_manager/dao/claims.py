@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from store_manager.dao import conditional, keys
+from store_manager.dao import chunks, conditional
 from store_manager.database.statements import declare
 from store_manager.models.claims import KEY, Claim
 from store_manager.models.stocks import DONE_TTL_S
@@ -44,7 +44,7 @@ def find_many(kind: str, values: Iterable[str]) -> dict[str, Claim]:
 
     Consistency: the read level. Idempotent. Partitions: each (kind, value), `MAX_KEYS` a statement.
     """
-    return {claim.value: claim for some in keys.split(values, MAX_KEYS) for claim in _FIND_MANY.all(kind, some)}
+    return {claim.value: claim for some in chunks.split(values, MAX_KEYS) for claim in _FIND_MANY.all(kind, some)}
 
 
 def acquire(kind: str, value: str, holder_id: UUID, claim_id: UUID) -> bool:

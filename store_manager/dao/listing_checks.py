@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, NamedTuple
 
-from store_manager.dao import keys, listings
+from store_manager.dao import chunks, listings
 from store_manager.dao.write_times import read_write_time
 from store_manager.database.statements import build
 
@@ -65,7 +65,7 @@ def find_unlisted(places: Iterable[ExpectedRow]) -> list[ExpectedRow]:
         )
         there = {
             row.position
-            for positions in keys.split((place.position for place in wanted), MAX_KEYS)
+            for positions in chunks.split((place.position for place in wanted), MAX_KEYS)
             for row in find.all(scope, *bucket, positions)
         }
         missing += [place for place in wanted if place.position not in there]

@@ -22,12 +22,12 @@ from store_manager.errors import DatabaseUnavailable
 from store_manager.models import (
     CategoryListing,
     CategoryListingDirectory,
-    OpenOrderListing,
-    OpenOrderListingDirectory,
     OrderIntent,
     OrderIntentDirectory,
     OrderListing,
     OrderListingDirectory,
+    OrdersByStatus,
+    OrdersByStatusDirectory,
     ProductListing,
     ProductListingDirectory,
     UserListing,
@@ -133,7 +133,7 @@ CATEGORIES = ListingTable(CategoryListing, CategoryListingDirectory, shards=8)
 USERS = ListingTable(UserListing, UserListingDirectory, shards=4)
 ORDERS = ListingTable(OrderListing, OrderListingDirectory, shards=8, is_popular=True)
 USER_ORDERS = ListingTable(UserOrderListing, UserOrderListingDirectory, shards=1)
-OPEN_ORDERS = ListingTable(OpenOrderListing, OpenOrderListingDirectory, shards=8, forgets_days=True)
+OPEN_ORDERS = ListingTable(OrdersByStatus, OrdersByStatusDirectory, shards=8, forgets_days=True)
 INTENTS = ListingTable(OrderIntent, OrderIntentDirectory, shards=4)
 
 _DAYS_OF_USERS = {
@@ -152,9 +152,9 @@ _ORDERS_OF_USERS = {
     )
     for order in ORDERS_OF_TIME
 }
-_OPEN_BUCKETS = declare(OpenOrderListingDirectory, "SELECT day, shard FROM {table} WHERE scope = ? AND day <= ?")
+_OPEN_BUCKETS = declare(OrdersByStatusDirectory, "SELECT day, shard FROM {table} WHERE scope = ? AND day <= ?")
 _FORGET_OPEN_BUCKET = declare(
-    OpenOrderListingDirectory, "DELETE FROM {table} USING TIMESTAMP ? WHERE scope = ? AND day = ? AND shard = ?"
+    OrdersByStatusDirectory, "DELETE FROM {table} USING TIMESTAMP ? WHERE scope = ? AND day = ? AND shard = ?"
 )
 _INTENT_DAYS = declare(OrderIntentDirectory, "SELECT day, shard FROM {table} WHERE scope = ? AND day >= ?")
 _INTENTS_UPWARDS = declare(

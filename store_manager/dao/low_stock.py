@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING
 from cassandra import ConsistencyLevel
 from cassandra.query import UNSET_VALUE
 
-from store_manager.dao import keys
+from store_manager.dao import chunks
 from store_manager.dao.listings import SETTLED_S, Entry, Walk, microseconds_of
 from store_manager.database.statements import declare, run_batch
 from store_manager.errors import DatabaseUnavailable, OutcomeUnknown
@@ -97,7 +97,7 @@ def _split(entries: Iterable[Entry]) -> Iterator[tuple[int, list[str]]]:
     """Yield each shard of these products with their positions, at most `MAX_KEYS` together."""
     by_shard = sorted((_shard_of(entry.key), entry.position) for entry in entries)
     for shard, some in groupby(by_shard, key=lambda one: one[0]):
-        for positions in keys.split((position for _, position in some), MAX_KEYS):
+        for positions in chunks.split((position for _, position in some), MAX_KEYS):
             yield shard, positions
 
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Any
 
-from store_manager.dao import keys
+from store_manager.dao import chunks
 from store_manager.database.statements import Statement, declare
 from store_manager.models.orders import OrderNumber, number_of
 
@@ -25,7 +25,7 @@ def find(numbers: Iterable[str]) -> list[OrderNumber]:
 
     Consistency: the read level. Idempotent. Partitions: each (number), `MAX_KEYS` a statement.
     """
-    return [row for some in keys.split(numbers, MAX_KEYS) for row in _FIND.all(some)]
+    return [row for some in chunks.split(numbers, MAX_KEYS) for row in _FIND.all(some)]
 
 
 def addition_of(order_id: UUID) -> tuple[Statement, list[Any]]:

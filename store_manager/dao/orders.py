@@ -9,7 +9,7 @@ from uuid import UUID, uuid4
 
 from cassandra.query import UNSET_VALUE
 
-from store_manager.dao import conditional, keys
+from store_manager.dao import chunks, conditional
 from store_manager.database.statements import declare, run_batch
 from store_manager.models.exposure import changeable_columns
 from store_manager.models.orders import Order, OrderRow
@@ -18,7 +18,7 @@ if TYPE_CHECKING:
     from collections.abc import Iterable, Sequence
     from datetime import datetime
 
-    from store_manager.models.transfers import Transfer
+    from store_manager.models.handovers import Handover
 
 MAX_KEYS = 20
 """How many orders one statement reads."""
@@ -91,7 +91,7 @@ def find_many(order_ids: Iterable[UUID]) -> dict[UUID, Order]:
     Consistency: the read level. Idempotent. Partitions: each (order_id), `MAX_KEYS` a statement.
     """
     found: dict[UUID, Order] = {}
-    for ids in keys.split(order_ids, MAX_KEYS):
+    for ids in chunks.split(order_ids, MAX_KEYS):
         for key, lines in groupby(_FIND_MANY.all(ids), key=lambda line: line.order_id):
             found[key] = Order(tuple(lines))
     return found
@@ -174,7 +174,7 @@ def fence(order: Order) -> bool:
     )
 
 
-def add_transfer(order: Order, transfer: Transfer) -> Order | None:
+def add_transfer(order: Order, transfer: Handover) -> Order | None:
     """Note a transfer that makes the next version of an order, if the order still has the version that was read.
 
     Returns the new order, else None. It is not settled: the stock has yet to follow.

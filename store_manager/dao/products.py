@@ -7,7 +7,7 @@ from uuid import UUID, uuid4
 
 from cassandra import ConsistencyLevel
 
-from store_manager.dao import conditional, keys
+from store_manager.dao import chunks, conditional
 from store_manager.database.statements import declare
 from store_manager.models.exposure import changeable_columns
 from store_manager.models.products import Product
@@ -59,7 +59,7 @@ def find_many(product_ids: Iterable[UUID]) -> dict[UUID, Product]:
 
     Consistency: the read level. Idempotent. Partitions: each (product_id), `MAX_KEYS` a statement.
     """
-    return {row.product_id: row for ids in keys.split(product_ids, MAX_KEYS) for row in _FIND_MANY.all(ids)}
+    return {row.product_id: row for ids in chunks.split(product_ids, MAX_KEYS) for row in _FIND_MANY.all(ids)}
 
 
 def find_at(product_id: UUID, level: str) -> Product | None:

@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 
 from cassandra.cqlengine.connection import get_session
 
-from store_manager.dao import keys, listings
+from store_manager.dao import chunks, listings
 from store_manager.database.statements import declare, run_batch
 from store_manager.models.orders import Order, OrderListing, OrderListingDirectory, OrderRow
 from store_manager.models.sales import SalesSum
@@ -142,6 +142,6 @@ def find_orders(order_ids: Iterable[UUID]) -> list[Order]:
     """
     return [
         Order(tuple(lines))
-        for ids in keys.split(order_ids, MAX_KEYS)
+        for ids in chunks.split(order_ids, MAX_KEYS)
         for _, lines in groupby(_SALES.all(ids), key=attrgetter("order_id"))
     ]

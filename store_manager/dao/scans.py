@@ -15,7 +15,7 @@ from uuid import UUID
 
 from cassandra.cqlengine.connection import get_session
 
-from store_manager.dao import conditional, keys, listings
+from store_manager.dao import chunks, conditional, listings
 from store_manager.dao.listing_checks import ListingRow
 from store_manager.dao.words import WordRow
 from store_manager.database.statements import build
@@ -255,7 +255,7 @@ def find_orders(order_ids: Iterable[UUID]) -> dict[UUID, Order]:
     Consistency: the read level. Idempotent. Partitions: each (order_id), `MAX_KEYS` a statement.
     """
     found: dict[UUID, Order] = {}
-    for ids in keys.split(order_ids, MAX_KEYS):
+    for ids in chunks.split(order_ids, MAX_KEYS):
         for key, lines in groupby(_FIND_ORDERS.all(ids), key=attrgetter("order_id")):
             found[key] = Order(tuple(lines))
     return found
@@ -332,6 +332,6 @@ def find_reservations(product_id: UUID, operation_ids: Iterable[UUID]) -> dict[U
     """
     return {
         row.operation_id: row
-        for ids in keys.split(operation_ids, MAX_KEYS)
+        for ids in chunks.split(operation_ids, MAX_KEYS)
         for row in _FIND_RESERVATIONS.all(product_id, ids)
     }

@@ -10,7 +10,7 @@ from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any
 from uuid import UUID, uuid4
 
-from store_manager.dao import conditional, keys
+from store_manager.dao import chunks, conditional
 from store_manager.database.statements import declare, run_batch
 from store_manager.models.stocks import (
     DONE,
@@ -119,7 +119,7 @@ def find_many(product_ids: Iterable[UUID]) -> dict[UUID, Stock]:
 
     Consistency: the read level. Idempotent. Partitions: each (product_id), `MAX_KEYS` a statement.
     """
-    return {row.product_id: row for ids in keys.split(product_ids, MAX_KEYS) for row in _FIND_MANY.all(ids)}
+    return {row.product_id: row for ids in chunks.split(product_ids, MAX_KEYS) for row in _FIND_MANY.all(ids)}
 
 
 def find_operations(product_id: UUID, operation_ids: Iterable[UUID]) -> dict[UUID, StockOperation]:
@@ -129,7 +129,7 @@ def find_operations(product_id: UUID, operation_ids: Iterable[UUID]) -> dict[UUI
     """
     return {
         row.operation_id: row
-        for ids in keys.split(operation_ids, MAX_KEYS)
+        for ids in chunks.split(operation_ids, MAX_KEYS)
         for row in _FIND_OPERATIONS.all(product_id, ids, level=conditional.SERIAL)
     }
 

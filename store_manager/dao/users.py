@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, Any
 from uuid import UUID, uuid4
 
-from store_manager.dao import conditional, keys
+from store_manager.dao import chunks, conditional
 from store_manager.database.statements import declare
 from store_manager.models.exposure import changeable_columns
 from store_manager.models.users import User
@@ -52,7 +52,7 @@ def find_many(user_ids: Iterable[UUID]) -> dict[UUID, User]:
 
     Consistency: the read level. Idempotent. Partitions: each (user_id), `MAX_KEYS` a statement.
     """
-    return {row.user_id: row for ids in keys.split(user_ids, MAX_KEYS) for row in _FIND_MANY.all(ids)}
+    return {row.user_id: row for ids in chunks.split(user_ids, MAX_KEYS) for row in _FIND_MANY.all(ids)}
 
 
 def change(user: User, values: dict[str, Any]) -> bool:

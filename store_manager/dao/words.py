@@ -1,4 +1,4 @@
-"""The index of words. `store_manager.services.search` decides which words a thing has."""
+"""The index of words. `store_manager.services.indexes.search` decides which words a thing has."""
 
 from __future__ import annotations
 

@@ -6,7 +6,7 @@
 - `staff_name`: callers whose role allows it see who did something; others see null.
 - `hidden`: callers never see it.
 
-`store_manager.controllers.representations` derives the API's fields from these marks.
+`store_manager.http.representations` derives the API's fields from these marks.
 """
 
 from __future__ import annotations

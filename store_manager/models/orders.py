@@ -11,8 +11,8 @@ from cassandra.cqlengine import columns
 
 from store_manager.models.base import TABLE_OPTIONS, StoreModel
 from store_manager.models.exposure import hidden, shown, writable
+from store_manager.models.handovers import HANDED_OVER, NOTHING, RETURNED, Handover, sum_by_line
 from store_manager.models.listings import Listing, ListingDirectory
-from store_manager.models.transfers import HANDED_OVER, NOTHING, RETURNED, Transfer, sum_by_line
 
 if TYPE_CHECKING:
     from datetime import datetime
@@ -39,6 +39,21 @@ NUMBER_DIGITS = "0123456789ABCDEFGHJKMNPQRSTVWXYZ"
 
 STATUSES = (PENDING, CONFIRMED, PAID, FULFILLED, REJECTED, CANCELLED)
 """The statuses of an order. Of two that the same order reaches, the later one comes later here."""
+
+TRANSITIONS: dict[str, frozenset[str]] = {
+    PENDING: frozenset({CONFIRMED, REJECTED}),
+    CONFIRMED: frozenset({PAID, CANCELLED}),
+    PAID: frozenset({FULFILLED, CANCELLED}),
+    FULFILLED: frozenset(),
+    REJECTED: frozenset(),
+    CANCELLED: frozenset(),
+}
+"""For each status of an order, the statuses that it can have next."""
+
+FINAL_STATUSES = frozenset(status for status, following in TRANSITIONS.items() if not following)
+
+SALE_STATUSES = frozenset({CONFIRMED, PAID, FULFILLED})
+"""An order with one of these statuses counts as a sale."""
 
 
 def number_of(order_id: UUID) -> str:
@@ -87,7 +102,7 @@ class OrderRow(StoreModel):
     step_keys = hidden(columns.Map(columns.Text(), columns.Text(), static=True))
     """For each status, the idempotency key and digest of the request that set it."""
     transfers = hidden(columns.Map(columns.SmallInt(), columns.Text(), static=True))
-    """The hand-overs in parts and the returns by their numbers, as JSON (`store_manager.models.transfers`)."""
+    """The hand-overs in parts and the returns by their numbers, as JSON (`store_manager.models.handovers`)."""
 
     product_id = shown(columns.UUID(), "The ordered product")
     sku = shown(columns.Text(), "Its SKU when it was ordered", example="MOUSE-7")
@@ -162,18 +177,18 @@ class Order:
         return demand
 
     @cached_property
-    def transfers(self) -> tuple[Transfer, ...]:
+    def transfers(self) -> tuple[Handover, ...]:
         """The hand-overs in parts and the returns, in their order."""
-        return tuple(Transfer.decode(number, text) for number, text in sorted(self.head.transfers.items()))
+        return tuple(Handover.decode(number, text) for number, text in sorted(self.head.transfers.items()))
 
     @property
-    def unsettled_transfer(self) -> Transfer | None:
+    def unsettled_transfer(self) -> Handover | None:
         """The transfer that made this version of the order, if the stock may not have followed yet."""
         last = self.transfers[-1] if self.transfers and not self.head.settled else None
         return last if last and last.version == self.head.version else None
 
     @property
-    def returns(self) -> list[Transfer]:
+    def returns(self) -> list[Handover]:
         """The returns, in their order."""
         return [transfer for transfer in self.transfers if transfer.kind == RETURNED]
 
@@ -240,7 +255,7 @@ class UserOrderListingDirectory(ListingDirectory):
     __table_name__ = "user_order_listing_directory"
 
 
-class OpenOrderListing(Listing):
+class OrdersByStatus(Listing):
     """The orders that wait in an open status, the rejected and the cancelled ones. Serves: `GET /orders?status=`.
 
     Scope: the status; at most a shard's part of a day's orders. An order's row is written before the order takes an
@@ -251,7 +266,7 @@ class OpenOrderListing(Listing):
     __table_name__ = "open_order_listing"
 
 
-class OpenOrderListingDirectory(ListingDirectory):
+class OrdersByStatusDirectory(ListingDirectory):
     """Which buckets `open_order_listing` has. Serves: pages of it. Scope: the status; 8 rows a day with open orders.
 
     It forgets days whose orders are all done. So the oldest open order is found at once, though it may be the only one
@@ -298,3 +313,7 @@ class RecoveryCheckpoint(StoreModel):
     purpose = columns.Text(partition_key=True)
     shard = columns.TinyInt(partition_key=True)
     position = columns.Text()
+
+
+OpenOrderListing, OpenOrderListingDirectory = OrdersByStatus, OrdersByStatusDirectory
+"""The released names of these Models."""

@@ -13,8 +13,10 @@ from typing import TYPE_CHECKING, Any, ClassVar
 from flask_restx import Namespace
 from flask_restx import fields as restx
 
-from store_manager.controllers.contexts import store
-from store_manager.controllers.fields import (
+from store_manager.database.failures import NO_ANSWER, TOO_FEW_ALIVE, TOO_FEW_ANSWERED
+from store_manager.errors import ProductNotFound
+from store_manager.http.contexts import store
+from store_manager.http.fields import (
     ColumnField,
     Convert,
     FlagField,
@@ -23,16 +25,14 @@ from store_manager.controllers.fields import (
     TextField,
     WholeField,
 )
-from store_manager.controllers.operations import Answer, Contract, StoreResource, answer, operation, path_id
-from store_manager.controllers.representations import Query, Representation
-from store_manager.database.failures import NO_ANSWER, TOO_FEW_ALIVE, TOO_FEW_ANSWERED
-from store_manager.errors import ProductNotFound
+from store_manager.http.operations import Answer, Contract, StoreResource, answer, operation, path_id
+from store_manager.http.representations import Query, Representation
 from store_manager.ring import traces
 from store_manager.ring.heartbeats import Heartbeats
 from store_manager.ring.surveys import NodeState, survey
 from store_manager.ring.topology import read_ring
 from store_manager.ring.traces import Access, Outcome
-from store_manager.services.roles import MANAGER
+from store_manager.services.access.roles import MANAGER
 
 if TYPE_CHECKING:
     from uuid import UUID

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from store_manager.controllers.html import Page
+from store_manager.http.html import Page
 
 if TYPE_CHECKING:
     from flask import Flask

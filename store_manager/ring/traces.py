@@ -19,7 +19,7 @@ from store_manager.database import context
 from store_manager.database.failures import NO_ANSWER, Failure
 from store_manager.database.tracing import TracedStatement
 from store_manager.errors import DatabaseUnavailable, OutcomeUnknown, ProductNotFound
-from store_manager.services.products import is_on_sale
+from store_manager.services.catalogue.products import is_on_sale
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Iterator

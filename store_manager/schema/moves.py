@@ -19,8 +19,8 @@ from store_manager.schema.backfills import Backfill, Change, Create, Put, change
 from store_manager.schema.errors import TRANSIENT_ERRORS, ConfirmationMissing, MigrationFailed, MigrationInvalid
 from store_manager.schema.steps import Step
 from store_manager.schema.tables import add_table_id
-from store_manager.services.search import INDEXES
-from store_manager.services.texts import identity_of, identity_of_category, identity_of_email
+from store_manager.services.common.texts import identity_of, identity_of_category, identity_of_email
+from store_manager.services.indexes.search import INDEXES
 
 if TYPE_CHECKING:
     from collections.abc import Mapping, Sequence

@@ -6,7 +6,7 @@ import re
 from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
-from store_manager.services.texts import fold
+from store_manager.services.common.texts import fold
 from store_manager.spreadsheets.faults import Fault
 
 if TYPE_CHECKING:

@@ -14,8 +14,8 @@ from typing import TYPE_CHECKING
 
 from store_manager.errors import ReferenceTaken
 from store_manager.models.batches import MAX_LINES
-from store_manager.services import batches
-from store_manager.services.texts import identity_of
+from store_manager.services.batches import runs
+from store_manager.services.common.texts import identity_of
 from store_manager.spreadsheets.columns import DELIVERY
 from store_manager.spreadsheets.faults import Fault
 
@@ -63,7 +63,7 @@ def plan(sheet: Sheet, reference: str) -> Plan:
     ended = len(heads) - len(standing)
     key = hashlib.sha256(f"{sheet.digest}\n{identity_of(reference)}\n{ended}".encode()).hexdigest()[:40]
     count = -(-(sheet.rows - sheet.wrong) // MAX_LINES)
-    ids = {batches.key_of(sheet.kind.batch_kind, f"{key}-{piece}").resource_id: piece for piece in range(count)}
+    ids = {runs.key_of(sheet.kind.batch_kind, f"{key}-{piece}").resource_id: piece for piece in range(count)}
     if sheet.kind.name == DELIVERY and not standing <= ids.keys():
         message = f"Another delivery was booked as “{reference}”."
         raise ReferenceTaken(f"{message} Take that one back first, or give this one another reference.")
@@ -74,7 +74,7 @@ def find_batches(reference: str) -> Iterator[BatchLine]:
     """Yield all batches with this reference, newest first."""
     cursor: str | None = None
     while True:
-        page = batches.find_page(limit=100, cursor=cursor, reference=reference)
+        page = runs.find_page(limit=100, cursor=cursor, reference=reference)
         yield from page.items
         cursor = page.next
         if cursor is None:

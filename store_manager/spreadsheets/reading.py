@@ -17,7 +17,7 @@ from typing import TYPE_CHECKING, Any
 
 import orjson
 
-from store_manager.services import texts
+from store_manager.services.common import texts
 from store_manager.spreadsheets import cells, columns, csv_tables, workbooks
 from store_manager.spreadsheets.cells import Cell, is_empty
 from store_manager.spreadsheets.encodings import find_encoding

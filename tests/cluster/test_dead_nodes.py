@@ -16,8 +16,9 @@ from store_manager.database.connections import open_database
 from store_manager.database.context import deadline
 from store_manager.database.health import Coverage
 from store_manager.errors import DatabaseUnavailable, OutcomeUnknown
-from store_manager.services import drains, orders, placing, reservations, stocks
-from store_manager.services.placing import Item
+from store_manager.services.orders import lifecycle, placing
+from store_manager.services.orders.placing import Item
+from store_manager.services.stock import balances, drains, reservations
 from tests.support import java_options, ledgers, shops
 from tests.support.beacons import CHANGE, KEYS, readers
 from tests.support.browsers import CHROMIUM, DRIVER
@@ -226,7 +227,7 @@ def test_orders_are_cancelled_and_their_movements_drained_while_a_node_is_away(
 ) -> None:
     for order_id in sold.order_ids:
         with deadline(20):
-            orders.cancel(order_id)
+            lifecycle.cancel(order_id)
     monkeypatch.setattr(drains, "MIN_AGE", timedelta(0))
     for name in ("MIN_MOVEMENTS", "MIN_VERSIONS_BETWEEN", "PAUSE_S"):
         monkeypatch.setattr(drains, name, 1)
@@ -237,8 +238,8 @@ def test_orders_are_cancelled_and_their_movements_drained_while_a_node_is_away(
 def move_by_nothing(product_id: UUID) -> int:
     """Make a new version, with which old movements may leave; return how many have left."""
     with deadline(20):
-        stocks.adjust(product_id, {"delta": 0, "reason": "FOUND"})
-    return stocks.get(product_id).drained
+        balances.adjust(product_id, {"delta": 0, "reason": "FOUND"})
+    return balances.get(product_id).drained
 
 
 def test_the_ring_page_shows_a_dead_node_that_quorum_does_without_and_all_does_not(
@@ -347,7 +348,7 @@ def test_a_node_that_was_away_while_reservations_were_released_and_deleted_bring
         assert stock_rows.find_operations(sold.product_id, ids) == {}
     for order_id in sold.order_ids:
         with deadline(20):
-            assert orders.cancel(order_id).head.status == "CANCELLED"
+            assert lifecycle.cancel(order_id).head.status == "CANCELLED"
             reservations.release(order_id, [sold.product_id])
     with deadline(20):
         assert ledgers.balance(sold.product_id) == (10, 0) == ledgers.sums(sold.product_id)

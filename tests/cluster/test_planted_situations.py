@@ -21,9 +21,11 @@ from store_manager.dao import orders as order_rows
 from store_manager.database.context import deadline, statements
 from store_manager.database.statements import Kind
 from store_manager.errors import KeySpent, OutcomeUnknown
-from store_manager.services import clocks, orders, placing, recovery, reservations, stocks
-from store_manager.services.idempotency_keys import IdempotencyKey
-from store_manager.services.placing import Item
+from store_manager.services.common import clocks
+from store_manager.services.common.idempotency_keys import IdempotencyKey
+from store_manager.services.orders import lifecycle, placing, recovery
+from store_manager.services.orders.placing import Item
+from store_manager.services.stock import balances, reservations
 from tests.support import shops, workers
 from tests.support.ledgers import balance, movements_of, sums
 from tests.support.waiting import eventually, until
@@ -129,7 +131,7 @@ class Sleeper:
     def give_up(self) -> None:
         with deadline(2), pytest.raises(OutcomeUnknown):
             self.place()
-        until(lambda: self.product_id not in stocks.WRITERS._queues)  # nobody in this process tries any more
+        until(lambda: self.product_id not in balances.WRITERS._queues)  # nobody in this process tries any more
 
     def is_reserved(self) -> bool:
         return balance(self.product_id) == (5, 1)
@@ -170,13 +172,13 @@ def test_a_service_whose_clock_is_two_seconds_ahead_does_no_harm(
         kept, cancelled = (
             placing.place(user.user_id, [Item(product.product_id, 1)], shops.CURRENCY).head.order_id for _ in range(2)
         )
-    orders.pay(kept, None, None)
-    orders.cancel(cancelled)
-    stocks.count(product.product_id, 9, None)
-    assert [change.status for change in orders.get(kept).history] == ["PENDING", "CONFIRMED", "PAID"]
-    assert [change.status for change in orders.get(cancelled).history] == ["PENDING", "CONFIRMED", "CANCELLED"]
-    assert orders.fulfil(kept).head.status == "FULFILLED"
-    listed = orders.find_page(user_id=user.user_id, limit=9, cursor=None).items
+    lifecycle.pay(kept, None, None)
+    lifecycle.cancel(cancelled)
+    balances.count(product.product_id, 9, None)
+    assert [change.status for change in lifecycle.get(kept).history] == ["PENDING", "CONFIRMED", "PAID"]
+    assert [change.status for change in lifecycle.get(cancelled).history] == ["PENDING", "CONFIRMED", "CANCELLED"]
+    assert lifecycle.fulfil(kept).head.status == "FULFILLED"
+    listed = lifecycle.find_page(user_id=user.user_id, limit=9, cursor=None).items
     assert {order.head.order_id for order in listed} == {kept, cancelled}
     assert balance(product.product_id) == (8, 0) == sums(product.product_id)
 
@@ -272,7 +274,7 @@ def place_and_freeze(server: ServerProcess, http: HttpServer, body: dict[str, An
             pool.shutdown(wait=False)
             return key, answer
         server.thaw()
-        orders.cancel(order_id)
+        lifecycle.cancel(order_id)
     pytest.fail("the server is too fast to be frozen in the middle")
 
 

@@ -10,7 +10,8 @@ import pytest
 from cassandra import ConsistencyLevel
 
 from store_manager.lab import cuts
-from store_manager.services import recovery, stocks
+from store_manager.services.orders import recovery
+from store_manager.services.stock import balances
 from tests.support import audits, shops, sides
 from tests.support.nodes import talk_to
 
@@ -60,4 +61,4 @@ def test_in_a_cluster_cut_in_two_only_the_majority_sells_and_both_sides_agree_on
     # What the minority was asked for is nobody's any more: recovery gives it up, as it does by itself after a while.
     assert all(one.finished for one in recovery.recover(recovery.Limits(AT_ONCE, None)))
     assert audits.find_wrong() == []
-    assert stocks.get(product_id).available == INITIAL - SOLD
+    assert balances.get(product_id).available == INITIAL - SOLD

@@ -9,8 +9,8 @@ import pytest
 
 from store_manager.database.context import deadline
 from store_manager.errors import StoreError
-from store_manager.services import orders, placing, recovery
-from store_manager.services.placing import Item
+from store_manager.services.orders import lifecycle, placing, recovery
+from store_manager.services.orders.placing import Item
 from tests.support import audits, shops
 from tests.support.beacons import FIND, KEYS
 from tests.support.ledgers import balance, sums
@@ -66,7 +66,7 @@ def test_what_was_answered_survives_the_death_of_all_nodes_at_once(three_nodes: 
     three_nodes.up()
     until(lambda: all(node.clock_skew_s is not None for node in database.health().nodes), "all nodes answer")
     with deadline(60):
-        assert {orders.get(order_id).head.status for order_id in placed} == {"CONFIRMED"}
+        assert {lifecycle.get(order_id).head.status for order_id in placed} == {"CONFIRMED"}
     assert len(placed) == 10
     assert balance(product.product_id) == (50, 10) == sums(product.product_id)
 

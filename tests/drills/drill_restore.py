@@ -22,8 +22,9 @@ from store_manager.database.context import deadline
 from store_manager.errors import OrderNotFound
 from store_manager.schema.comparisons import plan
 from store_manager.schema.syncs import sync
-from store_manager.services import orders, placing, recovery, stocks
-from store_manager.services.placing import Item
+from store_manager.services.orders import lifecycle, placing, recovery
+from store_manager.services.orders.placing import Item
+from store_manager.services.stock import balances as stocks
 from tests.support import keyspaces, operators, shops
 from tests.support.documents import read_blocks
 from tests.support.places import Place, lab_cluster, settings_for
@@ -76,7 +77,7 @@ def test_what_is_restored_together_is_as_it_was_and_what_is_restored_alone_is_no
         before = balances(product_ids)
         operators.run(cluster, settings, "snapshot", SNAPSHOT)
         later = [sell(user_id, product_id) for product_id in product_ids]
-        orders.cancel(kept[0])
+        lifecycle.cancel(kept[0])
 
     restore_alone(cluster, settings, "stocks")
     with opened(settings):
@@ -90,10 +91,10 @@ def test_what_is_restored_together_is_as_it_was_and_what_is_restored_alone_is_no
         assert list(recovery.recover(recovery.Limits(AT_ONCE, None))) == []
         assert breaches() == []
         assert balances(product_ids) == before
-        assert [orders.get(order_id).head.status for order_id in kept] == ["CONFIRMED"] * len(kept)
+        assert [lifecycle.get(order_id).head.status for order_id in kept] == ["CONFIRMED"] * len(kept)
         for order_id in later:
             with pytest.raises(OrderNotFound):
-                orders.get(order_id)
+                lifecycle.get(order_id)
         sell(user_id, product_ids[0])
         assert breaches() == []
 

@@ -13,11 +13,12 @@ from click.testing import CliRunner
 
 from store_manager.app import create_app
 from store_manager.cli import main
-from store_manager.controllers.contexts import EXTENSION
 from store_manager.database import connections
 from store_manager.database.connections import Database
 from store_manager.errors import DatabaseUnavailable
-from store_manager.services import access, access_keys
+from store_manager.http.contexts import EXTENSION
+from store_manager.services.access import callers
+from store_manager.services.access import keys as access_keys
 from tests.support.browsers import served, start_chrome
 from tests.support.ring_page import one, until
 
@@ -158,7 +159,7 @@ def test_a_link_signs_one_browser_in_once_under_a_key_that_nobody_knew(client: A
     assert secret not in {link, "smk_planted"}
     assert client.get("/orders").status_code == 200
     assert client.get("/keys").status_code == 403
-    for wrong in (link, secret, "smk_", access.make_secret()):
+    for wrong in (link, secret, "smk_", callers.make_secret()):
         refused = sign_in(app.test_client(), wrong)
         assert (refused.status_code, refused.json["code"]) == (401, "SIGN_IN_LINK_SPENT")
         assert app.test_client().get("/orders", headers=bearer(wrong)).status_code == 401

@@ -45,25 +45,18 @@ from store_manager.errors import (
 )
 from store_manager.models.stocks import LEDGER_SPAN
 from store_manager.schema.syncs import sync
-from store_manager.services import (
-    claims,
-    clocks,
-    drains,
-    order_listings,
-    orders,
-    placing,
-    products,
-    recovery,
-    reports,
-    reservations,
-    stocks,
-    transfers,
-    users,
-)
-from store_manager.services.idempotency_keys import IdempotencyKey
-from store_manager.services.placing import Item
-from store_manager.services.reports import DayRange
-from store_manager.services.transfers import ReturnedItem
+from store_manager.services.catalogue import products
+from store_manager.services.common import clocks
+from store_manager.services.common.idempotency_keys import IdempotencyKey
+from store_manager.services.customers import users
+from store_manager.services.indexes import order_listings
+from store_manager.services.orders import handovers, lifecycle, placing, recovery
+from store_manager.services.orders.handovers import ReturnedItem
+from store_manager.services.orders.placing import Item
+from store_manager.services.reports import sales
+from store_manager.services.reports.sales import DayRange
+from store_manager.services.stock import balances, drains, reservations
+from store_manager.services.unique import claims
 from store_manager.settings import to_environment
 from tests.support import rushes, shops
 from tests.support.keyspaces import clear, own_keyspace, used
@@ -178,7 +171,7 @@ def place_one(quantity: int = 2, of: int = 5) -> tuple[UUID, UUID]:
 
 
 def balance(product_id: UUID) -> tuple[int, int]:
-    stock = stocks.get(product_id)
+    stock = balances.get(product_id)
     return stock.on_hand, stock.reserved
 
 
@@ -208,12 +201,12 @@ def use_everything(monkeypatch: pytest.MonkeyPatch) -> None:
     mouse, keys = shops.new_product(9, category="peripherals"), shops.new_product(9)
     for end in rushes.ENDS:
         end(place((mouse.product_id, 1), (keys.product_id, 1), (mouse.product_id, 1)).head.order_id)
-        stocks.adjust(mouse.product_id, {"delta": 2, "reason": "RECEIVED"})
-        stocks.adjust(keys.product_id, {"delta": 1, "reason": "RECEIVED"})
+        balances.adjust(mouse.product_id, {"delta": 2, "reason": "RECEIVED"})
+        balances.adjust(keys.product_id, {"delta": 1, "reason": "RECEIVED"})
     with pytest.raises(StockShort):
         place((mouse.product_id, 1), (keys.product_id, 1_000))
     key = IdempotencyKey(uuid4(), "digest", timedelta(seconds=30))
-    stocks.count(keys.product_id, 50, None, key)
+    balances.count(keys.product_id, 50, None, key)
     die_in(monkeypatch, reservations, "reserve", partial(place, (mouse.product_id, 1)))
     die_in(monkeypatch, order_rows, "change_status", partial(place, (mouse.product_id, 1)))
     list(recovery.recover(recovery.Limits(pending=AT_ONCE, unpaid=None)))
@@ -271,7 +264,7 @@ def test_an_order_that_is_cancelled_between_two_readings_is_right(
     def cancel_first(*args: Any) -> Any:
         keys = list(args[-1])
         if {order_id, product_id} & {*args[:-1], *keys} and not cancelled:
-            cancelled.append(orders.cancel(order_id))
+            cancelled.append(lifecycle.cancel(order_id))
         return read(*args[:-1], keys)
 
     monkeypatch.setattr(where, name, cancel_first)
@@ -287,7 +280,7 @@ def test_a_product_that_sells_while_it_is_read_is_judged_however_much_of_it_is_h
     read = scans.find_orders
 
     def sell_first(order_ids: Any) -> Any:
-        orders.cancel(sold.pop(0))
+        lifecycle.cancel(sold.pop(0))
         sold.append(place((product_id, 1)).head.order_id)
         return read(order_ids)
 
@@ -312,7 +305,7 @@ def test_orders_of_a_hundred_lines_whose_products_are_retired_meanwhile_leave_no
     with pytest.raises(StockShort) as short:  # nothing is left: each line says so
         place(*hundred)
     assert [(line["line"], line["requested"]) for line in short.value.details["lines"]] == [(n, 10) for n in range(100)]
-    orders.cancel(cancelled)
+    lifecycle.cancel(cancelled)
     reserve = reservations.reserve
 
     def retire_first(*args: Any, **options: Any) -> Any:
@@ -328,13 +321,13 @@ def test_orders_of_a_hundred_lines_whose_products_are_retired_meanwhile_leave_no
     assert [field.param for field in refused.value.fields] == [
         f"items[{n}].product_id" for n in range(100) if n % 10 < 3
     ]
-    orders.pay(fulfilled, None, None)
-    assert orders.fulfil(fulfilled).head.status == "FULFILLED"
+    lifecycle.pay(fulfilled, None, None)
+    assert lifecycle.fulfil(fulfilled).head.status == "FULFILLED"
     assert {balance(product_id) for product_id in ids} == {(10, 10)}
     with pytest.raises(CountBelowReserved) as held:
-        stocks.count(ids[3], 9, None)
+        balances.count(ids[3], 9, None)
     assert held.value.details["reserved"] == 10
-    orders.cancel(kept)
+    lifecycle.cancel(kept)
     assert {balance(product_id) for product_id in ids} == {(10, 0)}
     assert find() == []
 
@@ -430,7 +423,7 @@ def test_what_an_order_needs_that_is_placed_while_a_repair_is_at_work_is_not_rel
 
     monkeypatch.setattr(recovery, "finish_placing", place_first)
     find_about(product.product_id, by=[Code.RESERVATION_DEAD], repair=True)
-    assert orders.get(key.resource_id).head.status == "CONFIRMED"
+    assert lifecycle.get(key.resource_id).head.status == "CONFIRMED"
     assert balance(product.product_id) == (5, 2)
 
 
@@ -486,8 +479,8 @@ def test_what_is_held_again_for_an_order_that_was_fulfilled_long_ago_is_not_take
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     order_id, product_id = place_one(2)
-    orders.pay(order_id, None, None)
-    orders.fulfil(order_id)
+    lifecycle.pay(order_id, None, None)
+    lifecycle.fulfil(order_id)
     shops.drain(monkeypatch, product_id)
     on_hand, _ = balance(product_id)
     assert reservations.reserve(order_id, {product_id: 2}) == []
@@ -500,11 +493,11 @@ def test_a_return_is_proven_by_its_row_or_else_by_its_movement(
     plants: Plants, monkeypatch: pytest.MonkeyPatch, *, is_moved: bool
 ) -> None:
     order_id, product_id = place_one(2)
-    orders.pay(order_id, None, None)
-    orders.fulfil(order_id)
+    lifecycle.pay(order_id, None, None)
+    lifecycle.fulfil(order_id)
     if not is_moved:
-        monkeypatch.setattr(reservations, "take_back", lambda *_: None)
-    transfers.take_back(order_id, [ReturnedItem(product_id, 1)])
+        monkeypatch.setattr(reservations, "return_items", lambda *_: None)
+    handovers.return_items(order_id, [ReturnedItem(product_id, 1)])
     plants.run(
         f"DELETE FROM @stocks WHERE {OPERATION_ROW}", product_id, reservations.return_id_of(order_id, product_id, 1)
     )
@@ -521,8 +514,8 @@ def test_a_fulfilment_long_ago_is_proven_by_its_movement_in_the_ledger(
     plants: Plants, monkeypatch: pytest.MonkeyPatch, quantity: int
 ) -> None:
     order_id, product_id = place_one(2)
-    orders.pay(order_id, None, None)
-    orders.fulfil(order_id)
+    lifecycle.pay(order_id, None, None)
+    lifecycle.fulfil(order_id)
     shops.drain(monkeypatch, product_id)
     assert codes(order_id, by=[Code.FULFILMENT_WRONG]) == set()
     [taken] = [moved for moved in scans.scan_ledger(product_id, until=LEDGER_SPAN) if moved.reason == "FULFILLED"]
@@ -575,7 +568,7 @@ def test_an_order_that_a_crash_left_is_in_flight_until_it_is_old_and_then_it_is_
     found = find_about(order_id, by=[Code.ORDER_LEFT], limit=LONG, repair=True)
     assert [(one.code, one.severity, one.repaired) for one in found] == [(Code.ORDER_LEFT, Severity.IN_FLIGHT, False)]
     is_mended(order_id, code=Code.ORDER_LEFT)
-    assert orders.get(order_id).head.status == "REJECTED"
+    assert lifecycle.get(order_id).head.status == "REJECTED"
     assert balance(product.product_id) == (5, 0)
 
 
@@ -584,13 +577,13 @@ def held_rows(product_id: UUID) -> list[Any]:
 
 
 @pytest.mark.usefixtures("plants")
-@pytest.mark.parametrize(("end", "left"), [(orders.cancel, (5, 0)), (orders.fulfil, (3, 0))])
+@pytest.mark.parametrize(("end", "left"), [(lifecycle.cancel, (5, 0)), (lifecycle.fulfil, (3, 0))])
 def test_an_order_whose_stock_has_not_followed_is_finished(
     monkeypatch: pytest.MonkeyPatch, end: Callable[[UUID], object], left: tuple[int, int]
 ) -> None:
     order_id, product_id = place_one()
-    orders.pay(order_id, None, None)
-    die_in(monkeypatch, orders, "settle", partial(end, order_id))
+    lifecycle.pay(order_id, None, None)
+    die_in(monkeypatch, lifecycle, "settle", partial(end, order_id))
     assert {one.severity for one in find_about(order_id, by=[Code.ORDER_LEFT], limit=LONG)} == {Severity.IN_FLIGHT}
     is_mended(order_id, code=Code.ORDER_LEFT)
     assert balance(product_id) == left
@@ -598,15 +591,15 @@ def test_an_order_whose_stock_has_not_followed_is_finished(
 
 def test_an_order_that_is_not_listed_is_listed_again(plants: Plants) -> None:
     order_id, _ = place_one()
-    order = orders.get(order_id)
+    order = lifecycle.get(order_id)
     head, places = order.head, order_listings._places_of(order)
     listings.remove_from_all(places, order_id, head.created_at, others=[order_numbers.removal_of(order_id)])
     for filters in ({}, {"user_id": head.user_id}, {"status": "CONFIRMED"}):
-        assert orders.find_page(**filters, limit=9, cursor=None).items == []
+        assert lifecycle.find_page(**filters, limit=9, cursor=None).items == []
     assert len(find_about(order_id, by=[Code.LISTING_MISSING])) == 4
     is_mended(order_id, code=Code.LISTING_MISSING)
     for filters in ({}, {"user_id": head.user_id}, {"status": "CONFIRMED"}):
-        [listed] = orders.find_page(**filters, limit=9, cursor=None).items
+        [listed] = lifecycle.find_page(**filters, limit=9, cursor=None).items
         assert listed.head.order_id == order_id
     assert plants
 
@@ -616,7 +609,7 @@ def test_an_order_that_has_left_a_status_is_taken_off_its_list(monkeypatch: pyte
     order_id, _ = place_one()
     with monkeypatch.context() as planted:
         planted.setattr(order_listings, "remove_from_statuses", lambda *_: None)
-        orders.pay(order_id, None, None)
+        lifecycle.pay(order_id, None, None)
     assert {one.severity for one in find_about(order_id, by=[Code.LISTING_DEAD], limit=LONG)} == {Severity.IN_FLIGHT}
     is_mended(order_id, code=Code.LISTING_DEAD)
 
@@ -633,16 +626,18 @@ def test_a_number_of_no_order_or_of_another_one_is_removed() -> None:
 def test_orders_of_older_versions_are_found_after_the_migration(database: Database, plants: Plants) -> None:
     placed = [place_one()[0] for _ in range(4)]
     for order_id in placed[1:]:
-        orders.pay(order_id, None, None)
-    orders.fulfil(placed[2])
-    orders.cancel(placed[3])
+        lifecycle.pay(order_id, None, None)
+    lifecycle.fulfil(placed[2])
+    lifecycle.cancel(placed[3])
     for table in ("order_numbers", "open_order_listing", "open_order_listing_directory"):
         plants.run(f"TRUNCATE @{table}")
     assert len(find(Code.LISTING_MISSING)) == 7
     migrate(database, plants.settings, "0003")
     assert find() == []
     for order_id, status in zip(placed, ("CONFIRMED", "PAID", "FULFILLED", "CANCELLED"), strict=True):
-        assert [one.head.order_id for one in orders.find_page(status=status, limit=9, cursor=None).items] == [order_id]
+        assert [one.head.order_id for one in lifecycle.find_page(status=status, limit=9, cursor=None).items] == [
+            order_id
+        ]
 
 
 def test_interrupted_orders_are_found_among_the_rejected_ones_and_refused_ones_in_no_list(
@@ -654,11 +649,11 @@ def test_interrupted_orders_are_found_among_the_rejected_ones_and_refused_ones_i
         place((product.product_id, 10))
     die_in(monkeypatch, order_listings, "add", partial(place, (product.product_id, 1)))
     [interrupted] = [one.order_id for one in recovery.recover(recovery.Limits(pending=AT_ONCE, unpaid=None))]
-    head = orders.get(interrupted).head
+    head = lifecycle.get(interrupted).head
 
     def listed() -> list[list[UUID]]:
         filters: list[dict[str, Any]] = [{}, {"user_id": head.user_id}, {"status": "REJECTED"}]
-        pages = [orders.find_page(**one, limit=9, cursor=None).items for one in filters]
+        pages = [lifecycle.find_page(**one, limit=9, cursor=None).items for one in filters]
         return [[order.head.order_id for order in page] for page in pages]
 
     assert listed() == [[interrupted]] * 3
@@ -680,7 +675,7 @@ def test_a_refused_order_that_is_still_listed_is_taken_off(monkeypatch: pytest.M
         planted.setattr(listings, "remove_from_all", lambda *_, **__: None)
         with pytest.raises(StockShort):
             place((product.product_id, 2))
-    [left] = orders.find_page(limit=9, cursor=None).items
+    [left] = lifecycle.find_page(limit=9, cursor=None).items
     is_mended(left.head.order_id, code=Code.LISTING_DEAD)
     die_in(monkeypatch, order_listings, "remove", partial(place, (product.product_id, 2)))
     list(recovery.recover(recovery.Limits(pending=AT_ONCE, unpaid=None)))
@@ -945,7 +940,7 @@ def test_a_change_of_an_email_that_a_crash_left_is_finished_or_forgotten(monkeyp
 def test_the_claim_of_a_key_belongs_to_no_row_and_stays() -> None:
     product = shops.new_product()
     key = IdempotencyKey(uuid4(), "digest", timedelta(seconds=30))
-    stocks.count(product.product_id, 5, None, key)
+    balances.count(product.product_id, 5, None, key)
     products.retire(product.product_id, None)
     assert codes(product.product_id, key.resource_id, by=[Code.CLAIM_DEAD]) == set()
 
@@ -958,18 +953,18 @@ def test_a_sum_of_sales_that_its_orders_do_not_give_is_made_again(
         past.setattr(clocks, "now", lambda: datetime(2020, 2, 3, 12))  # noqa: DTZ001 - naive UTC
         order_id, product_id = place_one()
     days = DayRange(date(2020, 1, 1), date(2020, 12, 31), UTC)
-    assert [one.quantity for one in reports.find_best_sellers(days, limit=9)] == [2]
+    assert [one.quantity for one in sales.find_best_sellers(days, limit=9)] == [2]
     assert find(Code.SALES_SUM_WRONG) == []
     plants.run("UPDATE @orders SET quantity = 3, total = 89.97 WHERE order_id = %s AND line = 0", order_id)
     is_mended("2020-02-03", code=Code.SALES_SUM_WRONG)
-    assert [(one.product_id, one.quantity) for one in reports.find_best_sellers(days, limit=9)] == [(product_id, 3)]
+    assert [(one.product_id, one.quantity) for one in sales.find_best_sellers(days, limit=9)] == [(product_id, 3)]
 
 
 def test_the_command_says_what_is_wrong_and_exits_1_until_it_is_mended(plants: Plants) -> None:
     order_id, product_id = place_one()
     plants.run("UPDATE @orders SET status = 'CANCELLED', settled = true WHERE order_id = %s", order_id)
-    order_listings.remove_from_statuses(orders.get(order_id), "CONFIRMED")
-    order_listings.add_to_status(orders.get(order_id), "CANCELLED")
+    order_listings.remove_from_statuses(lifecycle.get(order_id), "CONFIRMED")
+    order_listings.add_to_status(lifecycle.get(order_id), "CANCELLED")
     status, text = run(plants, "--json")
     report = json.loads(text)
     assert (status, report["wrong"]) == (1, 1)

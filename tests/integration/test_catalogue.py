@@ -25,8 +25,11 @@ from store_manager.errors import (
 )
 from store_manager.models import Product, User
 from store_manager.models.claims import BARCODE, EMAIL, SKU
-from store_manager.services import claims, clocks, pages, products, texts, users
-from store_manager.services.idempotency_keys import IdempotencyKey
+from store_manager.services.catalogue import products
+from store_manager.services.common import clocks, pages, texts
+from store_manager.services.common.idempotency_keys import IdempotencyKey
+from store_manager.services.customers import users
+from store_manager.services.unique import claims
 from tests.support import shops
 from tests.support.statements import counted
 

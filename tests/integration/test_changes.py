@@ -13,14 +13,16 @@ from store_manager.app import create_app
 from store_manager.audit import runs
 from store_manager.audit.changes import ChangeCheck
 from store_manager.audit.findings import Code, Finding, GracePeriod
-from store_manager.controllers.contexts import EXTENSION
 from store_manager.dao import changes as change_rows
 from store_manager.dao import orders as order_rows
 from store_manager.errors import DatabaseUnavailable
+from store_manager.http.contexts import EXTENSION
 from store_manager.models import AccessKey
 from store_manager.models.access_keys import KEY
-from store_manager.services import clocks, orders, products, recovery
-from store_manager.services.access import digest_of, make_secret
+from store_manager.services.access.callers import digest_of, make_secret
+from store_manager.services.catalogue import products
+from store_manager.services.common import clocks
+from store_manager.services.orders import lifecycle, recovery
 
 if TYPE_CHECKING:
     from flask import Flask
@@ -121,7 +123,7 @@ def test_what_a_crash_left_to_recovery_keeps_the_name_of_who_asked_for_it(
     product_id = new_product(marie)
     order_id = place(marie, product_id)
     with monkeypatch.context() as planted:
-        planted.setattr(orders, "settle", lambda *_: None)
+        planted.setattr(lifecycle, "settle", lambda *_: None)
         made(marie.delete(f"/orders/{order_id}"))
 
     assert recovery.finish_ending(UUID(order_id))

@@ -19,21 +19,14 @@ from store_manager.audit import runs as audit
 from store_manager.audit.findings import Finding, GracePeriod
 from store_manager.dao import orders as order_rows
 from store_manager.errors import BarcodeTaken, StoreError
-from store_manager.services import (
-    clocks,
-    drains,
-    order_items,
-    orders,
-    parallel,
-    products,
-    recovery,
-    reservations,
-    stocks,
-    transfers,
-)
-from store_manager.services.idempotency_keys import IdempotencyKey
-from store_manager.services.placing import Item
-from store_manager.services.transfers import ReturnedItem
+from store_manager.services.catalogue import products
+from store_manager.services.common import clocks, parallel
+from store_manager.services.common.idempotency_keys import IdempotencyKey
+from store_manager.services.orders import handovers, lifecycle, recovery
+from store_manager.services.orders import items as order_items
+from store_manager.services.orders.handovers import ReturnedItem
+from store_manager.services.orders.placing import Item
+from store_manager.services.stock import balances, drains, reservations
 from tests.support import crashes, shops
 from tests.support.dying_servers import AT_ONCE, Shop, place_in_dying_servers
 from tests.support.keyspaces import clear, own_keyspace, used
@@ -78,13 +71,13 @@ def test_placing_an_order_that_is_short(shop: Shop) -> None:
 
 
 def test_paying_an_order(shop: Shop) -> None:
-    shop.crash_at_each_write(partial(orders.pay, shop.place(), "CARD", None) for _ in range(12))
+    shop.crash_at_each_write(partial(lifecycle.pay, shop.place(), "CARD", None) for _ in range(12))
     shop.remove_dead_rows()
     assert set(shop.recover()) == {"CONFIRMED", "PAID"}
 
 
 def test_cancelling_an_order(shop: Shop) -> None:
-    shop.kill_at_each_statement(partial(orders.cancel, shop.place()) for _ in range(20))
+    shop.kill_at_each_statement(partial(lifecycle.cancel, shop.place()) for _ in range(20))
     ends = shop.recover()
     assert ends["CANCELLED"] >= 4  # from the decision on: two releases, and the note that they were made
     assert set(ends) == {"CONFIRMED", "CANCELLED"}
@@ -96,8 +89,8 @@ def test_fulfilling_an_order(shop: Shop, monkeypatch: pytest.MonkeyPatch) -> Non
     def fulfilling() -> Iterator[Callable[[], object]]:
         for _ in range(20):
             order_id = shop.place()
-            orders.pay(order_id, None, None)
-            yield partial(orders.fulfil, order_id)
+            lifecycle.pay(order_id, None, None)
+            yield partial(lifecycle.fulfil, order_id)
 
     shop.crash_at_each_write(fulfilling())
     ends = shop.recover()
@@ -106,7 +99,7 @@ def test_fulfilling_an_order(shop: Shop, monkeypatch: pytest.MonkeyPatch) -> Non
 
 
 @pytest.mark.parametrize(
-    ("act", "item", "products_moved"), [(transfers.take_back, ReturnedItem, 2), (transfers.hand_over, Item, 1)]
+    ("act", "item", "products_moved"), [(handovers.return_items, ReturnedItem, 2), (handovers.hand_over, Item, 1)]
 )
 def test_taking_units_back_or_handing_over_some(
     shop: Shop, monkeypatch: pytest.MonkeyPatch, act: Callable[..., Order], item: type, products_moved: int
@@ -117,9 +110,9 @@ def test_taking_units_back_or_handing_over_some(
     def transferring() -> Iterator[Callable[[], object]]:
         for _ in range(20):
             order_id = shop.place()
-            orders.pay(order_id, None, None)
-            if act is transfers.take_back:
-                orders.fulfil(order_id)
+            lifecycle.pay(order_id, None, None)
+            if act is handovers.return_items:
+                lifecycle.fulfil(order_id)
             items = [item(shop.mouse, 2), item(shop.keys, 1)][:products_moved]
             acts.append(partial(act, order_id, items, key=IdempotencyKey(uuid4(), "digest", lease=timedelta(0))))
             yield acts[-1]
@@ -170,7 +163,7 @@ def test_paying_an_order_whose_items_were_being_changed(shop: Shop, monkeypatch:
                 planted.setattr(reservations, "change", reserve_and_crash)
                 with pytest.raises(CrashError):
                     change()
-            yield partial(orders.pay, shop.last, None, None)
+            yield partial(lifecycle.pay, shop.last, None, None)
 
     shop.crash_at_each_write(paying())
     assert all(one.finished for one in recovery.recover(recovery.Limits(pending=AT_ONCE, unpaid=None)))
@@ -190,9 +183,9 @@ def test_whatever_becomes_of_orders_in_processes_that_die(shop: Shop, monkeypatc
         item, units = Item(product_id, 1), dice.randint(1, 4)
         acts: list[Callable[[], object]] = [
             partial(order_items.change, order_id, [Item(product_id, units)]),
-            partial(orders.pay, order_id, None, None),
-            *[partial(transfers.hand_over, order_id, [item])] * 2,
-            *[partial(transfers.take_back, order_id, [ReturnedItem(product_id, 1)])] * 2,
+            partial(lifecycle.pay, order_id, None, None),
+            *[partial(handovers.hand_over, order_id, [item])] * 2,
+            *[partial(handovers.return_items, order_id, [ReturnedItem(product_id, 1)])] * 2,
         ]
         with crashes.running(shop.database, dice.randint(3, 15)), suppress(crashes.CrashError, StoreError):
             dice.choice(acts)()
@@ -269,7 +262,7 @@ def test_moving_old_movements_to_the_ledger(shop: Shop) -> None:
             product_id = shops.new_product(5).product_id
             reservations.release(uuid4(), [product_id])  # its operation leaves with the movements
             for quantity in (6, 7):
-                stocks.count(product_id, quantity, None)
+                balances.count(product_id, quantity, None)
             drained.append(product_id)
             yield partial(adjust_and_drain, product_id)
 
@@ -277,7 +270,7 @@ def test_moving_old_movements_to_the_ledger(shop: Shop) -> None:
     killed = shop.crash_at_each_write(draining())
     shop.recover()
     # The last statement lists the change, after the movements have left.
-    assert [stocks.get(product_id).drained for product_id in drained[: killed + 1]] == [0] * (killed - 1) + [3, 3]
+    assert [balances.get(product_id).drained for product_id in drained[: killed + 1]] == [0] * (killed - 1) + [3, 3]
 
 
 def adjust_and_drain(product_id: UUID) -> None:
@@ -285,6 +278,6 @@ def adjust_and_drain(product_id: UUID) -> None:
     with pytest.MonkeyPatch.context() as planted:  # no sooner: the movements of the preparation must stay
         for name, value in (("MIN_MOVEMENTS", 3), ("DRAIN_SIZE", 3), ("MIN_AGE", timedelta(0))):
             planted.setattr(drains, name, value)
-        stocks.adjust(product_id, {"delta": 1, "reason": "FOUND"})
-        stocks.WRITERS._drains._pool.shutdown()  # which waits for the copies
-        stocks.adjust(product_id, {"delta": 1, "reason": "FOUND"})
+        balances.adjust(product_id, {"delta": 1, "reason": "FOUND"})
+        balances.WRITERS._drains._pool.shutdown()  # which waits for the copies
+        balances.adjust(product_id, {"delta": 1, "reason": "FOUND"})

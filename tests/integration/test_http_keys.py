@@ -11,13 +11,16 @@ from uuid import UUID, uuid4
 import pytest
 
 from store_manager.app import create_app
-from store_manager.controllers import requests
 from store_manager.dao import claims as claim_rows
 from store_manager.dao import orders as order_rows
 from store_manager.dao import products as product_rows
 from store_manager.dao import users as user_rows
 from store_manager.errors import OutcomeUnknown
-from store_manager.services import claims, clocks, recovery, reservations
+from store_manager.http import requests
+from store_manager.services.common import clocks
+from store_manager.services.orders import recovery
+from store_manager.services.stock import reservations
+from store_manager.services.unique import claims
 from tests.support import shops
 
 if TYPE_CHECKING:

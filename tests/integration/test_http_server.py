@@ -24,7 +24,7 @@ import pytest
 
 from store_manager import readiness
 from store_manager.schema.syncs import sync
-from store_manager.services import access_keys
+from store_manager.services.access import keys
 from store_manager.settings import Settings, format_value
 from tests.support import shops
 from tests.support.certificates import make_certificate
@@ -250,11 +250,11 @@ def test_keys_reach_every_worker_and_let_callers_in_while_the_database_is_away(
     relay.open()
     try:
         until(lambda: statuses(port) == {200})
-        owner = access_keys.create("owner", "owner")
+        owner = keys.create("owner", "owner")
         until(lambda: statuses(port) == {401})
-        clerk = access_keys.create("clerk", "clerk")
+        clerk = keys.create("clerk", "clerk")
         assert statuses(port, clerk.secret) == {200}, "no worker has to wait until it reads the keys again"
-        access_keys.revoke(clerk.key)
+        keys.revoke(clerk.key)
         until(lambda: statuses(port, clerk.secret) == {401})
         relay.close()
         until(lambda: statuses(port, owner.secret) == {503})
@@ -262,8 +262,8 @@ def test_keys_reach_every_worker_and_let_callers_in_while_the_database_is_away(
         assert get(port, "/health", key=owner.secret)[1]["status"] == "unavailable"
     finally:
         relay.close()
-        for key in access_keys.list_all():
-            access_keys.remove(key)
+        for key in keys.list_all():
+            keys.remove(key)
 
 
 def test_a_worker_that_is_killed_is_replaced_however_soon(distant: tuple[subprocess.Popen[bytes], int]) -> None:

@@ -13,7 +13,9 @@ from store_manager.cli import main
 from store_manager.database import connections
 from store_manager.database.connections import Database
 from store_manager.errors import DatabaseUnavailable
-from store_manager.services import batches, products, stocks
+from store_manager.services.batches import runs
+from store_manager.services.catalogue import products
+from store_manager.services.stock import balances
 from store_manager.spreadsheets import imports
 from tests.support import shops
 
@@ -75,18 +77,18 @@ def test_a_delivery_is_booked_once_even_if_its_file_is_corrected(run: Any, tmp_p
     file.write_text(f"sku;qty\n{mouse.sku};30\n{lamp.sku};2\n")
     for _ in range(2):
         assert run(*verb).exit_code == 0
-    assert [stocks.get(one.product_id).on_hand for one in (mouse, lamp)] == [35, 2]
+    assert [balances.get(one.product_id).on_hand for one in (mouse, lamp)] == [35, 2]
     file.write_text(f"sku;qty\n{mouse.sku};30\n{lamp.sku};3\n")
     assert "Another delivery was booked" in run(*verb).stderr
     assert run("import", "--undo", "--reference", reference).exit_code == 0
     assert run(*verb).exit_code == 0
-    assert [stocks.get(one.product_id).on_hand for one in (mouse, lamp)] == [35, 3]
+    assert [balances.get(one.product_id).on_hand for one in (mouse, lamp)] == [35, 3]
 
 
 def test_an_interrupted_import_goes_on(run: Any, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(imports, "MAX_LINES", 2)
     monkeypatch.setattr("store_manager.cli.spreadsheets.PATIENCE_S", 0)
-    skus, calls, first = [shops.new_key() for _ in range(5)], [], batches.run
+    skus, calls, first = [shops.new_key() for _ in range(5)], [], runs.run
 
     def fail_at_the_second_piece(*given: Any, **options: Any) -> Any:
         calls.append(options["preview"])
@@ -96,7 +98,7 @@ def test_an_interrupted_import_goes_on(run: Any, tmp_path: Path, monkeypatch: py
 
     file = tmp_path / "new.csv"
     file.write_text("\n".join(["sku;name;price", *(f"{sku};Cup;5" for sku in skus)]))
-    monkeypatch.setattr(batches, "run", fail_at_the_second_piece)
+    monkeypatch.setattr(runs, "run", fail_at_the_second_piece)
     stopped = run("import", str(file), "--yes")
     assert "The database is away. 2 rows done. Run the same command again" in stopped.stderr
     assert [is_sold(sku) for sku in skus] == [True, True, False, False, False]

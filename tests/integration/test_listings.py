@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING
 from cassandra.query import UNSET_VALUE
 
 from store_manager.dao import listings
-from store_manager.services import clocks
+from store_manager.services.common import clocks
 from tests.support.statements import counted
 
 if TYPE_CHECKING:

@@ -9,18 +9,13 @@ import pytest
 
 from store_manager.dao import low_stock as rows
 from store_manager.database import context
-from store_manager.services import (
-    clocks,
-    low_stock,
-    order_items,
-    orders,
-    parallel,
-    placing,
-    products,
-    reservations,
-    stocks,
-)
-from store_manager.services.placing import Item
+from store_manager.services.catalogue import products
+from store_manager.services.common import clocks, parallel
+from store_manager.services.indexes import low_stock
+from store_manager.services.orders import items as order_items
+from store_manager.services.orders import lifecycle, placing
+from store_manager.services.orders.placing import Item
+from store_manager.services.stock import balances, reservations
 from tests.support import shops
 from tests.support.statements import counted
 
@@ -49,7 +44,7 @@ def sell(product: Product, quantity: int) -> Order:
 
 
 def find_low(below: int | None = None) -> set[UUID]:
-    return {line.product.product_id for line in stocks.find_low(below=below, limit=100, cursor=None).items}
+    return {line.product.product_id for line in balances.find_low(below=below, limit=100, cursor=None).items}
 
 
 def test_a_product_is_listed_below_each_bound_and_only_there() -> None:
@@ -60,7 +55,7 @@ def test_a_product_is_listed_below_each_bound_and_only_there() -> None:
     assert lists_of(plenty) == {"1000"}
     sell(plenty, 800)
     assert lists_of(plenty) == {"own", "1000"}
-    stocks.adjust(plenty.product_id, {"delta": -190, "reason": "LOST"})
+    balances.adjust(plenty.product_id, {"delta": -190, "reason": "LOST"})
     assert lists_of(plenty) == {"own", "10", "100", "1000"}
     products.retire(plenty.product_id, None)
     assert lists_of(plenty) == set()
@@ -72,7 +67,7 @@ def test_a_low_product_is_found_at_once_behind_all_that_came_after_it(below: int
     for _ in range(7):
         shops.new_product(2_000)
     with counted() as stats:
-        [found] = stocks.find_low(below=below, limit=1, cursor=None).items
+        [found] = balances.find_low(below=below, limit=1, cursor=None).items
     assert found.product.product_id == low.product_id
     assert stats.statements == 3, "the list, the product, its stock"
 
@@ -90,7 +85,7 @@ def test_a_product_that_is_not_low_any_more_is_passed_over_and_taken_off(monkeyp
     product = shops.new_product(12)
     order = sell(product, 5)
     assert product.product_id in find_low()
-    orders.cancel(order.head.order_id)
+    lifecycle.cancel(order.head.order_id)
     with counted():
         assert product.product_id not in find_low()
     assert lists_of(product) == {"own", "10", "100", "1000"}, "it was listed a moment ago, perhaps for another sale"

@@ -11,9 +11,14 @@ import pytest
 
 from store_manager.dao import orders as order_rows
 from store_manager.errors import OrderStateConflict, OutcomeUnknown, ReferenceInvalid, StockShort, VersionStale
-from store_manager.services import clocks, order_items, orders, placing, products, reports, reservations
-from store_manager.services.placing import Item
-from store_manager.services.reports import DayRange
+from store_manager.services.catalogue import products
+from store_manager.services.common import clocks
+from store_manager.services.orders import items as order_items
+from store_manager.services.orders import lifecycle, placing
+from store_manager.services.orders.placing import Item
+from store_manager.services.reports import sales
+from store_manager.services.reports.sales import DayRange
+from store_manager.services.stock import reservations
 from tests.support import shops
 from tests.support.ledgers import balance
 
@@ -39,7 +44,7 @@ def test_an_order_gets_exactly_the_wanted_items_and_keeps_the_prices_of_what_it_
     products.change(mouse.product_id, {"price": Decimal("35.00")}, None)
     wanted = [Item(mouse.product_id, 3), Item(keys.product_id, 1), Item(pad.product_id, 4)]
     changed = order_items.change(order_id, wanted)
-    read = orders.get(order_id)
+    read = lifecycle.get(order_id)
     assert lines_of(changed) == lines_of(read)
     assert lines_of(read) == [
         (mouse.product_id, 2, Decimal("30.00")),
@@ -67,14 +72,14 @@ def test_a_discount_holds_for_the_units_that_were_ordered_with_it() -> None:
 
 def test_a_product_is_taken_off_and_comes_back_and_the_order_ends_as_any_other() -> None:
     mouse, keys = shops.new_product(9), shops.new_product(9)
-    for end, left in ((orders.cancel, 9), (orders.fulfil, 8)):
+    for end, left in ((lifecycle.cancel, 9), (lifecycle.fulfil, 8)):
         order_id = place((mouse, 2), (keys, 1))
         order_items.change(order_id, [Item(keys.product_id, 1)])
-        assert (balance(mouse.product_id), len(orders.get(order_id).present_lines)) == ((9, 0), 1)
+        assert (balance(mouse.product_id), len(lifecycle.get(order_id).present_lines)) == ((9, 0), 1)
         order_items.change(order_id, [Item(mouse.product_id, 1)])
-        assert len(orders.get(order_id).lines) == 2
-        if end is orders.fulfil:
-            orders.pay(order_id, None, None)
+        assert len(lifecycle.get(order_id).lines) == 2
+        if end is lifecycle.fulfil:
+            lifecycle.pay(order_id, None, None)
         end(order_id)
         assert (balance(mouse.product_id), balance(keys.product_id)) == ((left, 0), (9, 0))
 
@@ -82,14 +87,14 @@ def test_a_product_is_taken_off_and_comes_back_and_the_order_ends_as_any_other()
 def test_an_order_stays_as_it_was_if_there_is_not_enough_for_the_new_items() -> None:
     mouse, keys = shops.new_product(5), shops.new_product(1)
     order_id = place((mouse, 2))
-    before = lines_of(orders.get(order_id))
+    before = lines_of(lifecycle.get(order_id))
     with pytest.raises(StockShort) as refused:
         order_items.change(order_id, [Item(mouse.product_id, 4), Item(keys.product_id, 2)])
     assert refused.value.details["lines"] == [
         {"line": 1, "product_id": str(keys.product_id), "requested": 2, "available": 1}
     ]
-    assert lines_of(orders.get(order_id)) == before
-    assert orders.get(order_id).head.settled
+    assert lines_of(lifecycle.get(order_id)) == before
+    assert lifecycle.get(order_id).head.settled
     assert (balance(mouse.product_id), balance(keys.product_id)) == ((5, 2), (1, 0))
 
 
@@ -100,11 +105,11 @@ def test_only_what_is_on_sale_is_added_and_only_while_the_order_is_confirmed() -
     with pytest.raises(ReferenceInvalid) as refused:
         order_items.change(order_id, [Item(retired.product_id, 3), Item(uuid4(), 1)])
     assert [field.param for field in refused.value.fields] == ["items[0].product_id", "items[1].product_id"]
-    version = orders.get(order_id).head.version
+    version = lifecycle.get(order_id).head.version
     order_items.change(order_id, [Item(retired.product_id, 1)], version)
     with pytest.raises(VersionStale):
         order_items.change(order_id, [Item(mouse.product_id, 1)], version)
-    orders.pay(order_id, None, None)
+    lifecycle.pay(order_id, None, None)
     with pytest.raises(OrderStateConflict, match="PAID"):
         order_items.change(order_id, [Item(mouse.product_id, 1)])
 
@@ -115,11 +120,11 @@ def test_many_change_pay_and_cancel_at_once_and_the_order_holds_what_its_lines_s
 
     def act(number: int) -> Order:
         if number == 4:
-            return orders.pay(order_id, None, None)
+            return lifecycle.pay(order_id, None, None)
         return order_items.change(order_id, [Item(one.product_id, 1 + number) for one in products_of[: 1 + number % 3]])
 
     shops.at_once(6, act)
-    order = orders.get(order_id)
+    order = lifecycle.get(order_id)
     assert order.head.status == "PAID"
     assert [balance(one.product_id) for one in products_of] == [
         (50, order.demand.get(one.product_id, 0)) for one in products_of
@@ -141,7 +146,7 @@ def test_a_payment_ends_a_change_that_sleeps_and_what_that_asks_for_later_has_no
         planted.setattr(reservations, "change", sleep)
         with pytest.raises(OutcomeUnknown):
             order_items.change(order_id, [Item(mouse.product_id, 3), Item(keys.product_id, 2)])
-    assert orders.pay(order_id, None, None).head.status == "PAID"
+    assert lifecycle.pay(order_id, None, None).head.status == "PAID"
     [asked] = late
     assert change(*asked) == []
     assert order_rows.change_lines(asked[0], asked[0].lines, at=clocks.now()) is None
@@ -155,9 +160,9 @@ def test_reports_follow_a_changed_order(monkeypatch: pytest.MonkeyPatch) -> None
         planted.setattr(clocks, "now", lambda: long_ago)
         order_id = place((product, 3))
     day = DayRange(long_ago.date(), long_ago.date(), UTC)
-    assert [(one.quantity, one.revenue) for one in reports.sum_by_day(day)] == [(3, Decimal("30.00"))]
+    assert [(one.quantity, one.revenue) for one in sales.sum_by_day(day)] == [(3, Decimal("30.00"))]
     order_items.change(order_id, [Item(product.product_id, 2)])
-    assert [(one.quantity, one.revenue) for one in reports.sum_by_day(day)] == [(2, Decimal("20.00"))]
+    assert [(one.quantity, one.revenue) for one in sales.sum_by_day(day)] == [(2, Decimal("20.00"))]
 
 
 def test_an_order_can_not_be_changed_without_end(monkeypatch: pytest.MonkeyPatch) -> None:

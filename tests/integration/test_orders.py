@@ -28,21 +28,16 @@ from store_manager.errors import (
 )
 from store_manager.models import Product
 from store_manager.models.orders import Order
-from store_manager.services import (
-    clocks,
-    order_listings,
-    orders,
-    parallel,
-    placing,
-    products,
-    reports,
-    reservations,
-    stocks,
-    users,
-)
-from store_manager.services.idempotency_keys import IdempotencyKey
-from store_manager.services.placing import Item
-from store_manager.services.reports import DayRange
+from store_manager.services.catalogue import products
+from store_manager.services.common import clocks, parallel
+from store_manager.services.common.idempotency_keys import IdempotencyKey
+from store_manager.services.customers import users
+from store_manager.services.indexes import order_listings
+from store_manager.services.orders import lifecycle, placing
+from store_manager.services.orders.placing import Item
+from store_manager.services.reports import sales
+from store_manager.services.reports.sales import DayRange
+from store_manager.services.stock import balances, reservations
 from tests.support import shops
 from tests.support.statements import counted
 
@@ -57,7 +52,7 @@ def place(user_id: UUID, *items: tuple[UUID, int]) -> Order:
 
 
 def balance(product_id: UUID) -> tuple[int, int]:
-    stock = stocks.get(product_id)
+    stock = balances.get(product_id)
     return stock.on_hand, stock.reserved
 
 
@@ -65,7 +60,7 @@ def test_an_order_holds_its_lines_prices_and_total() -> None:
     mouse, keys = shops.new_product(5), shops.new_product(5, price=Decimal("10.5"), name="Keys")
     user = shops.new_user()
     order = place(user.user_id, (mouse.product_id, 2), (keys.product_id, 1))
-    read = orders.get(order.head.order_id)
+    read = lifecycle.get(order.head.order_id)
     assert [(line.name, line.quantity, line.total) for line in read.lines] == [
         ("Mouse", 2, Decimal("59.98")),
         ("Keys", 1, Decimal("10.50")),
@@ -80,7 +75,7 @@ def test_of_twenty_buyers_of_two_units_exactly_two_get_one(_round: int) -> None:
     product, user = shops.new_product(2), shops.new_user()
     outcomes = shops.at_once(20, lambda _: place(user.user_id, (product.product_id, 1)))
     assert Counter(type(outcome) for outcome in outcomes) == {Order: 2, StockShort: 18}
-    assert stocks.get(product.product_id).available == 0
+    assert balances.get(product.product_id).available == 0
 
 
 def test_an_order_that_is_short_names_every_short_line_and_reserves_nothing() -> None:
@@ -100,7 +95,7 @@ def test_lines_of_one_product_are_summed_before_they_are_reserved() -> None:
     with pytest.raises(StockShort):
         place(user.user_id, (product.product_id, 2), (product.product_id, 2))
     order = place(user.user_id, (product.product_id, 2), (product.product_id, 1))
-    assert len(orders.get(order.head.order_id).lines) == 2
+    assert len(lifecycle.get(order.head.order_id).lines) == 2
     assert balance(product.product_id) == (3, 3)
 
 
@@ -120,7 +115,7 @@ def test_an_order_names_everything_that_is_not_there() -> None:
 def test_a_cancelled_order_gives_its_units_back_exactly_once() -> None:
     product, user = shops.new_product(5), shops.new_user()
     order = place(user.user_id, (product.product_id, 3))
-    outcomes = shops.at_once(8, lambda _: orders.cancel(order.head.order_id))
+    outcomes = shops.at_once(8, lambda _: lifecycle.cancel(order.head.order_id))
     assert [outcome.head.status for outcome in outcomes if isinstance(outcome, Order)] == ["CANCELLED"] * 8
     assert balance(product.product_id) == (5, 0)
 
@@ -128,11 +123,11 @@ def test_a_cancelled_order_gives_its_units_back_exactly_once() -> None:
 def test_a_fulfilled_order_takes_its_units_from_hand_and_cannot_be_cancelled() -> None:
     product, user = shops.new_product(5), shops.new_user()
     order_id = place(user.user_id, (product.product_id, 3)).head.order_id
-    orders.pay(order_id, "CARD", "ref-1")
-    assert orders.fulfil(order_id).head.payment_method == "CARD"
+    lifecycle.pay(order_id, "CARD", "ref-1")
+    assert lifecycle.fulfil(order_id).head.payment_method == "CARD"
     assert balance(product.product_id) == (2, 0)
     with pytest.raises(OrderStateConflict):
-        orders.cancel(order_id)
+        lifecycle.cancel(order_id)
     assert balance(product.product_id) == (2, 0)
 
 
@@ -140,28 +135,30 @@ def test_an_order_that_is_not_paid_cannot_be_fulfilled_and_is_paid_only_once() -
     product, user = shops.new_product(5), shops.new_user()
     order_id = place(user.user_id, (product.product_id, 1)).head.order_id
     with pytest.raises(OrderStateConflict):
-        orders.fulfil(order_id)
-    orders.pay(order_id, None, None)
+        lifecycle.fulfil(order_id)
+    lifecycle.pay(order_id, None, None)
     with pytest.raises(OrderStateConflict):
-        orders.pay(order_id, None, None)
+        lifecycle.pay(order_id, None, None)
 
 
 def test_when_one_cancels_and_another_fulfils_only_one_of_them_does() -> None:
     product, user = shops.new_product(5), shops.new_user()
     order_id = place(user.user_id, (product.product_id, 2)).head.order_id
-    orders.pay(order_id, None, None)
-    acts = (orders.cancel, orders.fulfil)
+    lifecycle.pay(order_id, None, None)
+    acts = (lifecycle.cancel, lifecycle.fulfil)
     outcomes = shops.at_once(2, lambda number: acts[number](order_id))
     assert sorted(type(outcome).__name__ for outcome in outcomes) == ["Order", "OrderStateConflict"]
-    assert balance(product.product_id) == {"CANCELLED": (5, 0), "FULFILLED": (3, 0)}[orders.get(order_id).head.status]
+    assert (
+        balance(product.product_id) == {"CANCELLED": (5, 0), "FULFILLED": (3, 0)}[lifecycle.get(order_id).head.status]
+    )
 
 
 def test_an_order_changed_since_it_was_read_is_left_alone() -> None:
     product, user = shops.new_product(5), shops.new_user()
     order = place(user.user_id, (product.product_id, 1))
-    orders.pay(order.head.order_id, None, None)
+    lifecycle.pay(order.head.order_id, None, None)
     with pytest.raises(VersionStale):
-        orders.cancel(order.head.order_id, version=order.head.version)
+        lifecycle.cancel(order.head.order_id, version=order.head.version)
 
 
 def test_what_stopped_after_the_decision_is_finished_by_the_same_call(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -174,19 +171,17 @@ def test_what_stopped_after_the_decision_is_finished_by_the_same_call(monkeypatc
     with monkeypatch.context() as planted:
         planted.setattr(reservations, "release", lose_the_database)
         with pytest.raises(OutcomeUnknown) as unknown:
-            orders.cancel(order_id)
+            lifecycle.cancel(order_id)
     assert unknown.value.details["location"] == f"/orders/{order_id}"
     assert balance(product.product_id) == (5, 3)
-    assert orders.cancel(order_id).head.status == "CANCELLED"
+    assert lifecycle.cancel(order_id).head.status == "CANCELLED"
     assert balance(product.product_id) == (5, 0)
 
 
 @pytest.mark.parametrize(
     ("where", "name"), [(order_rows, "insert"), (reservations, "reserve"), (order_rows, "change_status")]
 )
-def test_whoever_is_not_told_whether_an_order_was_placed_is_told_where_to_look(
-    monkeypatch: pytest.MonkeyPatch, where: object, name: str
-) -> None:
+def test_unknown_outcome_returns_order_location(monkeypatch: pytest.MonkeyPatch, where: object, name: str) -> None:
     product, user, key = shops.new_product(5), shops.new_user(), IdempotencyKey(uuid4(), "digest", timedelta(0))
 
     def lose_the_answer(*_: object, **__: object) -> None:
@@ -214,7 +209,7 @@ def test_an_order_of_a_hundred_lines_is_written_and_read_whole() -> None:
     user, made = shops.new_user(), shops.at_once(25, lambda _: shops.new_product(8))
     ids = [product.product_id for product in made if isinstance(product, Product)]
     order = place(user.user_id, *((ids[number % 25], 1) for number in range(100)))
-    read = orders.get(order.head.order_id)
+    read = lifecycle.get(order.head.order_id)
     assert len(read.lines) == 100
     assert read.head.order_total == Decimal("2999.00")
     assert {balance(product_id) for product_id in ids} == {(8, 4)}
@@ -223,15 +218,15 @@ def test_an_order_of_a_hundred_lines_is_written_and_read_whole() -> None:
 def test_orders_are_listed_newest_first_by_user_day_and_status() -> None:
     product, user = shops.new_product(50), shops.new_user()
     placed = [place(user.user_id, (product.product_id, 1)).head.order_id for _ in range(5)]
-    orders.cancel(placed[1])
-    first = orders.find_page(user_id=user.user_id, limit=3, cursor=None)
-    rest = orders.find_page(user_id=user.user_id, limit=3, cursor=first.next)
+    lifecycle.cancel(placed[1])
+    first = lifecycle.find_page(user_id=user.user_id, limit=3, cursor=None)
+    rest = lifecycle.find_page(user_id=user.user_id, limit=3, cursor=first.next)
     assert [order.head.order_id for order in [*first.items, *rest.items]] == placed[::-1]
     assert rest.next is None
-    cancelled = orders.find_page(user_id=user.user_id, status="CANCELLED", limit=9, cursor=None)
+    cancelled = lifecycle.find_page(user_id=user.user_id, status="CANCELLED", limit=9, cursor=None)
     assert [order.head.order_id for order in cancelled.items] == [placed[1]]
-    oldest = orders.find_page(user_id=user.user_id, oldest_first=True, limit=3, cursor=None)
-    newest = orders.find_page(user_id=user.user_id, oldest_first=True, limit=3, cursor=oldest.next)
+    oldest = lifecycle.find_page(user_id=user.user_id, oldest_first=True, limit=3, cursor=None)
+    newest = lifecycle.find_page(user_id=user.user_id, oldest_first=True, limit=3, cursor=oldest.next)
     assert [order.head.order_id for order in [*oldest.items, *newest.items]] == placed
     assert newest.next is None
 
@@ -243,9 +238,9 @@ def test_orders_are_listed_from_one_time_on_and_before_another(*, oldest_first: 
     between = placed[1].created_at, placed[3].created_at
     expected = [head.order_id for head in (placed[1:3] if oldest_first else placed[2:0:-1])]
     for user_id in (user.user_id, None):
-        page = orders.find_page(user_id=user_id, placed=between, oldest_first=oldest_first, limit=100, cursor=None)
+        page = lifecycle.find_page(user_id=user_id, placed=between, oldest_first=oldest_first, limit=100, cursor=None)
         assert [order.head.order_id for order in page.items if order.head.user_id == user.user_id] == expected
-    assert orders.find_page(placed=(between[0], between[0]), limit=9, cursor=None).items == []
+    assert lifecycle.find_page(placed=(between[0], between[0]), limit=9, cursor=None).items == []
 
 
 @pytest.fixture
@@ -269,10 +264,10 @@ def test_an_order_is_listed_with_its_status_for_as_long_as_it_is_open(long_ago: 
     product, user = shops.new_product(3), shops.new_user()
     sold, cancelled = (place(user.user_id, (product.product_id, 1)).head.order_id for _ in range(2))
     assert (ids_with("CONFIRMED", long_ago), ids_with("PAID", long_ago)) == ([cancelled, sold], [])
-    orders.pay(sold, None, None)
+    lifecycle.pay(sold, None, None)
     assert (ids_with("CONFIRMED", long_ago), ids_with("PAID", long_ago)) == ([cancelled], [sold])
-    orders.fulfil(sold)
-    orders.cancel(cancelled)
+    lifecycle.fulfil(sold)
+    lifecycle.cancel(cancelled)
     assert (ids_with("CONFIRMED", long_ago), ids_with("PAID", long_ago)) == ([], [])
 
 
@@ -282,7 +277,7 @@ def test_a_paid_order_that_waits_is_found_at_once_in_both_directions(
     """Newer orders wait for their payment, and the days before and after are done."""
     product, user = shops.new_product(9), shops.new_user()
     waiting = place(user.user_id, (product.product_id, 1)).head.order_id
-    orders.pay(waiting, None, None)
+    lifecycle.pay(waiting, None, None)
     for _ in range(3):
         place(user.user_id, (product.product_id, 1))
     table = listing_rows.OPEN_ORDERS
@@ -293,7 +288,7 @@ def test_a_paid_order_that_waits_is_found_at_once_in_both_directions(
     around = long_ago - timedelta(days=12), long_ago + timedelta(days=12)
     for oldest_first in (False, True):
         with counted() as stats:
-            page = orders.find_page(status="PAID", placed=around, oldest_first=oldest_first, limit=1, cursor=None)
+            page = lifecycle.find_page(status="PAID", placed=around, oldest_first=oldest_first, limit=1, cursor=None)
         assert [order.head.order_id for order in page.items] == [waiting]
         assert stats.statements == 3, "the directory, the day, the order"
 
@@ -301,9 +296,9 @@ def test_a_paid_order_that_waits_is_found_at_once_in_both_directions(
 def test_a_cancelled_order_is_found_at_once_behind_all_that_came_after_it(long_ago: datetime) -> None:
     product, user = shops.new_product(9), shops.new_user()
     cancelled, *_ = (place(user.user_id, (product.product_id, 1)).head.order_id for _ in range(7))
-    orders.cancel(cancelled)
+    lifecycle.cancel(cancelled)
     with counted() as stats:
-        page = orders.find_page(
+        page = lifecycle.find_page(
             status="CANCELLED", placed=(long_ago, long_ago + timedelta(days=1)), limit=1, cursor=None
         )
     assert [order.head.order_id for order in page.items] == [cancelled]
@@ -326,7 +321,7 @@ def test_pending_orders_are_looked_for_only_where_recovery_has_not_finished_yet(
 
     def find_pending() -> tuple[list[str], int]:
         with counted() as stats:
-            page = orders.find_page(status="PENDING", placed=a_day, limit=2, cursor=None)
+            page = lifecycle.find_page(status="PENDING", placed=a_day, limit=2, cursor=None)
         assert page.next is None
         return [f"/orders/{order.head.order_id}" for order in page.items], stats.statements
 
@@ -355,7 +350,7 @@ def test_a_day_that_was_forgotten_is_announced_again_by_the_next_row(long_ago: d
 
 
 def searched(typed: str, **filters: Any) -> list[UUID]:
-    return [order.head.order_id for order in orders.find_page(search=typed, limit=9, cursor=None, **filters).items]
+    return [order.head.order_id for order in lifecycle.find_page(search=typed, limit=9, cursor=None, **filters).items]
 
 
 def test_an_order_is_found_by_its_number_and_so_is_another_one_with_the_same(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -374,7 +369,7 @@ def test_orders_are_found_by_words_of_their_buyers() -> None:
     product, name = shops.new_product(50), f"Zoé {shops.new_key()}"
     buyers = [shops.new_user(name=f"{first} {name}").user_id for first in ("Ann", "Bob", "Cid")]
     placed = [place(buyers[number % 3], (product.product_id, 1)).head.order_id for number in range(7)]
-    orders.cancel(placed[4])
+    lifecycle.cancel(placed[4])
     typed = name.lower().replace("é", "e")
     with counted() as stats:
         assert searched(typed) == placed[::-1]
@@ -386,14 +381,14 @@ def test_orders_are_found_by_words_of_their_buyers() -> None:
     assert searched(shops.new_key()) == []
     seen, cursor = [], None
     while not seen or cursor:
-        page = orders.find_page(search=typed, limit=2, cursor=cursor)
+        page = lifecycle.find_page(search=typed, limit=2, cursor=cursor)
         seen += [order.head.order_id for order in page.items]
         cursor = page.next
     assert seen == placed[::-1]
 
 
 def test_a_search_that_fits_too_many_buyers_asks_for_another_word(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(orders, "MAX_USERS", 1)
+    monkeypatch.setattr(lifecycle, "MAX_USERS", 1)
     name = shops.new_key()
     for _ in range(2):
         shops.new_user(name=name)
@@ -404,8 +399,8 @@ def test_a_search_that_fits_too_many_buyers_asks_for_another_word(monkeypatch: p
 def test_a_movement_names_the_order_that_made_it() -> None:
     product, user = shops.new_product(5), shops.new_user()
     order_id = place(user.user_id, (product.product_id, 2)).head.order_id
-    orders.cancel(order_id)
-    movements = stocks.find_movements(product.product_id, limit=9, cursor=None).items
+    lifecycle.cancel(order_id)
+    movements = balances.find_movements(product.product_id, limit=9, cursor=None).items
     assert [(one.reason, one.order_id) for one in movements] == [
         ("RELEASED", order_id),
         ("RESERVED", order_id),
@@ -415,14 +410,14 @@ def test_a_movement_names_the_order_that_made_it() -> None:
 
 def test_an_order_that_is_not_there_is_not_found() -> None:
     with pytest.raises(OrderNotFound):
-        orders.get(uuid4())
+        lifecycle.get(uuid4())
 
 
 def test_a_rejected_order_is_not_listed_but_its_row_tells() -> None:
     product, user = shops.new_product(0), shops.new_user()
     with pytest.raises(StockShort):
         place(user.user_id, (product.product_id, 1))
-    assert orders.find_page(user_id=user.user_id, limit=9, cursor=None).items == []
+    assert lifecycle.find_page(user_id=user.user_id, limit=9, cursor=None).items == []
 
 
 def test_an_order_for_which_there_only_seemed_to_be_enough_is_rejected_and_not_listed(
@@ -432,7 +427,7 @@ def test_an_order_for_which_there_only_seemed_to_be_enough_is_rejected_and_not_l
     monkeypatch.setattr(reservations, "prefetch_stocks", lambda _: True)
     with pytest.raises(StockShort):
         placing.place(user.user_id, [Item(product.product_id, 2)], shops.CURRENCY)
-    assert orders.find_page(user_id=user.user_id, limit=5, cursor=None).items == []
+    assert lifecycle.find_page(user_id=user.user_id, limit=5, cursor=None).items == []
     assert balance(product.product_id) == (1, 0)
 
 
@@ -445,31 +440,31 @@ def test_an_order_is_placed_though_its_stock_could_not_be_looked_at(monkeypatch:
 def test_a_listing_row_without_its_order_is_left_out() -> None:
     user_id, now = uuid4(), datetime.now(UTC).replace(tzinfo=None)
     listing_rows.add(listing_rows.USER_ORDERS, str(user_id), uuid4(), now)
-    assert orders.find_page(user_id=user_id, limit=9, cursor=None).items == []
+    assert lifecycle.find_page(user_id=user_id, limit=9, cursor=None).items == []
 
 
 def test_a_status_is_changed_once_however_often_the_change_is_sent() -> None:
     product, user = shops.new_product(5), shops.new_user()
     order = place(user.user_id, (product.product_id, 1))
-    read = orders.get(order.head.order_id)
+    read = lifecycle.get(order.head.order_id)
     now = clocks.now()
     changed = shops.at_once(6, lambda _: order_rows.change_status(read, "PAID", at=now, settled=True))
     [written] = [order for order in changed if isinstance(order, Order)]
     assert changed.count(None) == 5
-    assert dict(written.head) == dict(orders.get(order.head.order_id).head)
+    assert dict(written.head) == dict(lifecycle.get(order.head.order_id).head)
 
 
 def test_reports_sum_what_was_sold_and_leave_out_what_was_cancelled() -> None:
     product, user = shops.new_product(50), shops.new_user(name="Big spender")
     today = datetime.now(UTC).date()
     place(user.user_id, (product.product_id, 20))
-    orders.cancel(place(user.user_id, (product.product_id, 5)).head.order_id)
+    lifecycle.cancel(place(user.user_id, (product.product_id, 5)).head.order_id)
     days = DayRange(today, today, UTC)
-    best = reports.find_best_sellers(days, limit=100)
+    best = sales.find_best_sellers(days, limit=100)
     assert [one.quantity for one in best if one.product_id == product.product_id] == [20]
-    spenders = reports.find_highest_spenders(days, limit=100)
+    spenders = sales.find_highest_spenders(days, limit=100)
     [mine] = [one for one in spenders if one.user_id == user.user_id]
     assert (mine.name, mine.orders, mine.total) == ("Big spender", 1, Decimal("599.80"))
     users.delete(user.user_id, None)
-    spenders = reports.find_highest_spenders(days, limit=100)
+    spenders = sales.find_highest_spenders(days, limit=100)
     assert [one.name for one in spenders if one.user_id == user.user_id] == [None]

@@ -11,9 +11,11 @@ import pytest
 from store_manager.dao import orders as order_rows
 from store_manager.errors import StockShort
 from store_manager.models.orders import CONFIRMED, FULFILLED, REJECTED, Order
-from store_manager.services import clocks, orders, placing, reservations, stocks
-from store_manager.services.idempotency_keys import IdempotencyKey
-from store_manager.services.placing import Item
+from store_manager.services.common import clocks
+from store_manager.services.common.idempotency_keys import IdempotencyKey
+from store_manager.services.orders import lifecycle, placing
+from store_manager.services.orders.placing import Item
+from store_manager.services.stock import balances, reservations
 from tests.support import shops
 
 if TYPE_CHECKING:
@@ -57,7 +59,7 @@ class Placing:
         return order
 
     def reserved(self) -> list[int]:
-        return [stocks.get(key).reserved for key in self.product_ids]
+        return [balances.get(key).reserved for key in self.product_ids]
 
 
 def meanwhile(monkeypatch: pytest.MonkeyPatch, act: Callable[[], object]) -> None:
@@ -94,7 +96,7 @@ def test_who_finds_too_little_answers_an_order_that_another_call_has_confirmed(
     placing.stop_at(monkeypatch, reservations, "reserve")
 
     def restock_and_place() -> None:
-        stocks.count(placing.product_ids[1], 5, None)
+        balances.count(placing.product_ids[1], 5, None)
         assert placing.place().head.status == CONFIRMED
 
     meanwhile(monkeypatch, restock_and_place)
@@ -107,7 +109,7 @@ def test_what_one_call_reserves_while_another_rejects_is_given_back(monkeypatch:
     placing.stop_at(monkeypatch, reservations, "reserve")
 
     def restock_and_reserve() -> None:
-        stocks.count(placing.product_ids[1], 5, None)
+        balances.count(placing.product_ids[1], 5, None)
         placing.stop_at(monkeypatch, order_rows, "change_status")  # it has reserved both
 
     meanwhile(monkeypatch, restock_and_reserve)
@@ -123,7 +125,7 @@ def test_a_first_call_that_found_too_little_does_not_reject_what_another_has_tak
     placing = Placing(5, 0)
 
     def restock_and_reserve() -> None:
-        stocks.count(placing.product_ids[1], 5, None)
+        balances.count(placing.product_ids[1], 5, None)
         placing.stop_at(monkeypatch, order_rows, "change_status")  # it has reserved both
 
     meanwhile(monkeypatch, restock_and_reserve)
@@ -139,7 +141,7 @@ def test_what_a_first_call_reserves_after_another_has_rejected_holds_nothing(
     placing.stop_at(monkeypatch, reservations, "reserve")
     with pytest.raises(StockShort):
         placing.place()
-    stocks.count(placing.product_ids[1], 5, None)
+    balances.count(placing.product_ids[1], 5, None)
     reservations.reserve(placing.read().head.order_id, dict.fromkeys(placing.product_ids, 1))
     assert placing.reserved() == [0, 0]
 
@@ -150,7 +152,7 @@ def test_who_confirms_what_was_rejected_meanwhile_gives_back_and_tells_what_was_
     call = Placing(5, 0)
     call.stop_at(monkeypatch, reservations, "reserve")
     short = reservations.reserve(call.read().head.order_id, dict.fromkeys(call.product_ids, 1))
-    stocks.count(call.product_ids[1], 5, None)
+    balances.count(call.product_ids[1], 5, None)
 
     def reject() -> None:
         with pytest.raises(StockShort):
@@ -175,8 +177,8 @@ def test_what_a_call_reserves_after_so_long_a_sleep_that_the_order_was_handed_ov
     ) -> list[reservations.ShortProduct]:
         monkeypatch.setattr(reservations, "reserve", reserve)
         placing.place()
-        orders.pay(order_id, None, None)
-        orders.fulfil(order_id)
+        lifecycle.pay(order_id, None, None)
+        lifecycle.fulfil(order_id)
         shops.drain(monkeypatch, product_id)
         return reserve(order_id, demand, made_by)
 

@@ -14,10 +14,12 @@ from store_manager.dao import orders as order_rows
 from store_manager.dao import recovery as marks
 from store_manager.dao import stocks as stock_rows
 from store_manager.errors import DatabaseUnavailable, OrderGivenUp, OrderNotFound, OutcomeUnknown, ReferenceInvalid
-from store_manager.services import clocks, orders, parallel, placing, recovery, reservations, stocks
-from store_manager.services.idempotency_keys import IdempotencyKey
-from store_manager.services.intents import ADVANCING, PLACING, Intent
-from store_manager.services.placing import Item
+from store_manager.services.common import clocks, parallel
+from store_manager.services.common.idempotency_keys import IdempotencyKey
+from store_manager.services.orders import lifecycle, placing, recovery
+from store_manager.services.orders.intents import ADVANCING, PLACING, Intent
+from store_manager.services.orders.placing import Item
+from store_manager.services.stock import balances, reservations
 from tests.support import shops
 
 if TYPE_CHECKING:
@@ -59,7 +61,7 @@ def place_and_die(monkeypatch: pytest.MonkeyPatch, where: object, name: str) -> 
 
 
 def balance(product_id: UUID) -> tuple[int, int]:
-    stock = stocks.get(product_id)
+    stock = balances.get(product_id)
     return stock.on_hand, stock.reserved
 
 
@@ -80,21 +82,21 @@ def test_an_order_whose_placing_died_gives_everything_back(
     assert balance(product_id) == (5, 0)
 
 
-@pytest.mark.parametrize(("end", "left"), [(orders.cancel, (5, 0)), (orders.fulfil, (2, 0))])
+@pytest.mark.parametrize(("end", "left"), [(lifecycle.cancel, (5, 0)), (lifecycle.fulfil, (2, 0))])
 def test_an_end_that_was_decided_is_finished(
     monkeypatch: pytest.MonkeyPatch, end: Callable[[UUID], object], left: tuple[int, int]
 ) -> None:
     product, user = shops.new_product(5), shops.new_user()
     order_id = placing.place(user.user_id, [Item(product.product_id, 3)], shops.CURRENCY).head.order_id
-    orders.pay(order_id, None, None)
+    lifecycle.pay(order_id, None, None)
     with monkeypatch.context() as planted:
-        planted.setattr(orders, "settle", crash)
+        planted.setattr(lifecycle, "settle", crash)
         with pytest.raises(CrashError):
             end(order_id)
     assert balance(product.product_id) == (5, 3)
     assert order_id in recover()
     assert balance(product.product_id) == left
-    assert orders.get(order_id).head.settled
+    assert lifecycle.get(order_id).head.settled
 
 
 def test_a_worker_that_wakes_up_late_cannot_confirm_what_was_given_up(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -111,7 +113,7 @@ def test_a_worker_that_wakes_up_late_cannot_confirm_what_was_given_up(monkeypatc
     monkeypatch.setattr(order_rows, "change_status", sleep_first)
     with pytest.raises(OrderGivenUp):
         placing.place(user.user_id, [Item(product.product_id, 3)], shops.CURRENCY)
-    assert orders.get(seen[0]).head.status == "REJECTED"
+    assert lifecycle.get(seen[0]).head.status == "REJECTED"
     assert balance(product.product_id) == (5, 0)
 
 
@@ -171,7 +173,7 @@ def test_a_reservation_after_so_long_a_sleep_that_the_stock_has_forgotten_its_en
     monkeypatch.setattr(reservations, "reserve", sleep_long)
     with pytest.raises(OrderGivenUp):
         placing.place(user.user_id, [Item(product.product_id, 3)], shops.CURRENCY)
-    assert stocks.get(product.product_id).reserved == 0
+    assert balances.get(product.product_id).reserved == 0
 
 
 def test_an_order_that_was_never_written_can_never_be_written(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -189,21 +191,21 @@ def test_an_order_that_was_never_written_can_never_be_written(monkeypatch: pytes
     with pytest.raises(OrderGivenUp):
         placing.place(user.user_id, [Item(product.product_id, 3)], shops.CURRENCY)
     with pytest.raises(OrderNotFound):
-        orders.get(seen[0])
+        lifecycle.get(seen[0])
     assert balance(product.product_id) == (5, 0)
 
 
 def test_a_cancellation_still_on_its_way_is_put_out_of_reach(monkeypatch: pytest.MonkeyPatch) -> None:
     product, user = shops.new_product(5), shops.new_user()
     order_id = placing.place(user.user_id, [Item(product.product_id, 3)], shops.CURRENCY).head.order_id
-    late = orders.get(order_id)
+    late = lifecycle.get(order_id)
     with monkeypatch.context() as planted:
         planted.setattr(order_rows, "change_status", crash)
         with pytest.raises(CrashError):
-            orders.cancel(order_id)
+            lifecycle.cancel(order_id)
     assert order_id in recover()
     assert not order_rows.change_status(late, "CANCELLED", at=clocks.now(), settled=False)
-    assert orders.get(order_id).head.status == "CONFIRMED"
+    assert lifecycle.get(order_id).head.status == "CONFIRMED"
 
 
 def test_an_order_that_a_restored_snapshot_lacks_is_in_no_list() -> None:
@@ -211,7 +213,7 @@ def test_an_order_that_a_restored_snapshot_lacks_is_in_no_list() -> None:
     Intent(PLACING, order_id, now).write()
     listings.add(listings.ORDERS, listings.ALL, order_id, now)
     assert order_id in recover()
-    assert order_id not in {order.head.order_id for order in orders.find_page(limit=20, cursor=None).items}
+    assert order_id not in {order.head.order_id for order in lifecycle.find_page(limit=20, cursor=None).items}
 
 
 def test_the_end_of_an_order_that_a_restored_snapshot_lacks_is_no_work_for_ever() -> None:
@@ -220,7 +222,7 @@ def test_the_end_of_an_order_that_a_restored_snapshot_lacks_is_no_work_for_ever(
         Intent(scope, order_id, clocks.now()).write()
     assert all(one.finished for one in recovery.recover(AT_ONCE) if one.order_id == order_id)
     with pytest.raises(OrderNotFound):
-        orders.get(order_id)
+        lifecycle.get(order_id)
     assert order_id not in recover()
 
 
@@ -299,26 +301,26 @@ def test_an_order_that_is_not_paid_in_time_expires_and_a_paid_one_does_not() -> 
     unpaid, paid = (
         placing.place(user.user_id, [Item(product.product_id, 1)], shops.CURRENCY).head.order_id for _ in range(2)
     )
-    orders.pay(paid, None, None)
+    lifecycle.pay(paid, None, None)
     recover(EXPIRED)
-    assert [(one.status, one.by) for one in orders.get(unpaid).history][-1] == ("CANCELLED", "store-manager")
-    assert orders.get(paid).head.status == "PAID"
+    assert [(one.status, one.by) for one in lifecycle.get(unpaid).history][-1] == ("CANCELLED", "store-manager")
+    assert lifecycle.get(paid).head.status == "PAID"
     assert balance(product.product_id) == (5, 1)
 
 
 def test_an_order_that_is_paid_while_it_expires_stays_paid(monkeypatch: pytest.MonkeyPatch) -> None:
     product, user = shops.new_product(5), shops.new_user()
     order_id = placing.place(user.user_id, [Item(product.product_id, 1)], shops.CURRENCY).head.order_id
-    cancel = orders.cancel
+    cancel = lifecycle.cancel
 
     def pay_first(expired_id: UUID, version: int | None = None) -> Order:
         if expired_id == order_id:
-            orders.pay(order_id, None, None)
+            lifecycle.pay(order_id, None, None)
         return cancel(expired_id, version)
 
-    monkeypatch.setattr(orders, "cancel", pay_first)
+    monkeypatch.setattr(lifecycle, "cancel", pay_first)
     assert order_id in recover(EXPIRED)
-    assert orders.get(order_id).head.status == "PAID"
+    assert lifecycle.get(order_id).head.status == "PAID"
     assert balance(product.product_id) == (5, 1)
 
 
@@ -337,7 +339,7 @@ def test_an_order_that_was_still_being_placed_when_others_expired_expires_later(
         planted.setattr(order_rows, "change_status", expire_first)
         order_id = placing.place(user.user_id, [Item(product.product_id, 1)], shops.CURRENCY).head.order_id
     recover(EXPIRED)
-    assert orders.get(order_id).head.status == "CANCELLED"
+    assert lifecycle.get(order_id).head.status == "CANCELLED"
 
 
 @pytest.mark.parametrize("error", [OutcomeUnknown("planted"), ValueError("planted")])

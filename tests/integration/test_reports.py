@@ -19,25 +19,16 @@ from cassandra import ConsistencyLevel
 from store_manager.dao import sales_sums as sum_rows
 from store_manager.database.context import deadline, statements
 from store_manager.errors import DatabaseUnavailable, ReportNotReady, RequestInvalid, StoreError
-from store_manager.services import (
-    changes,
-    clocks,
-    orders,
-    periods,
-    placing,
-    recovery,
-    reports,
-    reservations,
-    sales_sums,
-    takings,
-    tallies,
-    transfers,
-)
-from store_manager.services.periods import Length
-from store_manager.services.placing import Item
-from store_manager.services.reports import DayRange
-from store_manager.services.tallies import Dimension
-from store_manager.services.transfers import ReturnedItem
+from store_manager.services.common import clocks
+from store_manager.services.indexes import changes, periods, sales_sums, tallies
+from store_manager.services.indexes.periods import Length
+from store_manager.services.indexes.tallies import Dimension
+from store_manager.services.orders import handovers, lifecycle, placing, recovery
+from store_manager.services.orders.handovers import ReturnedItem
+from store_manager.services.orders.placing import Item
+from store_manager.services.reports import sales, takings
+from store_manager.services.reports.sales import DayRange
+from store_manager.services.stock import reservations
 from tests.support import shops
 from tests.support.statements import counted
 
@@ -75,7 +66,7 @@ def whole(year: int, timezone: Any = UTC) -> DayRange:
 
 
 def units_of(days: DayRange) -> dict[UUID, int]:
-    return {one.product_id: one.quantity for one in reports.find_best_sellers(days, limit=100)}
+    return {one.product_id: one.quantity for one in sales.find_best_sellers(days, limit=100)}
 
 
 def test_reports_sum_what_was_sold_over_any_range(year: int) -> None:
@@ -85,14 +76,14 @@ def test_reports_sum_what_was_sold_over_any_range(year: int) -> None:
     sell(datetime(year, 2, 1), joe.user_id, (mouse.product_id, 1), (keys.product_id, 7))
     sell(datetime(year, 12, 31, 12), jane.user_id, (keys.product_id, 1))
     for _ in range(2):  # first the sums are made, then they are read
-        best = reports.find_best_sellers(whole(year), limit=9)
+        best = sales.find_best_sellers(whole(year), limit=9)
         assert [(one.name, one.quantity, one.revenue) for one in best] == [
             ("Keys", 8, Decimal(40)),
             ("Mouse", 4, Decimal("119.96")),
         ]
-        spenders = reports.find_highest_spenders(whole(year), limit=1)
+        spenders = sales.find_highest_spenders(whole(year), limit=1)
         assert [(one.name, one.orders, one.total) for one in spenders] == [("Jane", 2, Decimal("94.97"))]
-        assert [(one.day, one.orders, one.quantity, one.revenue) for one in reports.sum_by_day(whole(year))] == [
+        assert [(one.day, one.orders, one.quantity, one.revenue) for one in sales.sum_by_day(whole(year))] == [
             (date(year, 1, 31), 1, 3, Decimal("89.97")),
             (date(year, 2, 1), 1, 8, Decimal("64.99")),
             (date(year, 12, 31), 1, 1, Decimal(5)),
@@ -107,7 +98,7 @@ def test_a_day_is_one_of_the_store(year: int) -> None:
     sell(datetime(year, 7, 2, 4, 1), user.user_id, (product.product_id, 2))
     montreal = DayRange(date(year, 7, 1), date(year, 7, 1), ZoneInfo("America/Montreal"))
     assert units_of(montreal) == {product.product_id: 1}
-    found = reports.sum_by_day(whole(year, ZoneInfo("America/Montreal")))
+    found = sales.sum_by_day(whole(year, ZoneInfo("America/Montreal")))
     assert [(one.day.day, one.quantity) for one in found] == [(1, 1), (2, 2)]
 
 
@@ -115,10 +106,10 @@ def test_an_order_of_a_moment_ago_is_in_the_next_report() -> None:
     product, user, today = shops.new_product(9), shops.new_user(), clocks.now().date()
     for number in (1, 2):
         order = placing.place(user.user_id, [Item(product.product_id, 1)], shops.CURRENCY)
-        sold = reports._sum(Dimension.PRODUCT, DayRange(today, clocks.now().date(), UTC))
+        sold = sales._sum(Dimension.PRODUCT, DayRange(today, clocks.now().date(), UTC))
         assert sold[product.product_id.hex][1] == number
-    orders.cancel(order.head.order_id)
-    sold = reports._sum(Dimension.PRODUCT, DayRange(today, clocks.now().date(), UTC))
+    lifecycle.cancel(order.head.order_id)
+    sold = sales._sum(Dimension.PRODUCT, DayRange(today, clocks.now().date(), UTC))
     assert sold[product.product_id.hex][1] == 1
 
 
@@ -137,7 +128,7 @@ def test_an_order_that_is_cancelled_long_after_leaves_the_next_report(year: int)
     product, user = shops.new_product(9), shops.new_user()
     first, _ = (sell(datetime(year, 3, 3, 12), user.user_id, (product.product_id, 1)) for _ in range(2))
     assert units_of(whole(year)) == {product.product_id: 2}
-    orders.cancel(first.head.order_id)
+    lifecycle.cancel(first.head.order_id)
     assert units_of(whole(year)) == {product.product_id: 1}
     with at(clocks.now() + timedelta(minutes=1)):  # now sums are kept again
         assert units_of(whole(year)) == {product.product_id: 1}
@@ -154,7 +145,7 @@ def test_a_cancellation_that_a_crash_interrupts_is_in_the_report_after_recovery(
         for place, name in ((reservations, "release"), (sales_sums, "note_change")):
             crash.setattr(place, name, lambda *_: (_ for _ in ()).throw(DatabaseUnavailable("gone")))
         with pytest.raises(StoreError):
-            orders.cancel(order.head.order_id)
+            lifecycle.cancel(order.head.order_id)
     assert recovery.finish_ending(order.head.order_id)
     assert units_of(whole(year)) == {}
 
@@ -168,7 +159,7 @@ def test_an_order_that_is_confirmed_long_after_is_in_the_next_report(
         with pytest.raises(StoreError) as lost:
             sell(datetime(year, 3, 3, 12), user.user_id, (product.product_id, 1))
     assert units_of(whole(year)) == {}
-    assert placing._reserve_and_confirm(orders.get(UUID(lost.value.details["location"][-36:]), serial=True))
+    assert placing._reserve_and_confirm(lifecycle.get(UUID(lost.value.details["location"][-36:]), serial=True))
     assert units_of(whole(year)) == {product.product_id: 1}
 
 
@@ -194,7 +185,7 @@ def test_whatever_happens_in_whichever_order_reports_are_right(year: int) -> Non
         with at(now):
             if placed and chance.random() < 0.4:
                 order_id, product, quantity = placed.pop(chance.randrange(len(placed)))
-                orders.cancel(order_id)
+                lifecycle.cancel(order_id)
                 sold[product] -= quantity
             else:
                 order = placing.place(user.user_id, [Item(product, quantity)], shops.CURRENCY)
@@ -257,13 +248,13 @@ def test_takings_count_on_the_day_on_which_money_changed_hands(year: int, monkey
     first, second = datetime(year, 5, 1, 12), datetime(year, 5, 2, 12)
     kept, cancelled, unpaid = (sell(first, None, (product.product_id, 2)).head.order_id for _ in range(3))
     with at(first):
-        orders.pay(cancelled, "CARD", None)
+        lifecycle.pay(cancelled, "CARD", None)
     with at(second):
-        orders.pay(kept, "CASH", None)
-        orders.fulfil(kept)
-        transfers.take_back(kept, [ReturnedItem(product.product_id, 1)])
-        orders.cancel(cancelled)
-        orders.cancel(unpaid)
+        lifecycle.pay(kept, "CASH", None)
+        lifecycle.fulfil(kept)
+        handovers.return_items(kept, [ReturnedItem(product.product_id, 1)])
+        lifecycle.cancel(cancelled)
+        lifecycle.cancel(unpaid)
 
     def sums(day: datetime) -> list[tuple[str | None, int, Decimal, Decimal]]:
         found = takings.sum_by_method(day.date(), ZoneInfo("UTC"))

@@ -9,14 +9,16 @@ import pytest
 
 from store_manager.dao import words
 from store_manager.errors import RequestInvalid
-from store_manager.services import products, search, users
+from store_manager.services.catalogue import products
+from store_manager.services.customers import users
+from store_manager.services.indexes import search
 from tests.support import shops
 from tests.support.statements import counted
 
 if TYPE_CHECKING:
     from collections.abc import Callable
 
-    from store_manager.services.pages import Page
+    from store_manager.services.common.pages import Page
 
 pytestmark = pytest.mark.usefixtures("database")
 

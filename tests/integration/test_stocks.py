@@ -21,10 +21,13 @@ from store_manager.errors import (
 )
 from store_manager.models.claims import KEY, SKU
 from store_manager.models.stocks import DONE_TTL_S, Stock, StockMovement
-from store_manager.services import drains, placing, products, reservations, stock_writers, stocks
-from store_manager.services.idempotency_keys import IdempotencyKey
-from store_manager.services.placing import Item
-from store_manager.services.rules import Action, Operation
+from store_manager.services.catalogue import products
+from store_manager.services.common.idempotency_keys import IdempotencyKey
+from store_manager.services.orders import placing
+from store_manager.services.orders.placing import Item
+from store_manager.services.stock import balances, drains, reservations
+from store_manager.services.stock import writers as stock_writers
+from store_manager.services.stock.rules import Action, Operation
 from tests.support import shops
 
 if TYPE_CHECKING:
@@ -38,7 +41,7 @@ def sums(product_id: UUID) -> tuple[int, int]:
     on_hand = reserved = 0
     cursor = None
     while True:
-        page = stocks.find_movements(product_id, limit=50, cursor=cursor)
+        page = balances.find_movements(product_id, limit=50, cursor=cursor)
         on_hand += sum(movement.delta for movement in page.items)
         reserved += sum(movement.reserved_delta for movement in page.items)
         cursor = page.next
@@ -49,7 +52,7 @@ def sums(product_id: UUID) -> tuple[int, int]:
 def versions(product_id: UUID) -> list[int]:
     found, cursor = [], None
     while True:
-        page = stocks.find_movements(product_id, limit=70, cursor=cursor)
+        page = balances.find_movements(product_id, limit=70, cursor=cursor)
         found += [movement.sequence for movement in page.items]
         cursor = page.next
         if cursor is None:
@@ -58,17 +61,17 @@ def versions(product_id: UUID) -> list[int]:
 
 def test_a_first_count_creates_the_stock_and_the_next_one_sets_it() -> None:
     product = shops.new_product()
-    stock, created = stocks.count(product.product_id, 5, None)
+    stock, created = balances.count(product.product_id, 5, None)
     assert (stock.on_hand, stock.version, created) == (5, 1, True)
-    stock, created = stocks.count(product.product_id, 3, None)
+    stock, created = balances.count(product.product_id, 3, None)
     assert (stock.on_hand, stock.version, created) == (3, 2, False)
-    assert stocks.get(product.product_id).available == 3
+    assert balances.get(product.product_id).available == 3
 
 
 def test_what_was_never_counted_is_not_found_and_short() -> None:
     product = shops.new_product()
     with pytest.raises(StockNotFound):
-        stocks.get(product.product_id)
+        balances.get(product.product_id)
     assert [short.available for short in reservations.reserve(uuid4(), {product.product_id: 1})] == [0]
 
 
@@ -77,45 +80,45 @@ def test_a_stock_needs_a_product_on_sale() -> None:
     products.retire(product.product_id, None)
     for product_id in (uuid4(), product.product_id):
         with pytest.raises(ReferenceInvalid):
-            stocks.count(product_id, 5, None)
+            balances.count(product_id, 5, None)
 
 
 def test_an_adjustment_answers_its_movement() -> None:
     product = shops.new_product(5)
-    movement = stocks.adjust(product.product_id, {"delta": -2, "reason": "DAMAGED", "note": "fell"})
+    movement = balances.adjust(product.product_id, {"delta": -2, "reason": "DAMAGED", "note": "fell"})
     assert (movement.delta, movement.reason, movement.note, movement.sequence) == (-2, "DAMAGED", "fell", 2)
-    [read] = stocks.find_movements(product.product_id, limit=1, cursor=None).items
+    [read] = balances.find_movements(product.product_id, limit=1, cursor=None).items
     assert (read.movement_id, read.delta, read.note) == (movement.movement_id, -2, "fell")
-    assert stocks.get(product.product_id).on_hand == 3
+    assert balances.get(product.product_id).on_hand == 3
 
 
 def test_an_adjustment_below_what_is_available_is_refused() -> None:
     product = shops.new_product(5)
     reservations.reserve(uuid4(), {product.product_id: 4})
     with pytest.raises(StockShort):
-        stocks.adjust(product.product_id, {"delta": -2, "reason": "LOST"})
+        balances.adjust(product.product_id, {"delta": -2, "reason": "LOST"})
 
 
 def test_a_recount_below_what_is_reserved_is_refused_and_says_how_much_is() -> None:
     product = shops.new_product(5)
     reservations.reserve(uuid4(), {product.product_id: 4})
     with pytest.raises(CountBelowReserved) as refused:
-        stocks.count(product.product_id, 3, None)
+        balances.count(product.product_id, 3, None)
     assert refused.value.details["reserved"] == 4
-    assert stocks.get(product.product_id).on_hand == 5
+    assert balances.get(product.product_id).on_hand == 5
 
 
 def test_a_count_on_a_version_that_has_passed_changes_nothing() -> None:
     product = shops.new_product(5)
-    stocks.count(product.product_id, 6, 1)
+    balances.count(product.product_id, 6, 1)
     with pytest.raises(VersionStale):
-        stocks.count(product.product_id, 7, 1)
-    assert stocks.get(product.product_id).on_hand == 6
+        balances.count(product.product_id, 7, 1)
+    assert balances.get(product.product_id).on_hand == 6
 
 
 def test_the_key_of_a_count_is_forgotten_one_day_and_a_sku_is_not(database: Database) -> None:
     product, key = shops.new_product(), IdempotencyKey(uuid4(), "digest", timedelta(0))
-    stocks.count(product.product_id, 5, None, key)
+    balances.count(product.product_id, 5, None, key)
     lives_s = [
         database.raw.execute(
             f"SELECT TTL(claim_id) AS life_s FROM {database.keyspace}.claims WHERE kind = %s AND value = %s", claimed
@@ -133,13 +136,13 @@ def test_many_at_once_leave_a_ledger_that_adds_up_version_by_version() -> None:
 
     def act(number: int) -> None:
         if number % 10 == 9:
-            stocks.adjust(product_id, {"delta": 1, "reason": "FOUND"})
+            balances.adjust(product_id, {"delta": 1, "reason": "FOUND"})
         reservations.reserve(order_ids[number], {product_id: 1})
         if number % 3 == 0:
             reservations.release(order_ids[number], [product_id])
 
     shops.at_once(60, act)
-    stock = stocks.get(product_id)
+    stock = balances.get(product_id)
     assert 0 <= stock.reserved <= stock.on_hand == 46
     assert sums(product_id) == (stock.on_hand, stock.reserved)
     assert versions(product_id) == list(range(stock.version, 0, -1))
@@ -148,9 +151,9 @@ def test_many_at_once_leave_a_ledger_that_adds_up_version_by_version() -> None:
 def test_an_operation_happens_once_however_often_it_is_asked_for() -> None:
     product, order_id = shops.new_product(5), uuid4()
     shops.at_once(10, lambda _: reservations.reserve(order_id, {product.product_id: 2}))
-    assert stocks.get(product.product_id).reserved == 2
+    assert balances.get(product.product_id).reserved == 2
     shops.at_once(10, lambda _: reservations.release(order_id, [product.product_id]))
-    assert stocks.get(product.product_id).reserved == 0
+    assert balances.get(product.product_id).reserved == 0
 
 
 def test_two_processes_that_write_one_product_lose_nothing() -> None:
@@ -163,7 +166,7 @@ def test_two_processes_that_write_one_product_lose_nothing() -> None:
         return done.decision.refusal is None
 
     assert shops.at_once(40, buy).count(True) == 30
-    assert stocks.get(product.product_id).available == 0
+    assert balances.get(product.product_id).available == 0
     assert sums(product.product_id) == (30, 30)
 
 
@@ -187,7 +190,7 @@ def test_a_reservation_that_is_released_while_it_waits_holds_nothing(monkeypatch
     futures = [writers.submit(product.product_id, operation) for operation in operations]
     gate.set()
     assert [stock_writers.await_completion(future).decision.refusal for future in futures] == [None] * 4
-    stock = stocks.get(product.product_id)
+    stock = balances.get(product.product_id)
     assert (stock.on_hand, stock.reserved) == (6, 1)
 
 
@@ -195,7 +198,7 @@ def test_a_release_that_comes_first_makes_the_reservation_impossible() -> None:
     product, order_id = shops.new_product(5), uuid4()
     reservations.release(order_id, [product.product_id])
     assert reservations.reserve(order_id, {product.product_id: 2}) == []  # not short: voided
-    assert stocks.get(product.product_id).reserved == 0
+    assert balances.get(product.product_id).reserved == 0
 
 
 def test_an_answer_that_was_lost_is_found_again(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -211,9 +214,9 @@ def test_an_answer_that_was_lost_is_found_again(monkeypatch: pytest.MonkeyPatch)
         return is_applied
 
     monkeypatch.setattr(stock_rows, "run_batch", lose_the_first_answer)
-    assert stocks.adjust(product.product_id, {"delta": 3, "reason": "FOUND"}).sequence == 2
+    assert balances.adjust(product.product_id, {"delta": 3, "reason": "FOUND"}).sequence == 2
     assert len(sent) == 2
-    assert stocks.get(product.product_id).on_hand == 8
+    assert balances.get(product.product_id).on_hand == 8
     assert sums(product.product_id) == (8, 0)
 
 
@@ -223,12 +226,12 @@ def test_old_movements_leave_for_the_ledger_and_nothing_is_lost(monkeypatch: pyt
     monkeypatch.setattr(drains, "DRAIN_SIZE", 10)
     monkeypatch.setattr(drains, "MIN_VERSIONS_BETWEEN", 5)
     product, order_ids = shops.new_product(100), []
-    while stocks.get(product.product_id).drained < 20:
+    while balances.get(product.product_id).drained < 20:
         order_ids.append(uuid4())
         assert len(order_ids) < 200, "nothing leaves the partition"
         reservations.reserve(order_ids[-1], {product.product_id: 1})
         reservations.release(order_ids[-1], [product.product_id])
-    stock = stocks.get(product.product_id)
+    stock = balances.get(product.product_id)
     in_partition = scans.scan_recent_movements(product.product_id, until=stock.version)
     assert min(moved.version for moved in in_partition) == stock.drained + 1
     assert versions(product.product_id) == list(range(stock.version, 0, -1))
@@ -262,17 +265,17 @@ def _operation(order_id: UUID, product_id: UUID) -> UUID:
 def test_stocks_and_reports_show_what_is_on_sale() -> None:
     much, little, gone = shops.new_product(50), shops.new_product(1), shops.new_product(1)
     products.retire(gone.product_id, None)
-    listed = {stock.product_id for stock in stocks.find_page(limit=100, cursor=None).items}
+    listed = {stock.product_id for stock in balances.find_page(limit=100, cursor=None).items}
     assert {much.product_id, little.product_id} <= listed
     assert gone.product_id not in listed
-    low = {line.product.product_id for line in stocks.find_low(below=2, limit=100, cursor=None).items}
+    low = {line.product.product_id for line in balances.find_low(below=2, limit=100, cursor=None).items}
     assert little.product_id in low
     assert much.product_id not in low
 
 
 def test_a_product_that_was_never_counted_is_low_and_says_so() -> None:
     product = shops.new_product()
-    for found in (stocks.find_low(below=None, limit=1, cursor=None), stocks.overview(limit=1, cursor=None)):
+    for found in (balances.find_low(below=None, limit=1, cursor=None), balances.overview(limit=1, cursor=None)):
         [line] = found.items
         assert (line.product.product_id, line.stock.available, line.counted) == (product.product_id, 0, False)
 
@@ -281,17 +284,17 @@ def test_a_page_of_stocks_goes_on_past_products_that_were_never_counted() -> Non
     counted = shops.new_product(1)
     for _ in range(6):
         shops.new_product()
-    [stock] = stocks.find_page(limit=1, cursor=None).items
+    [stock] = balances.find_page(limit=1, cursor=None).items
     assert stock.product_id == counted.product_id
 
 
 def test_a_stock_is_low_by_the_minimum_of_its_product() -> None:
     few, enough = shops.new_product(20, low_stock_at=21), shops.new_product(5, low_stock_at=5)
     usual = shops.new_product(9)
-    low = {line.product.product_id for line in stocks.find_low(below=None, limit=100, cursor=None).items}
+    low = {line.product.product_id for line in balances.find_low(below=None, limit=100, cursor=None).items}
     assert {few.product_id, usual.product_id} <= low
     assert enough.product_id not in low
-    low = {line.product.product_id for line in stocks.find_low(below=6, limit=100, cursor=None).items}
+    low = {line.product.product_id for line in balances.find_low(below=6, limit=100, cursor=None).items}
     assert enough.product_id in low
     assert not {few.product_id, usual.product_id} & low
 
@@ -299,5 +302,5 @@ def test_a_stock_is_low_by_the_minimum_of_its_product() -> None:
 def test_low_stock_counts_what_is_available_not_what_is_on_hand() -> None:
     product, user = shops.new_product(3), shops.new_user()
     placing.place(user.user_id, [Item(product.product_id, 3)], shops.CURRENCY)
-    low = {line.product.product_id for line in stocks.find_low(below=1, limit=100, cursor=None).items}
+    low = {line.product.product_id for line in balances.find_low(below=1, limit=100, cursor=None).items}
     assert product.product_id in low

@@ -15,8 +15,9 @@ import pytest
 
 from store_manager.database.context import deadline
 from store_manager.errors import StoreError
-from store_manager.services import parallel, reservations, stocks
-from store_manager.services.stock_writers import StockWriters
+from store_manager.services.common import parallel
+from store_manager.services.stock import balances, reservations
+from store_manager.services.stock.writers import StockWriters
 from tests.support.keyspaces import forget_buckets
 
 if TYPE_CHECKING:
@@ -79,7 +80,7 @@ def running(database: Database, dies_before: int) -> Iterator[Process]:
         stack.enter_context(writers._pool)
         planted.setattr(database.raw, "execute_async", process.send)
         planted.setattr(parallel, "_pool", lambda: threads)
-        for module in (reservations, stocks):
+        for module in (reservations, balances):
             planted.setattr(module, "WRITERS", writers)
         with deadline(PATIENCE_S):
             yield process

@@ -14,9 +14,10 @@ from store_manager.audit.findings import Code, Finding, GracePeriod
 from store_manager.dao import orders as order_rows
 from store_manager.errors import KeySpent
 from store_manager.models.orders import OPEN_STATUSES
-from store_manager.services import placing, recovery, stocks
-from store_manager.services.idempotency_keys import IdempotencyKey
-from store_manager.services.placing import Item
+from store_manager.services.common.idempotency_keys import IdempotencyKey
+from store_manager.services.orders import placing, recovery
+from store_manager.services.orders.placing import Item
+from store_manager.services.stock import balances
 from tests.support import crashes, shops, workers
 
 if TYPE_CHECKING:
@@ -97,7 +98,7 @@ class Shop:
         return [None if order is None else order.head.status for order in found]
 
     def balances(self) -> list[tuple[int, int]]:
-        found = [stocks.get(product_id) for product_id in (self.mouse, self.keys)]
+        found = [balances.get(product_id) for product_id in (self.mouse, self.keys)]
         return [(stock.on_hand, stock.reserved) for stock in found]
 
 

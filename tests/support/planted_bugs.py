@@ -25,11 +25,11 @@ from store_manager.dao import orders as order_rows
 from store_manager.dao import stocks as stock_rows
 from store_manager.database.statements import build
 from store_manager.errors import CountBelowReserved
-from store_manager.models.orders import CONFIRMED, PAID, Order
+from store_manager.models.orders import CONFIRMED, PAID, TRANSITIONS, Order
 from store_manager.models.stocks import RELEASED, Stock
-from store_manager.services import reservations, rules, stocks
-from store_manager.services.rules import Action, Balance, Decision, Operation, Refusal, Reservation
-from store_manager.services.stock_writers import StockWriters
+from store_manager.services.stock import balances, reservations, rules
+from store_manager.services.stock.rules import Action, Balance, Decision, Operation, Refusal, Reservation
+from store_manager.services.stock.writers import StockWriters
 
 if TYPE_CHECKING:
     from concurrent.futures import Future
@@ -39,7 +39,7 @@ if TYPE_CHECKING:
 
     from history_checker.histories import Attempt, History
     from history_checker.shoppers import Shop
-    from store_manager.services.stock_writers import Done
+    from store_manager.services.stock.writers import Done
 
 ID = re.compile(r"[0-9a-f-]{36}")
 LATEST_S = 5.0
@@ -92,7 +92,7 @@ def record(app: Flask, path: Path, act: Act, plant: Plant) -> History:
     with pytest.MonkeyPatch.context() as planted:
         competitors = Competitors()
         planted.setattr(reservations, "WRITERS", competitors)
-        planted.setattr(stocks, "WRITERS", competitors)
+        planted.setattr(balances, "WRITERS", competitors)
         plant(planted)
         act(app, shop, journal.write)
     journal.close(read_final_state([calm], shop.product_ids, shop.user_ids, journal.orders))
@@ -228,7 +228,7 @@ def tell_what_is_available_as_reserved(planted: pytest.MonkeyPatch) -> None:
     def refuse(message: str, *, available: int, **details: Any) -> CountBelowReserved:
         return CountBelowReserved(message, **details | {"reserved": available})
 
-    planted.setattr(stocks, "CountBelowReserved", refuse)
+    planted.setattr(balances, "CountBelowReserved", refuse)
 
 
 def refuse_each_count_on_a_version(planted: pytest.MonkeyPatch) -> None:
@@ -243,7 +243,7 @@ def refuse_each_count_on_a_version(planted: pytest.MonkeyPatch) -> None:
 
 
 def refuse_to_cancel_what_is_not_paid(planted: pytest.MonkeyPatch) -> None:
-    planted.setattr(rules, "TRANSITIONS", {**rules.TRANSITIONS, CONFIRMED: frozenset({PAID})})
+    planted.setitem(TRANSITIONS, CONFIRMED, frozenset({PAID}))
 
 
 def lose_a_line(planted: pytest.MonkeyPatch) -> None:

@@ -9,9 +9,13 @@ from typing import TYPE_CHECKING
 
 from store_manager.audit import runs as audit
 from store_manager.audit.findings import Finding, GracePeriod, Severity
-from store_manager.services import order_items, orders, placing, products, stocks, transfers, users
-from store_manager.services.placing import Item
-from store_manager.services.transfers import ReturnedItem
+from store_manager.services.catalogue import products
+from store_manager.services.customers import users
+from store_manager.services.orders import handovers, lifecycle, placing
+from store_manager.services.orders import items as order_items
+from store_manager.services.orders.handovers import ReturnedItem
+from store_manager.services.orders.placing import Item
+from store_manager.services.stock import balances
 from tests.support import shops
 
 if TYPE_CHECKING:
@@ -25,29 +29,29 @@ PATIENCE_S = 300.0
 
 
 def fulfil(order_id: UUID) -> None:
-    orders.pay(order_id, None, None)
-    orders.fulfil(order_id)
+    lifecycle.pay(order_id, None, None)
+    lifecycle.fulfil(order_id)
 
 
 def pay(order_id: UUID) -> None:
-    orders.pay(order_id, "CARD", None)
+    lifecycle.pay(order_id, "CARD", None)
 
 
 def hand_over_and_take_back(order_id: UUID) -> None:
     """Hand over a unit and take it back, then hand over the rest."""
     pay(order_id)
-    product_id = orders.get(order_id).lines[0].product_id
-    transfers.hand_over(order_id, [Item(product_id, 1)])
-    transfers.take_back(order_id, [ReturnedItem(product_id, 1)])
-    orders.fulfil(order_id)
+    product_id = lifecycle.get(order_id).lines[0].product_id
+    handovers.hand_over(order_id, [Item(product_id, 1)])
+    handovers.return_items(order_id, [ReturnedItem(product_id, 1)])
+    lifecycle.fulfil(order_id)
 
 
 def change_items(order_id: UUID) -> None:
     """Keep only the last product, and take two of it."""
-    order_items.change(order_id, [Item(orders.get(order_id).lines[-1].product_id, 2)])
+    order_items.change(order_id, [Item(lifecycle.get(order_id).lines[-1].product_id, 2)])
 
 
-ENDS: tuple[Callable[[UUID], object], ...] = (fulfil, orders.cancel, pay, hand_over_and_take_back, change_items)
+ENDS: tuple[Callable[[UUID], object], ...] = (fulfil, lifecycle.cancel, pay, hand_over_and_take_back, change_items)
 """What may become of an order."""
 
 
@@ -75,8 +79,8 @@ def audit_while_many_buy(audits: int) -> list[Finding]:
             products.change(hot.product_id, {"category": next(names)}, None)
             products.retire(shops.new_product(3, category="short").product_id, None)
             users.delete(someone.user_id, None)
-            stocks.adjust(spare.product_id, {"delta": 20, "reason": "RECEIVED"})
-            stocks.adjust(hot.product_id, {"delta": 20, "reason": "RECEIVED"})
+            balances.adjust(spare.product_id, {"delta": 20, "reason": "RECEIVED"})
+            balances.adjust(hot.product_id, {"delta": 20, "reason": "RECEIVED"})
             done[number] += 1
 
     def watch(_: int) -> None:

@@ -11,7 +11,9 @@ from typing import TYPE_CHECKING, Any, TypeVar
 
 from store_manager.database.context import deadline
 from store_manager.errors import StoreError
-from store_manager.services import drains, products, stocks, users
+from store_manager.services.catalogue import products
+from store_manager.services.customers import users
+from store_manager.services.stock import balances, drains
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -34,7 +36,7 @@ def new_key() -> str:
 def new_product(quantity: int | None = None, **values: Any) -> Product:
     product = products.create({"name": "Mouse", "sku": new_key().upper(), "price": Decimal("29.99")} | values, CURRENCY)
     if quantity is not None:
-        stocks.count(product.product_id, quantity, None)
+        balances.count(product.product_id, quantity, None)
     return product
 
 
@@ -50,8 +52,8 @@ def drain(monkeypatch: pytest.MonkeyPatch, product_id: UUID) -> None:
         quick.setattr(drains, "DRAIN_SIZE", 4)
         quick.setattr(drains, "PAUSE_S", 0.0)
         end_s = time.monotonic() + PATIENCE_S
-        while not stocks.get(product_id).drained and time.monotonic() < end_s:
-            stocks.adjust(product_id, {"delta": 1, "reason": "RECEIVED"})
+        while not balances.get(product_id).drained and time.monotonic() < end_s:
+            balances.adjust(product_id, {"delta": 1, "reason": "RECEIVED"})
 
 
 def at_once(times: int, act: Callable[[int], T], *, patience_s: float = PATIENCE_S) -> list[T | StoreError]:

@@ -25,8 +25,9 @@ from store_manager import logs
 from store_manager.database import connections
 from store_manager.database.context import deadline, statements
 from store_manager.errors import StoreError
-from store_manager.services import placing, stocks
-from store_manager.services.placing import Item
+from store_manager.services.orders import placing
+from store_manager.services.stock import balances
+from store_manager.services.orders.placing import Item
 from store_manager.settings import Settings
 
 def attempt(act):
@@ -44,9 +45,9 @@ database = connections.connect(own)
 database.prepare()
 buy = lambda: placing.place(user_id, [Item(product_id, 1)], own.store_currency).head.status
 sold = [attempt(buy) for _ in range(wanted)]
-available = attempt(lambda: stocks.get(product_id).available)
+available = attempt(lambda: balances.get(product_id).available)
 with statements(read_level=ConsistencyLevel.ONE):
-    at_one = attempt(lambda: stocks.get(product_id).available)
+    at_one = attempt(lambda: balances.get(product_id).available)
 print(json.dumps({"sold": sold, "available": available, "available_at_one": at_one}))
 database.close()
 """

@@ -21,7 +21,7 @@ from store_manager.database.connections import connect
 from store_manager.database.context import deadline
 from store_manager.database.sessions import PreparingSession
 from store_manager.errors import StoreError
-from store_manager.services import reservations
+from store_manager.services.stock import reservations
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterable, Iterator

@@ -19,15 +19,18 @@ from store_manager import logs
 from store_manager.app import create_app
 from store_manager.cli import main
 from store_manager.controllers import sign_in
-from store_manager.controllers.contexts import EXTENSION
-from store_manager.controllers.operations import NEEDS
 from store_manager.database.connections import Database
 from store_manager.errors import DatabaseUnavailable, SettingError
+from store_manager.http.contexts import EXTENSION
+from store_manager.http.operations import NEEDS
 from store_manager.models import AccessKey, OrderRow, Product
 from store_manager.models.access_keys import KEY, SESSION
 from store_manager.models.orders import Order
-from store_manager.services import access, clocks, orders, placing, products, roles
-from store_manager.services.access import AccessKeys, digest_of, make_secret
+from store_manager.services.access import callers, roles
+from store_manager.services.access.callers import AccessKeys, digest_of, make_secret
+from store_manager.services.catalogue import products
+from store_manager.services.common import clocks
+from store_manager.services.orders import lifecycle, placing
 from store_manager.settings import Settings
 
 if TYPE_CHECKING:
@@ -80,7 +83,7 @@ def app() -> Flask:
 def read(monkeypatch: pytest.MonkeyPatch) -> Mock:
     """What the database says when it is asked for the keys."""
     found = Mock(return_value=KEYS)
-    monkeypatch.setattr(access.access_keys, "list_all", found)
+    monkeypatch.setattr(callers.access_keys, "list_all", found)
     return found
 
 
@@ -175,7 +178,7 @@ def test_the_service_knows_who_calls_until_the_request_ends(app: Flask, monkeypa
     seen = []
 
     def find_page(**_: Any) -> None:
-        seen.append(access.caller())
+        seen.append(callers.caller())
         raise DatabaseUnavailable("planted")
 
     monkeypatch.setattr(products, "find_page", find_page)
@@ -185,7 +188,7 @@ def test_the_service_knows_who_calls_until_the_request_ends(app: Flask, monkeypa
     [caller] = seen
     assert caller is not None
     assert (caller.name, caller.role) == ("the clerk", "clerk")
-    assert access.caller() is None
+    assert callers.caller() is None
 
 
 def test_only_roles_that_may_see_people_are_told_the_names_of_staff(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -201,7 +204,7 @@ def test_only_roles_that_may_see_people_are_told_the_names_of_staff(monkeypatch:
     row.order_total = row.unit_price = row.total = Decimal(1)
     row.quantity = 1
     monkeypatch.setattr(products, "get", lambda _: product)
-    monkeypatch.setattr(orders, "get", lambda _: Order((row,)))
+    monkeypatch.setattr(lifecycle, "get", lambda _: Order((row,)))
     client = app.test_client()
 
     def told(role: str, path: str) -> Any:
@@ -236,7 +239,7 @@ def test_a_key_that_another_process_has_just_made_is_looked_for(read: Mock) -> N
     read.return_value = [*KEYS, new_key("viewer", secret)]
     assert keys.identify(secret, KEY).role == "viewer"
     for wrong in (UNKNOWN, make_secret(), ALTERED, "smk_"):
-        with pytest.raises(access.AccessKeyNeeded):
+        with pytest.raises(callers.AccessKeyNeeded):
             keys.identify(wrong, KEY)
     assert read.call_count == 3, "a mistyped key, which its checksum tells, costs no read"
 
@@ -250,7 +253,7 @@ def test_while_no_node_answers_who_was_let_in_still_is_and_nobody_waits_for_them
             attempt()
     assert read.call_count == 2
     assert keys.identify(SECRETS["clerk"], KEY).name == "the clerk"
-    with pytest.raises(access.AccessKeyNeeded):
+    with pytest.raises(callers.AccessKeyNeeded):
         keys.identify(REVOKED, KEY)
 
 
@@ -265,7 +268,7 @@ def test_a_key_ends_while_no_node_answers_and_a_process_that_never_read_the_keys
         monkeypatch.setattr("time.sleep", Mock(side_effect=[None, None, KeyboardInterrupt]))
         with pytest.raises(KeyboardInterrupt):
             one.read_periodically(lambda: None)
-    with pytest.raises(access.AccessKeyNeeded):
+    with pytest.raises(callers.AccessKeyNeeded):
         keys.identify(SECRETS["owner"], KEY)
     assert not unread.are_known
 
@@ -318,7 +321,7 @@ def test_the_log_says_why_a_key_was_refused_and_never_shows_one() -> None:
     keys.hold(KEYS)
     with capture_logs() as lines:
         for secret in (ENDED, REVOKED, ALTERED):
-            with pytest.raises(access.AccessKeyNeeded):
+            with pytest.raises(callers.AccessKeyNeeded):
                 keys.identify(secret, KEY)
     assert [(line["reason"], line.get("name")) for line in lines] == [
         ("ended", "the owner"),
@@ -332,10 +335,10 @@ def test_a_secret_has_128_random_bits_and_a_checksum_that_finds_every_wrong_char
     secret = make_secret()
     assert len({make_secret() for _ in range(100)}) == 100
     assert re.fullmatch(r"smk_[0-9a-f]{40}", secret)
-    assert access.is_well_formed(secret)
+    assert callers.is_well_formed(secret)
     for place in range(len(secret)):
         wrong = secret[:place] + ("0" if secret[place] != "0" else "1") + secret[place + 1 :]
-        assert not access.is_well_formed(wrong)
+        assert not callers.is_well_formed(wrong)
 
 
 def test_a_role_of_one_s_own_is_made_of_roles_and_operations_and_may_replace_one() -> None:
@@ -377,8 +380,8 @@ def test_the_service_has_no_client_for_addresses_that_callers_name() -> None:
         r"^\s*(?:from|import) (?:urllib\.request|http\.client|requests|httpx|aiohttp|socket)\b", re.MULTILINE
     )
     package = ROOT / "store_manager"
-    for layer in ("controllers", "services", "dao", "models", "ring"):
-        for path in (package / layer).glob("*.py"):
+    for layer in ("controllers", "http", "services", "dao", "models", "ring"):
+        for path in (package / layer).rglob("*.py"):
             assert not clients.search(path.read_text(encoding="utf-8")), path
 
 

@@ -31,7 +31,7 @@ from store_manager.dao.scans import ScannedMovement, StockPage
 from store_manager.database.sessions import Rows
 from store_manager.errors import DatabaseUnavailable
 from store_manager.models.stocks import HEAD, HELD, NO_OPERATION, OPERATION, Stock, StockRow
-from store_manager.services import clocks
+from store_manager.services.common import clocks
 
 if TYPE_CHECKING:
     from collections.abc import Iterator

@@ -26,7 +26,7 @@ from history_checker.histories import (
     StockState,
 )
 from history_checker.indexes import movement_id_of
-from store_manager.services.rules import TRANSITIONS
+from store_manager.models.orders import TRANSITIONS
 
 if TYPE_CHECKING:
     from collections.abc import Callable

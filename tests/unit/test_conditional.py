@@ -9,7 +9,7 @@ from uuid import UUID, uuid4
 
 import pytest
 
-from store_manager.dao import conditional, keys
+from store_manager.dao import chunks, conditional
 from store_manager.database import context
 from store_manager.database.context import deadline
 from store_manager.database.failures import CopyRefused
@@ -128,5 +128,5 @@ def test_a_version_is_of_the_write_whose_id_it_has_unless_later_ones_hide_it() -
 
 
 def test_keys_are_read_a_few_at_a_time_and_each_once() -> None:
-    assert list(keys.split(["a", "b", "a", "c"], 2)) == [["a", "b"], ["c"]]
-    assert list(keys.split([], 2)) == []
+    assert list(chunks.split(["a", "b", "a", "c"], 2)) == [["a", "b"], ["c"]]
+    assert list(chunks.split([], 2)) == []

@@ -8,8 +8,8 @@ from unittest.mock import create_autospec
 import pytest
 
 from store_manager.app import create_app
-from store_manager.controllers.hosts import is_allowed
 from store_manager.database.connections import Database
+from store_manager.http.hosts import is_allowed
 from store_manager.settings import Settings
 
 OPEN = Settings(http_host="0.0.0.0", http_published_on_loopback=True)

@@ -16,7 +16,10 @@ from store_manager.database.health import Availability, Coverage, Health, NodeHe
 from store_manager.database.statements import Kind
 from store_manager.database.stats import StatementResult
 from store_manager.errors import OrderNotFound, ProductNotFound, StockNotFound
-from store_manager.services import orders, products, reports, stocks
+from store_manager.services.catalogue import products
+from store_manager.services.orders import lifecycle
+from store_manager.services.reports import sales
+from store_manager.services.stock import balances
 from store_manager.settings import Settings
 
 ID = UUID(int=7)
@@ -47,10 +50,10 @@ class Asked:
 @pytest.fixture
 def asked(monkeypatch: pytest.MonkeyPatch) -> Asked:
     asked = Asked()
-    for service, error in ((products, ProductNotFound), (stocks, StockNotFound), (orders, OrderNotFound)):
+    for service, error in ((products, ProductNotFound), (balances, StockNotFound), (lifecycle, OrderNotFound)):
         monkeypatch.setattr(service, "get", asked.find(error))
-    monkeypatch.setattr(stocks, "overview", asked.find(StockNotFound))
-    monkeypatch.setattr(reports, "find_best_sellers", asked.find(StockNotFound), raising=False)
+    monkeypatch.setattr(balances, "overview", asked.find(StockNotFound))
+    monkeypatch.setattr(sales, "find_best_sellers", asked.find(StockNotFound), raising=False)
     return asked
 
 

@@ -9,7 +9,6 @@ import pytest
 from structlog.testing import capture_logs
 
 from store_manager import errors
-from store_manager.controllers.problems import PROBLEM_TYPES, describe_as_markdown
 from store_manager.errors import (
     DatabaseUnavailable,
     FieldError,
@@ -20,7 +19,9 @@ from store_manager.errors import (
     StockShort,
     StoreError,
 )
-from store_manager.services import placing, products
+from store_manager.http.problems import PROBLEM_TYPES, describe_as_markdown
+from store_manager.services.catalogue import products
+from store_manager.services.orders import placing
 
 if TYPE_CHECKING:
     from collections.abc import Iterator

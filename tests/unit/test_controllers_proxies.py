@@ -8,12 +8,12 @@ from unittest.mock import create_autospec
 import pytest
 
 from store_manager.app import create_app
-from store_manager.controllers import problems
 from store_manager.controllers.health import LIFE, _Alive
-from store_manager.controllers.operations import answer
-from store_manager.controllers.proxies import behind as behind_proxies
 from store_manager.database.connections import Database
 from store_manager.errors import OutcomeUnknown
+from store_manager.http import problems
+from store_manager.http.operations import answer
+from store_manager.http.proxies import behind as behind_proxies
 from store_manager.settings import Settings
 
 if TYPE_CHECKING:

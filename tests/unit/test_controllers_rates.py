@@ -10,11 +10,11 @@ from uuid import uuid4
 import pytest
 
 from store_manager.app import create_app
-from store_manager.controllers.contexts import EXTENSION
-from store_manager.controllers.rates import FAILURES_AT_ONCE, MAX_CALLERS, Allowance
 from store_manager.database.connections import Database
+from store_manager.http.contexts import EXTENSION
+from store_manager.http.rates import FAILURES_AT_ONCE, MAX_CALLERS, Allowance
 from store_manager.models.access_keys import KEY, AccessKey
-from store_manager.services.access import digest_of, make_secret
+from store_manager.services.access.callers import digest_of, make_secret
 from store_manager.settings import Settings
 
 if TYPE_CHECKING:

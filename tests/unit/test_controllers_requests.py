@@ -13,7 +13,11 @@ from hypothesis import HealthCheck, given, settings
 from hypothesis import strategies as st
 
 from store_manager.errors import Conflict
-from store_manager.services import orders, products, reports, stocks, users
+from store_manager.services.catalogue import products
+from store_manager.services.customers import users
+from store_manager.services.orders import lifecycle
+from store_manager.services.reports import sales
+from store_manager.services.stock import balances
 
 JSON = st.recursive(
     st.none() | st.booleans() | st.integers() | st.floats() | st.text() | st.sampled_from(["", "\0", "1e9", "\ud800"]),
@@ -43,7 +47,7 @@ def every_service_refuses(monkeypatch: pytest.MonkeyPatch) -> None:
     def refuse(*_: Any, **__: Any) -> None:
         raise Conflict("A service was asked.")
 
-    for service in (orders, products, reports, stocks, users):
+    for service in (lifecycle, products, sales, balances, users):
         for name, function in inspect.getmembers(service, inspect.isfunction):
             if function.__module__ == service.__name__:
                 monkeypatch.setattr(service, name, refuse)

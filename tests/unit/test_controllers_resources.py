@@ -13,19 +13,24 @@ from zoneinfo import ZoneInfo
 
 import pytest
 
-from store_manager.controllers.contexts import EXTENSION, StoreContext
+from store_manager.http.contexts import EXTENSION, StoreContext
 from store_manager.models import OrderRow, Product, Stock, StockMovement, User
+from store_manager.models.handovers import RETURNED, Handover, HandoverItem
 from store_manager.models.orders import CONFIRMED, FULFILLED, Order
-from store_manager.models.transfers import RETURNED, Transfer, TransferredItem
-from store_manager.services import order_items, orders, placing, products, reports, stocks, takings, transfers, users
-from store_manager.services.idempotency_keys import derive_id
-from store_manager.services.pages import Page
-from store_manager.services.placing import Item
-from store_manager.services.reports import BestSeller, DayRange, DaySales, Spender
-from store_manager.services.rules import ABSENT, EXISTING
-from store_manager.services.stocks import StockLine
-from store_manager.services.takings import Takings
-from store_manager.services.transfers import ReturnedItem
+from store_manager.services.catalogue import products
+from store_manager.services.common.idempotency_keys import derive_id
+from store_manager.services.common.pages import Page
+from store_manager.services.common.versions import ABSENT, EXISTING
+from store_manager.services.customers import users
+from store_manager.services.orders import handovers, lifecycle, placing
+from store_manager.services.orders import items as order_items
+from store_manager.services.orders.handovers import ReturnedItem
+from store_manager.services.orders.placing import Item
+from store_manager.services.reports import sales, takings
+from store_manager.services.reports.sales import BestSeller, DayRange, DaySales, Spender
+from store_manager.services.reports.takings import Takings
+from store_manager.services.stock import balances
+from store_manager.services.stock.balances import StockLine
 
 if TYPE_CHECKING:
     from types import ModuleType
@@ -134,7 +139,7 @@ def test_removing_answers_204_and_nothing(
 def test_setting_a_stock_answers_201_for_the_first_count_and_200_later(
     client: Any, monkeypatch: pytest.MonkeyPatch, *, created: bool, status: int
 ) -> None:
-    count = serve(monkeypatch, stocks, "count", (STOCK, created))
+    count = serve(monkeypatch, balances, "count", (STOCK, created))
 
     response = client.post("/stocks", json={"product_id": str(ID), "quantity": 56})
 
@@ -144,8 +149,8 @@ def test_setting_a_stock_answers_201_for_the_first_count_and_200_later(
 
 
 def test_counting_and_adjusting_a_stock_reach_the_service(client: Any, monkeypatch: pytest.MonkeyPatch) -> None:
-    count = serve(monkeypatch, stocks, "count", (STOCK, False))
-    adjust = serve(monkeypatch, stocks, "adjust", MOVEMENT)
+    count = serve(monkeypatch, balances, "count", (STOCK, False))
+    adjust = serve(monkeypatch, balances, "adjust", MOVEMENT)
 
     counted = client.put(f"/stocks/{ID}", json={"quantity": 0}, headers={"If-Match": '"16"'})
     adjusted = client.post(
@@ -161,7 +166,7 @@ def test_counting_and_adjusting_a_stock_reach_the_service(client: Any, monkeypat
 def test_a_count_may_ask_for_a_stock_that_exists_or_for_none(
     client: Any, monkeypatch: pytest.MonkeyPatch, header: str, version: int
 ) -> None:
-    count = serve(monkeypatch, stocks, "count", (STOCK, True))
+    count = serve(monkeypatch, balances, "count", (STOCK, True))
 
     for answered in (
         client.put(f"/stocks/{ID}", json={"quantity": 5.0}, headers={header: "*"}),
@@ -175,7 +180,7 @@ def test_a_count_may_ask_for_a_stock_that_exists_or_for_none(
 def test_a_whole_number_is_whole_however_it_is_written(
     client: Any, monkeypatch: pytest.MonkeyPatch, quantity: str
 ) -> None:
-    count = serve(monkeypatch, stocks, "count", (STOCK, False))
+    count = serve(monkeypatch, balances, "count", (STOCK, False))
 
     body = f'{{"quantity": {quantity}}}'
     assert client.put(f"/stocks/{ID}", data=body, content_type="application/json").status_code == 200
@@ -211,8 +216,8 @@ def test_a_key_is_the_same_in_quotes_and_remembers_what_it_was_taken_for(
 
 
 def test_the_reports_of_stocks_show_products_with_their_stock(client: Any, monkeypatch: pytest.MonkeyPatch) -> None:
-    serve(monkeypatch, stocks, "overview", Page([StockLine(PRODUCT, STOCK)], None))
-    find_low = serve(monkeypatch, stocks, "find_low", Page([StockLine(PRODUCT, STOCK)], "n"))
+    serve(monkeypatch, balances, "overview", Page([StockLine(PRODUCT, STOCK)], None))
+    find_low = serve(monkeypatch, balances, "find_low", Page([StockLine(PRODUCT, STOCK)], "n"))
 
     overview = client.get("/stocks/reports/overview-stocks").json["stocks"]
     low = client.get("/stocks/reports/low-stock?below=100").json
@@ -238,7 +243,7 @@ def test_placing_an_order_answers_201_with_its_lines_its_address_and_its_version
 
 
 def test_a_pickup_time_has_any_offset_and_is_answered_in_utc(client: Any, monkeypatch: pytest.MonkeyPatch) -> None:
-    change = serve(monkeypatch, orders, "change", ORDER)
+    change = serve(monkeypatch, lifecycle, "change", ORDER)
 
     for given in ("2026-11-22T07:00-05:00", "2026-11-22t12:00:00.0009z", " 2026-11-22 12:00:00Z"):
         assert client.patch(f"/orders/{ID}", json={"pickup_at": given}).status_code == 200
@@ -251,7 +256,7 @@ def test_the_filters_of_orders_reach_the_service_with_the_day_in_the_time_zone_o
     context: StoreContext = store_app.extensions[EXTENSION]
     in_toronto = replace(context, settings=replace(context.settings, store_timezone="America/Toronto"))
     monkeypatch.setitem(store_app.extensions, EXTENSION, in_toronto)
-    find_page = serve(monkeypatch, orders, "find_page", Page([ORDER], None))
+    find_page = serve(monkeypatch, lifecycle, "find_page", Page([ORDER], None))
 
     filters = f"search=jane&user_id={ID}&day=2026-11-22&status=PAID&sort=oldest"
     assert client.get(f"/orders?{filters}").status_code == 200
@@ -283,14 +288,14 @@ def test_the_body_of_a_payment_is_optional(
     method: str | None,
     reference: str | None,
 ) -> None:
-    pay = serve(monkeypatch, orders, "pay", ORDER)
+    pay = serve(monkeypatch, lifecycle, "pay", ORDER)
 
     assert client.post(f"/orders/{ID}/payment", **options).status_code == 200
     pay.assert_called_once_with(ID, method, reference, None, None)
 
 
 def test_fulfilling_and_cancelling_answer_the_order(client: Any, monkeypatch: pytest.MonkeyPatch) -> None:
-    fulfil, cancel = serve(monkeypatch, orders, "fulfil", ORDER), serve(monkeypatch, orders, "cancel", ORDER)
+    fulfil, cancel = serve(monkeypatch, lifecycle, "fulfil", ORDER), serve(monkeypatch, lifecycle, "cancel", ORDER)
 
     fulfilled = client.post(f"/orders/{ID}/fulfilment")
     cancelled = client.delete(f"/orders/{ID}", headers={"If-Match": '"2"'})
@@ -311,7 +316,10 @@ def test_an_order_gets_these_items(client: Any, monkeypatch: pytest.MonkeyPatch)
 def test_some_units_are_handed_over_or_all_by_the_key_that_older_versions_knew(
     client: Any, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    hand_over, fulfil = serve(monkeypatch, transfers, "hand_over", ORDER), serve(monkeypatch, orders, "fulfil", ORDER)
+    hand_over, fulfil = (
+        serve(monkeypatch, handovers, "hand_over", ORDER),
+        serve(monkeypatch, lifecycle, "fulfil", ORDER),
+    )
 
     some = {"items": [{"product_id": str(ID), "quantity": 1}]}
     assert client.post(f"/orders/{ID}/fulfilment", json=some, headers={"If-Match": '"2"'}).status_code == 200
@@ -323,10 +331,10 @@ def test_some_units_are_handed_over_or_all_by_the_key_that_older_versions_knew(
 def test_a_return_is_read_with_its_defaults_and_answered_in_the_order(
     client: Any, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    items = (TransferredItem(0, ID, 1, restock=True, refund=Decimal("29.99")),)
-    transfer = Transfer(1, RETURNED, 3, NOW, "Marie", items, "Too small")
+    items = (HandoverItem(0, ID, 1, restock=True, refund=Decimal("29.99")),)
+    transfer = Handover(1, RETURNED, 3, NOW, "Marie", items, "Too small")
     head = OrderRow(**vars(ROW) | {"status": FULFILLED, "transfers": {1: transfer.encode()}})
-    take_back = serve(monkeypatch, transfers, "take_back", Order((head,)))
+    take_back = serve(monkeypatch, handovers, "return_items", Order((head,)))
 
     answered = client.post(f"/orders/{ID}/returns", json={"items": [{"product_id": str(ID), "quantity": 1}]})
 
@@ -342,13 +350,13 @@ def test_a_return_is_read_with_its_defaults_and_answered_in_the_order(
             "items": [{"product_id": str(ID), "quantity": 1, "restock": True}],
         }
     ]
-    serve(monkeypatch, orders, "find_page", Page([Order((head,))], None))
+    serve(monkeypatch, lifecycle, "find_page", Page([Order((head,))], None))
     table = client.get("/orders?limit=1", headers={"Accept": "text/csv"}).text
     assert f"2026-11-22T12:00:00.000Z Marie 29.99 Too small {ID} 1 True" in table
 
 
 def test_a_report_covers_the_days_that_it_is_asked_for(client: Any, monkeypatch: pytest.MonkeyPatch) -> None:
-    find = serve(monkeypatch, reports, "find_best_sellers", [BestSeller(ID, "A", "B", 2, Decimal("59.98"))])
+    find = serve(monkeypatch, sales, "find_best_sellers", [BestSeller(ID, "A", "B", 2, Decimal("59.98"))])
 
     answered = client.get("/orders/reports/best-sellers?from=2026-11-01&to=2026-11-22&limit=5").json
 
@@ -364,7 +372,7 @@ def test_a_report_covers_the_days_that_it_is_asked_for(client: Any, monkeypatch:
 def test_a_report_covers_the_last_thirty_days_unless_it_is_told_otherwise(
     client: Any, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    find = serve(monkeypatch, reports, "find_highest_spenders", [Spender(ID, None, 1, Decimal(1))])
+    find = serve(monkeypatch, sales, "find_highest_spenders", [Spender(ID, None, 1, Decimal(1))])
 
     answered = client.get("/orders/reports/highest-spenders").json
 
@@ -375,7 +383,7 @@ def test_a_report_covers_the_last_thirty_days_unless_it_is_told_otherwise(
 
 
 def test_the_sales_of_each_day_are_reported(client: Any, monkeypatch: pytest.MonkeyPatch) -> None:
-    serve(monkeypatch, reports, "sum_by_day", [DaySales(date(2026, 11, 22), 1, 2, Decimal("59.98"))])
+    serve(monkeypatch, sales, "sum_by_day", [DaySales(date(2026, 11, 22), 1, 2, Decimal("59.98"))])
 
     answered = client.get("/orders/reports/sales-by-day?from=2020-01-01&to=2026-11-22").json
 
@@ -401,7 +409,7 @@ def test_the_takings_of_a_day_are_reported(client: Any, monkeypatch: pytest.Monk
 
 
 def test_a_report_on_the_first_days_of_the_calendar_does_not_fail(client: Any, monkeypatch: pytest.MonkeyPatch) -> None:
-    find = serve(monkeypatch, reports, "find_best_sellers", [])
+    find = serve(monkeypatch, sales, "find_best_sellers", [])
 
     assert client.get("/orders/reports/best-sellers?to=0001-01-02").status_code == 200
     assert find.call_args.args[0].start == date.min
@@ -411,8 +419,8 @@ def test_a_report_on_the_first_days_of_the_calendar_does_not_fail(client: Any, m
     ("service", "name", "path", "returned", "etag"),
     [
         (products, "get", f"/products/{ID}", PRODUCT, '"3"'),
-        (stocks, "get", f"/stocks/{ID}", STOCK, '"17"'),
-        (orders, "get", f"/orders/{ID}", ORDER, '"2"'),
+        (balances, "get", f"/stocks/{ID}", STOCK, '"17"'),
+        (lifecycle, "get", f"/orders/{ID}", ORDER, '"2"'),
         (users, "get", f"/users/{ID}", USER, '"5"'),
     ],
 )
@@ -459,8 +467,8 @@ def test_a_list_that_has_changed_is_answered_in_full(client: Any, monkeypatch: p
 
 
 def test_movements_and_stocks_are_listed(client: Any, monkeypatch: pytest.MonkeyPatch) -> None:
-    find = serve(monkeypatch, stocks, "find_movements", Page([MOVEMENT], None))
-    serve(monkeypatch, stocks, "find_page", Page([STOCK], None))
+    find = serve(monkeypatch, balances, "find_movements", Page([MOVEMENT], None))
+    serve(monkeypatch, balances, "find_page", Page([STOCK], None))
 
     assert client.get(f"/stocks/{ID}/movements?limit=1").json["movements"][0]["delta"] == -2
     assert client.get("/stocks").json["stocks"][0]["available"] == 54

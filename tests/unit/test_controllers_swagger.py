@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Any
 import pytest
 
 from store_manager.models.batches import KINDS
-from store_manager.services import samples
+from store_manager.services.upkeep import samples
 
 if TYPE_CHECKING:
     from flask import Flask

@@ -111,7 +111,7 @@ def test_whoever_sends_a_statement_is_known() -> None:
     assert {"add", "add_to_all", "walk"} <= found["listings"].keys()
     assert {"scan_products", "scan_recent_movements", "find_orders"} <= found["scans"].keys()
     assert "position_of" not in found["listings"]
-    assert not found["keys"]
+    assert not found["chunks"]
 
 
 @pytest.mark.parametrize("model", MODELS)

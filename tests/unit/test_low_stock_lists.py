@@ -14,8 +14,9 @@ from store_manager.dao.listings import Walk
 from store_manager.errors import DatabaseUnavailable, OutcomeUnknown
 from store_manager.models.claims import ACTIVE, DRAFT
 from store_manager.models.products import RETIRED, Product
-from store_manager.services import clocks, low_stock, parallel
-from store_manager.services import stocks as reports
+from store_manager.services.common import clocks, parallel
+from store_manager.services.indexes import low_stock
+from store_manager.services.stock import balances as reports
 from tests.support.statements import counted
 
 if TYPE_CHECKING:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import gc
 
-from store_manager import memory
+from store_manager.server import memory
 
 
 def test_existing_objects_are_excluded_from_later_collections() -> None:

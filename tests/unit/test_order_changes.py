@@ -26,25 +26,16 @@ from store_manager.models.claims import ACTIVE
 from store_manager.models.orders import CONFIRMED, OPEN_STATUSES, Order, OrderRow
 from store_manager.models.products import Product
 from store_manager.models.stocks import HELD
-from store_manager.services import (
-    changes,
-    clocks,
-    order_items,
-    order_listings,
-    orders,
-    parallel,
-    recovery,
-    reservations,
-    rules,
-    sales_sums,
-    tallies,
-    transfers,
-)
-from store_manager.services.intents import Intent
-from store_manager.services.placing import Item
-from store_manager.services.rules import Balance, Operation, Reservation
-from store_manager.services.stock_writers import CompletedOperation
-from store_manager.services.transfers import ReturnedItem
+from store_manager.services.common import clocks, parallel
+from store_manager.services.indexes import changes, order_listings, sales_sums, tallies
+from store_manager.services.orders import handovers, lifecycle, recovery
+from store_manager.services.orders import items as order_items
+from store_manager.services.orders.handovers import ReturnedItem
+from store_manager.services.orders.intents import Intent
+from store_manager.services.orders.placing import Item
+from store_manager.services.stock import reservations, rules
+from store_manager.services.stock.rules import Balance, Operation, Reservation
+from store_manager.services.stock.writers import CompletedOperation
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterator, Mapping
@@ -154,12 +145,12 @@ class Shop:
         returned = ReturnedItem(ordered, self.dice.randint(1, 2), self.dice.random() < 0.7)
         refund = self.dice.choice([None, Decimal(1)])
         acts: list[Callable[[], object]] = [
-            *[lambda: orders.pay(order_id, None, None)] * 3,
+            *[lambda: lifecycle.pay(order_id, None, None)] * 3,
             *[lambda: order_items.change(order_id, items)] * 4,
-            *[lambda: transfers.hand_over(order_id, [Item(ordered, 1)])] * 4,
-            *[lambda: transfers.take_back(order_id, [returned], refund=refund)] * 4,
-            lambda: orders.fulfil(order_id),
-            lambda: orders.cancel(order_id),
+            *[lambda: handovers.hand_over(order_id, [Item(ordered, 1)])] * 4,
+            *[lambda: handovers.return_items(order_id, [returned], refund=refund)] * 4,
+            lambda: lifecycle.fulfil(order_id),
+            lambda: lifecycle.cancel(order_id),
             lambda: recovery.finish_change(order_id),
             lambda: self.change_stock(*self.dice.choice(self.sent)),
         ]

@@ -9,7 +9,7 @@ from hypothesis import given
 from hypothesis import strategies as some
 
 from store_manager.models.orders import NUMBER_DIGITS, number_of
-from store_manager.services.order_numbers import read_id, read_number
+from store_manager.services.orders.numbers import read_id, read_number
 
 ORDER_ID = UUID("0f8fad5b-d9cb-469f-a165-70867728950e")
 

@@ -7,7 +7,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from store_manager.errors import RequestInvalid
-from store_manager.services import pages
+from store_manager.services.common import pages
 
 POSITION = "2026-11-22T12:00:00.123Z/7f0c2b1a-0000-4000-8000-000000000001"
 

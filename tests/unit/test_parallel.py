@@ -10,7 +10,7 @@ import pytest
 
 from store_manager.database import context
 from store_manager.database.context import deadline
-from store_manager.services import parallel
+from store_manager.services.common import parallel
 from tests.support.statements import counted
 
 

@@ -10,8 +10,9 @@ import pytest
 from store_manager.dao import orders as order_rows
 from store_manager.errors import StockShort
 from store_manager.models.orders import PENDING, Order, OrderRow
-from store_manager.services import order_listings, orders, placing
-from store_manager.services.reservations import ShortProduct
+from store_manager.services.indexes import order_listings
+from store_manager.services.orders import lifecycle, placing
+from store_manager.services.stock.reservations import ShortProduct
 
 
 @pytest.mark.parametrize(
@@ -29,7 +30,7 @@ def test_a_refused_order_leaves_its_lists_whichever_call_has_put_it_there(
 
     monkeypatch.setattr(order_rows, "change_status", change_status)
     monkeypatch.setattr(order_listings, "remove", removed.append)
-    monkeypatch.setattr(orders, "settle", lambda *_: True)
+    monkeypatch.setattr(lifecycle, "settle", lambda *_: True)
     with pytest.raises(StockShort):
         placing._reject(Order((row,)), [ShortProduct(product_id, 3, 1)], is_listed=is_listed)
     assert bool(removed) is is_removed

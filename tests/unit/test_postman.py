@@ -10,7 +10,7 @@ import pytest
 from flask import Flask
 
 from store_manager.app import NAMESPACES
-from store_manager.controllers import apis
+from store_manager.http import apis
 
 if TYPE_CHECKING:
     from collections.abc import Iterator

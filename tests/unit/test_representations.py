@@ -16,24 +16,24 @@ from flask_restx import Api, Namespace, marshal
 from hypothesis import given
 from hypothesis import strategies as st
 
-from store_manager.controllers.operations import Answer, Contract, StoreResource, operation
 from store_manager.controllers.orders import ORDER, ORDER_NEW
-from store_manager.controllers.pages import page_of
 from store_manager.controllers.products import PRODUCT, PRODUCT_CHANGE, PRODUCT_NEW
-from store_manager.controllers.representations import (
+from store_manager.controllers.stocks import MOVEMENT, STOCK, STOCK_LINE
+from store_manager.http.operations import Answer, Contract, StoreResource, operation
+from store_manager.http.pagination import page_of
+from store_manager.http.representations import (
     Input,
     Representation,
     fields_on_change,
     fields_on_create,
     shown_fields,
 )
-from store_manager.controllers.stocks import MOVEMENT, STOCK, STOCK_LINE
 from store_manager.models import LedgerMovement, OrderRow, Product, Stock, StockMovement
 from store_manager.models.base import StoreModel
 from store_manager.models.exposure import hidden, shown, writable
 from store_manager.models.orders import Order
-from store_manager.services.pages import Page
-from store_manager.services.stocks import StockLine
+from store_manager.services.common.pages import Page
+from store_manager.services.stock.balances import StockLine
 
 if TYPE_CHECKING:
     from store_manager.errors import FieldError

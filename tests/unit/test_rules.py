@@ -10,10 +10,10 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from store_manager.models.base import MAX_QUANTITY
-from store_manager.models.orders import STATUSES, Order, OrderRow
+from store_manager.models.orders import STATUSES, TRANSITIONS, Order, OrderRow
 from store_manager.models.stocks import FULFILLED, HELD, RELEASED, VOID
-from store_manager.services import rules
-from store_manager.services.rules import Action, Balance, Operation, Refusal, Reservation, decide, decide_all
+from store_manager.money import line_total
+from store_manager.services.stock.rules import Action, Balance, Operation, Refusal, Reservation, decide, decide_all
 
 IDS = [UUID(int=number) for number in range(1, 6)]
 
@@ -169,8 +169,8 @@ def test_lines_of_one_product_are_summed() -> None:
 
 
 def test_a_line_costs_its_units_to_the_cent() -> None:
-    assert rules.line_total(Decimal("29.9"), 3) == Decimal("89.70")
+    assert line_total(Decimal("29.9"), 3) == Decimal("89.70")
 
 
 def test_every_status_says_what_may_follow() -> None:
-    assert set(rules.TRANSITIONS) == set(STATUSES)
+    assert set(TRANSITIONS) == set(STATUSES)

@@ -10,9 +10,10 @@ from typing import TYPE_CHECKING
 import pytest
 from click.testing import CliRunner
 
-from store_manager import readiness, server
+from store_manager import readiness
 from store_manager.cli import main
 from store_manager.lab import clusters, jars
+from store_manager.server import main as server
 from store_manager.settings import Settings
 
 if TYPE_CHECKING:

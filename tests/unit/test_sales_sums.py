@@ -10,8 +10,8 @@ from decimal import Decimal
 from hypothesis import given
 from hypothesis import strategies as st
 
-from store_manager.services import periods, tallies
-from store_manager.services.periods import QUARTER_HOUR, Length
+from store_manager.services.indexes import periods, tallies
+from store_manager.services.indexes.periods import QUARTER_HOUR, Length
 
 MOMENTS = st.datetimes(datetime(1970, 1, 1), datetime(2199, 12, 31))
 SOLD = st.tuples(st.integers(0, 2**70), st.none() | st.tuples(st.text(), st.text()).map(list))

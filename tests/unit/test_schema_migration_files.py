@@ -27,7 +27,7 @@ from store_manager.schema.moves import Migrating, put_words
 from store_manager.schema.own_tables import APPLIED, NOT_NEEDED, Checkpoints, SchemaMigration
 from store_manager.schema.syncs import StepRunner, SyncOptions
 from store_manager.schema.tables import table_id
-from store_manager.services import clocks
+from store_manager.services.common import clocks
 from store_manager.settings import Settings
 
 if TYPE_CHECKING:

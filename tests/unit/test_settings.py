@@ -11,10 +11,10 @@ from typing import TYPE_CHECKING, Any
 import pytest
 from click.testing import CliRunner
 
-from store_manager import server
 from store_manager.cli import main
 from store_manager.cli.settings import settings as command
 from store_manager.errors import SettingError
+from store_manager.server import main as server
 from store_manager.settings import SETTINGS, Settings, load
 from store_manager.settings.reference import describe_as_env, describe_as_markdown
 from store_manager.settings.replication import replication_warnings

@@ -9,7 +9,7 @@ from typing import Any
 import pytest
 
 import store_manager
-from store_manager.controllers.html import read_texts
+from store_manager.http.html import read_texts
 
 WEB = Path(store_manager.__file__).parent / "web"
 GAP = re.compile(r"\{(\w+)\}")

@@ -18,9 +18,10 @@ from store_manager.dao import products, stocks
 from store_manager.dao.stocks import LedgerCopy
 from store_manager.database.context import deadline
 from store_manager.errors import Contended, DatabaseUnavailable, OutcomeUnknown
-from store_manager.services import drains, stock_writers
-from store_manager.services.rules import Action, Operation
-from store_manager.services.stock_writers import StockWriters, await_completion
+from store_manager.services.stock import drains
+from store_manager.services.stock import writers as stock_writers
+from store_manager.services.stock.rules import Action, Operation
+from store_manager.services.stock.writers import StockWriters, await_completion
 from tests.support.waiting import until
 
 if TYPE_CHECKING:
@@ -29,7 +30,7 @@ if TYPE_CHECKING:
 
     from store_manager.models import Stock
     from store_manager.models.stocks import StockMovement
-    from store_manager.services.stock_writers import CompletedOperation
+    from store_manager.services.stock.writers import CompletedOperation
 
 
 PATIENCE_S = 20.0

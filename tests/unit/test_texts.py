@@ -6,7 +6,7 @@ import pytest
 from hypothesis import example, given, settings
 from hypothesis import strategies as st
 
-from store_manager.services.texts import (
+from store_manager.services.common.texts import (
     clean_barcode,
     clean_email,
     identity_of,

@@ -1,0 +1,1 @@
+"""The HTTP plumbing that all controllers share: contracts, fields, errors, access and middleware."""

@@ -1,0 +1,130 @@
+"""Lets callers in: finds out who sends a request, and whether their role includes the operation."""
+
+from __future__ import annotations
+
+from contextlib import suppress
+from typing import TYPE_CHECKING
+
+from flask import request
+
+from store_manager.errors import (
+    AccessKeyNeeded,
+    DatabaseUnavailable,
+    FieldError,
+    OperationNotAllowed,
+    RequestInvalid,
+)
+from store_manager.http import rates
+from store_manager.http.contexts import store
+from store_manager.http.fields import SEES_PEOPLE, STAFF_IS_SHOWN
+from store_manager.http.problems import OriginNotAllowed
+from store_manager.models.access_keys import KEY, SESSION
+from store_manager.services.access import callers
+from store_manager.services.access.roles import EVERY_ROLE, NO_KEY
+
+if TYPE_CHECKING:
+    from uuid import UUID
+
+    from store_manager.http.contexts import StoreContext
+    from store_manager.services.access.callers import AccessKeys, Caller
+
+SCHEME = "access key"
+"""What Swagger calls the way in which callers say who they are."""
+
+
+CHANGES_PRICES = "batch_prices"
+"""The operation that a role needs to sell something at another price."""
+
+SAFE_METHODS = ("GET", "HEAD", "OPTIONS")
+"""What changes nothing."""
+
+
+def admit(context: StoreContext, operation: str, needed: str, *, is_final: bool = False) -> bool:
+    """Let the caller use an operation.
+
+    Raises AccessKeyNeeded, OperationNotAllowed, TooManyRequests, and DatabaseUnavailable while no key can be checked.
+
+    Returns false if that can't be decided yet: this process has never read the keys, and on this machine they may not
+    be needed. What asks the database then has to ask again once that answers, with `is_final`. Everything else may go
+    on: a process that never reached the database has nothing of the store to tell.
+    """
+    if needed == NO_KEY:
+        return True
+    keys = context.keys
+    if not keys.are_known:
+        if not (keys.are_needed or is_final):
+            return False
+        # The connector's own reason names the nodes, and a caller without a key gets this answer, too.
+        raise DatabaseUnavailable("The database has not answered yet, so no access key can be checked.")
+    if not keys.are_needed:
+        return True
+    caller = _identify(keys)
+    callers.set_caller(caller)
+    rates.count_request(caller)
+    allowed = context.roles.get(caller.role, frozenset())
+    STAFF_IS_SHOWN.set(SEES_PEOPLE in allowed)
+    if needed != EVERY_ROLE and operation not in allowed:
+        raise OperationNotAllowed(f"The role {caller.role} does not include {operation}.")
+    return True
+
+
+def require_price_change() -> None:
+    """Raise unless the caller may sell at another price than that of the product."""
+    caller = callers.caller()
+    if caller is not None and CHANGES_PRICES not in store().roles.get(caller.role, ()):
+        raise OperationNotAllowed(f"The role {caller.role} lacks {CHANGES_PRICES}, so it can't choose a `unit_price`.")
+
+
+def require_grantable(role: str) -> None:
+    """Raise unless the caller may make, or revoke, a key of this role: nobody gives or takes more than they have."""
+    roles, caller = store().roles, callers.caller()
+    if caller is None:
+        if "create_key" not in roles.get(role, ()):  # everybody would be locked out, the caller included
+            message = "must be owner for the first key: from then on, only a key that may make others can do so"
+            raise RequestInvalid("1 field is not valid", [FieldError("role", message)])
+    elif role not in roles:
+        raise RequestInvalid("1 field is not valid", [FieldError("role", f"must be one of {', '.join(roles)}")])
+    elif not roles[role] <= roles[caller.role]:
+        raise OperationNotAllowed(f"The role {caller.role} does not include all that {role} does.")
+
+
+def _identify(keys: AccessKeys) -> Caller:
+    """Return who calls. Raises AccessKeyNeeded."""
+    scheme, _, secret = request.environ.get("HTTP_AUTHORIZATION", "").partition(" ")
+    if scheme.lower() == "bearer":
+        return keys.identify(secret.strip(), KEY)
+    cookie = request.cookies.get(cookie_name()) if "HTTP_COOKIE" in request.environ else None
+    if cookie is None:
+        raise callers.access_key_needed_error()
+    caller = keys.identify(cookie, SESSION)
+    if request.method not in SAFE_METHODS:
+        require_own_page()
+    return caller
+
+
+def find_session() -> UUID | None:
+    """Return the key of the session that the calling browser has, or None if it has none that can be checked."""
+    cookie = request.cookies.get(cookie_name())
+    if cookie is not None:
+        with suppress(AccessKeyNeeded, DatabaseUnavailable):
+            return store().keys.identify(cookie, SESSION).key_id
+    return None
+
+
+def cookie_name() -> str:
+    """Return the name of the cookie that holds the key of a signed-in browser.
+
+    With HTTPS it begins with `__Host-`: browsers take such a cookie from this very host alone, so that neither a page
+    of a neighbouring host nor one without HTTPS can plant its own (session fixation).
+    """
+    return "__Host-store_session" if request.is_secure else "store_session"
+
+
+def require_own_page() -> None:
+    """Raise OriginNotAllowed unless a page of this service sends the request.
+
+    Browsers add cookies also to what other pages send (cross-site request forgery). `SameSite` keeps them from pages of
+    other sites, but not of other ports and subdomains; `Origin`, which no page can change, tells all of them apart.
+    """
+    if request.environ.get("HTTP_ORIGIN") != request.host_url.rstrip("/"):
+        raise OriginNotAllowed("Only the pages of this store may do that for a signed-in browser.")

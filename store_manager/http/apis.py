@@ -1,0 +1,94 @@
+"""The API as a whole: its namespaces, its Swagger document, the Swagger page and the start page."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Any
+
+import orjson
+from flask import Flask, Response, render_template, url_for
+from flask_restx import Api
+
+from store_manager import __version__
+from store_manager.http.access import SCHEME
+from store_manager.http.html import Page
+
+if TYPE_CHECKING:
+    from collections.abc import Iterable
+
+    from flask_restx import Namespace
+
+DESCRIPTION = """\
+The products, stock, orders and users of a store on Apache Cassandra.
+
+To start: create a product, set its stock, create a user, place an order. Errors are `application/problem+json`
+with a stable `code`. Ids are UUIDs, times are UTC, amounts of money are decimal strings.
+
+[Watch your data on the ring](ring): see which nodes hold a product, and which of them answer.
+"""
+
+PAGE_POLICY = (
+    "default-src 'none'; script-src 'self'; style-src 'self' 'unsafe-inline'; img-src 'self' data:; font-src 'self'; "
+    "connect-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'"
+)
+"""The Swagger page may load only its own files. Swagger UI adds inline styles."""
+
+START = Page("start")
+"""The page at `/`, which leads people where they want to go."""
+
+AUTHORIZATIONS = {
+    SCHEME: {
+        "type": "apiKey",
+        "in": "header",
+        "name": "Authorization",
+        "description": "`Bearer`, a space and an access key. Not needed on a store without keys",
+    }
+}
+
+
+class StoreApi(Api):
+    """A Flask-RESTX API that leaves errors to the application's error handler."""
+
+    def error_router(self, original_handler: Any, e: Exception) -> Any:
+        """Let Flask handle every error: Flask-RESTX would replace the bodies and suggest other routes."""
+        return original_handler(e)
+
+    @property
+    def __schema__(self) -> dict[str, Any]:
+        """The Swagger document, with the path under which a proxy offers the API to this caller."""
+        return {**super().__schema__, "basePath": self.base_path.rstrip("/") or "/"}
+
+    def render_root(self) -> Response:
+        """Answer `/` with the start page. Programs find the Swagger document by its `Link` header."""
+        page = START.answer()
+        page.headers["Link"] = f'<{url_for("specs")}>; rel="service-desc", <{url_for("doc")}>; rel="service-doc"'
+        return page
+
+
+def register(app: Flask, namespaces: Iterable[Namespace]) -> StoreApi:
+    """Register these namespaces, the Swagger document, the Swagger page and the start page on the application."""
+    app.config["RESTX_MASK_SWAGGER"] = False
+    app.url_map.strict_slashes = False  # `/products/` is `/products`
+    api = StoreApi(
+        app,
+        version=__version__,
+        title="Store Manager",
+        description=DESCRIPTION,
+        doc="/swagger",
+        authorizations=AUTHORIZATIONS,
+    )
+    api.error_handlers.clear()  # they belong to the parsers of Flask-RESTX, which are not used here
+    api.representation("application/json")(_write_json)
+    api.documentation(_show_page)
+    for namespace in namespaces:
+        api.add_namespace(namespace)
+    return api
+
+
+def _write_json(data: Any, status: int, headers: dict[str, str] | None = None) -> Response:
+    return Response(orjson.dumps(data), status=status, headers=headers, mimetype="application/json")
+
+
+def _show_page() -> Response:
+    page = Response(render_template("swagger.html"), mimetype="text/html")
+    page.headers["Content-Security-Policy"] = PAGE_POLICY
+    return page

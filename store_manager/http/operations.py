@@ -1,0 +1,389 @@
+"""One declaration for each operation: what Swagger documents is what is read, checked and answered.
+
+`operation` puts the contract on a resource's method and reads the request by the same contract; `answer` writes a
+representation. What an operation does is in the resources, one module for each noun.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator
+from dataclasses import dataclass
+from functools import cached_property, partial, wraps
+from http import HTTPStatus
+from typing import TYPE_CHECKING, Any
+
+import orjson
+from cassandra import ConsistencyLevel
+from flask import Response, request
+from flask_restx import Model as RestxModel
+from flask_restx import Namespace, Resource
+from flask_restx import fields as restx
+
+from store_manager.database.context import statements
+from store_manager.errors import (
+    AccessKeyNeeded,
+    Contended,
+    DatabaseUnavailable,
+    FieldError,
+    KeyInUse,
+    KeyReused,
+    KeySpent,
+    OperationNotAllowed,
+    OutcomeUnknown,
+    RequestInvalid,
+    SchemaBehind,
+    StoreError,
+    TooManyRequests,
+    VersionStale,
+)
+from store_manager.http import access, csv, requests
+from store_manager.http.contexts import store
+from store_manager.http.fields import ColumnField, IdField
+from store_manager.http.problems import (
+    MEDIA_TYPE,
+    PROBLEM,
+    PROBLEM_TYPES,
+    BodyIncomplete,
+    BodySizeError,
+    HttpError,
+    MediaTypeError,
+)
+from store_manager.http.proxies import locate
+from store_manager.http.representations import Input, Query, Representation
+from store_manager.services.access.roles import NO_KEY, OWNER, names_with
+
+if TYPE_CHECKING:
+    from werkzeug.datastructures import Headers
+
+    from store_manager.settings import Settings
+
+Refusal = type[StoreError]
+Handler = Callable[..., Response]
+
+NO_QUERY = Query("NoQuery", {})
+
+KEY = "store_manager.idempotency_key"
+"""The key of the request's idempotency key in the WSGI environment."""
+
+REPLAYED = "Idempotency-Replayed"
+
+COORDINATOR, ATTEMPTS, STALE = "Coordinator-Node", "Coordinator-Attempts", "Possibly-Stale"
+"""Headers that say who answered; the level is answered in the header that asks for one."""
+
+
+class StoreResource(Resource):
+    """A resource whose methods are operations; one object answers all requests, because it holds nothing of them."""
+
+    init_every_request = False
+
+
+@dataclass(frozen=True)
+class Answer:
+    """An answer of success: what it is, what it shows, and whether `Location` says where that is found."""
+
+    description: str
+    shows: Representation | None = None
+    located: bool = False
+
+
+@dataclass(frozen=True)
+class Reads:
+    """How a GET reads: the setting of its consistency level, and whether it would rather be stale than refused."""
+
+    setting: str
+    may_be_stale: bool = False
+
+    def terms(self, settings: Settings, level: str | None) -> dict[str, Any]:
+        """Return the terms of the reads: at the level that the request asks for, or at the configured one."""
+        return {
+            "read_level": ConsistencyLevel.name_to_value[level or getattr(settings, self.setting)],
+            "may_be_stale": self.may_be_stale and settings.cassandra_stale_reads and level is None,
+        }
+
+
+READS_CATALOGUE = Reads("cassandra_catalogue_consistency", may_be_stale=True)
+READS_STOCK = Reads("cassandra_stock_consistency", may_be_stale=True)
+READS_REPORT = Reads("cassandra_report_consistency")
+READS_OTHER = Reads("cassandra_read_consistency")
+
+
+@dataclass(frozen=True)
+class Contract:
+    """What one operation reads, answers, needs and refuses.
+
+    An operation with `max_file_bytes` takes a file as its body. `needs` is the least role that may use it; by default
+    only owners may. One that does not ask the database answers
+    without it; a GET of what is stored says how it `reads`. `if_match` and `if_none_match` are the preconditions that
+    it heeds: one that `writes` refuses all others.
+    """
+
+    name: str
+    answers: dict[int, Answer]
+    body: Input | None = None
+    body_is_optional: bool = False
+    max_file_bytes: int = 0
+    query: Query = NO_QUERY
+    needs: str = OWNER
+    refuses: tuple[Refusal, ...] = ()
+    reads: Reads | None = None
+    writes: bool = False
+    if_match: bool = False
+    if_none_match: bool = False
+    keyed: bool = False
+    asks_database: bool = True
+    media_type: str = "application/json"
+
+    def read_request(self, environ: dict[str, Any], path: dict[str, str]) -> dict[str, Any]:  # noqa: C901 - a flat list
+        """Return the arguments that the request gives to the operation, those of its path included.
+
+        Raises RequestInvalid that names everything that is wrong in the request.
+        """
+        errors: list[FieldError] = []
+        arguments: dict[str, Any] = {
+            name: requests.read_id(name, text, errors) if name.endswith("_id") else text for name, text in path.items()
+        }
+        if self.query is not NO_QUERY:
+            arguments["query"] = requests.read_query(self.query, errors)
+        elif environ.get("QUERY_STRING"):
+            requests.read_query(NO_QUERY, errors)
+        if "HTTP_CONSISTENCY_LEVEL" in environ:
+            arguments["level"] = requests.read_level(errors, is_allowed=self.reads is not None)
+        if self.writes:
+            version = requests.read_precondition(errors, self.preconditions)
+            if self.if_match:
+                arguments["version"] = version
+        if self.max_file_bytes:
+            arguments["file"] = requests.read_bytes(self.max_file_bytes)
+        elif self.body is not None:
+            arguments["body"] = self._read_body(self.body, errors)
+        elif requests.has_body(environ):
+            requests.refuse_body(errors)
+        if self.keyed:
+            arguments["key"] = requests.read_key(arguments.get("body"), errors)
+        if errors:
+            raise RequestInvalid(f"{len(errors)} field{'s are' if len(errors) > 1 else ' is'} not valid", errors)
+        return arguments
+
+    def _read_body(self, expected: Input, errors: list[FieldError]) -> dict[str, Any]:
+        try:
+            return requests.read_body(expected, errors, is_optional=self.body_is_optional)
+        except HttpError:  # a body that can't be read is reported alone, unless something before it is wrong
+            if not errors:
+                raise
+            return {}
+
+    @cached_property
+    def preconditions(self) -> tuple[str, ...]:
+        """The headers of the preconditions that the operation heeds."""
+        return (*(["If-Match"] if self.if_match else []), *(["If-None-Match"] if self.if_none_match else []))
+
+    def refusals(self) -> Iterator[Refusal]:
+        """Give every kind of problem that the operation may answer, those of all operations included."""
+        yield RequestInvalid
+        if self.needs != NO_KEY:
+            yield from (AccessKeyNeeded, OperationNotAllowed, TooManyRequests)
+        yield from self.refuses
+        if self.if_match:
+            yield VersionStale
+        if self.keyed:
+            yield from (KeyInUse, KeySpent, KeyReused)
+        if self.body is not None or self.max_file_bytes:
+            yield from (BodyIncomplete, BodySizeError, MediaTypeError)
+        if self.asks_database:
+            yield from (DatabaseUnavailable, SchemaBehind)
+        if self.writes:
+            yield from (Contended, OutcomeUnknown)
+
+
+NEEDS: dict[str, str] = {}
+"""What each operation needs, by its name in Swagger."""
+
+
+def operation(namespace: Namespace, contract: Contract) -> Callable[[Handler], Handler]:
+    """Document a method by this contract, and give it what the contract reads from the request.
+
+    The access key is checked before the request is read, so that a caller without one learns nothing about its errors.
+    """
+    NEEDS[contract.name] = contract.needs
+    shown = contract.answers[200].shows if contract.reads else None
+    has_pages = shown is not None and bool(shown.rows) and csv.NEXT in shown.model
+
+    def decorate(handler: Handler) -> Handler:
+        @wraps(handler)
+        def run(self: StoreResource, **path: str) -> Response:
+            environ, context = request.environ, store()
+            is_decided = access.admit(context, contract.name, contract.needs)
+            arguments = contract.read_request(environ, path)
+            level = arguments.pop("level", None)
+            if contract.asks_database:
+                context.connector.require()
+                if not is_decided:  # the keys were read after this request had come
+                    access.admit(context, contract.name, contract.needs, is_final=True)
+            if contract.keyed:
+                environ[KEY] = arguments["key"]
+            if contract.reads is None:
+                return handler(self, **arguments)
+            with statements(**contract.reads.terms(context.settings, level)):
+                if has_pages and csv.is_wanted() and "limit" not in request.args:
+                    query = arguments.pop("query")
+                    return _revalidate(environ, csv.read_whole(partial(handler, self, **arguments), query))
+                return _revalidate(environ, handler(self, **arguments))
+
+        return namespace.doc(**_documentation(namespace, contract))(run)  # type: ignore[no-any-return]
+
+    return decorate
+
+
+class _CompleteResponse(Response):
+    """A response whose headers and body are sent as they are: Werkzeug would copy and examine them before."""
+
+    def get_wsgi_headers(self, environ: dict[str, Any]) -> Headers:
+        """Return the headers as they are, unless the status, such as 304, forbids some of them."""
+        return self.headers if self.status_code == HTTPStatus.OK else super().get_wsgi_headers(environ)
+
+
+def answer(representation: Representation, thing: Any, *, status: int = 200, location: str | None = None) -> Response:
+    """Return the answer that shows this thing, with its ETag if it has versions; a list or report also as CSV."""
+    content = representation.serialise(thing)
+    if representation.rows and csv.is_wanted():
+        return csv.answer(representation, content)
+    body = orjson.dumps(content)
+    headers = [("Content-Type", "application/json"), ("Content-Length", str(len(body)))]
+    if representation.read_version is not None:
+        headers.append(("ETag", f'"{representation.read_version(thing)}"'))
+    if location is not None:
+        headers.append(("Location", locate(location)))
+    return _CompleteResponse([body], status, headers, direct_passthrough=True)
+
+
+def _revalidate(environ: dict[str, Any], response: Response) -> Response:
+    """Answer 304 without a body to a caller that has this very answer; give a list or a report an ETag, too.
+
+    That of a list is a plain hash, which takes microseconds and differs in each process: another one answers in full.
+    """
+    if response.headers.get("ETag") is None:
+        response.headers["ETag"] = f'W/"{hash(response.data):x}"'
+    if "HTTP_IF_NONE_MATCH" in environ:
+        response.make_conditional(environ)
+    return response
+
+
+def nothing() -> Response:
+    """Return the answer that says that it was done and that there is nothing to show."""
+    response = Response(status=204)
+    del response.headers["Content-Type"]
+    return response
+
+
+def path_id(name: str, description: str) -> dict[str, Any]:
+    """Return the documentation of an id in the path, for `Namespace.doc` on a resource."""
+    parameter = _parameter(IdField(description=description))
+    return {name: {**parameter, "in": "path", "required": True, "x-example": IdField.__schema_example__}}
+
+
+def _documentation(namespace: Namespace, contract: Contract) -> dict[str, Any]:
+    has_rows = any(kind.shows is not None and kind.shows.rows for kind in contract.answers.values())
+    documentation: dict[str, Any] = {
+        "id": contract.name,
+        "params": {name: {**_parameter(of), "in": "query"} for name, of in contract.query.model.items()},
+        "responses": {str(status): _documented(namespace, kind, contract) for status, kind in contract.answers.items()},
+        "description": _describe_needs(contract.needs),
+        "security": None if contract.needs == NO_KEY else access.SCHEME,
+        "produces": [contract.media_type, *([csv.MEDIA_TYPE] if has_rows else []), MEDIA_TYPE],
+    }
+    if contract.reads is not None:
+        documentation["params"][requests.LEVEL_HEADER] = {
+            "in": "header",
+            "type": "string",
+            "enum": list(requests.LEVELS),
+            "description": "Read at this level instead of the configured one",
+        }
+    if contract.if_match:
+        documentation["params"]["If-Match"] = {
+            "in": "header",
+            "type": "string",
+            "description": "Change it only if this is still its `ETag`, quotes included; without it, whatever it is",
+        }
+    if contract.if_none_match:
+        documentation["params"]["If-None-Match"] = {
+            "in": "header",
+            "type": "string",
+            "enum": ["*"],
+            "description": "Do it only if there is nothing yet",
+        }
+    if contract.keyed:
+        documentation["params"][requests.KEY_HEADER] = {
+            "in": "header",
+            "type": "string",
+            "maxLength": requests.MAX_KEY_LENGTH,
+            "description": "Sent again with the same key, the call finds its first outcome and changes nothing",
+        }
+    if contract.body is not None:
+        documentation["expect"] = [_registered(namespace, contract.body.model)]
+        documentation["params"]["payload"] = {"required": not contract.body_is_optional}
+    if contract.max_file_bytes:
+        documentation["params"]["payload"] = {
+            "in": "body",
+            "required": True,
+            "description": f"The file, with at most {contract.max_file_bytes:,} bytes",
+            "schema": {"type": "string", "format": "binary"},
+        }
+    if contract.reads is not None:
+        documentation["responses"]["304"] = ("The answer with the ETag that `If-None-Match` names still holds", None)
+    documentation["responses"].update(_documented_refusals(namespace, contract))
+    return documentation
+
+
+def _describe_needs(needed: str) -> str:
+    if needed == NO_KEY:
+        return "Needs no access key."
+    return f"For the roles {', '.join(names_with(needed))}."
+
+
+def _parameter(of: ColumnField) -> dict[str, Any]:
+    # Without its example: Swagger UI would send that, filters that exclude each other and versions of the past.
+    schema = {word: value for word, value in of.__schema__.items() if word != "example" and not word.startswith("x-")}
+    return {**schema, "required": bool(of.required)}
+
+
+def _documented(
+    namespace: Namespace, kind: Answer, contract: Contract
+) -> tuple[str, RestxModel | None, dict[str, Any]]:
+    headers: dict[str, str] = {}
+    if contract.reads is not None or contract.writes:
+        headers |= {
+            COORDINATOR: "Which nodes answered",
+            requests.LEVEL_HEADER: "At which levels",
+            ATTEMPTS: "How often one statement was sent at most",
+        }
+    if contract.reads is not None:
+        headers[STALE] = "true if an acknowledged write may be missing"
+    if kind.shows is not None and kind.shows.read_version is not None:
+        headers["ETag"] = "Its version, for If-Match and If-None-Match"
+    if kind.shows is not None and kind.shows.rows and csv.NEXT in kind.shows.model:
+        headers["Link"] = "The next page, in an answer in CSV"
+    if kind.located:
+        headers["Location"] = "Where it is found"
+    if contract.keyed:
+        headers[REPLAYED] = "true if this is the first outcome again"
+    model = None if kind.shows is None else _registered(namespace, kind.shows.model)
+    return kind.description, model, {"headers": headers}
+
+
+def _documented_refusals(namespace: Namespace, contract: Contract) -> dict[str, Any]:
+    titles: dict[int, list[str]] = {}
+    own = dict.fromkeys(refusal.code for refusal in contract.refusals())
+    for code in (*own, "INTERNAL_ERROR", *(["OVERLOADED"] if contract.asks_database else [])):
+        kind = PROBLEM_TYPES[code]
+        titles.setdefault(kind.status, []).append(f"`{code}`: {kind.title}")
+    problem = _registered(namespace, PROBLEM.model)
+    return {str(status): ("; ".join(found), problem, {}) for status, found in sorted(titles.items())}
+
+
+def _registered(namespace: Namespace, model: RestxModel) -> RestxModel:
+    namespace.add_model(model.name, model)
+    for of in model.values():
+        nested = of.container if isinstance(of, restx.List) else of
+        if isinstance(nested, restx.Nested):
+            _registered(namespace, nested.model)
+    return model

@@ -1,0 +1,53 @@
+"""The parameters and the representation that all lists share."""
+
+from __future__ import annotations
+
+from flask_restx import fields as restx
+
+from store_manager.http.fields import TextField, WholeField
+from store_manager.http.representations import Fields, Query, Representation
+
+MAX_ENTRIES = 100
+DEFAULT_ENTRIES = 20
+
+
+def limit_field(entries: str = "entries on a page; a page can have fewer without being the last") -> Fields:
+    """Return the parameter for the maximum number of entries."""
+    description = f"Maximum number of {entries}"
+    limits = {"minimum": 1, "maximum": MAX_ENTRIES}
+    return {
+        "limit": WholeField(description=description, limits=limits, default=DEFAULT_ENTRIES, example=DEFAULT_ENTRIES)
+    }
+
+
+def search_field(places: str) -> TextField:
+    """Return the parameter of a search in these places."""
+    description = (
+        f"Beginnings of words in the {places}, in any order; capitals, accents and punctuation make no difference"
+    )
+    return TextField(description=description, limits={"minLength": 1, "maxLength": 100})
+
+
+def page_query(name: str, filters: Fields | None = None) -> Query:
+    """Return the query of a list: `limit`, `cursor` and these filters."""
+    cursor = TextField(description="The `next` value of the previous page", limits={"minLength": 1, "maxLength": 500})
+    return Query(name, {**limit_field(), "cursor": cursor, **(filters or {})})
+
+
+def page_of(name: str, collection: str, entry: Representation, *, lines: str | None = None) -> Representation:
+    """Return the representation of a page, with its entries under the name `collection`.
+
+    In a table, an entry has a row for each item of its list `lines`, if it has one.
+    """
+    return Representation(
+        name,
+        {
+            collection: restx.List(
+                restx.Nested(entry.model), attribute="items", required=True, description="The entries of this page"
+            ),
+            "next": TextField(
+                description="The cursor of the next page; null on the last page", required=True, nullable=True
+            ),
+        },
+        rows=(collection, lines) if lines else (collection,),
+    )

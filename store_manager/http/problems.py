@@ -1,0 +1,374 @@
+"""Answers errors as `application/problem+json` (RFC 9457), each with a stable code.
+
+Only this module assigns HTTP statuses to the store's errors.
+"""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from http import HTTPStatus
+from typing import Any
+
+import orjson
+import structlog
+from flask import Response, request
+from flask_restx import fields as restx
+from werkzeug.exceptions import HTTPException
+
+from store_manager.errors import (
+    AccessKeyNeeded,
+    FieldError,
+    OutcomeUnknown,
+    ReferenceInvalid,
+    RequestInvalid,
+    StoreError,
+    TooManyRequests,
+)
+from store_manager.http import rates
+from store_manager.http.fields import IdField, TextField, WholeField
+from store_manager.http.proxies import locate
+from store_manager.http.representations import Representation
+
+MEDIA_TYPE = "application/problem+json"
+
+REQUEST_ID = "store_manager.request_id"
+"""The key of the request's id in the WSGI environment."""
+
+log = structlog.get_logger(__name__)
+
+
+@dataclass(frozen=True)
+class ProblemType:
+    """What callers see of an error code: its status, title and remedy, and when to try again."""
+
+    status: int
+    title: str
+    remedy: str
+    retry_after_s: int | None = None
+
+
+PROBLEM_TYPES: dict[str, ProblemType] = {
+    "REQUEST_INVALID": ProblemType(400, "The request is not valid", "Correct the fields named in `errors`."),
+    "ACCESS_KEY_NEEDED": ProblemType(
+        401, "An access key is needed", "Send a valid key as `Authorization: Bearer smk_…`, or sign in."
+    ),
+    "SIGN_IN_LINK_SPENT": ProblemType(
+        401, "The sign-in link is not valid any more", "Ask for a new one: a link works once, within 15 minutes."
+    ),
+    "ORIGIN_NOT_ALLOWED": ProblemType(
+        403, "The request comes from a page of another site", "Programs: send an access key instead of a cookie."
+    ),
+    "OPERATION_NOT_ALLOWED": ProblemType(
+        403, "Your role does not allow this", "Ask an owner for a role with the operation in `detail`."
+    ),
+    "PROXY_BYPASSED": ProblemType(
+        403,
+        "The request did not come through the proxy",
+        "Use the address with `https://`. Operators name the proxy in `HTTP_TRUSTED_PROXIES`.",
+    ),
+    "NOT_FOUND": ProblemType(404, "Not found", "Check the id in the path."),
+    "PRODUCT_NOT_FOUND": ProblemType(404, "Product not found", "Check the id. Retired products are not found."),
+    "STOCK_NOT_FOUND": ProblemType(
+        404, "The stock of this product was never counted", "Set the first count with `PUT /stocks/{product_id}`."
+    ),
+    "ORDER_NOT_FOUND": ProblemType(404, "Order not found", "Check the id."),
+    "USER_NOT_FOUND": ProblemType(404, "User not found", "Check the id. Deleted users are not found."),
+    "BATCH_NOT_FOUND": ProblemType(404, "Batch not found", "Check the id. Batches are kept for 400 days."),
+    "ACCESS_KEY_NOT_FOUND": ProblemType(404, "Access key not found", "`GET /keys` lists all keys."),
+    "ROUTE_NOT_FOUND": ProblemType(404, "Address not found", "`/swagger.json` lists all addresses."),
+    "METHOD_NOT_ALLOWED": ProblemType(405, "Method not allowed", "The header `Allow` lists the allowed methods."),
+    "BODY_INCOMPLETE": ProblemType(408, "The body did not arrive in time", "Send it again."),
+    "CONFLICT": ProblemType(409, "The request conflicts with the present state", "Read the resource, then try again."),
+    "SKU_TAKEN": ProblemType(
+        409, "Another product has this SKU", "Choose another, or retire the product in `product_id`."
+    ),
+    "BARCODE_TAKEN": ProblemType(
+        409, "Another product has this barcode", "Correct it here, or at the product in `product_id`."
+    ),
+    "EMAIL_TAKEN": ProblemType(
+        409, "Another user has this e-mail address", "Choose another. `user_id` names that user."
+    ),
+    "STOCK_SHORT": ProblemType(409, "Not enough stock", "For an order, `lines` says how many units are available."),
+    "STOCK_FULL": ProblemType(409, "The stock would exceed its maximum", "`detail` names the maximum."),
+    "COUNT_BELOW_RESERVED": ProblemType(
+        409, "Open orders have reserved more units than that", "Fulfil or cancel orders first."
+    ),
+    "ORDER_STATE_CONFLICT": ProblemType(
+        409,
+        "The order does not allow this now",
+        "`detail` says what it allows.",
+    ),
+    "IDEMPOTENCY_KEY_IN_USE": ProblemType(
+        409, "The first call with this key is still being processed", "Repeat the call a little later.", retry_after_s=2
+    ),
+    "IDEMPOTENCY_KEY_SPENT": ProblemType(
+        409, "The first call with this key was abandoned", "It changed nothing. Use a new key."
+    ),
+    "ACCESS_KEY_LIMIT": ProblemType(
+        409, "This name already has two access keys", "Revoke one; `GET /keys` lists them."
+    ),
+    "REFERENCE_TAKEN": ProblemType(
+        409, "Another delivery has this reference", "Choose another, or take that delivery back."
+    ),
+    "VERSION_STALE": ProblemType(
+        412, "The resource has changed since you read it", "Read it again, and send its new `ETag` as `If-Match`."
+    ),
+    "BODY_TOO_LARGE": ProblemType(413, "The body is too large", "Send less in one request."),
+    "MEDIA_TYPE_UNSUPPORTED": ProblemType(
+        415, "The body is not plain JSON", "Send uncompressed JSON with `Content-Type: application/json`."
+    ),
+    "HOST_NOT_ALLOWED": ProblemType(
+        421,
+        "The service does not know this host name",
+        "Use the address that the operators name, or ask them to add this one to `HTTP_ALLOWED_HOSTS`.",
+    ),
+    "REFERENCE_INVALID": ProblemType(
+        422,
+        "The request names something that does not exist",
+        "`errors` names each missing product or user.",
+    ),
+    "SPREADSHEET_UNREADABLE": ProblemType(422, "The file can't be read as a table", "`detail` says what to do."),
+    "IDEMPOTENCY_KEY_REUSED": ProblemType(
+        422, "The key was used for another request", "Use a new key for each new request."
+    ),
+    "TOO_MANY_REQUESTS": ProblemType(
+        429, "Too many requests from one caller", "Wait as many seconds as `Retry-After` says.", retry_after_s=1
+    ),
+    "HTTP_ERROR": ProblemType(400, "The request can't be processed", "`detail` says why."),
+    "INTERNAL_ERROR": ProblemType(
+        500, "Internal error", "A change may have been made. Give the `request_id` to the operators."
+    ),
+    "DATABASE_UNAVAILABLE": ProblemType(
+        503, "The database does not answer", "Nothing was changed. Try again.", retry_after_s=2
+    ),
+    "CONTENDED": ProblemType(
+        503, "Too many requests change the same resource", "Nothing was changed. Try again.", retry_after_s=1
+    ),
+    "REPORT_NOT_READY": ProblemType(
+        503,
+        "The sales of these days are still being summed",
+        "After an upgrade, this takes some minutes. Try again, or ask for fewer days.",
+        retry_after_s=30,
+    ),
+    "ORDER_GIVEN_UP": ProblemType(
+        503,
+        "The order took too long",
+        "Nothing was ordered or reserved. Try again, with a new `Idempotency-Key`.",
+        retry_after_s=2,
+    ),
+    "OUTCOME_UNKNOWN": ProblemType(
+        503,
+        "The change may or may not have been made",
+        "Repeat the call with the same `Idempotency-Key`, or read `location`. The change may still come.",
+        retry_after_s=2,
+    ),
+    "OVERLOADED": ProblemType(
+        503, "The service gets more requests than it can answer", "Nothing was changed. Try again.", retry_after_s=1
+    ),
+    "SCHEMA_BEHIND": ProblemType(
+        503, "The database schema is outdated", "Operators: run `store-manager schema sync`.", retry_after_s=10
+    ),
+}
+"""By code, in the order of their statuses."""
+
+_CODE_OF_STATUS = {
+    404: "ROUTE_NOT_FOUND",
+    405: "METHOD_NOT_ALLOWED",
+    413: "BODY_TOO_LARGE",
+    415: "MEDIA_TYPE_UNSUPPORTED",
+}
+
+FIELD_ERROR = Representation(
+    "FieldError",
+    {
+        "param": TextField(required=True, description="The field, parameter or header", example="price"),
+        "message": TextField(required=True, description="What is wrong with it", example="must be at least 0"),
+    },
+)
+SHORT_LINE = Representation(
+    "ShortLine",
+    {
+        "line": WholeField(required=True, description="The number of the line, from 0", example=0),
+        "product_id": IdField(required=True, description="The product"),
+        "requested": WholeField(required=True, description="Units requested by the whole order", example=3),
+        "available": WholeField(required=True, description="Units that can be sold", example=1),
+    },
+)
+PROBLEM = Representation(
+    "Problem",
+    {
+        "type": TextField(
+            required=True, description="The address of the explanation", example="/problems/REQUEST_INVALID"
+        ),
+        "title": TextField(required=True, description="The kind of error", example="The request is not valid"),
+        "status": WholeField(required=True, description="The HTTP status", example=400),
+        "detail": TextField(
+            required=True, description="What went wrong in this request", example="1 field is not valid"
+        ),
+        "code": TextField(required=True, description="A stable code for programs", example="REQUEST_INVALID"),
+        "errors": restx.List(restx.Nested(FIELD_ERROR.model), description="Every invalid field"),
+        "lines": restx.List(restx.Nested(SHORT_LINE.model), description="Every short line of an order"),
+        "product_id": IdField(description="With `SKU_TAKEN` and `BARCODE_TAKEN`: the product that has it"),
+        "user_id": IdField(description="With `EMAIL_TAKEN`: the user who has it"),
+        "replicas_required": WholeField(
+            description="With 503 while nodes are down: how many replicas must answer", example=2
+        ),
+        "replicas_alive": WholeField(description="How many replicas can be reached", example=1),
+        "request_id": TextField(description="The id of the request in the logs", example="5f0e6c2b9d1f4b0c8f6a"),
+    },
+)
+
+
+class HttpError(StoreError):
+    """An error of HTTP itself, which the services don't know."""
+
+    code = "HTTP_ERROR"
+
+
+class MediaTypeError(HttpError):
+    """The body is not declared as JSON."""
+
+    code = "MEDIA_TYPE_UNSUPPORTED"
+
+
+class BodyIncomplete(HttpError):
+    """The body ended before its declared length."""
+
+    code = "BODY_INCOMPLETE"
+
+
+class HostNotAllowed(HttpError):
+    """The header `Host` has a name that the settings do not allow."""
+
+    code = "HOST_NOT_ALLOWED"
+
+
+class OriginNotAllowed(HttpError):
+    """A page of another origin used the cookie of a signed-in browser, or tries to sign it in."""
+
+    code = "ORIGIN_NOT_ALLOWED"
+
+
+class ProxyBypassed(HttpError):
+    """The request came without HTTPS from another machine, and not by way of a named proxy."""
+
+    code = "PROXY_BYPASSED"
+
+
+class BodySizeError(HttpError):
+    """The body exceeds the configured maximum."""
+
+    code = "BODY_TOO_LARGE"
+
+
+def handle(error: Exception) -> Response | HTTPException:
+    """Return the response for an exception; log an unexpected one, and keep its details from the caller."""
+    if isinstance(error, AccessKeyNeeded):
+        error = rates.count_failure(error)
+    if isinstance(error, StoreError):
+        return _answer_store_error(error)
+    if isinstance(error, HTTPException):
+        return _answer_http_exception(error)
+    log.error("request_failed", exc_info=error)
+    return _answer("INTERNAL_ERROR", "The request failed because of an error in the store, which was logged.")
+
+
+def _answer_store_error(error: StoreError) -> Response:
+    extra = dict(error.details)
+    if isinstance(error, RequestInvalid | ReferenceInvalid):
+        extra["errors"] = [_field(field) for field in error.fields]
+    if "location" in extra:
+        extra["location"] = locate(extra["location"])
+    response = _answer(error.code, error.message, extra)
+    if isinstance(error, OutcomeUnknown) and "location" in extra:
+        response.headers["Location"] = extra["location"]
+    if isinstance(error, TooManyRequests):
+        response.headers["Retry-After"] = str(error.retry_after_s)
+    return response
+
+
+def _field(error: FieldError) -> dict[str, str]:
+    return {"param": error.param, "message": error.message}
+
+
+def _answer_http_exception(error: HTTPException) -> Response | HTTPException:
+    if error.code is None or error.code < HTTPStatus.BAD_REQUEST:
+        return error
+    if error.code >= HTTPStatus.INTERNAL_SERVER_ERROR:
+        log.error("request_failed", exc_info=error)
+        return _answer("INTERNAL_ERROR", "The request failed because of an error in the store, which was logged.")
+    code = _CODE_OF_STATUS.get(error.code, HttpError.code)
+    detail = error.description if code == HttpError.code else f"{PROBLEM_TYPES[code].title}."
+    response = _answer(code, detail or error.name, status=error.code)
+    for name, value in error.get_headers():
+        if name in ("Allow", "Retry-After"):
+            response.headers[name] = value
+    return response
+
+
+def describe(
+    code: str, detail: str, extra: dict[str, Any] | None = None, *, status: int | None = None
+) -> dict[str, Any]:
+    """Return the problem document of an error; without a `detail`, its title says what is wrong."""
+    problem_type = PROBLEM_TYPES[code]
+    body: dict[str, Any] = {
+        "type": locate(f"/problems/{code}"),
+        "title": problem_type.title,
+        "status": status or problem_type.status,
+        "detail": detail or f"{problem_type.title}.",
+        "code": code,
+    }
+    return body | {name: value for name, value in (extra or {}).items() if name not in body}
+
+
+def _answer(code: str, detail: str, extra: dict[str, Any] | None = None, *, status: int | None = None) -> Response:
+    problem_type, body = PROBLEM_TYPES[code], describe(code, detail, extra, status=status)
+    body["request_id"] = request.environ.get(REQUEST_ID)
+    response = Response(orjson.dumps(body, default=str), status=body["status"], mimetype=MEDIA_TYPE)
+    if problem_type.retry_after_s is not None:
+        response.headers["Retry-After"] = str(problem_type.retry_after_s)
+    if response.status_code == HTTPStatus.UNAUTHORIZED:
+        response.headers["WWW-Authenticate"] = "Bearer"
+    return response
+
+
+def describe_as_markdown() -> str:
+    """Return the reference of all codes, which is stored as `docs/reference/errors.md`."""
+    rows = [f"| `{code}` | {one.status} | **{one.title}.** {one.remedy} |" for code, one in PROBLEM_TYPES.items()]
+    return "\n".join([_INTRODUCTION, *rows, "", _ORIGIN, ""])
+
+
+_ORIGIN = "Generated by `describe_as_markdown` in `store_manager/http/problems.py`."
+_INTRODUCTION = """\
+# Errors
+
+What each error code means, and what to do.
+
+Every error is an `application/problem+json` (RFC 9457). Only `/health`, `/health-check` and `/readyz` explain a 503 in
+their own format.
+
+```json
+{
+  "type": "/problems/REQUEST_INVALID",
+  "title": "The request is not valid",
+  "status": 400,
+  "detail": "1 field is not valid",
+  "code": "REQUEST_INVALID",
+  "errors": [{"param": "items[1].quantity", "message": "must be a whole number"}],
+  "request_id": "5f0e6c2b9d1f4b0c8f6a2d3e4c5b6a79"
+}
+```
+
+- `code` is stable, for programs. `detail` is for people, and may change.
+- `errors` names every invalid field, parameter and header.
+- `lines`, when an order gets `STOCK_SHORT`: `line`, `product_id`, `requested` and `available` for each short line.
+- `replicas_required` and `replicas_alive`, while nodes are down: how many must answer, and how many can be reached.
+- `location`, also a header: what to read after `OUTCOME_UNKNOWN`.
+- `request_id` finds the request in the log. You may send your own as `X-Request-ID`: up to 64 letters, digits, `.`, `_`
+  and `-`.
+
+**Was anything changed?** Perhaps, after `OUTCOME_UNKNOWN`, `INTERNAL_ERROR` and `SCHEMA_BEHIND`: send the request again
+with the same `Idempotency-Key`, or read the resource. After any other error, nothing was.
+
+| code | status | meaning, and what to do |
+|---|---|---|"""

@@ -1,0 +1,234 @@
+"""Representations and inputs of the API: Flask-RESTX models, derived from the cqlengine Models and their marks.
+
+Three words: a *Model* is a table (`store_manager.models`), a *representation* is what is answered for it, an *input*
+is what callers may give. Both hold a Flask-RESTX model, which is the contract that Swagger documents. A representation
+is serialised by a function that is compiled once; an input is read by its fields, in one pass. No request is read here
+and no answer is made.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Collection, Iterator
+from itertools import islice
+from operator import attrgetter
+from typing import Any
+
+from flask_restx import Model as RestxModel
+from flask_restx import fields as restx
+
+from store_manager.errors import FieldError
+from store_manager.http.fields import ColumnField, StaffField, field_class_of, make_printable, widest_limits_of
+from store_manager.models.exposure import ApiExposure, exposure_of
+
+Fields = dict[str, restx.Raw]
+Serialise = Callable[[Any], Any]
+
+MAX_ERRORS = 100
+"""How many wrong fields one answer names."""
+
+MAX_NAME_LENGTH = 64
+"""How many characters of an unknown name are repeated in an answer."""
+
+
+class Representation:
+    """What is answered for one kind of thing; `version` reads what its ETag is made of.
+
+    A list or a report has `rows`, for its form as a table: the name of the list whose entries they are, and if each
+    entry gives several, that of the list inside it.
+    """
+
+    def __init__(self, name: str, fields: Fields, *, version: str | None = None, rows: tuple[str, ...] = ()) -> None:
+        self.model = RestxModel(name, fields)
+        self.serialise: Serialise = _compile_serialiser(self.model)
+        self.read_version: Callable[[Any], int] | None = attrgetter(version) if version else None
+        self.rows = rows
+
+
+class _InputModel(RestxModel):
+    """A Flask-RESTX model with an example of its own, where those of its fields exclude each other."""
+
+    example: dict[str, Any] | None = None
+
+    @property
+    def _schema(self) -> dict[str, Any]:
+        schema: dict[str, Any] = super()._schema
+        return schema if self.example is None else schema | {"example": self.example}
+
+
+class Input:
+    """The body that callers may give, with at least `min_fields` of its fields.
+
+    `example` is what Swagger shows; by default, the examples of all fields.
+    """
+
+    whole = "body"
+
+    def __init__(
+        self, name: str, fields: Fields, *, min_fields: int = 0, example: dict[str, Any] | None = None
+    ) -> None:
+        self.model = _InputModel(name, fields, strict=True)
+        self.model.example = example
+        self._min_fields = min_fields
+
+    def read(self, given: Any, errors: list[FieldError]) -> dict[str, Any]:
+        """Return what was given, by attribute; add the first fault of each field to `errors`, `MAX_ERRORS` at most."""
+        found: dict[str, str] = {}
+        values = _read_object(self.model, given, "", found)
+        if isinstance(given, dict) and len(given) < self._min_fields:
+            found.setdefault("", "must name at least one field")
+        errors += [FieldError(place or self.whole, message) for place, message in islice(found.items(), MAX_ERRORS)]
+        return values
+
+
+class Query(Input):
+    """The parameters that callers may give in the query; one that is absent reads as its default, or None."""
+
+    whole = "query"
+
+    def __init__(self, name: str, fields: Fields) -> None:
+        super().__init__(name, fields)
+        self._absent = {field.attribute or key: field.default for key, field in fields.items()}
+
+    def read(self, given: Any, errors: list[FieldError]) -> dict[str, Any]:
+        """Return a value for each parameter; add what is wrong to `errors`."""
+        return self._absent | super().read(given, errors)
+
+
+def _read_object(fields: Fields, given: Any, place: str, errors: dict[str, str]) -> dict[str, Any]:
+    """Return an object's values by attribute; note the first fault of each place in `errors`."""
+    if not isinstance(given, dict):
+        errors.setdefault(place, "must be an object")
+        return {}
+    inside = f"{place}." if place else ""
+    values: dict[str, Any] = {}
+    for key, value in given.items():
+        if key in fields:
+            values[fields[key].attribute or key] = _read_value(fields[key], value, inside + key, errors)
+        else:
+            unknown = make_printable(key, MAX_NAME_LENGTH)
+            errors.setdefault(inside + unknown, f"is unknown; known are {', '.join(fields) or 'none'}")
+    for key, field in fields.items():
+        if field.required and key not in given:
+            errors.setdefault(inside + key, "is required")
+    return values
+
+
+def _read_value(field: restx.Raw, value: Any, place: str, errors: dict[str, str]) -> Any:
+    if isinstance(field, restx.Nested):
+        return _read_object(field.model, value, place, errors)
+    try:
+        if not isinstance(field, restx.List):
+            return field.read(value)
+        _check_list(field, value)
+    except ValueError as error:
+        errors.setdefault(place, str(error))
+        return None
+    return [_read_value(field.container, one, f"{place}[{number}]", errors) for number, one in enumerate(value)]
+
+
+def _check_list(field: restx.List, value: Any) -> None:
+    """Raise ValueError for what is no list, or too short or long; a list that is too long is not looked at further."""
+    if not isinstance(value, list):
+        raise ValueError("must be a list")  # noqa: TRY004 - it is the caller's value
+    least, most = field.min_items or 0, field.max_items or len(value)
+    if len(value) < least:
+        raise ValueError(f"must have at least {least} item{'s' if least > 1 else ''}")
+    if len(value) > most:
+        raise ValueError(f"must have at most {most} items")
+
+
+# From columns to fields
+
+
+def shown_fields(
+    model: Any, *, only: Collection[str] = (), leave: Collection[str] = (), static: bool | None = None, under: str = ""
+) -> Fields:
+    """Return the fields of all columns that are not hidden.
+
+    `only` picks columns by name, `leave` leaves some out, `static` picks by their being static, and `under` is where
+    the row is found in the thing that is serialised.
+    """
+    return {
+        mark.name or name: _shown_field(name, column, mark, under)
+        for name, column, mark in _columns_of(model)
+        if not mark.hidden
+        and (not only or name in only)
+        and name not in leave
+        and static in (None, bool(column.static))
+    }
+
+
+def _shown_field(name: str, column: Any, mark: ApiExposure, under: str) -> ColumnField:
+    source = f"{under}.{name}" if under else name
+    return (StaffField if mark.names_staff else field_class_of(column))(
+        attribute=source if source != (mark.name or name) else None,
+        description=mark.description,
+        example=mark.example,
+        required=True,
+        nullable=mark.forgotten or not (column.is_primary_key or _must_be_given(column, mark)),
+    )
+
+
+def fields_on_create(model: Any) -> Fields:
+    """Return the fields that callers may give when they create the resource."""
+    return {
+        mark.name or name: given_field(column, required=_must_be_given(column, mark))
+        for name, column, mark in _columns_of(model)
+        if mark.settable_on_create
+    }
+
+
+def fields_on_change(model: Any) -> Fields:
+    """Return the fields that callers may give when they change the resource: each may be left out."""
+    return {
+        mark.name or name: given_field(column, required=False, nullable=not _must_be_given(column, mark))
+        for name, column, mark in _columns_of(model)
+        if mark.settable_on_change
+    }
+
+
+def given_field(column: Any, *, required: bool = True, nullable: bool | None = None, **limits: Any) -> ColumnField:
+    """Return the field by which callers give a value for this column; one that is not required may be null."""
+    mark = exposure_of(column)
+    marked = {keyword: limit for keyword, limit in mark.limits.items() if keyword != "required"}
+    return field_class_of(column)(
+        attribute=column.column_name,
+        description=mark.description,
+        example=mark.example,
+        limits={**widest_limits_of(column), **marked, **limits},
+        required=required,
+        nullable=not required if nullable is None else nullable,
+    )
+
+
+def _columns_of(model: Any) -> Iterator[tuple[str, Any, ApiExposure]]:
+    for name, column in model._columns.items():  # noqa: SLF001 - cqlengine has no public way
+        yield name, column, exposure_of(column)
+
+
+def _must_be_given(column: Any, mark: ApiExposure) -> bool:
+    return bool(column.required or mark.limits.get("required"))
+
+
+# What is compiled from fields
+
+
+def _compile_serialiser(model: RestxModel) -> Serialise:
+    """Return `lambda thing: {"sku": thing.sku, …}`, which takes half as long as a loop over the fields."""
+    members, converters = list[str](), dict[str, Serialise]()
+    for key, field in model.items():
+        value, convert = f"thing.{field.attribute or key}", _converter(field)
+        if convert is not None:
+            converters[f"convert_{key}"] = convert
+            value = f"None if (value := {value}) is None else convert_{key}(value)"
+        members.append(f"{key!r}: {value}")
+    return eval(f"lambda thing: {{{', '.join(members)}}}", converters)  # type: ignore[no-any-return] # noqa: S307
+
+
+def _converter(field: restx.Raw) -> Serialise | None:
+    if isinstance(field, restx.List):
+        convert = _converter(field.container)
+        return list if convert is None else lambda values: [convert(value) for value in values]
+    if isinstance(field, restx.Nested):
+        return _compile_serialiser(field.model)
+    return type(field).answered_as if isinstance(field, ColumnField) else None

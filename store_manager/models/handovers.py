@@ -1,0 +1,91 @@
+"""Transfers: units of an order that left the shop before the others, or came back. Its row keeps each one as JSON."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from datetime import datetime
+from decimal import Decimal
+from typing import TYPE_CHECKING, Self
+from uuid import UUID
+
+import orjson
+
+if TYPE_CHECKING:
+    from collections.abc import Iterable
+
+HANDED_OVER, RETURNED = "HANDED_OVER", "RETURNED"
+"""The kinds of transfers."""
+
+NOTHING = (0, Decimal(0))
+"""The sum of a line without transfers."""
+
+
+@dataclass(frozen=True)
+class HandoverItem:
+    """Units of one line of an order.
+
+    Of units that came back, `restock` says whether they went back into the stock, `refund` what was paid back for them.
+    """
+
+    line: int
+    product_id: UUID
+    quantity: int
+    restock: bool = False
+    refund: Decimal = Decimal(0)
+
+
+@dataclass(frozen=True)
+class Handover:
+    """One hand-over or return; `number` counts those of the order from 1.
+
+    `version` is that of the order which the transfer made: the order is settled when the stock has followed. `at` is
+    naive UTC, `by` the name of the caller, `step_key` the idempotency key of the request with its digest, or "".
+    """
+
+    number: int
+    kind: str
+    version: int
+    at: datetime
+    by: str | None
+    items: tuple[HandoverItem, ...]
+    note: str | None = None
+    step_key: str = ""
+
+    @property
+    def refund(self) -> Decimal:
+        """The money that was paid back."""
+        return sum((item.refund for item in self.items), Decimal(0))
+
+    @property
+    def restocked(self) -> dict[UUID, int]:
+        """The units of each product that went back into the stock."""
+        units: dict[UUID, int] = {}
+        for item in self.items:
+            if item.restock:
+                units[item.product_id] = units.get(item.product_id, 0) + item.quantity
+        return units
+
+    def encode(self) -> str:
+        """Return everything but the number as JSON."""
+        items = [[one.line, one.product_id, one.quantity, one.restock, str(one.refund)] for one in self.items]
+        return orjson.dumps([self.kind, self.version, self.at, self.by, items, self.note, self.step_key]).decode()
+
+    @classmethod
+    def decode(cls, number: int, text: str) -> Self:
+        """Return the transfer that was stored under this number."""
+        kind, version, at, by, rows, note, step_key = orjson.loads(text)
+        items = (
+            HandoverItem(line, UUID(product_id), quantity, restock, Decimal(refund))
+            for line, product_id, quantity, restock, refund in rows
+        )
+        return cls(number, kind, version, datetime.fromisoformat(at), by, tuple(items), note, step_key)
+
+
+def sum_by_line(transfers: Iterable[Handover]) -> dict[int, tuple[int, Decimal]]:
+    """Return the units of each line in these transfers, and the money that was paid back for them."""
+    sums: dict[int, tuple[int, Decimal]] = {}
+    for transfer in transfers:
+        for item in transfer.items:
+            units, refund = sums.get(item.line, NOTHING)
+            sums[item.line] = units + item.quantity, refund + item.refund
+    return sums

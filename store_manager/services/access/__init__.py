@@ -1,0 +1,1 @@
+"""Access control: callers, their keys and their roles."""

@@ -1,0 +1,209 @@
+"""Who calls: the access keys that let callers in, and the caller of the present request.
+
+Each process holds all keys in memory and reads them again every `REFRESH_S`. So a request costs no read, a revoked key
+ends within those seconds, and callers who were let in stay so while nodes are away.
+
+A secret is 128 random bits, and the store keeps its SHA-256 alone. Slow hashes, as for passwords, protect what people
+can remember and others can guess; nobody can try 2^128 secrets, however fast each one is. For the same reason a key may
+be found by looking its digest up: how long that takes tells nothing of other digests that a caller could aim at.
+"""
+
+from __future__ import annotations
+
+import hashlib
+import re
+import secrets
+import threading
+import time
+import zlib
+from contextlib import contextmanager, suppress
+from contextvars import ContextVar
+from typing import TYPE_CHECKING, NamedTuple
+from uuid import UUID
+
+import structlog
+
+from store_manager import logs
+from store_manager.dao import access_keys
+from store_manager.database import context
+from store_manager.errors import AccessKeyNeeded, DatabaseUnavailable, StoreError
+from store_manager.models.access_keys import KEY
+from store_manager.services.common import clocks
+
+if TYPE_CHECKING:
+    from collections.abc import Callable, Iterable, Iterator
+
+    from store_manager.models.access_keys import AccessKey
+
+REFRESH_S = 5.0
+"""How often each process reads the keys."""
+
+PREFIX = "smk_"
+"""Begins every secret, so that people, and programs that look for published secrets, recognise one."""
+
+_FORM = re.compile(rf"({PREFIX}[0-9a-f]{{32}})([0-9a-f]{{8}})")
+
+log = structlog.get_logger(__name__)
+
+
+class Caller(NamedTuple):
+    """Who calls: the name and the role of the key, and its id."""
+
+    name: str
+    role: str
+    key_id: UUID
+
+
+_caller: ContextVar[Caller | None] = ContextVar("caller", default=None)
+caller = _caller.get
+"""Return who makes the present request; None in the background, and where nobody has to say who they are."""
+
+
+def set_caller(caller: Caller | None) -> None:
+    """Say who makes the present request, from now on."""
+    _caller.set(caller)
+    logs.caller.set(None if caller is None else caller.name)
+
+
+SERVICE = Caller("store-manager", "", UUID(int=0))
+"""The caller that is noted for the service's own work: recovery, the end of unpaid orders, the repairs of an audit."""
+
+
+@contextmanager
+def as_service() -> Iterator[None]:
+    """Note everything inside as done by the service itself."""
+    before = caller()
+    set_caller(SERVICE)
+    try:
+        yield
+    finally:
+        set_caller(before)
+
+
+def caller_name() -> str | None:
+    """Return the name to note with a change: it stays when the key is gone."""
+    present = caller()
+    return None if present is None else present.name
+
+
+def make_secret() -> str:
+    """Return a new secret: the prefix, 128 random bits, and a checksum that finds a mistyped character."""
+    text = PREFIX + secrets.token_hex(16)
+    return text + _checksum_of(text)
+
+
+def is_well_formed(secret: str) -> bool:
+    """Tell whether a text can be a secret of this store, or of another one."""
+    parts = _FORM.fullmatch(secret)
+    return parts is not None and _checksum_of(parts[1]) == parts[2]
+
+
+def digest_of(secret: str) -> str:
+    """Return what the store keeps of a secret."""
+    return hashlib.sha256(secret.encode()).hexdigest()
+
+
+def _checksum_of(text: str) -> str:
+    return f"{zlib.crc32(text.encode()):08x}"
+
+
+class AccessKeys:
+    """The keys of the store, as this process last read them.
+
+    With `is_open`, nobody needs a key as long as none was ever made: for a service that only this machine reaches.
+    """
+
+    def __init__(self, *, is_open: bool) -> None:
+        self.are_known = False
+        self.are_needed = not is_open
+        self._keys: dict[str, AccessKey] = {}
+        """By the digests of their secrets."""
+        self._reading = threading.Lock()
+        self._began_s = 0.0
+        self._has_failed = False
+
+    def hold(self, keys: Iterable[AccessKey]) -> None:
+        """Let these keys in from now on, and no others."""
+        held = {key.digest: key for key in keys}
+        # A table that has lost its rows must not open the store, so this never changes back.
+        self.are_needed = self.are_needed or any(key.kind == KEY for key in held.values())
+        self._keys = held
+        self.are_known = True
+
+    def read(self) -> None:
+        """Read all keys. Raises DatabaseUnavailable; then those that were read before still count."""
+        with self._reading:
+            self._read()
+
+    def read_if_possible(self) -> None:
+        """Read all keys now, after one was changed; if the database does not answer, the next regular read will do."""
+        with suppress(DatabaseUnavailable):
+            self.read()
+
+    def _read(self) -> None:
+        self._began_s = time.monotonic()
+        try:
+            with context.statements(stats=None):  # what the request itself costs is counted, not this
+                self.hold(access_keys.list_all())
+        except StoreError:
+            self._has_failed = True
+            raise
+        self._has_failed = False
+
+    def are_made(self) -> bool:
+        """Tell whether anybody was ever let in: by a key or a link, also by one that has ended not long ago."""
+        return bool(self._keys)
+
+    def identify(self, secret: str, kind: str) -> Caller:
+        """Return whom a key of this kind lets in.
+
+        Raises AccessKeyNeeded, always the same, if it lets nobody in: an answer that told an ended key from an unknown
+        one would confirm to a thief what he has. The log has the reason. Raises DatabaseUnavailable for a key that may
+        be so new that this process does not know it, while the keys can't be read.
+        """
+        digest = digest_of(secret)
+        key = self._keys.get(digest)
+        if key is None and is_well_formed(secret):
+            key = self._look_again(digest)
+        if key is None or key.kind != kind:
+            log.info("access_key_refused", reason="unknown")
+        elif key.revoked_at is not None:
+            log.info("access_key_refused", reason="revoked", name=key.name)
+        elif key.ends_at <= clocks.now():
+            log.info("access_key_refused", reason="ended", name=key.name)
+        else:
+            return Caller(key.name, key.role, key.key_id)
+        raise access_key_needed_error()
+
+    def _look_again(self, digest: str) -> AccessKey | None:
+        """Read the keys again for one that another process may just have made."""
+        if self._has_failed:  # don't let all callers wait for nodes that are away: the next regular read will tell
+            raise DatabaseUnavailable("The database does not answer, so a new access key can't be checked.")
+        asked_s = time.monotonic()
+        with self._reading:
+            # One read serves all requests that waited for it, so many wrong keys cost one read at a time.
+            if digest not in self._keys and self._began_s < asked_s:
+                self._read()
+        return self._keys.get(digest)
+
+    def read_periodically(self, require_database: Callable[[], object]) -> None:
+        """Read the keys every `REFRESH_S`, for as long as the process lives."""
+        is_logged = False
+        while True:
+            time.sleep(REFRESH_S)
+            try:
+                require_database()
+                self.read()
+            except StoreError as error:
+                if not is_logged:  # log each outage once, not each attempt
+                    log.warning("access_keys_not_read", reason=error.message)
+                is_logged = True
+            except Exception:  # without this thread, a revoked key would never end
+                log.exception("access_keys_not_read")
+            else:
+                is_logged = False
+
+
+def access_key_needed_error() -> AccessKeyNeeded:
+    """Return the one error for a missing, unknown, ended or revoked key."""
+    return AccessKeyNeeded("This call needs a valid access key.")

@@ -1,0 +1,185 @@
+"""Access keys: make, list, revoke. How they let callers in is in `store_manager.services.access.callers`."""
+
+from __future__ import annotations
+
+from contextlib import suppress
+from datetime import timedelta
+from typing import TYPE_CHECKING, NamedTuple
+from uuid import UUID, uuid4
+
+from store_manager.dao import access_keys
+from store_manager.dao.listings import position_of
+from store_manager.errors import (
+    AccessKeyLimit,
+    AccessKeyNotFound,
+    Conflict,
+    DatabaseUnavailable,
+    FieldError,
+    OutcomeUnknown,
+    RequestInvalid,
+    SignInLinkSpent,
+)
+from store_manager.models.access_keys import KEY, LINK, SESSION, AccessKey
+from store_manager.models.changes import ACCESS_KEY, CREATED, REVOKED, Change
+from store_manager.services.access import callers
+from store_manager.services.common import clocks, texts
+from store_manager.services.common.outcomes import nothing_follows, unknown_at
+from store_manager.services.indexes import changes
+
+if TYPE_CHECKING:
+    from datetime import datetime
+
+DEFAULT_DAYS, MAX_DAYS = 365, 3650
+"""How long a key lasts."""
+
+MAX_KEYS_OF_NAME = 2
+"""The old key and the new one, so that a program changes its key without a gap. More would be forgotten ones."""
+
+LINK_MINUTES = 15
+"""How long a link signs somebody in: as long as it takes to fetch the phone."""
+
+EXTRA_TTL_S = 3600
+"""How much longer a row lasts than its key: the clocks of the nodes and of the services may differ."""
+
+
+class NewKey(NamedTuple):
+    """A key that was just made, with its secret, which nothing keeps."""
+
+    key: AccessKey
+    secret: str
+
+
+def create(name: str, role: str, days: int = DEFAULT_DAYS) -> NewKey:
+    """Make a key. Raises AccessKeyLimit if the name has two already that have not ended, RequestInvalid for ours."""
+    now, identity = clocks.now(), texts.identity_of(name)
+    alive = [key for key in list_all() if key.kind == KEY and key.revoked_at is None and key.ends_at > now]
+    if sum(texts.identity_of(key.name) == identity for key in alive) >= MAX_KEYS_OF_NAME:
+        raise AccessKeyLimit(f"{name} has {MAX_KEYS_OF_NAME} keys already; revoke the one that is no longer used.")
+    return _insert(KEY, name, role, now + timedelta(days=days))
+
+
+def create_link(name: str, role: str) -> NewKey:
+    """Make a link that signs one browser in. Raises Conflict as long as there is no key: then nobody has to sign in."""
+    if not any(key.kind == KEY for key in access_keys.list_all()):
+        raise Conflict("This store has no access key yet, so nobody has to sign in. Make a key first.")
+    return _insert(LINK, name, role, clocks.now() + timedelta(minutes=LINK_MINUTES))
+
+
+def url_of(link: NewKey, store_url: str) -> str:
+    """Return the address that signs a browser in, at a store that is reached by `store_url`.
+
+    The secret stands after `#`, which browsers never send: no server, proxy or log on the way gets to see it, and a
+    messenger that looks the address up for a preview does not use it up.
+    """
+    return f"{store_url}/sign-in#{link.secret}"
+
+
+def sign_in(link_id: UUID, hours: int) -> NewKey:
+    """Exchange a link for the key of a signed-in browser. Raises SignInLinkSpent if it was used, even at this moment.
+
+    The browser gets a new secret, whatever it had: nobody can sign others in under a key that they know themselves
+    (session fixation).
+    """
+    try:
+        link = get(link_id)
+    except AccessKeyNotFound as error:
+        raise sign_in_link_spent_error() from error
+    now, secret = clocks.now(), callers.make_secret()
+    session = AccessKey(
+        **{
+            **vars(link),
+            "kind": SESSION,
+            "digest": callers.digest_of(secret),
+            "created_at": now,
+            "ends_at": now + timedelta(hours=hours),
+        }
+    )
+    if link.kind != LINK or link.ends_at <= now or not access_keys.exchange(link, session, _ttl_s(session)):
+        raise sign_in_link_spent_error()
+    return NewKey(session, secret)
+
+
+def sign_in_link_spent_error() -> SignInLinkSpent:
+    """Return the one error for a link that was used, has ended or never was one."""
+    return SignInLinkSpent("This link does not sign you in, or not any more.")
+
+
+def _insert(kind: str, name: str, role: str, ends_at: datetime) -> NewKey:
+    if texts.identity_of(name) == texts.identity_of(callers.SERVICE.name):
+        # What that caller changed would seem the service's own work.
+        raise RequestInvalid(
+            f"{name} is what the service calls itself", [FieldError("name", "is what the service calls itself")]
+        )
+    secret, maker = callers.make_secret(), callers.caller()
+    key = AccessKey(
+        key_id=uuid4(),
+        kind=kind,
+        name=name,
+        role=role,
+        digest=callers.digest_of(secret),
+        created_at=clocks.now(),
+        created_by=None if maker is None else maker.name,
+        ends_at=ends_at,
+    )
+    with nothing_follows():  # a key whose secret nobody was told lets nobody in
+        access_keys.insert(key, _ttl_s(key))
+    _list_change(key, CREATED, key.created_at)
+    return NewKey(key, secret)
+
+
+def _list_change(key: AccessKey, action: str, at: datetime) -> None:
+    """List who let somebody in, or revoked that, if the database answers."""
+    change = Change(
+        kind=ACCESS_KEY,
+        key=key.key_id,
+        position=position_of(key.key_id, at),
+        action=action,
+        made_by=callers.caller_name(),
+        label=key.name,
+        details=f"kind: {key.kind}; role: {key.role}",
+    )
+    changes.add(change)
+
+
+def _ttl_s(key: AccessKey) -> int:
+    """Return how long what is written of a key now must last; 0 is forever."""
+    return 0 if key.kind == KEY else int((key.ends_at - clocks.now()).total_seconds()) + EXTRA_TTL_S
+
+
+def list_all() -> list[AccessKey]:
+    """Return all keys, newest first, also those that have ended or were revoked."""
+    return sorted(access_keys.list_all(), key=lambda key: key.created_at, reverse=True)
+
+
+def get(key_id: UUID) -> AccessKey:
+    """Return a key. Raises AccessKeyNotFound."""
+    for key in access_keys.list_all():
+        if key.key_id == key_id:
+            return key
+    raise AccessKeyNotFound(f"There is no access key {key_id}.")
+
+
+def end_former_session(key_id: UUID) -> None:
+    """Revoke the session of a browser that has just got another one; without an answer, it ends by itself."""
+    with suppress(AccessKeyNotFound, DatabaseUnavailable, OutcomeUnknown):
+        revoke(get(key_id))
+
+
+def remove(key: AccessKey) -> None:
+    """Remove a key, and that there ever was one. Without any, a store on loopback opens at its next start."""
+    access_keys.delete(key)
+
+
+def revoke(key: AccessKey) -> None:
+    """Revoke a key, if it was not revoked before. Every process heeds it within seconds.
+
+    Raises AccessKeyNotFound if it is gone.
+    """
+    while key.revoked_at is None:
+        at = clocks.now()
+        with unknown_at("/keys"):
+            is_revoked = access_keys.revoke(key, at, _ttl_s(key))
+        if is_revoked:
+            _list_change(key, REVOKED, at)
+            return
+        key = get(key.key_id)  # a link that was used since it was read is a session now

@@ -1,0 +1,215 @@
+"""The lines of a batch: how each kind is planned, done and taken back, by the services of the single calls."""
+
+from __future__ import annotations
+
+from abc import ABC, abstractmethod
+from dataclasses import dataclass, field, replace
+from typing import TYPE_CHECKING, Any, NamedTuple
+from uuid import UUID, uuid4, uuid5
+
+from store_manager.errors import FieldError, ReferenceInvalid, RequestInvalid, StoreError
+from store_manager.models.batches import CHANGED, UNCHANGED, UNKNOWN, BatchLine
+from store_manager.services.catalogue import products
+from store_manager.services.stock import balances
+from store_manager.services.stock.balances import UnitsChange
+from store_manager.services.stock.rules import Action, Operation
+
+if TYPE_CHECKING:
+    from collections.abc import Callable, Hashable, Iterable
+    from datetime import datetime
+
+    from store_manager.models.products import Product
+
+TAKEN_BACK = "CORRECTION"
+"""The reason of a movement that takes another one back."""
+
+MAX_NOTE = 500
+"""How many characters the note of a movement has."""
+
+NAMES = ("product_id", "sku", "barcode")
+"""By which of its fields a line can name its product."""
+
+
+class Problem(NamedTuple):
+    """Why a line was not done: the code and message of a `StoreError`, and its details."""
+
+    code: str
+    message: str
+    details: dict[str, Any]
+
+
+@dataclass
+class Line:
+    """A line of a batch and what became of it.
+
+    `given` are its values, by the names of the API; a batch that is looked up has none. `before` and `after` are the
+    fields that it changes; what was created has no `before`. `outcome` is one of `store_manager.models.batches`;
+    `taken_back` is the outcome of taking it back, None until somebody tries. `was_tried` says that an earlier call may
+    have done what this one is to do.
+    """
+
+    number: int
+    given: dict[str, Any] = field(default_factory=dict)
+    product_id: UUID | None = None
+    user_id: UUID | None = None
+    before: dict[str, Any] | None = None
+    after: dict[str, Any] | None = None
+    outcome: str = UNKNOWN
+    problem: Problem | None = None
+    taken_back: str | None = None
+    was_tried: bool = False
+
+    @property
+    def planned_id(self) -> UUID:
+        """The id of the product or customer that a planned line is about."""
+        key = self.product_id or self.user_id
+        if key is None:
+            raise ValueError("the line was not planned")
+        return key
+
+    def note_error(self, error: StoreError) -> None:
+        """Note why the line was not done."""
+        details = dict(error.details)
+        if isinstance(error, RequestInvalid | ReferenceInvalid):
+            details["errors"] = [{"param": one.param, "message": one.message} for one in error.fields]
+        self.problem = Problem(error.code, error.message, details)
+
+
+@dataclass(frozen=True)
+class Batch:
+    """Many changes by one call; `head` has what belongs to all of its lines. A preview has no id.
+
+    `currency` is that of new products.
+    """
+
+    head: BatchLine
+    lines: list[Line]
+    currency: str = ""
+
+    def operation_id_of(self, line: Line, step: str = "") -> UUID:
+        """Return the id under which a step of a line is done once."""
+        return uuid5(self.head.batch_id, f"{line.number} {step}")
+
+    def describe(self) -> str | None:
+        """Return the reference and the note, for the movements of the batch."""
+        return ": ".join(text for text in (self.head.reference, self.head.note) if text)[:MAX_NOTE] or None
+
+
+class Kind(ABC):
+    """How the lines of one kind of batch are done. Each method raises as the single calls do."""
+
+    @abstractmethod
+    def plan(self, lines: list[Line]) -> None:
+        """Find what these lines name and what they will change; note the problem of each that can't be done."""
+
+    @abstractmethod
+    def preview(self, lines: list[Line]) -> None:
+        """Note the outcome that each of these planned lines would have now."""
+
+    @abstractmethod
+    def do(self, batch: Batch, line: Line) -> str:
+        """Do a planned line, or find that it was done; return its outcome."""
+
+    @abstractmethod
+    def undo(self, batch: Batch, line: Line) -> str:
+        """Take a line back, or find that it never was done; return the outcome."""
+
+
+class StockKind(Kind):
+    """Counts, or adjustments."""
+
+    def __init__(self, action: Action) -> None:
+        self._action = action
+
+    def plan(self, lines: list[Line]) -> None:
+        """Find the products."""
+        for line, product in zip(lines, find_products(lines), strict=True):
+            if product is not None:
+                line.product_id = product.product_id
+        if self._action is Action.COUNT:
+            refuse_repeated(lines, lambda line: [line.product_id])
+
+    def preview(self, lines: list[Line]) -> None:
+        """Compare the lines with the present balances, one after the other."""
+        operations = [(line.planned_id, self._operation_of(line, uuid4())) for line in lines]
+        for line, expected in zip(lines, balances.preview_changes(operations), strict=True):
+            if isinstance(expected, StoreError):
+                line.note_error(expected)
+            else:
+                line.outcome = _note_units(line, expected)
+
+    def do(self, batch: Batch, line: Line) -> str:
+        """Count or adjust the stock, once under the line's id."""
+        operation = self._operation_of(line, batch.operation_id_of(line))
+        operation = replace(operation, note=operation.note or batch.describe())
+        return _note_units(line, _change_once(batch, line, operation, since=batch.head.created_at))
+
+    def _operation_of(self, line: Line, operation_id: UUID) -> Operation:
+        quantity = line.given["quantity" if self._action is Action.COUNT else "delta"]
+        return Operation(
+            self._action, operation_id, quantity, reason=line.given.get("reason"), note=line.given.get("note")
+        )
+
+    def undo(self, batch: Batch, line: Line) -> str:
+        """Add the units that the line removed, or remove those that it added; sales since then stay."""
+        if line.before is None or line.after is None:
+            operation_id = batch.operation_id_of(line)
+            done = balances.find_units_change(line.planned_id, operation_id, since=batch.head.created_at)
+        else:
+            done = UnitsChange(line.before["quantity"], line.after["quantity"])
+        if done is None or done.before == done.after:
+            return UNCHANGED
+        operation = Operation(
+            Action.ADJUST,
+            batch.operation_id_of(line, TAKEN_BACK),
+            done.before - done.after,
+            reason=TAKEN_BACK,
+            note=f"Taken back: {batch.describe() or batch.head.batch_id}"[:MAX_NOTE],
+        )
+        _change_once(batch, line, operation, since=batch.head.taken_back_at)
+        return CHANGED
+
+
+def _note_units(line: Line, done: UnitsChange) -> str:
+    line.before, line.after = {"quantity": done.before}, {"quantity": done.after}
+    return UNCHANGED if done.before == done.after else CHANGED
+
+
+def _change_once(batch: Batch, line: Line, operation: Operation, *, since: datetime) -> UnitsChange:
+    """Count or adjust the stock of a line's product, unless that was done after `since`.
+
+    The record of an operation expires in days, and a batch may be sent again later: its movement stays.
+    """
+    product_id = line.planned_id
+    done = balances.find_units_change(product_id, operation.operation_id, since=since) if line.was_tried else None
+    return done or balances.change_units(product_id, replace(operation, digest=batch.head.request_digest))
+
+
+def find_products(lines: list[Line]) -> list[Product | None]:
+    """Return the product of each line, or None and note the problem."""
+    found = products.find_named([line.given for line in lines])
+    for line, of_line in zip(lines, found, strict=True):
+        name = next((name for name in NAMES if line.given.get(name) is not None), None)
+        if name is None:
+            problem = FieldError("sku", f"is required, unless there is a {' or '.join(NAMES[::2])}")
+            line.note_error(RequestInvalid("The line names no product.", [problem]))
+        elif not of_line:
+            problem = FieldError(name, f"no such product, or it is retired: {line.given[name]}")
+            line.note_error(ReferenceInvalid(f"There is no product {line.given[name]}.", [problem]))
+        elif len(of_line) > 1:
+            skus = " and ".join(product.sku for product in of_line)
+            problem = FieldError(name, f"is of another product than the rest of the line: {skus}")
+            line.note_error(ReferenceInvalid(f"The line names several products: {skus}.", [problem]))
+    return [of_line[0] if len(of_line) == 1 else None for of_line in found]
+
+
+def refuse_repeated(lines: Iterable[Line], things_of: Callable[[Line], Iterable[Hashable]]) -> None:
+    """Note a problem for each line that is about the same thing as an earlier one: their order would decide."""
+    first: dict[Hashable, int] = {}
+    for line in lines:
+        if line.problem is not None:
+            continue
+        earlier = {first.setdefault(thing, line.number) for thing in things_of(line)} - {line.number}
+        if earlier:
+            problem = FieldError("line", f"is about the same as line {min(earlier)}")
+            line.note_error(RequestInvalid("Two lines of a batch can't change the same thing.", [problem]))

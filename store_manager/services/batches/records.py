@@ -1,0 +1,122 @@
+"""The record of a batch: written before its lines are done, and again with their outcomes."""
+
+from __future__ import annotations
+
+import json
+from contextlib import suppress
+from datetime import timedelta
+from decimal import Decimal
+from typing import Any
+from uuid import uuid4
+
+from store_manager.dao import batches, changes
+from store_manager.database import context
+from store_manager.errors import DatabaseUnavailable, OutcomeUnknown, RequestInvalid
+from store_manager.models.batches import CUSTOMERS, REFUSED, UNKNOWN, BatchLine
+from store_manager.services.batches.lines import Batch, Line, Problem
+from store_manager.services.common import clocks, outcomes
+from store_manager.services.common.texts import identity_of
+
+SCOPE = "BATCH"
+"""Where the list of changes has the batches; those with a reference are also listed under it."""
+
+LATE = timedelta(seconds=5)
+"""How long after its call a write may still arrive, by the clock of another server."""
+
+
+def scopes_of(reference: str | None) -> list[str]:
+    """Return where a batch is listed: among all of them first, then among those with its reference."""
+    return [SCOPE, f"{SCOPE} {identity_of(reference)}"] if reference else [SCOPE]
+
+
+def begin(batch: Batch, lines: list[Line], *, is_new: bool) -> bool:
+    """Write what these lines will change; return False if another call works on the batch.
+
+    From here on, nothing that the lines do can be missing from the record. Raises `DatabaseUnavailable`.
+    """
+    head, until = batch.head, clocks.now() + timedelta(seconds=context.require_time()) + LATE
+    with outcomes.nothing_follows():
+        if not is_new:
+            is_busy = head.busy_until is not None and clocks.now() < head.busy_until
+            return not is_busy and batches.change(head, _rows_of(batch, lines), busy_until=until)
+        head.change_id, head.busy_until = uuid4(), until
+        # Listed first: readers skip a batch that was never written, but a missing one could not be looked up.
+        changes.add(changes.additions_of_key(head.batch_id, head.created_at, scopes_of(head.reference)))
+        first, *others = _rows_of(batch, lines)
+        of_line = {name: getattr(first, name) for name in ("line", *batches.LINE_COLUMNS)}
+        return batches.insert([BatchLine(**(vars(head) | of_line)), *others])
+
+
+def finish(batch: Batch, lines: list[Line]) -> None:
+    """Write the outcomes of these lines. If that fails, they are found when somebody needs them."""
+    is_late = any(line.problem is not None and line.problem.code == OutcomeUnknown.code for line in lines)
+    with suppress(DatabaseUnavailable, OutcomeUnknown):
+        batches.change(batch.head, _rows_of(batch, lines), busy_until=clocks.now() + LATE if is_late else None)
+
+
+def read(recorded: list[BatchLine], sent: Batch | None = None) -> Batch:
+    """Return a recorded batch; `sent` is the same one if its call was sent again.
+
+    Then a refused line is decided again, for it changed nothing; but one that was wrong in itself still is.
+    """
+    lines = []
+    for row in recorded:
+        line = Line(
+            row.line,
+            sent.lines[row.line].given if sent else {},
+            product_id=row.product_id,
+            user_id=row.user_id,
+            before=_read_values(row.before),
+            after=_read_values(row.after),
+            outcome=row.outcome or UNKNOWN,
+            problem=Problem(*json.loads(row.problem)) if row.problem else None,
+            taken_back=row.taken_back,
+            was_tried=row.outcome is None,
+        )
+        is_final = row.taken_back_at or (line.problem and line.problem.code == RequestInvalid.code)
+        lines.append(sent.lines[row.line] if sent and line.outcome == REFUSED and not is_final else line)
+    return Batch(recorded[0], lines, sent.currency if sent else "")
+
+
+def _rows_of(batch: Batch, lines: list[Line]) -> list[BatchLine]:
+    """Return what is recorded of these lines. One whose outcome is unknown has none, and no problem either.
+
+    Of customers the record has only the names of the changed fields: it must not keep what is erased with them.
+    """
+    is_personal = batch.head.kind == CUSTOMERS
+    return [
+        BatchLine(
+            batch_id=batch.head.batch_id,
+            line=line.number,
+            product_id=line.product_id,
+            user_id=line.user_id,
+            before=_write_values(line.before, is_personal=is_personal),
+            after=_write_values(line.after, is_personal=is_personal),
+            outcome=None if line.outcome == UNKNOWN else line.outcome,
+            problem=_write_problem(line, is_personal=is_personal),
+            taken_back=line.taken_back,
+        )
+        for line in lines
+    ]
+
+
+def _write_values(values: dict[str, Any] | None, *, is_personal: bool) -> str | None:
+    if values is None:
+        return None
+    return json.dumps(dict.fromkeys(values) if is_personal else values, default=str)
+
+
+def _write_problem(line: Line, *, is_personal: bool) -> str | None:
+    if line.problem is None or (line.taken_back or line.outcome) == UNKNOWN:
+        return None
+    code, message, details = line.problem
+    if is_personal:  # the message may name an e-mail address
+        message, details = "", {name: value for name, value in details.items() if name == "user_id"}
+    return json.dumps([code, message, details], default=str)
+
+
+def _read_values(text: str | None) -> dict[str, Any] | None:
+    if text is None:
+        return None
+    values: dict[str, Any] = json.loads(text)
+    return {name: Decimal(value) if name == "price" else value for name, value in values.items()}

@@ -1,0 +1,206 @@
+"""The lines of a batch that create products and customers, or change their values."""
+
+from __future__ import annotations
+
+from abc import abstractmethod
+from contextlib import suppress
+from datetime import timedelta
+from typing import TYPE_CHECKING, Any, ClassVar
+from uuid import UUID, uuid4
+
+from store_manager.dao import conditional
+from store_manager.errors import Conflict, Contended, FieldError, RequestInvalid, VersionStale
+from store_manager.models.batches import CHANGED, CREATED, UNCHANGED
+from store_manager.models.exposure import changeable_columns
+from store_manager.models.products import Product
+from store_manager.services.batches.lines import Batch, Kind, Line, find_products, refuse_repeated
+from store_manager.services.catalogue import products
+from store_manager.services.common.idempotency_keys import IdempotencyKey
+from store_manager.services.customers import users
+from store_manager.services.orders import lifecycle
+
+if TYPE_CHECKING:
+    from collections.abc import Hashable, Iterator
+
+    from store_manager.services.unique.resources import UniqueResource
+
+
+class ResourceKind(Kind):
+    """New products or customers, and new values for those that exist."""
+
+    resource: UniqueResource[Any]
+    named_by: ClassVar[str]
+    """The field that tells whether a line is about one that exists."""
+    required: ClassVar[tuple[str, ...]]
+    """The fields that a new one must have."""
+    changeable: ClassVar[tuple[str, ...]]
+    """The fields that a line changes."""
+
+    def plan(self, lines: list[Line]) -> None:
+        """Compare each line with the product or customer that it names; a new one gets its id."""
+        column = next(column for column in self.resource.unique if column.name == self.named_by)
+        found = self.resource.find_each([[column.key_of(line.given[self.named_by])] for line in lines])
+        for line, row in zip(lines, found, strict=True):
+            if row is not None:
+                self._compare(line, row)
+            else:
+                self._plan_new(line)
+        refuse_repeated(lines, self._things_of)
+
+    def _compare(self, line: Line, row: Any) -> None:
+        """Note which of the given values differ from those of a row."""
+        self._set_id(line, self.resource.id_of(row))
+        line.after = {
+            name: line.given[name]
+            for name in self.changeable
+            if name in line.given and not self._is_same(row, name, line.given[name])
+        }
+        line.before = {name: getattr(row, name) for name in line.after}
+
+    def _is_same(self, row: Any, name: str, value: Any) -> bool:
+        """Tell whether a row has a value; a barcode is the same however it was scanned."""
+        column = next((column for column in self.resource.unique if column.name == name), None)
+        if column is None or value is None:
+            return bool(getattr(row, name) == value)
+        return column.key_of(value) == column.key_in(row)
+
+    def _plan_new(self, line: Line) -> None:
+        missing = [name for name in self.required if line.given.get(name) is None]
+        if missing:
+            message = f"There is no such {self.resource.noun} yet, and a new one needs {' and '.join(missing)}."
+            line.note_error(RequestInvalid(message, [FieldError(name, "is required") for name in missing]))
+            return
+        self._set_id(line, uuid4())
+        line.before, line.after = None, {name: value for name, value in line.given.items() if value is not None}
+
+    def _things_of(self, line: Line) -> Iterator[Hashable]:
+        """Yield what no two lines may be about: a row, and each unique value."""
+        yield line.planned_id
+        yield from self.resource.claims_of(self.resource.model(**line.after or {}))
+
+    def _set_id(self, line: Line, key: UUID) -> None:
+        line.product_id = key
+
+    def preview(self, lines: list[Line]) -> None:
+        """Tell what each line would do, and whether another row has one of its unique values."""
+        wanted = [self.resource.model(**line.after or {}) for line in lines]
+        for line, taken in zip(lines, self.resource.find_taken(wanted), strict=True):
+            if taken is not None:
+                line.note_error(taken)
+            elif line.before is None:
+                line.outcome = CREATED
+            else:
+                line.outcome = CHANGED if line.after else UNCHANGED
+
+    def do(self, batch: Batch, line: Line) -> str:
+        """Create what the line names, or change it if its values are still those that were planned with."""
+        if line.before is None:
+            # Only one call at a time works on a batch, so a first one with this key can't be running any more.
+            self.create(line, batch, IdempotencyKey(line.planned_id, batch.head.request_digest, timedelta(0)))
+            return CREATED
+        if not line.after:
+            return UNCHANGED
+        self._replace(line.planned_id, line.before, line.after)
+        return CHANGED
+
+    @abstractmethod
+    def create(self, line: Line, batch: Batch, key: IdempotencyKey) -> None:
+        """Create what a line describes, once under this key."""
+
+    def undo(self, batch: Batch, line: Line) -> str:  # noqa: ARG002 - as other kinds
+        """End what the line created; give back the former values, if those of the line are still there."""
+        if line.before is not None and line.after is not None:
+            return CHANGED if self._replace(line.planned_id, line.after, line.before) else UNCHANGED
+        row = self.resource.find(line.planned_id)
+        if row is None:  # it ended since, or was never created
+            return UNCHANGED
+        self.end(row)
+        return CHANGED
+
+    def end(self, row: Any) -> None:
+        """End a row that a line created."""
+        self.resource.end(self.resource.id_of(row), None)
+
+    def _replace(self, row_id: UUID, before: dict[str, Any], after: dict[str, Any]) -> bool:
+        """Change values; return False if the row has the new ones already.
+
+        Raises `VersionStale` if it has neither those nor the former ones: somebody else has changed them since.
+        """
+        for _ in conditional.attempts():
+            row = self.resource.get(row_id)
+            if _has(row, after):
+                return False
+            if not _has(row, before):
+                raise VersionStale("Somebody else has changed the same values since; nothing was changed.")
+            with suppress(VersionStale):  # other values were changed at this moment
+                self.resource.change(row_id, after, row.version)
+                return True
+        raise Contended(f"Other requests keep changing this {self.resource.noun}; nothing was changed.")
+
+
+def _has(row: Any, values: dict[str, Any]) -> bool:
+    return all(getattr(row, name) == value for name, value in values.items())
+
+
+class ProductKind(ResourceKind):
+    """New products, and new values for those whose SKU exists."""
+
+    resource = products.PRODUCTS
+    named_by = "sku"
+    required = ("name", "price")
+    changeable = changeable_columns(Product)
+
+    def create(self, line: Line, batch: Batch, key: IdempotencyKey) -> None:
+        """Create a product in the store's currency."""
+        products.create(line.after or {}, batch.currency, key)
+
+
+class PriceKind(ProductKind):
+    """New prices for products that exist."""
+
+    changeable = ("price",)
+
+    def plan(self, lines: list[Line]) -> None:
+        """Find the products and their present prices."""
+        for line, product in zip(lines, find_products(lines), strict=True):
+            if product is not None:
+                self._compare(line, product)
+        refuse_repeated(lines, lambda line: [line.product_id])
+
+
+class CustomerKind(ResourceKind):
+    """New customers, and new values for those whose e-mail address exists. The record has no values of theirs."""
+
+    resource = users.USERS
+    named_by = "email"
+    required = ("name",)
+    changeable = ("name", "phone")
+
+    def _set_id(self, line: Line, key: UUID) -> None:
+        line.user_id = key
+
+    def do(self, batch: Batch, line: Line) -> str:
+        """Create or change a customer; after a crash, the values are those that were sent again."""
+        if line.was_tried and line.before:
+            self._compare(line, users.get(line.planned_id))
+            super().do(batch, line)
+            return CHANGED
+        return super().do(batch, line)
+
+    def create(self, line: Line, batch: Batch, key: IdempotencyKey) -> None:  # noqa: ARG002 - as other kinds
+        """Create a customer."""
+        users.create({name: value for name, value in line.given.items() if value is not None}, key)
+
+    def undo(self, batch: Batch, line: Line) -> str:
+        """Delete a new customer; what others had before is not known."""
+        if line.before:
+            raise Conflict("The store keeps no former values of customers: change this one by hand.")
+        return super().undo(batch, line)
+
+    def end(self, row: Any) -> None:
+        """Delete a customer who was not changed since, and has not ordered: that can't be undone."""
+        if row.updated_at != row.created_at:
+            raise VersionStale("Somebody has changed this customer since; nothing was deleted.")
+        if lifecycle.find_page(limit=1, cursor=None, user_id=row.user_id).items:
+            raise Conflict("This customer has ordered since; nothing was deleted.")
+        users.delete(row.user_id, row.version)

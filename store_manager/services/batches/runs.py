@@ -1,0 +1,312 @@
+"""Batches: up to a hundred changes by one call, such as a delivery, that can be looked up and taken back.
+
+1. What each line names is read, and the batch is written with what each line will change.
+2. The lines are done, some at a time in parallel, each as the single call does it, and once under an id of its own.
+3. The outcomes are written, all by one statement.
+
+If the process dies between two lines, the record names every line that may have been done, without an outcome:
+callers see it as `unknown`. The same call sent again, with its key, finds which of them were done and does the rest.
+Taking the batch back finds the same, and takes back only what was done. Only one call at a time works on a batch.
+"""
+
+from __future__ import annotations
+
+import hashlib
+import json
+from datetime import timedelta
+from functools import partial
+from typing import TYPE_CHECKING, Any
+from uuid import UUID, uuid4
+
+from store_manager.dao import batches as rows
+from store_manager.dao import changes as change_rows
+from store_manager.dao import listings
+from store_manager.database import context
+from store_manager.errors import (
+    BatchNotFound,
+    Contended,
+    DatabaseUnavailable,
+    KeyInUse,
+    OutcomeUnknown,
+    SchemaBehind,
+    StoreError,
+)
+from store_manager.models.batches import (
+    ADJUSTMENTS,
+    CHANGED,
+    COUNTS,
+    CREATED,
+    CUSTOMERS,
+    MAX_LINES,
+    PRICES,
+    PRODUCTS,
+    REFUSED,
+    UNKNOWN,
+    BatchLine,
+)
+from store_manager.models.changes import KEPT_DAYS
+from store_manager.money import round_amount
+from store_manager.services.access import callers
+from store_manager.services.batches import records
+from store_manager.services.batches.lines import Batch, Kind, Line, Problem, StockKind
+from store_manager.services.batches.records import scopes_of
+from store_manager.services.batches.resources import CustomerKind, PriceKind, ProductKind
+from store_manager.services.catalogue import products
+from store_manager.services.common import clocks, parallel
+from store_manager.services.common.idempotency_keys import IdempotencyKey, derive_id
+from store_manager.services.common.pages import Page, decode_cursor, encode_cursor
+from store_manager.services.stock.rules import Action
+
+if TYPE_CHECKING:
+    from collections.abc import Callable
+    from decimal import Decimal
+
+__all__ = ["Batch", "Line", "Problem", "find_page", "get", "key_of", "reprice", "run", "undo"]
+
+LEASE_S = 30.0
+"""How long one call works on a batch at most; a request may have less time."""
+
+AT_ONCE = 4
+"""How many lines are done at once: as many parts as one request may run in parallel."""
+
+SHARE_OF_LINES = 0.85
+"""Which part of the time that is left the lines have; the rest is for writing their outcomes."""
+
+MIN_LINE_S = 0.3
+"""With less time left, no line is begun."""
+
+
+UNDECIDED = (DatabaseUnavailable, OutcomeUnknown, SchemaBehind, KeyInUse)
+"""The errors after which a line is `unknown`, and not refused: the same call sent again may do it."""
+
+
+def key_of(kind: str, text: str) -> IdempotencyKey:
+    """Return the key that a call of the API has with this `Idempotency-Key`: both find the same batch."""
+    return IdempotencyKey(derive_id(f"POST /batches/{kind}", text), "", timedelta(seconds=LEASE_S))
+
+
+def run(
+    kind: str,
+    lines: list[dict[str, Any]],
+    *,
+    reference: str | None = None,
+    note: str | None = None,
+    key: IdempotencyKey | None = None,
+    preview: bool = False,
+    currency: str = "",
+) -> Batch:
+    """Do up to `MAX_LINES` lines of one kind; return the batch with the outcome of each line.
+
+    A line has the values that the API takes, by name, such as `{"sku": "MOUSE-7", "delta": 30, "reason": "RECEIVED"}`.
+    One that is `refused` changed nothing, and its `problem` says why. One that is `unknown` may have been done, or was
+    not reached in time: the same call with the same key finishes it. With `preview` nothing is changed, and the
+    outcomes are what would come now. `currency` is that of the store, which new products need.
+
+    Raises `DatabaseUnavailable` if nothing was begun; with a key also `KeyReused` and `KeyInUse`.
+    """
+    if not 1 <= len(lines) <= MAX_LINES:
+        raise ValueError(f"a batch of {len(lines)} lines")
+    if kind == PRODUCTS and not (preview or currency):
+        raise ValueError("new products need a currency")
+    head = BatchLine(kind=kind, reference=reference, note=note, request_digest=_digest_of(reference, note, lines))
+    batch = Batch(head, _lines_of(lines), currency)
+    with context.deadline(LEASE_S):
+        if preview:
+            return _preview(batch)
+        recorded = _find_first_call(head, key)
+        return _carry_out(records.read(recorded, batch) if recorded else batch, key)
+
+
+def reprice(
+    category: str,
+    percent: Decimal,
+    *,
+    cursor: str | None = None,
+    reference: str | None = None,
+    note: str | None = None,
+    key: IdempotencyKey | None = None,
+    preview: bool = False,
+) -> Batch:
+    """Change the prices of a category by so many per cent, rounded half up; return and raise as `run`.
+
+    One call changes up to `MAX_LINES` products. `head.next_cursor` is the `cursor` of the next call, which needs a key
+    of its own; None after the last one.
+    """
+    digest = _digest_of(reference, note, category, percent, cursor)
+    head = BatchLine(kind=PRICES, reference=reference, note=note, request_digest=digest)
+    with context.deadline(LEASE_S):
+        recorded = [] if preview else _find_first_call(head, key)
+        if recorded:  # the new prices are in the record: those of today may be the new ones already
+            return _carry_out(records.read(recorded), key)
+        page = products.find_page(limit=MAX_LINES, cursor=cursor, category=category)
+        head.next_cursor = page.next
+        lines = [
+            {"product_id": product.product_id, "price": _add_percent(product.price, percent, product.currency)}
+            for product in page.items
+        ]
+        batch = Batch(head, _lines_of(lines))
+        return _preview(batch) if preview or not lines else _carry_out(batch, key)
+
+
+def _add_percent(price: Decimal, percent: Decimal, currency: str) -> Decimal:
+    return round_amount(price * (100 + percent) / 100, currency)
+
+
+def _lines_of(given: list[dict[str, Any]]) -> list[Line]:
+    return [Line(number, values) for number, values in enumerate(given)]
+
+
+def _digest_of(*values: Any) -> str:
+    return hashlib.sha256(json.dumps(values, sort_keys=True, default=str).encode()).hexdigest()
+
+
+def _preview(batch: Batch) -> Batch:
+    """Note what each line would do now."""
+    kind = KINDS[batch.head.kind]
+    kind.plan(batch.lines)
+    kind.preview([line for line in batch.lines if line.problem is None])
+    _refuse_problems(batch.lines)
+    return batch
+
+
+def _find_first_call(head: BatchLine, key: IdempotencyKey | None) -> list[BatchLine]:
+    """Return the record of the first call with this key. Raises `KeyReused` if that was another request."""
+    recorded = rows.find(key.resource_id, serial=True) if key else []
+    if key and recorded:
+        key.digest = head.request_digest  # the same for the API and the command line
+        key.require_same_request(recorded[0].request_digest)
+    return recorded
+
+
+def _carry_out(batch: Batch, key: IdempotencyKey | None) -> Batch:
+    """Do the lines of a batch whose outcome is unknown, and record it before and after."""
+    head, kind = batch.head, KINDS[batch.head.kind]
+    is_new = head.batch_id is None
+    todo = [line for line in batch.lines if line.outcome == UNKNOWN]
+    if key and (head.taken_back_at or not todo):
+        key.mark_replayed()
+        return batch
+    if is_new:
+        head.batch_id, head.created_at = key.resource_id if key else uuid4(), clocks.now()
+        head.created_by = callers.caller_name()
+    kind.plan([line for line in todo if not line.was_tried])
+    _refuse_problems(todo)
+    if not records.begin(batch, todo, is_new=is_new):
+        raise KeyInUse("The first call with this idempotency key is still being processed.")
+    _do_all([line for line in todo if line.outcome != REFUSED], partial(kind.do, batch), "outcome")
+    records.finish(batch, todo)
+    return batch
+
+
+def _refuse_problems(lines: list[Line]) -> None:
+    for line in lines:
+        if line.problem is not None:
+            line.outcome = REFUSED
+
+
+def _do_all(lines: list[Line], act: Callable[[Line], str], noted_as: str) -> None:
+    """Act on these lines, `AT_ONCE` at a time, and note the outcome of each as this attribute.
+
+    What the database did not answer, or what was not begun in time, has the outcome `unknown`.
+    """
+    waiting = iter(lines)  # shared: each thread takes the next one
+
+    def act_on_next_lines() -> None:
+        for line in waiting:
+            line.problem, outcome = None, UNKNOWN
+            try:
+                _require_time_for_line()
+                outcome = act(line)
+            except UNDECIDED as error:
+                line.note_error(error)
+            except StoreError as error:
+                line.note_error(error)
+                outcome = REFUSED
+            setattr(line, noted_as, outcome)
+
+    with context.deadline(context.require_time() * SHARE_OF_LINES):
+        parallel.run(*[act_on_next_lines] * min(AT_ONCE, max(1, len(lines))))
+
+
+def _require_time_for_line() -> None:
+    if context.require_time() < MIN_LINE_S:
+        raise DatabaseUnavailable("This line was not begun, because the call's time was over: send the call again.")
+
+
+# Looking up and taking back
+
+
+def get(batch_id: UUID) -> Batch:
+    """Return a batch with its lines. Raises `BatchNotFound`."""
+    recorded = rows.find(batch_id)
+    if not recorded:
+        raise _not_found_error(batch_id)
+    return records.read(recorded)
+
+
+def _not_found_error(batch_id: UUID) -> BatchNotFound:
+    return BatchNotFound(f"There is no batch {batch_id}.")
+
+
+def find_page(*, limit: int, cursor: str | None, reference: str | None = None) -> Page[BatchLine]:
+    """Return a page of the batches, or of those with this reference, newest first: what belongs to all their lines."""
+    now = clocks.now()
+    after = listings.time_of(now - timedelta(days=KEPT_DAYS))
+    before = min(decode_cursor(cursor) or listings.AFTER_ALL, listings.time_of(now + timedelta(days=1)))
+    found: list[BatchLine] = []
+    while True:
+        listed = change_rows.find([scopes_of(reference)[-1]], after=after, before=before, limit=limit + 1)
+        heads = rows.find_heads(entry.key for entry in listed)
+        for entry in listed:
+            head = heads.get(entry.key)
+            # A call that was sent again may have listed the batch twice: only one of the times is that of the batch.
+            if head is not None and listings.position_of(head.batch_id, head.created_at) == entry.position:
+                found.append(head)
+        if len(listed) <= limit or len(found) > limit:
+            break
+        before = listed[-1].position
+    page = found[:limit]
+    last = page[-1] if len(found) > limit else None
+    return Page(page, encode_cursor(listings.position_of(last.batch_id, last.created_at)) if last else None)
+
+
+def undo(batch_id: UUID) -> Batch:
+    """Take back what the lines of a batch have done, each once; return the batch with the outcome of each.
+
+    A line that can't be taken back says why in its `problem`, and is tried again by the next call. From now on the call
+    that made the batch does nothing more, even if it is sent again.
+
+    Raises `BatchNotFound`, and `Contended` while another call works on the batch.
+    """
+    with context.deadline(LEASE_S):
+        recorded = rows.find(batch_id, serial=True)
+        if not recorded:
+            raise _not_found_error(batch_id)
+        batch = records.read(recorded)
+        head, kind = batch.head, KINDS[batch.head.kind]
+        todo = [
+            line
+            for line in batch.lines
+            if line.outcome in (CREATED, CHANGED, UNKNOWN) and line.taken_back in (None, REFUSED, UNKNOWN)
+        ]
+        if head.taken_back_at and not todo:
+            return batch
+        for line in todo:
+            line.was_tried = head.taken_back_at is not None
+        if head.taken_back_at is None:
+            head.taken_back_at, head.taken_back_by = clocks.now(), callers.caller_name()
+        if not records.begin(batch, [], is_new=False):
+            raise Contended("Another call still works on this batch; nothing was changed.")
+        _do_all(todo, partial(kind.undo, batch), "taken_back")
+        records.finish(batch, todo)
+        return batch
+
+
+KINDS: dict[str, Kind] = {
+    ADJUSTMENTS: StockKind(Action.ADJUST),
+    COUNTS: StockKind(Action.COUNT),
+    PRODUCTS: ProductKind(),
+    PRICES: PriceKind(),
+    CUSTOMERS: CustomerKind(),
+}
+"""How the lines of each kind are done."""

@@ -1,0 +1,191 @@
+"""Products: create, read, change, retire."""
+
+from __future__ import annotations
+
+from contextlib import suppress
+from functools import partial
+from typing import TYPE_CHECKING, Any
+
+from store_manager.dao import listings, products
+from store_manager.errors import (
+    BarcodeTaken,
+    DatabaseUnavailable,
+    FieldError,
+    OutcomeUnknown,
+    ProductNotFound,
+    RequestInvalid,
+    SkuTaken,
+)
+from store_manager.models.claims import ACTIVE, BARCODE, SKU
+from store_manager.models.products import RETIRED, Product
+from store_manager.services.common import texts
+from store_manager.services.common.pages import Page, read_page
+from store_manager.services.indexes import changes, low_stock
+from store_manager.services.indexes.search import PRODUCT_INDEX
+from store_manager.services.unique.resources import NOBODY, ClaimKey, UniqueColumn, UniqueResource, time_next_change
+
+if TYPE_CHECKING:
+    from datetime import datetime
+    from uuid import UUID
+
+    from store_manager.services.common.idempotency_keys import IdempotencyKey
+
+_BARCODE = UniqueColumn(
+    "barcode", BARCODE, texts.identity_of_barcode, "barcode", BarcodeTaken, pending="pending_barcode"
+)
+_SKU = UniqueColumn("sku", SKU, texts.identity_of, "SKU", SkuTaken)
+_SKU_AS_WRITTEN = UniqueColumn("sku", SKU, str, "SKU", SkuTaken)
+"""How the previous release compares SKUs: with this claim, too, its servers may sell beside those of this one."""
+
+
+class _Products(UniqueResource[Product]):
+    """Products, each with a SKU of its own, and with a barcode of its own if it has one."""
+
+    noun, path, model, rows = "product", "/products", Product, products
+    index = PRODUCT_INDEX
+    unique, changeable = (_BARCODE, _SKU, _SKU_AS_WRITTEN), _BARCODE
+    label = "sku"
+    ended = RETIRED
+
+    def not_found_error(self, resource_id: UUID) -> ProductNotFound:
+        """Return the error for an id without a product on sale."""
+        return ProductNotFound(f"There is no product {resource_id}.", product_id=str(resource_id))
+
+    def add_to_listings(self, row: Product) -> None:
+        """Add a product to the listing of all products, to that of its category, and to those of low stock."""
+        place, creation = (listings.PRODUCTS, listings.ALL), changes.additions_of(self.last_change_of(row))
+        others = [*creation, *low_stock.additions_of_new(row)]
+        listings.add_to_all([place], row.product_id, row.created_at, others=others)
+        _add_to_categories(category_scopes(row.category), row, row.updated_at)
+        PRODUCT_INDEX.add(row)
+
+    def remove_from_listings(self, row: Product, at: datetime) -> None:
+        """Remove a retired product from the listing of all products, from that of its category, and the others."""
+        place, others = (listings.PRODUCTS, listings.ALL), low_stock.removals_of_retired(row, at)
+        listings.remove_from_all([place], row.product_id, row.created_at, others=others)
+        _remove_from_categories(category_scopes(row.category), row, at)
+
+    def update(self, row: Product, changes: dict[str, Any]) -> bool:
+        """Change a product and the listing of its category if it still has the version that was read."""
+        at = time_next_change(row)
+        before, after = category_scopes(row.category), category_scopes(changes.get("category", row.category))
+        # Listed first: readers skip a listing row that is wrong, but a missing one hides the product.
+        _add_to_categories([scope for scope in after if scope not in before], row, at)
+        low_stock.add_before_raise(row, changes.get("low_stock_at", row.low_stock_at))
+        is_changed = self.change_row(row, changes, at)
+        if is_changed:
+            _remove_from_categories([scope for scope in before if scope not in after], row, at)
+        return is_changed
+
+
+PRODUCTS = _Products()
+
+
+def category_scopes(category: str | None) -> list[str]:
+    """Return where the products of a category are listed: first under its identity, which is where readers look.
+
+    They are also listed under the text itself, where servers of the previous release look.
+    """
+    return [] if category is None else list(dict.fromkeys([texts.identity_of_category(category) or category, category]))
+
+
+def _add_to_categories(scopes: list[str], product: Product, at: datetime) -> None:
+    if scopes:
+        places = [(listings.CATEGORIES, scope) for scope in scopes]
+        listings.add_to_all(places, product.product_id, product.created_at, as_of=at)
+
+
+def _remove_from_categories(scopes: list[str], product: Product, at: datetime) -> None:
+    if scopes:
+        places = [(listings.CATEGORIES, scope) for scope in scopes]
+        with suppress(DatabaseUnavailable, OutcomeUnknown):  # readers skip the row that is left
+            listings.remove_from_all(places, product.product_id, product.created_at, as_of=at)
+
+
+def create(values: dict[str, Any], currency: str, key: IdempotencyKey | None = None) -> Product:
+    """Create a product.
+
+    Raises `SkuTaken`, `BarcodeTaken`; with an idempotency key also `KeyReused`, `KeyInUse` and `KeySpent`.
+    """
+    return PRODUCTS.create(values | {"currency": currency}, key)
+
+
+def get(product_id: UUID) -> Product:
+    """Return a product that is on sale. Raises `ProductNotFound`."""
+    return PRODUCTS.get(product_id)
+
+
+def is_on_sale(product: Product | None) -> bool:
+    """Tell whether there is such a product and it may be shown and sold."""
+    return product is not None and product.state == ACTIVE
+
+
+def find_page(
+    *,
+    limit: int,
+    cursor: str | None,
+    search: str | None = None,
+    sku: str | None = None,
+    barcode: str | None = None,
+    category: str | None = None,
+) -> Page[Product]:
+    """Return a page of the products on sale, newest first, filtered by SKU, by barcode, or by category and search text.
+
+    Several products have one SKU only if an older release told them apart by letter case or spaces.
+    """
+    unique = {name: text for name, text in (("sku", sku), ("barcode", barcode)) if text is not None}
+    if unique:
+        if len(unique) > 1 or search is not None or category is not None:
+            message = "can't be combined with other filters: use it alone, or `category` and `search`"
+            raise RequestInvalid("These filters can't be combined.", [FieldError(name, message) for name in unique])
+        keys = _claims_of_sku(sku) if sku is not None else [_BARCODE.key_of(unique["barcode"])]
+        return Page(PRODUCTS.find_by(*keys), None)
+    scopes = category_scopes(category)
+
+    def keep(product: Product) -> bool:
+        return is_on_sale(product) and (not scopes or scopes[0] in category_scopes(product.category))
+
+    if search is not None:
+        return PRODUCT_INDEX.find_page(search, cursor=cursor, limit=limit, keep=keep, narrowed_by=category or "")
+    table, scope = (listings.CATEGORIES, scopes[0]) if scopes else (listings.PRODUCTS, listings.ALL)
+    return read_page(partial(listings.walk, table, scope), products.find_many, cursor=cursor, limit=limit, keep=keep)
+
+
+def find_named(names: list[dict[str, Any]]) -> list[list[Product]]:
+    """Return for each name the products on sale that it names, by its `product_id`, `sku` and `barcode`.
+
+    They are several if these contradict each other.
+    """
+    by_id = PRODUCTS.find_many(name["product_id"] for name in names if name.get("product_id"))
+    by_sku = PRODUCTS.find_each([_claims_of_sku(name["sku"]) if name.get("sku") else [] for name in names])
+    barcodes = [name.get("barcode") for name in names]
+    by_barcode = PRODUCTS.find_each([[_BARCODE.key_of(barcode)] if barcode else [] for barcode in barcodes])
+    found = [
+        (by_id.get(name.get("product_id") or NOBODY), *others)
+        for name, *others in zip(names, by_sku, by_barcode, strict=True)
+    ]
+    return [list({row.product_id: row for row in of_name if row is not None}.values()) for of_name in found]
+
+
+def _claims_of_sku(sku: str) -> list[ClaimKey]:
+    # As written first: the products that an older release told apart by letter case or spaces are all found.
+    exact = [_SKU_AS_WRITTEN.key_of(text) for text in (sku, texts.trim(sku))]
+    # Our tables have an apostrophe before a SKU such as 0012, and people copy it.
+    copied = [_SKU.key_of(text[1:]) for text in (texts.trim(sku),) if text.startswith("'")]
+    return [*exact, _SKU.key_of(sku), *copied]
+
+
+def change(product_id: UUID, changes: dict[str, Any], version: int | None) -> Product:
+    """Change a product if it still has this version; None accepts any.
+
+    Raises `ProductNotFound`, `VersionStale`, `BarcodeTaken`.
+    """
+    return PRODUCTS.change(product_id, changes, version)
+
+
+def retire(product_id: UUID, version: int | None) -> None:
+    """Retire a product: it is neither shown nor sold any more, and its SKU and barcode are free again.
+
+    Raises `ProductNotFound`, `VersionStale`.
+    """
+    PRODUCTS.end(product_id, version)

@@ -1,0 +1,1 @@
+"""What services of all areas share."""

@@ -1,0 +1,72 @@
+"""Idempotency keys: a repeated request finds the outcome of the first one, in any process and after any restart.
+
+There is no table of keys. The id of the created resource is derived from the key, and the resource's row contains a
+digest of the request. So the row says whether the request was received before, whether it is still being processed, and
+how it ended. A request that was refused without a change has no row, and is decided again.
+"""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from typing import TYPE_CHECKING
+from uuid import UUID, uuid5
+
+from store_manager.errors import KeyInUse, KeyReused, KeySpent
+from store_manager.services.common import clocks
+
+if TYPE_CHECKING:
+    from collections.abc import Callable
+    from datetime import datetime, timedelta
+
+KEY_NAMESPACE = UUID("5d9a1c9e-7f0b-4c39-9a53-0f3f7a6f6f11")
+"""Ids that follow from keys are derived in this space; a new one would forget every key."""
+
+
+@dataclass
+class IdempotencyKey:
+    """The key of one request.
+
+    `resource_id` is derived from the key, `digest` from the request; `lease` is how long the first call may take.
+    `replayed` is set once the outcome of the first call was found. `former_id` is the id that version 0.1.0 derived
+    from a key in quotes, which it took for another key.
+    """
+
+    resource_id: UUID
+    digest: str
+    lease: timedelta
+    replayed: bool = False
+    former_id: UUID | None = None
+
+    @property
+    def ids(self) -> tuple[str, str]:
+        """The id and the former one, as text."""
+        return str(self.resource_id), str(self.former_id)
+
+    def recall(self, is_used: Callable[[UUID], bool]) -> None:
+        """Use the former id if a first call was recorded under it."""
+        if self.former_id is not None and is_used(self.former_id):
+            self.resource_id = self.former_id
+
+    def require_same_request(self, digest: str | None) -> None:
+        """Raise `KeyReused` unless this is the digest of the same request."""
+        if digest != self.digest:
+            raise KeyReused("This idempotency key was used for another request; use a new key.")
+
+    def require_lease_over(self, started_at: datetime) -> None:
+        """Raise `KeyInUse` while the first call, started at this time (naive UTC), may still be running."""
+        if clocks.now() < started_at + self.lease:
+            raise KeyInUse("The first call with this idempotency key is still being processed.")
+
+    def mark_replayed(self) -> None:
+        """Note that the outcome of the first call was found."""
+        self.replayed = True
+
+
+def derive_id(call: str, key: str) -> UUID:
+    """Return the id that follows from a key for a call of the API, such as `POST /products`."""
+    return uuid5(KEY_NAMESPACE, f"{call}\n{key}")
+
+
+def key_spent_error() -> KeySpent:
+    """Return the error for a key whose first call was abandoned: it changed nothing, and never will."""
+    return KeySpent("The first call with this idempotency key was abandoned and changed nothing; use a new key.")

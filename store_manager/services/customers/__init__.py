@@ -1,0 +1,1 @@
+"""The customers, whom the API calls users."""

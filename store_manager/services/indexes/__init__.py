@@ -1,0 +1,1 @@
+"""Rows derived from other rows: search words, listings, the change log and sums."""

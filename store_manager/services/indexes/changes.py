@@ -1,0 +1,162 @@
+"""Who did what: the list of all changes, newest first.
+
+The names stand in what was changed: in the history of an order, in the movements of a stock, in products and users. The
+list is made from that, so that no order waits for it:
+
+- The change of an order is listed before it is made, by a statement that is sent at that moment anyway. If the process
+  dies then, or another call is faster, the list names a change that never was. So readers believe only what the order's
+  own history confirms.
+- A product or user is listed as created before callers see it, by whichever process finishes its creation.
+- A later change of a product or user is listed after it was made. If the process dies in between, the next change of
+  the same thing adds the missing row, and so does `store-manager audit --repair`.
+- A count or an adjustment of a stock is listed after it was made. If the process dies in between, only the movements of
+  the stock tell of it.
+- So are the note, the pick-up time and the items of an order. Nothing else tells who changed them.
+- So is a new or revoked access key, which `GET /keys` shows, too.
+"""
+
+from __future__ import annotations
+
+from contextlib import suppress
+from datetime import timedelta
+from functools import lru_cache
+from operator import attrgetter
+from typing import TYPE_CHECKING
+
+from store_manager.dao import changes as change_rows
+from store_manager.dao import listings, orders
+from store_manager.errors import DatabaseUnavailable, OutcomeUnknown
+from store_manager.models.changes import CHANGED, KEPT_DAYS, KINDS, ORDER, Change
+from store_manager.models.orders import CANCELLED, CONFIRMED, FULFILLED, PAID
+from store_manager.services.common import clocks
+from store_manager.services.common.pages import Page, decode_cursor, encode_cursor
+from store_manager.services.common.texts import identity_of
+
+if TYPE_CHECKING:
+    from collections.abc import Callable, Iterable, Iterator
+    from datetime import datetime
+    from uuid import UUID
+
+    from store_manager.dao.listings import BatchPart
+    from store_manager.models.orders import Order
+
+LISTED_STATUSES = (CONFIRMED, PAID, FULFILLED, CANCELLED)
+"""An order that was refused has changed nothing."""
+
+ROWS_AT_ONCE = 1000
+"""How many changes are read together where only their orders are wanted."""
+
+CLOCKS_DIFFER = timedelta(days=1)
+"""How far the clock of another server may be ahead."""
+
+
+def additions_of(change: Change) -> Iterator[BatchPart]:
+    """Yield the statements that list a change, for a batch."""
+    return change_rows.additions_of(change, [*_scopes_of(change.kind, change.made_by), str(change.key)])
+
+
+def additions_of_order(order_id: UUID, at: datetime, made_by: str | None) -> list[BatchPart]:
+    """Return the statements that list what an order becomes at this time, for a batch that is sent before."""
+    return change_rows.additions_of_key(order_id, at, _scopes_of(ORDER, made_by))
+
+
+@lru_cache(maxsize=1000)
+def _scopes_of(kind: str, name: str | None) -> tuple[str, ...]:
+    """Return where a change is listed: among all of its kind first, then among those that have this name."""
+    return (kind, f"{kind} {identity_of(name)}") if name else (kind,)
+
+
+def add(*changes: Change) -> None:
+    """List changes that were made, if the database answers. Idempotent."""
+    with suppress(DatabaseUnavailable, OutcomeUnknown):
+        change_rows.add(part for change in changes for part in additions_of(change))
+
+
+def add_fields_of_order(order: Order, *names: str, at: datetime, made_by: str | None) -> None:
+    """List that these fields of an order were changed, if the database answers. `at` is naive UTC. Idempotent."""
+    add(_change_of(order, at, CHANGED, made_by, details="; ".join(names)))
+
+
+def _change_of(order: Order, at: datetime, action: str, made_by: str | None, **more: str) -> Change:
+    order_id = order.head.order_id
+    position = listings.position_of(order_id, at)
+    return Change(
+        kind=ORDER, key=order_id, position=position, action=action, made_by=made_by, label=order.number, **more
+    )
+
+
+def find_page(
+    *,
+    limit: int,
+    cursor: str | None,
+    kind: str | None = None,
+    by: str | None = None,
+    thing_id: UUID | None = None,
+    since: datetime | None = None,
+) -> Page[Change]:
+    """Return a page of the changes that all filters accept, newest first; `since` is naive UTC."""
+
+    def keep(change: Change) -> bool:
+        return (
+            kind in (None, change.kind)
+            and (by is None or identity_of(by) == identity_of(change.made_by or ""))
+            and (since is None or change.at >= since)
+        )
+
+    now = clocks.now()
+    before = min(decode_cursor(cursor) or listings.AFTER_ALL, listings.time_of(now + CLOCKS_DIFFER))
+    first = now - timedelta(days=KEPT_DAYS)
+    after = listings.time_of(max(since or first, first))
+    scopes = [str(thing_id)] if thing_id else [_scopes_of(one, by)[-1] for one in KINDS if kind in (None, one)]
+    found = _find(scopes, after=after, before=before, wanted=limit + 1, keep=keep)
+    order = orders.find(thing_id) if thing_id else None
+    if order is not None:
+        found += [change for change in _changes_of(order) if change.position < before and keep(change)]
+        found.sort(key=attrgetter("position"), reverse=True)
+    page = found[:limit]
+    return Page(page, encode_cursor(page[-1].position) if len(found) > limit else None)
+
+
+def find_changed_orders(start: datetime, end: datetime) -> set[UUID]:
+    """Return the orders that may have changed from `start` until before `end` (naive UTC), in the last `KEPT_DAYS`."""
+    after, before = listings.time_of(start), listings.time_of(end)
+    found: set[UUID] = set()
+    while True:
+        rows = change_rows.find([ORDER], after=after, before=before, limit=ROWS_AT_ONCE)
+        found |= {row.key for row in rows}
+        if len(rows) < ROWS_AT_ONCE:
+            return found
+        before = rows[-1].position
+
+
+def _find(scopes: list[str], *, after: str, before: str, wanted: int, keep: Callable[[Change], bool]) -> list[Change]:
+    """Return the newest changes of these scopes that `keep` accepts: fewer than `wanted` only if there are no more."""
+    found: list[Change] = []
+    while True:
+        rows = change_rows.find(scopes, after=after, before=before, limit=wanted)
+        found += filter(keep, _confirm(rows))
+        if len(rows) < wanted or len(found) >= wanted:
+            return found
+        before = rows[-1].position
+
+
+def _confirm(rows: Iterable[Change]) -> Iterator[Change]:
+    """Yield the changes that were made; those of orders as the orders tell them."""
+    found = orders.find_many(row.key for row in rows if row.kind is None)
+    made = {change.position: change for order in found.values() for change in _changes_of(order)}
+    for row in rows:
+        if row.kind is not None:
+            yield row
+        elif row.position in made:
+            yield made[row.position]
+
+
+def _changes_of(order: Order) -> list[Change]:
+    """Return what was done with an order. It counts as confirmed when it was placed."""
+    made = [
+        (order.head.created_at if one.status == CONFIRMED else one.at, one.status, one.by)
+        for one in order.history
+        if one.status in LISTED_STATUSES
+    ]
+    made += [(transfer.at, transfer.kind, transfer.by) for transfer in order.transfers]
+    return [_change_of(order, at, action, made_by) for at, action, made_by in made]

@@ -1,0 +1,139 @@
+"""The lists of products with few available units, by which the report finds them among any number of others.
+
+A product is in the list `OWN` while fewer units are available than its own minimum, and in one for each of `STEPS`
+while fewer are than that. Only a change that leads below such a bound, or back, costs a statement.
+
+Invariant: every product on sale is in each list in which it belongs. It may be in others, too: the report passes it
+over, and removes it there. Two rules keep this true without a lock:
+
+- A product is listed before it has to be: when it is created, before the write by which its units fall below a bound,
+  and before its minimum is raised.
+- A removal has no effect on rows of the last two minutes. Requests are shorter, so it never hides a row that was
+  written for a change of which the remover could not know.
+"""
+
+from __future__ import annotations
+
+from datetime import timedelta
+from functools import partial
+from typing import TYPE_CHECKING
+
+from store_manager.dao import low_stock as rows
+from store_manager.dao import products
+from store_manager.dao.listings import SETTLED_S, Entry, position_of
+from store_manager.database import context
+from store_manager.models.claims import ACTIVE, DRAFT
+from store_manager.services.common import outcomes, parallel
+
+if TYPE_CHECKING:
+    from collections.abc import Iterable, Iterator, Mapping
+    from datetime import datetime
+    from uuid import UUID
+
+    from store_manager.dao.listings import BatchPart
+    from store_manager.models.products import Product
+    from store_manager.models.stocks import Stock
+
+DEFAULT_LOW = 10
+"""With fewer units available, the stock of a product without a minimum of its own is low."""
+
+OWN = "own"
+STEPS = {str(step): step for step in (1, 10, 100, 1_000)}
+"""The other lists, each with its bound. Nearly all products have fewer units than a higher one."""
+
+
+def minimum_of(low_stock_at: int | None) -> int:
+    """Return with how many available units the stock of a product is not low, by its own minimum or none."""
+    return DEFAULT_LOW if low_stock_at is None else low_stock_at
+
+
+def find_list(below: int | None) -> str | None:
+    """Return the smallest list that has all products with fewer available units, None if only that of all has them.
+
+    None stands for each product's own minimum.
+    """
+    return OWN if below is None else next((scope for scope, step in STEPS.items() if below <= step), None)
+
+
+def belongs(product: Product, scope: str, available: int) -> bool:
+    """Tell whether a product with this many available units belongs in a list; a retired one belongs in none."""
+    return product.state in (DRAFT, ACTIVE) and available < STEPS.get(scope, minimum_of(product.low_stock_at))
+
+
+def _lists_between(product: Product, fewer: int, more: int) -> list[str]:
+    """Return the lists that have a product with `fewer` available units, but not with `more`."""
+    if product.created_at is None:
+        return []  # the audit names such a row
+    return [scope for scope in (OWN, *STEPS) if belongs(product, scope, fewer) and not belongs(product, scope, more)]
+
+
+def _entry_of(product: Product) -> Entry:
+    return Entry(position_of(product.product_id, product.created_at), product.product_id)
+
+
+def additions_of_new(product: Product) -> Iterable[BatchPart]:
+    """Return the statements that list a new product, which has no units yet, for a batch.
+
+    They are dated back, so that its first count can remove it at once.
+    """
+    listed_at = product.created_at - timedelta(seconds=2 * SETTLED_S)
+    scopes = [scope for scope in (OWN, *STEPS) if belongs(product, scope, 0)]
+    return rows.additions_of(_entry_of(product), scopes, as_of=listed_at)
+
+
+def removals_of_retired(product: Product, at: datetime) -> Iterable[BatchPart]:
+    """Return the statements that remove a product from all lists for good, for a batch."""
+    return rows.removals_of(_entry_of(product), (OWN, *STEPS), as_of=at + timedelta(seconds=SETTLED_S))
+
+
+def add(product: Product, scopes: Iterable[str]) -> None:
+    """Put a product into these lists. Raises `DatabaseUnavailable`: then nothing must be done that needs it there."""
+    with outcomes.nothing_follows():
+        rows.add(_entry_of(product), scopes)
+
+
+def add_before_fall(product_id: UUID, product: Product | None, before: int, after: int) -> None:
+    """List a product whose available units are about to fall; it is read unless the caller has just read it.
+
+    Raises `DatabaseUnavailable`: then they must not fall.
+    """
+    if product is None:
+        product = products.find(product_id)
+    if product is None:
+        return
+    scopes = _lists_between(product, after, before)
+    if scopes:
+        add(product, scopes)
+
+
+def add_before_raise(product: Product, low_stock_at: int | None) -> None:
+    """List a product if its minimum is about to be raised, however many units it has. Raises `DatabaseUnavailable`."""
+    if minimum_of(low_stock_at) > minimum_of(product.low_stock_at):
+        add(product, [OWN])
+
+
+def remove_after_rise(product: Product, before: int, after: int, at: datetime) -> None:
+    """Remove a product, in the background, from the lists in which it belonged until its available units rose."""
+    scopes = _lists_between(product, before, after)
+    if scopes:
+        parallel.run_in_background(partial(rows.remove, [_entry_of(product)], scopes, known_at=at))
+
+
+def remove_outdated(found: list[Product], scope: str, at: datetime) -> None:
+    """Remove products, in the background, from a list in which they did not belong when they were read after `at`.
+
+    Nothing is done if the read may have missed a change.
+    """
+    stats = context.current().stats
+    entries = [_entry_of(product) for product in found if product.created_at is not None]
+    if entries and stats is not None and not stats.may_miss:
+        parallel.run_in_background(partial(rows.remove, entries, [scope], known_at=at))
+
+
+def find_missing(found: Iterable[Product], counted: Mapping[UUID, Stock]) -> Iterator[tuple[str, UUID]]:
+    """Yield each list that lacks one of these products, and the product; `counted` are the stocks that there are."""
+    available = {product.product_id: 0 for product in found} | {key: one.available for key, one in counted.items()}
+    for scope in (OWN, *STEPS):
+        low = [_entry_of(one) for one in found if belongs(one, scope, available[one.product_id])]
+        listed = rows.find_listed(low, scope)
+        yield from ((scope, entry.key) for entry in low if entry.key not in listed)

@@ -1,0 +1,285 @@
+"""Recovery: finishes the orders that a crash left unfinished, and cancels those that were not paid in time.
+
+It reads the intents that each call writes before it changes an order, starting at a checkpoint. Everything it does is
+idempotent, so several processes may recover at the same time. It can't conflict with a worker that was frozen and wakes
+up later: each of that worker's writes is conditioned on a version, and none is sent after its request's deadline.
+"""
+
+from __future__ import annotations
+
+import random
+import time
+from dataclasses import dataclass
+from datetime import date, timedelta
+from itertools import product
+from typing import TYPE_CHECKING
+from uuid import uuid4
+
+import structlog
+
+from store_manager.dao import listings, recovery
+from store_manager.dao import orders as order_rows
+from store_manager.dao.recovery import CHANGED, ENDING, PENDING, UNPAID
+from store_manager.database import context
+from store_manager.errors import DatabaseUnavailable, OutcomeUnknown, StoreError, VersionStale
+from store_manager.models.orders import CONFIRMED, FINAL_STATUSES, REJECTED, VOID, Order, OrderRow
+from store_manager.models.orders import PENDING as PENDING_ORDER
+from store_manager.services.access import callers
+from store_manager.services.common import clocks
+from store_manager.services.indexes import order_listings
+from store_manager.services.orders import lifecycle
+from store_manager.services.orders.intents import ADVANCING, CHANGING, PLACING
+
+if TYPE_CHECKING:
+    from collections.abc import Callable, Iterator
+    from datetime import datetime
+    from uuid import UUID
+
+INTENTS_PER_PAGE = 100
+
+MAX_UNANSWERED = 10
+"""After this many orders in a row without an answer from the database, the rest of a shard is postponed."""
+
+ORDER_TIMEOUT_S = 30.0
+
+TIDYING = "tidying"
+"""The purpose under which the last day is noted on which the listings of open orders have forgotten past days."""
+
+log = structlog.get_logger(__name__)
+
+
+@dataclass(frozen=True)
+class Limits:
+    """How long an order may stay PENDING, and how long unpaid; None is forever."""
+
+    pending: timedelta
+    unpaid: timedelta | None
+
+
+def limits_of(pending_s: float, unpaid_s: float) -> Limits:
+    """Return the limits for settings in seconds; `unpaid_s=0` is forever."""
+    return Limits(timedelta(seconds=pending_s), timedelta(seconds=unpaid_s) if unpaid_s else None)
+
+
+@dataclass(frozen=True)
+class Recovered:
+    """An order that recovery worked on, and whether it is finished."""
+
+    purpose: str
+    order_id: UUID
+    finished: bool
+
+
+def recover(limits: Limits) -> Iterator[Recovered]:
+    """Finish every order that was left unfinished, and yield each one.
+
+    An order that can't be finished now is tried again next time. If the intents of a shard can't be read, the other
+    shards are recovered first; then it raises `DatabaseUnavailable` or `OutcomeUnknown`.
+    """
+    failed: StoreError | None = None
+    for (task, until), shard in product(_plan_tasks(limits), range(listings.INTENTS.shards)):
+        try:
+            yield from _run_task(task, shard, until)
+        except (DatabaseUnavailable, OutcomeUnknown) as error:
+            failed = error
+    if failed is not None:
+        raise failed
+    _tidy_once_a_day()
+
+
+def _tidy_once_a_day() -> None:
+    today = clocks.now().date().isoformat()
+    if recovery.find_checkpoint(TIDYING, 0) != today:
+        order_listings.forget_past_days()
+        recovery.save_checkpoint(TIDYING, 0, today)
+
+
+@dataclass(frozen=True)
+class _Task:
+    """Which intents to read, how to find the unfinished ones of many orders, and how to finish an order."""
+
+    purpose: str
+    scope: str
+    find_unfinished: Callable[[list[UUID]], set[UUID]]
+    finish: Callable[[UUID], bool]
+
+
+def _plan_tasks(limits: Limits) -> list[tuple[_Task, str]]:
+    """Return the tasks in their order, each with the position up to which its intents are read."""
+    now = clocks.now()
+    pending_before = now - limits.pending
+    placing = _Task(PENDING, PLACING, find_unfinished, lambda key: finish_placing(key, pending_before=pending_before))
+    ending = _Task(ENDING, ADVANCING, find_unended, finish_ending)
+    changing = _Task(CHANGED, CHANGING, find_existing, finish_change)
+    tasks = [(task, listings.time_of(pending_before)) for task in (placing, ending, changing)]
+    if limits.unpaid is not None:
+        placed_before = now - limits.unpaid
+        unpaid = _Task(UNPAID, PLACING, find_unpaid, lambda key: expire(key, placed_before=placed_before))
+        # Not beyond `pending_before`: the checkpoint could pass an order before it is confirmed.
+        tasks.append((unpaid, listings.time_of(min(placed_before, pending_before))))
+    return tasks
+
+
+def _run_task(task: _Task, shard: int, until: str) -> Iterator[Recovered]:
+    """Finish the orders of one shard. The checkpoint stays before the first order that was postponed."""
+    checkpoint, has_postponed, unanswered = recovery.find_checkpoint(task.purpose, shard), False, 0
+    for page in _read_pages(task.scope, shard, checkpoint, until):
+        unfinished = _find_unfinished_or_all(task, list({entry.key for entry in page} - {listings.NOTHING}))
+        position = checkpoint
+        for entry in page:
+            if entry.key in unfinished:
+                unfinished.remove(entry.key)  # an order may have several intents
+                is_finished = _finish(entry.key, task.finish)
+                yield Recovered(task.purpose, entry.key, bool(is_finished))
+                has_postponed |= not is_finished
+                unanswered = unanswered + 1 if is_finished is None else 0
+            if unanswered == MAX_UNANSWERED:
+                break
+            position = position if has_postponed else entry.position
+        if position != checkpoint:
+            recovery.save_checkpoint(task.purpose, shard, checkpoint := position)
+        if unanswered == MAX_UNANSWERED:
+            return
+
+
+def _find_unfinished_or_all(task: _Task, order_ids: list[UUID]) -> set[UUID]:
+    """Return the unfinished orders; all of them, to be tried one by one, if the replicas of some can't be reached."""
+    try:
+        return task.find_unfinished(order_ids)
+    except DatabaseUnavailable:
+        return set(order_ids)
+
+
+def _read_pages(scope: str, shard: int, checkpoint: str, until: str) -> Iterator[list[listings.Entry]]:
+    since = date.fromisoformat(checkpoint[:10]) if checkpoint else date.min
+    for day in listings.list_intent_days(scope, shard, since=since):
+        after = checkpoint
+        while page := listings.list_intents(scope, (day, shard), after=after, until=until, limit=INTENTS_PER_PAGE):
+            yield page
+            after = page[-1].position
+
+
+def _finish(order_id: UUID, finish: Callable[[UUID], bool]) -> bool | None:
+    """Return whether the order is finished, None if the database did not answer."""
+    try:
+        with context.deadline(ORDER_TIMEOUT_S), callers.as_service():
+            return finish(order_id)
+    except StoreError as error:
+        log.warning("recovery_put_off", order_id=str(order_id), reason=error.message)
+        return None if isinstance(error, (DatabaseUnavailable, OutcomeUnknown)) else False
+    except Exception:  # an invalid row, which an audit will report, must not stop the recovery of other orders
+        log.exception("recovery_put_off", order_id=str(order_id))
+    return False
+
+
+def find_unfinished(order_ids: list[UUID]) -> set[UUID]:
+    """Return those of these orders that don't exist, are PENDING, or are not settled."""
+    found = order_rows.find_many(order_ids)
+    return {key for key in order_ids if key not in found or not found[key].head.settled}
+
+
+def find_unended(order_ids: list[UUID]) -> set[UUID]:
+    """Return those of these orders whose status is not final, or that are not settled."""
+    found = order_rows.find_many(order_ids)
+    return {key for key, order in found.items() if not (order.head.settled and order.head.status in FINAL_STATUSES)}
+
+
+def find_existing(order_ids: list[UUID]) -> set[UUID]:
+    """Return those of these orders that exist."""
+    return set(order_rows.find_many(order_ids))
+
+
+def find_unpaid(order_ids: list[UUID]) -> set[UUID]:
+    """Return those of these orders that are CONFIRMED, or still may be."""
+    found = order_rows.find_many(order_ids)
+    return {key for key, order in found.items() if order.head.status in (PENDING_ORDER, CONFIRMED)}
+
+
+def finish_placing(order_id: UUID, *, pending_before: datetime) -> bool:
+    """Finish an order that a call began to place; return whether it is finished.
+
+    If the order was never written, a VOID in its place keeps a late write out. If it is PENDING and older than
+    `pending_before` (naive UTC), it is rejected. The call itself may still run: the first conditional write wins.
+    """
+    order = order_rows.find(order_id, serial=True)
+    if order is None:
+        order = _build_void_order(order_id)
+        if not order_rows.insert(order):  # it was written meanwhile, by the call or by another recovery
+            return finish_placing(order_id, pending_before=pending_before)
+    head = order.head
+    if head.status == PENDING_ORDER:
+        if head.created_at >= pending_before:
+            return False
+        rejected = order_rows.change_status(order, REJECTED, at=clocks.now(), by=callers.caller_name(), settled=False)
+        if rejected is None:  # its status was changed meanwhile
+            return finish_placing(order_id, pending_before=pending_before)
+        order = rejected
+    if not order.head.settled:
+        if order.was_refused:
+            order_listings.remove(order)  # the call may have died before it did so
+        elif order.head.status == REJECTED:
+            order_listings.remove_from_statuses(order, CONFIRMED)  # where it is listed before it is confirmed
+        return lifecycle.settle(order, order.demand) or finish_placing(order_id, pending_before=pending_before)
+    return True
+
+
+def _build_void_order(order_id: UUID) -> Order:
+    now = clocks.now()
+    row = OrderRow(order_id=order_id, line=0, status=VOID, created_at=now, updated_at=now, version=1, settled=True)
+    row.change_id = uuid4()
+    return Order((row,))
+
+
+def finish_ending(order_id: UUID) -> bool:
+    """Finish an order that a call began to fulfil or cancel; return whether it is finished.
+
+    If the status was changed, the order is settled. If not, its version is moved on, so that a late write of the call
+    fails. An order that does not exist, as after the restore of an older snapshot, is finished.
+    """
+    order = order_rows.find(order_id, serial=True)
+    if order is None or order.head.status == VOID:
+        return True
+    if not order.head.settled:
+        return lifecycle.settle(order, order.demand) or finish_ending(order_id)
+    return order.head.status in FINAL_STATUSES or order_rows.fence(order) or finish_ending(order_id)
+
+
+def finish_change(order_id: UUID) -> bool:
+    """Finish an order that a call began to change without ending it; return whether it is finished.
+
+    It is settled if it was changed. Then its version is moved on, so that a late write of the call fails: a call that
+    has ended well withdraws its intent, so this one has not.
+    """
+    order = order_rows.find(order_id, serial=True)
+    if order is None or order.head.status in (VOID, PENDING_ORDER):
+        return True
+    lifecycle.finish(order)
+    return order_rows.fence(order) or finish_change(order_id)
+
+
+def expire(order_id: UUID, *, placed_before: datetime) -> bool:
+    """Cancel an unpaid order that was placed before this time (naive UTC); return whether it is finished."""
+    order = order_rows.find(order_id, serial=True)
+    if order is None or order.head.status not in (PENDING_ORDER, CONFIRMED):
+        return True
+    if order.head.status == PENDING_ORDER or order.head.created_at >= placed_before:
+        return False
+    try:
+        lifecycle.cancel(order_id, order.head.version)
+    except VersionStale:  # probably a payment: a paid order can be cancelled, but does not expire
+        return expire(order_id, placed_before=placed_before)
+    return True
+
+
+def recover_periodically(limits: Limits, interval_s: float, require_database: Callable[[], object]) -> None:
+    """Recover about every `interval_s` seconds, for as long as the process lives."""
+    while True:
+        time.sleep(interval_s * random.uniform(0.5, 1.5))  # noqa: S311 - so that processes don't all start at once
+        try:
+            require_database()
+            for one in recover(limits):
+                log.info("order_recovered", purpose=one.purpose, order_id=str(one.order_id), finished=one.finished)
+        except StoreError as error:
+            log.warning("recovery_put_off", reason=error.message)
+        except Exception:
+            log.exception("recovery_failed")

@@ -1,0 +1,1 @@
+"""Reports on sales and takings."""

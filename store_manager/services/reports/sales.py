@@ -1,0 +1,106 @@
+"""Sales reports on any range of days, made of sums (`store_manager.services.indexes.sales_sums`)."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from heapq import nsmallest
+from typing import TYPE_CHECKING
+from uuid import UUID
+
+from store_manager.dao import users
+from store_manager.errors import FieldError, RequestInvalid
+from store_manager.services.common import clocks
+from store_manager.services.indexes import sales_sums
+from store_manager.services.indexes.tallies import EPOCH, Dimension, to_money, to_time
+
+if TYPE_CHECKING:
+    from datetime import date
+    from decimal import Decimal
+    from zoneinfo import ZoneInfo
+
+    from store_manager.services.indexes.tallies import Tally
+
+
+@dataclass(frozen=True)
+class DayRange:
+    """The days from `start` to `end`, both included, of a time zone. Raises `RequestInvalid` if there are none."""
+
+    start: date
+    end: date
+    timezone: ZoneInfo
+
+    def __post_init__(self) -> None:
+        """Refuse an empty range."""
+        if self.end < self.start:
+            problem = FieldError("to", f"is before `from` ({self.start.isoformat()})")
+            raise RequestInvalid("The range is empty.", [problem])
+
+
+@dataclass(frozen=True)
+class DaySales:
+    """What was sold on a day."""
+
+    day: date
+    orders: int
+    quantity: int
+    revenue: Decimal
+
+
+@dataclass(frozen=True)
+class BestSeller:
+    """A product with the units sold and the revenue; `sku` and `name` are those of its latest order."""
+
+    product_id: UUID
+    sku: str
+    name: str
+    quantity: int
+    revenue: Decimal
+
+
+@dataclass(frozen=True)
+class Spender:
+    """A user with the number and the total of the orders; `name` is None once the user is deleted."""
+
+    user_id: UUID
+    name: str | None
+    orders: int
+    total: Decimal
+
+
+def sum_by_day(days: DayRange) -> list[DaySales]:
+    """Return what was sold on each day that has sales, the first day first.
+
+    Each report counts confirmed, paid and fulfilled orders, on the day on which they were placed.
+    """
+    found: dict[date, list[int]] = {}
+    end_of_day, totals = EPOCH, [0, 0, 0]
+    for number, (orders, units, amount, _) in sorted(_sum(Dimension.TIME, days).items()):
+        start = to_time(number)
+        if start >= end_of_day:
+            day = clocks.day_of(start, days.timezone)
+            end_of_day, totals = clocks.bounds_of_day(day, days.timezone)[1], [0, 0, 0]
+            found[day] = totals
+        totals[0] += orders
+        totals[1] += units
+        totals[2] += amount
+    return [DaySales(day, orders, units, to_money(amount)) for day, (orders, units, amount) in found.items()]
+
+
+def find_best_sellers(days: DayRange, *, limit: int) -> list[BestSeller]:
+    """Return the products with the most units sold."""
+    top = nsmallest(limit, _sum(Dimension.PRODUCT, days).items(), key=lambda item: (-item[1][1], item[1][3]))
+    return [BestSeller(UUID(key), sku, name, units, to_money(sum_)) for key, (_, units, sum_, (sku, name)) in top]
+
+
+def find_highest_spenders(days: DayRange, *, limit: int) -> list[Spender]:
+    """Return the users who spent the most."""
+    top = nsmallest(limit, _sum(Dimension.CUSTOMER, days).items(), key=lambda item: (-item[1][2], item[0]))
+    people = users.find_many(UUID(key) for key, _ in top)
+    names = {user_id.hex: user.name for user_id, user in people.items()}
+    return [Spender(UUID(key), names.get(key), orders, to_money(amount)) for key, (orders, _, amount, _) in top]
+
+
+def _sum(dimension: Dimension, days: DayRange) -> Tally:
+    start, _ = clocks.bounds_of_day(days.start, days.timezone)
+    _, end = clocks.bounds_of_day(days.end, days.timezone)
+    return sales_sums.find(dimension, start, end)

@@ -1,0 +1,103 @@
+"""Drains: move old movements from a product's stock partition to the ledger, so that a hot product stays fast.
+
+A background thread copies them to the ledger. The next batch that changes the stock also deletes them from the
+partition, so that no caller waits for the copy, and the deletion costs no extra round trip.
+"""
+
+from __future__ import annotations
+
+import time
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import suppress
+from dataclasses import dataclass
+from datetime import timedelta
+from typing import TYPE_CHECKING
+
+import structlog
+
+from store_manager.dao import stocks
+from store_manager.errors import StoreError
+from store_manager.services.common import clocks
+
+if TYPE_CHECKING:
+    from uuid import UUID
+
+    from store_manager.models.stocks import Stock
+
+MIN_MOVEMENTS = 256
+"""A product is drained once its partition has at least this many movements."""
+
+DRAIN_SIZE = 128
+"""How many movements one drain copies."""
+
+MIN_VERSIONS_BETWEEN = 64
+"""How many versions of a stock lie between two drains: half of `DRAIN_SIZE`, so that drains catch up with the sales."""
+
+MIN_AGE = timedelta(seconds=60)
+"""Only movements older than any request are drained, because a request may still look for its own operation."""
+
+PAUSE_S = 5.0
+"""How long a product is left alone when its movements are not old enough."""
+
+THREADS = 8
+
+MAX_COPIED_PRODUCTS = 1_000
+MAX_REMEMBERED_PRODUCTS = 10_000
+
+log = structlog.get_logger(__name__)
+
+
+@dataclass(frozen=True)
+class _Cooldown:
+    """No drain of a product before it has this version, nor before this time (monotonic)."""
+
+    version: int
+    end_s: float
+
+    def is_over(self, version: int) -> bool:
+        return version >= self.version and time.monotonic() >= self.end_s
+
+
+class Drains:
+    """The drains of this process."""
+
+    def __init__(self) -> None:
+        self._cooldowns: dict[UUID, _Cooldown] = {}
+        self.copied: dict[UUID, stocks.LedgerCopy] = {}
+        """By product, the movements that the next batch may delete from the stock partition."""
+        self._pool = ThreadPoolExecutor(THREADS, thread_name_prefix="stock-drain")
+
+    def consider(self, head: Stock) -> None:
+        """Start a drain if this stock, which was just changed, has many movements in its partition."""
+        copied = self.copied.get(head.product_id)
+        if copied is not None:
+            if head.drained != copied.drained:  # they were deleted
+                self.copied.pop(head.product_id, None)
+            return
+        if head.version - head.drained < MIN_MOVEMENTS:
+            return
+        cooldown = self._cooldowns.get(head.product_id)
+        if cooldown is not None and not cooldown.is_over(head.version):
+            return
+        if len(self._cooldowns) > MAX_REMEMBERED_PRODUCTS:
+            self._cooldowns.clear()
+        self._cooldowns[head.product_id] = _Cooldown(head.version + MIN_VERSIONS_BETWEEN, time.monotonic() + PAUSE_S)
+        with suppress(RuntimeError):  # no thread can be started: a later change will try again
+            self._pool.submit(self._copy, head)
+
+    def _copy(self, head: Stock) -> None:
+        before = clocks.now() - MIN_AGE
+        try:
+            movements = [row for row in stocks.list_undrained(head, limit=DRAIN_SIZE) if row.created_at < before]
+            if len(movements) < DRAIN_SIZE:
+                return
+            copied = stocks.copy_to_ledger(head, movements)
+        except StoreError:
+            return  # a later change will try again
+        except Exception:  # nobody waits for this thread, so the error would be lost
+            log.exception("copy_to_ledger_failed", product_id=str(head.product_id))
+            return
+        if len(self.copied) > MAX_COPIED_PRODUCTS:
+            self.copied.clear()  # they will be copied again
+        self.copied[head.product_id] = copied
+        self._cooldowns[head.product_id] = _Cooldown(head.version + MIN_VERSIONS_BETWEEN, 0.0)

@@ -1,0 +1,193 @@
+"""What an order does to the stock of its products: it reserves units, releases or takes them, and gives some back.
+
+There is one reservation for each product. Its id is derived from both, so that it is made only once. The same holds for
+each return.
+"""
+
+from __future__ import annotations
+
+from concurrent.futures import wait
+from dataclasses import dataclass, replace
+from datetime import timedelta
+from typing import TYPE_CHECKING
+from uuid import UUID, uuid5
+
+from store_manager.dao import stocks
+from store_manager.database import context
+from store_manager.errors import OutcomeUnknown, StoreError
+from store_manager.models.orders import INTENT_TTL_S
+from store_manager.services.common import clocks
+from store_manager.services.stock.balances import WRITERS, read_back
+from store_manager.services.stock.rules import Action, Operation, Refusal
+from store_manager.services.stock.writers import CompletedOperation, await_completion
+
+if TYPE_CHECKING:
+    from collections.abc import Iterable, Mapping
+    from datetime import datetime
+
+    from store_manager.models.handovers import Handover
+    from store_manager.models.orders import Order
+    from store_manager.models.products import Product
+
+CLOCKS_DIFFER = timedelta(days=1)
+"""How far the clock of another server may be ahead."""
+
+
+@dataclass(frozen=True)
+class ShortProduct:
+    """A product with fewer available units than requested."""
+
+    product_id: UUID
+    requested: int
+    available: int
+
+
+def operation_id_of(order_id: UUID, product_id: UUID) -> UUID:
+    """Return the id of an order's reservation of a product; it is the same in every process."""
+    return uuid5(order_id, str(product_id))
+
+
+def return_id_of(order_id: UUID, product_id: UUID, number: int) -> UUID:
+    """Return the id by which the units of a product go back into the stock with an order's transfer of this number."""
+    return uuid5(order_id, f"{product_id} {number}")
+
+
+def prefetch_stocks(demand: Mapping[UUID, int]) -> bool:
+    """Read the stocks of these products ahead for their writers; return whether there seems to be enough of each.
+
+    The answer may be outdated when the units are reserved, so no order is refused because of it.
+    """
+    try:
+        heads = WRITERS.prefetch_heads(demand)
+    except StoreError:
+        return False
+    return all(
+        product_id in heads and heads[product_id].on_hand - heads[product_id].reserved >= quantity
+        for product_id, quantity in demand.items()
+    )
+
+
+def reserve(
+    order_id: UUID,
+    demand: Mapping[UUID, int],
+    made_by: str | None = None,
+    *,
+    found: Mapping[UUID, Product] | None = None,
+) -> list[ShortProduct]:
+    """Reserve every product of an order; return the short ones. The caller then releases the other reservations.
+
+    `made_by`, here and below, is the name of who gave the order the status that the stock follows. It does not depend
+    on the process that does it, so the movement of an order that a crash left to recovery has the right name as well.
+    `found` are the products if the caller has just read them.
+    Waits for every outcome. Raises the errors of the writers, an unknown outcome first.
+    """
+    operations = _end_or_begin(order_id, Action.RESERVE, demand, made_by)
+    if found is not None:
+        operations = {key: replace(one, product=found.get(key)) for key, one in operations.items()}
+    return _list_short(_run_operations(operations), demand)
+
+
+def _list_short(completed: Mapping[UUID, CompletedOperation], demand: Mapping[UUID, int]) -> list[ShortProduct]:
+    return [
+        ShortProduct(product_id, demand[product_id], one.decision.after.available)
+        for product_id, one in completed.items()
+        if one.decision.refusal is Refusal.SHORT
+    ]
+
+
+def change(order: Order, demand: Mapping[UUID, int], made_by: str | None = None) -> list[ShortProduct]:
+    """Let an order have this many reserved units of each product, as of its version; return the short ones.
+
+    A short product keeps the units that it has. Idempotent. What an earlier version of the order asks for later on has
+    no effect.
+    """
+    order_id, version = order.head.order_id, order.head.version
+    operations = _end_or_begin(order_id, Action.CHANGE, demand, made_by)
+    completed = _run_operations({key: replace(one, order_version=version) for key, one in operations.items()})
+    return _list_short(completed, demand)
+
+
+def release(order_id: UUID, product_ids: Iterable[UUID], made_by: str | None = None) -> None:
+    """Release an order's reservations, and make one impossible that is still on its way. Idempotent."""
+    _run_operations(_end_or_begin(order_id, Action.RELEASE, dict.fromkeys(product_ids, 0), made_by))
+
+
+def fulfil(order_id: UUID, product_ids: Iterable[UUID], made_by: str | None = None) -> None:
+    """Take an order's reserved units from the stock on hand. Idempotent."""
+    _run_operations(_end_or_begin(order_id, Action.FULFIL, dict.fromkeys(product_ids, 0), made_by))
+
+
+def hand_over(order_id: UUID, transfer: Handover, remaining: Mapping[UUID, int]) -> None:
+    """Take the units of a hand-over from the stock on hand, so that of its products these units stay reserved.
+
+    Idempotent.
+    """
+    _run_operations(
+        {
+            item.product_id: Operation(
+                Action.HAND_OVER,
+                operation_id_of(order_id, item.product_id),
+                remaining[item.product_id],
+                order_id=order_id,
+                made_by=transfer.by,
+                order_version=transfer.version,
+            )
+            for item in transfer.items
+        }
+    )
+
+
+def return_items(order_id: UUID, returned: Handover) -> None:
+    """Put the units of a return that are not written off back into the stock, each product exactly once."""
+    operations = {
+        product_id: Operation(
+            Action.RETURN,
+            return_id_of(order_id, product_id, returned.number),
+            quantity,
+            order_id=order_id,
+            note=returned.note,
+            made_by=returned.by,
+        )
+        for product_id, quantity in returned.restocked.items()
+    }
+    if clocks.now() - returned.at > timedelta(seconds=INTENT_TTL_S):  # its row in the stock may have expired
+        operations = {
+            product_id: operation
+            for product_id, operation in operations.items()
+            if not _has_movement(product_id, operation.operation_id, since=returned.at - CLOCKS_DIFFER)
+        }
+    _run_operations(operations)
+
+
+def _has_movement(product_id: UUID, operation_id: UUID, *, since: datetime) -> bool:
+    """Tell whether an operation has changed a stock since this time (naive UTC)."""
+    movements = read_back(stocks.find(product_id, serial=True), since=since)
+    return any(movement.operation_id == operation_id for movement in movements)
+
+
+def _end_or_begin(
+    order_id: UUID, action: Action, quantities: Mapping[UUID, int], made_by: str | None
+) -> dict[UUID, Operation]:
+    """Return the operation by which an order's reservation of each product begins or ends."""
+    return {
+        product_id: Operation(
+            action, operation_id_of(order_id, product_id), quantity, order_id=order_id, made_by=made_by
+        )
+        for product_id, quantity in quantities.items()
+    }
+
+
+def _run_operations(operations: Mapping[UUID, Operation]) -> dict[UUID, CompletedOperation]:
+    """Do one operation on the stock of each of these products, in parallel."""
+    futures = {product_id: WRITERS.submit(product_id, operation) for product_id, operation in operations.items()}
+    wait(futures.values(), timeout=context.remaining_s())
+    completed: dict[UUID, CompletedOperation] = {}
+    errors: list[StoreError] = []
+    for product_id, future in futures.items():
+        try:
+            completed[product_id] = await_completion(future)
+        except StoreError as error:
+            errors.append(error)
+    if errors:
+        raise next((error for error in errors if isinstance(error, OutcomeUnknown)), errors[0])
+    return completed

@@ -1,0 +1,268 @@
+"""The business rules of stock: what an operation may change in a balance.
+
+Everything here is a pure function of its arguments: no I/O and no clock.
+"""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, field, replace
+from enum import StrEnum
+from typing import TYPE_CHECKING
+
+from store_manager.models.base import MAX_QUANTITY
+from store_manager.models.stocks import DONE, HELD, RELEASED, VOID
+from store_manager.models.stocks import FULFILLED as TAKEN
+from store_manager.services.common.versions import is_expected
+
+if TYPE_CHECKING:
+    from collections.abc import Iterable, Mapping
+    from uuid import UUID
+
+    from store_manager.models.products import Product
+
+
+class Action(StrEnum):
+    """What an operation does to a stock; the value is stored as the reason of its movement."""
+
+    RESERVE = "RESERVED"
+    RELEASE = "RELEASED"
+    FULFIL = "FULFILLED"
+    CHANGE = "CHANGED"
+    HAND_OVER = "HANDED_OVER"
+    RETURN = "RETURNED"
+    COUNT = "COUNTED"
+    ADJUST = "ADJUSTED"
+
+
+@dataclass(frozen=True)
+class Operation:
+    """One requested change of a product's stock.
+
+    `quantity` is the number of units to reserve or to take back, the new count, or the signed adjustment. For a
+    change or a hand-over it is how many units are reserved after it, as the order says since its version
+    `order_version`.
+    `expected_version` is the version that the stock must have, None for any. `digest` is that of a request with an
+    idempotency key. `made_by` is the name of the caller. `product` is the row if the caller has just read it.
+    """
+
+    action: Action
+    operation_id: UUID
+    quantity: int = 0
+    order_id: UUID | None = None
+    reason: str | None = None
+    note: str | None = None
+    expected_version: int | None = None
+    digest: str | None = None
+    made_by: str | None = None
+    order_version: int | None = None
+    product: Product | None = field(default=None, compare=False, repr=False)
+
+    def __post_init__(self) -> None:
+        """Refuse to reserve less than one unit: it would release units that other orders hold."""
+        if self.action is Action.RESERVE and self.quantity < 1:
+            raise ValueError(f"a reservation of {self.quantity} units")
+
+    @property
+    def is_remembered(self) -> bool:
+        """Whether a row records the operation, so that it is done only once."""
+        return self.digest is not None or self.action not in (Action.COUNT, Action.ADJUST)
+
+
+@dataclass(frozen=True)
+class Balance:
+    """The units of a stock. A stock that was never counted has version 0."""
+
+    on_hand: int = 0
+    reserved: int = 0
+    version: int = 0
+
+    @property
+    def available(self) -> int:
+        """Units that can still be sold."""
+        return self.on_hand - self.reserved
+
+
+@dataclass(frozen=True)
+class Reservation:
+    """The recorded state of an operation, how many units it holds, and which version of its order has set that."""
+
+    held: int
+    state: str
+    order_version: int | None = None
+
+
+class Refusal(StrEnum):
+    """Why an operation was refused."""
+
+    SHORT = "SHORT"
+    VOIDED = "VOIDED"
+    NOT_HELD = "NOT_HELD"
+    BELOW_RESERVED = "BELOW_RESERVED"
+    BELOW_ZERO = "BELOW_ZERO"
+    TOO_MUCH = "TOO_MUCH"
+    STALE = "STALE"
+
+
+@dataclass(frozen=True)
+class Decision:
+    """The result of one operation.
+
+    `after` is the balance after it; `changes` says whether it makes a new version of the stock. An operation without a
+    `refusal` is done, now or before. `state` and `held` are to be recorded for the operation, whose recorded state must
+    still be `previous_state`; None means that there is no record.
+    """
+
+    operation: Operation
+    after: Balance
+    refusal: Refusal | None = None
+    changes: bool = False
+    delta: int = 0
+    reserved_delta: int = 0
+    held: int = 0
+    state: str | None = None
+    previous_state: str | None = None
+
+
+def decide_all(
+    balance: Balance, operations: Iterable[Operation], reservations: Mapping[UUID, Reservation]
+) -> list[Decision]:
+    """Apply operations one after another, each to the balance that the one before has left.
+
+    A refused operation does not affect the others. One that was done before changes nothing.
+    """
+    known = dict(reservations)
+    decisions = []
+    for operation in operations:
+        reservation = known.get(operation.operation_id)
+        if reservation is not None and reservation.state == DONE:
+            decision = Decision(operation, balance)
+        else:
+            decision = decide(balance, operation, reservation)
+        if decision.state is not None:
+            known[operation.operation_id] = Reservation(decision.held, decision.state, operation.order_version)
+        balance = decision.after
+        decisions.append(decision)
+    return decisions
+
+
+def decide(balance: Balance, operation: Operation, reservation: Reservation | None) -> Decision:
+    """Apply one operation to a balance; `reservation` is what is recorded of the operation so far."""
+    if operation.expected_version is not None and not is_expected(balance.version, operation.expected_version):
+        return Decision(operation, balance, Refusal.STALE)
+    match operation.action:
+        case Action.RESERVE:
+            decision = _reserve(balance, operation, reservation)
+        case Action.RELEASE:
+            decision = _release(balance, operation, reservation)
+        case Action.FULFIL:
+            decision = _fulfil(balance, operation, reservation)
+        case Action.CHANGE:
+            decision = _change(balance, operation, reservation)
+        case Action.HAND_OVER:
+            decision = _hand_over(balance, operation, reservation)
+        case Action.RETURN:  # never refused: the order has noted the return
+            decision = _accept(balance, operation, delta=operation.quantity, state=DONE, held=operation.quantity)
+        case Action.COUNT:
+            decision = _count(balance, operation)
+        case Action.ADJUST:
+            decision = _change_on_hand(balance, operation, operation.quantity, refusal=Refusal.BELOW_ZERO)
+    return decision
+
+
+def _reserve(balance: Balance, operation: Operation, reservation: Reservation | None) -> Decision:
+    if reservation is not None:
+        has_ended = reservation.state in (RELEASED, VOID)
+        return Decision(operation, balance, Refusal.VOIDED if has_ended else None)
+    if balance.available < operation.quantity:
+        return Decision(operation, balance, Refusal.SHORT)
+    return _accept(balance, operation, reserved_delta=operation.quantity, state=HELD, held=operation.quantity)
+
+
+def _release(balance: Balance, operation: Operation, reservation: Reservation | None) -> Decision:
+    if reservation is None:
+        return _accept(balance, operation, state=VOID)  # a late write of the reservation will find this and fail
+    if reservation.state == HELD:
+        return _accept(balance, operation, reserved_delta=-reservation.held, state=RELEASED, reservation=reservation)
+    return Decision(operation, balance, Refusal.NOT_HELD if reservation.state == TAKEN else None)
+
+
+def _fulfil(balance: Balance, operation: Operation, reservation: Reservation | None) -> Decision:
+    if reservation is None or reservation.state in (RELEASED, VOID):
+        return Decision(operation, balance, Refusal.NOT_HELD)
+    if reservation.state == TAKEN:
+        return Decision(operation, balance)
+    held = reservation.held
+    return _accept(balance, operation, delta=-held, reserved_delta=-held, state=TAKEN, reservation=reservation)
+
+
+def _change(balance: Balance, operation: Operation, reservation: Reservation | None) -> Decision:
+    """Reserve more units or release some, until `quantity` are reserved.
+
+    As in a hand-over, what an earlier version of the order has said comes too late. A reservation that has ended stays
+    so; one that holds nothing has not.
+    """
+    if reservation is not None and reservation.state != HELD:
+        return Decision(operation, balance, Refusal.VOIDED)
+    if reservation is not None and (reservation.order_version or 0) >= (operation.order_version or 0):
+        return Decision(operation, balance)
+    more = operation.quantity - (reservation.held if reservation else 0)
+    if more > balance.available:
+        return Decision(operation, balance, Refusal.SHORT)
+    after = Reservation(operation.quantity, HELD) if reservation else None
+    return _accept(balance, operation, reserved_delta=more, state=HELD, held=operation.quantity, reservation=after)
+
+
+def _hand_over(balance: Balance, operation: Operation, reservation: Reservation | None) -> Decision:
+    """Take units from the stock on hand until `quantity` stay reserved.
+
+    The reservation remembers the version of its order that has said so. What an earlier one has said comes too late, so
+    a repeated or delayed hand-over changes nothing.
+    """
+    if reservation is None or reservation.state != HELD:
+        return Decision(operation, balance, Refusal.NOT_HELD)
+    delta = operation.quantity - reservation.held
+    if (reservation.order_version or 0) >= (operation.order_version or 0) or delta > 0:
+        return Decision(operation, balance)
+    after = Reservation(operation.quantity, HELD)
+    return _accept(balance, operation, delta=delta, reserved_delta=delta, state=HELD, reservation=after)
+
+
+def _count(balance: Balance, operation: Operation) -> Decision:
+    return _change_on_hand(balance, operation, operation.quantity - balance.on_hand, refusal=Refusal.BELOW_RESERVED)
+
+
+def _change_on_hand(balance: Balance, operation: Operation, delta: int, *, refusal: Refusal) -> Decision:
+    """Add units to those on hand, or refuse with `refusal` if fewer would be left than are reserved."""
+    if balance.on_hand + delta < balance.reserved:
+        return Decision(operation, balance, refusal)
+    if balance.on_hand + delta > MAX_QUANTITY:
+        return Decision(operation, balance, Refusal.TOO_MUCH)
+    return _accept(balance, operation, delta=delta, state=DONE if operation.is_remembered else None)
+
+
+def _accept(
+    balance: Balance,
+    operation: Operation,
+    *,
+    delta: int = 0,
+    reserved_delta: int = 0,
+    state: str | None = None,
+    held: int = 0,
+    reservation: Reservation | None = None,
+) -> Decision:
+    after = replace(
+        balance,
+        on_hand=balance.on_hand + delta,
+        reserved=balance.reserved + reserved_delta,
+        version=balance.version + 1,
+    )
+    return Decision(
+        operation,
+        after,
+        changes=True,
+        delta=delta,
+        reserved_delta=reserved_delta,
+        held=reservation.held if reservation else held,
+        state=state,
+        previous_state=reservation.state if reservation else None,
+    )

@@ -1,0 +1,333 @@
+"""Stock writers: one for each product in this process, which writes all waiting operations as one conditional batch.
+
+A conditional write locks its partition for several round trips, so a hot product sells faster when many sales share one
+write. Callers submit their operation and wait; a thread of the pool writes. Each batch is conditioned on the stock's
+version: when several processes compete, the one that loses reads the new balance and tries again.
+
+The balance that a batch starts from may be outdated: it is left from the last batch, or from a plain read. Then the
+batch does not apply. But an operation is only refused on a balance that was read at SERIAL.
+"""
+
+from __future__ import annotations
+
+import copy
+import math
+import threading
+import time
+from collections import deque
+from concurrent.futures import Future, ThreadPoolExecutor
+from concurrent.futures import TimeoutError as FutureTimeout
+from dataclasses import dataclass, field
+from typing import TYPE_CHECKING
+from uuid import UUID, uuid5
+
+import structlog
+
+from store_manager.dao import conditional, stocks
+from store_manager.database import context
+from store_manager.database.stats import StatementStats
+from store_manager.errors import Contended, DatabaseUnavailable, OutcomeUnknown, StoreError
+from store_manager.models.stocks import (
+    DONE,
+    HEAD,
+    MOVEMENT,
+    NO_OPERATION,
+    OPERATION,
+    VOID,
+    Stock,
+    StockMovement,
+    StockOperation,
+)
+from store_manager.services.common import clocks
+from store_manager.services.indexes import low_stock
+from store_manager.services.stock.drains import MAX_REMEMBERED_PRODUCTS, Drains
+from store_manager.services.stock.rules import Action, Balance, Decision, Operation, Reservation, decide_all
+
+if TYPE_CHECKING:
+    from collections.abc import Iterable
+    from datetime import datetime
+
+MAX_BATCH_SIZE = 32
+"""How many operations one batch contains at most."""
+
+THREADS = 64
+"""How many products this process can write at the same time."""
+
+REGROUP_PAUSE_S = 0.001
+MAX_REGROUP_PAUSES = 4
+
+MIN_BATCH_TIMEOUT_S = 2.0
+"""A batch may take this long even if its callers give up sooner: an unknown outcome costs more work later."""
+
+CHANGE_RESERVATIONS = frozenset({Action.RELEASE, Action.FULFIL, Action.CHANGE, Action.HAND_OVER})
+"""What is done to a reservation that usually exists already."""
+
+log = structlog.get_logger(__name__)
+
+
+@dataclass(frozen=True)
+class CompletedOperation:
+    """The result of an operation, and its movement if it made a new version of the stock."""
+
+    decision: Decision
+    movement: StockMovement | None
+
+
+@dataclass(frozen=True)
+class _QueuedOperation:
+    operation: Operation
+    end_s: float
+    stats: StatementStats | None
+    future: Future[CompletedOperation] = field(default_factory=Future)
+
+
+class StockWriters:
+    """The writers of this process. A product has one while operations wait."""
+
+    def __init__(self) -> None:
+        self._lock = threading.Lock()
+        self._queues: dict[UUID, deque[_QueuedOperation]] = {}
+        self._pool = ThreadPoolExecutor(THREADS, thread_name_prefix="stock-writer")
+        self._prefetched: dict[UUID, Stock] = {}
+        self._drains = Drains()
+
+    def prefetch_heads(self, product_ids: Iterable[UUID]) -> dict[UUID, Stock]:
+        """Read the balances of these products for writers that will start soon; raises as `dao.stocks.find_many`.
+
+        Products that have a writer are left out: it knows their balance.
+        """
+        heads = stocks.find_many([product_id for product_id in product_ids if product_id not in self._queues])
+        with self._lock:
+            if len(self._prefetched) > MAX_REMEMBERED_PRODUCTS:
+                self._prefetched.clear()
+            for product_id, head in heads.items():
+                known = self._prefetched.get(product_id)
+                if known is None or known.version < head.version:
+                    self._prefetched[product_id] = head
+        return heads
+
+    def submit(self, product_id: UUID, operation: Operation) -> Future[CompletedOperation]:
+        """Queue an operation for its product's writer; wait for the result with `await_completion`."""
+        terms = context.current()
+        queued = _QueuedOperation(operation, math.inf if terms.end_s is None else terms.end_s, terms.stats)
+        with self._lock:
+            queue = self._queues.get(product_id)
+            if queue is not None:
+                queue.append(queued)
+                return queued.future
+            self._queues[product_id] = deque([queued])
+        try:
+            self._pool.submit(self._run, product_id)
+        except RuntimeError as error:  # no thread can be started
+            self._fail_queue(product_id, error)
+        return queued.future
+
+    def _run(self, product_id: UUID) -> None:
+        """Write batches for a product until its queue is empty."""
+        try:
+            head = self._prefetched.pop(product_id, None)
+            # The same reading of the clock decides which operations have expired and how long the batch of the others
+            # may take. With two readings, a process that was frozen in between would gain time for operations about
+            # which recovery has decided meanwhile.
+            while batch := self._dequeue(product_id, started_s := time.monotonic()):
+                end_s = max(started_s + MIN_BATCH_TIMEOUT_S, *(queued.end_s for queued in batch))
+                if end_s == math.inf:  # a caller without a deadline
+                    end_s = started_s + conditional.MAX_RETRY_S
+                head = self._write_batch(product_id, batch, head, end_s)
+                if len(batch) > 1 or self._queues.get(product_id):
+                    self._regroup(product_id, len(batch))
+        except BaseException as error:
+            self._fail_queue(product_id, error)
+            log.exception("stock_writer_failed", product_id=str(product_id))
+
+    def _fail_queue(self, product_id: UUID, cause: BaseException) -> None:
+        """Fail every queued operation of a product; the next one starts a new writer."""
+        with self._lock:
+            queue = self._queues.pop(product_id, deque())
+        for queued in queue:
+            if queued.future.set_running_or_notify_cancel():
+                error = DatabaseUnavailable("The writer of this product's stock has failed; nothing was changed.")
+                error.__cause__ = cause
+                queued.future.set_exception(error)
+
+    def _regroup(self, product_id: UUID, answered: int) -> None:
+        """Give the callers that were just answered a moment to submit their next operation for the next batch.
+
+        Otherwise the callers of a hot product split into two groups that take turns forever: each batch contains only
+        one group, and each caller also waits for the batch of the other one.
+        """
+        queue = self._queues.get(product_id, ())
+        waiting = len(queue)
+        everybody = min(waiting + answered, MAX_BATCH_SIZE)
+        for _ in range(MAX_REGROUP_PAUSES):
+            if waiting >= everybody:
+                return
+            time.sleep(REGROUP_PAUSE_S)
+            before, waiting = waiting, len(queue)
+            if waiting == before:
+                return  # the missing callers have nothing more to submit
+
+    def _dequeue(self, product_id: UUID, now_s: float) -> list[_QueuedOperation]:
+        """Take the next batch from a product's queue; an empty one ends the writer.
+
+        Operations with the same id, such as a reservation and its release by recovery, go into different batches:
+        Cassandra refuses a batch that both inserts a row and has a condition on it.
+        """
+        batch: list[_QueuedOperation] = []
+        operation_ids: set[UUID] = set()
+        with self._lock:
+            # The pool may still run a writer whose thread could not be started; by then its queue is gone.
+            queue = self._queues.get(product_id, deque())
+            while queue and len(batch) < MAX_BATCH_SIZE and queue[0].operation.operation_id not in operation_ids:
+                queued = queue.popleft()
+                if queued.end_s > now_s and queued.future.set_running_or_notify_cancel():
+                    batch.append(queued)
+                    operation_ids.add(queued.operation.operation_id)
+            if not batch:
+                self._queues.pop(product_id, None)
+        return batch
+
+    def _write_batch(
+        self, product_id: UUID, batch: list[_QueuedOperation], head: Stock | None, end_s: float
+    ) -> Stock | None:
+        """Write a batch and answer its callers; return the new balance, None if it is not known."""
+        try:
+            stats = StatementStats()
+            with context.statements(end_s=end_s, stats=stats):
+                operations = [queued.operation for queued in batch]
+                copied = self._drains.copied.get(product_id)
+                completed, head = _commit_operations(product_id, operations, head, copied)
+        except BaseException as error:  # noqa: BLE001 - the callers must be told of any error
+            for queued in batch:
+                # Each caller adds details of its own to a StoreError; other errors can't always be copied.
+                queued.future.set_exception(copy.copy(error) if isinstance(error, StoreError) else error)
+            return None
+        if batch[0].stats is not None:  # the callers share these statements, so only one of them counts them
+            batch[0].stats.absorb(stats)
+        for queued, one in zip(batch, completed, strict=True):
+            queued.future.set_result(one)
+        if head is not None:
+            if product_id in self._prefetched:  # replace what was read before this batch
+                self._prefetched[product_id] = head
+            self._drains.consider(head)
+        return head
+
+
+def await_completion(future: Future[CompletedOperation]) -> CompletedOperation:
+    """Wait for the result of a submitted operation until the request's deadline.
+
+    Raises `Contended` if the operation was not started by then, `OutcomeUnknown` if it was, and the writer's errors.
+    """
+    try:
+        return future.result(context.remaining_s())
+    except FutureTimeout:
+        if future.cancel():
+            raise Contended("Too many requests change the stock of this product; nothing was changed.") from None
+        raise OutcomeUnknown("The database did not answer in time; the stock may have been changed.") from None
+
+
+def _commit_operations(
+    product_id: UUID, operations: list[Operation], head: Stock | None, copied: stocks.LedgerCopy | None
+) -> tuple[list[CompletedOperation], Stock | None]:
+    """Write all changes of these operations; return the result of each, and the new balance.
+
+    `head` is the balance to start from, None to read it.
+    """
+    is_serial = False  # whether to read at SERIAL
+    is_known = head is not None
+    for pause_s in conditional.attempts():
+        if not is_known:
+            head = stocks.find(product_id, serial=is_serial)
+        balance = Balance() if head is None else Balance(head.on_hand, head.reserved, head.version)
+        decisions = decide_all(balance, operations, _read_reservations(product_id, operations, is_serial=is_serial))
+        is_known = False
+        if not is_serial and any(decision.refusal for decision in decisions):
+            is_serial = True
+            continue
+        at = clocks.now()
+        changes = [_build_change(product_id, decision, at) if decision.changes else None for decision in decisions]
+        written = [change for change in changes if change is not None]
+        completed = [
+            CompletedOperation(decision, change.movement if change else None)
+            for decision, change in zip(decisions, changes, strict=True)
+        ]
+        if not written:
+            return completed, head
+        last = decisions[-1].after
+        product = next((operation.product for operation in operations if operation.product is not None), None)
+        if last.available < balance.available:
+            low_stock.add_before_fall(product_id, product, balance.available, last.available)
+        drained = 0 if head is None else head.drained
+        removed = copied if copied is not None and copied.drained == drained else None
+        after = Stock(
+            product_id=product_id,
+            kind=HEAD,
+            sequence=0,
+            operation_id=NO_OPERATION,
+            on_hand=last.on_hand,
+            reserved=last.reserved,
+            version=last.version,
+            updated_at=at,
+            drained=removed.last_version if removed else drained,
+        )
+        if stocks.commit(head, after, written, removed):
+            if product is not None and last.available > balance.available:
+                low_stock.remove_after_rise(product, balance.available, last.available, at)
+            return completed, after
+        is_serial = True
+        time.sleep(pause_s)
+    raise Contended("Other requests kept changing the stock of this product; nothing was changed.")
+
+
+def _read_reservations(product_id: UUID, operations: list[Operation], *, is_serial: bool) -> dict[UUID, Reservation]:
+    """Return what is recorded of these operations.
+
+    In the first attempt, a reservation is assumed to be new and not read. If it is not, the batch does not apply,
+    because it inserts the reservation only if it does not exist.
+    """
+    operation_ids = [
+        operation.operation_id
+        for operation in operations
+        if operation.action in CHANGE_RESERVATIONS or (is_serial and operation.is_remembered)
+    ]
+    rows = stocks.find_operations(product_id, operation_ids) if operation_ids else {}
+    return {key: Reservation(row.held, row.operation_state, row.order_version) for key, row in rows.items()}
+
+
+def _build_change(product_id: UUID, decision: Decision, at: datetime) -> stocks.StockChange:
+    """Return the rows to write for one operation: its movement, and the record of the operation if it needs one."""
+    operation = decision.operation
+    has_own_movement_id = operation.action not in (Action.COUNT, Action.ADJUST)
+    reason = operation.reason or (VOID if decision.state == VOID else operation.action.value)
+    # A reservation and its end have the same operation id, but are two movements; so are hand-overs in parts.
+    name = reason if operation.order_version is None else f"{reason} {operation.order_version}"
+    movement = StockMovement(
+        product_id=product_id,
+        kind=MOVEMENT,
+        sequence=decision.after.version,
+        operation_id=operation.operation_id,
+        movement_id=uuid5(operation.operation_id, name) if has_own_movement_id else operation.operation_id,
+        delta=decision.delta,
+        reserved_delta=decision.reserved_delta,
+        reason=reason,
+        note=operation.note,
+        order_id=operation.order_id,
+        created_at=at,
+        created_by=operation.made_by,
+    )
+    if decision.state is None:
+        return stocks.StockChange(movement)
+    record = StockOperation(
+        product_id=product_id,
+        kind=OPERATION,
+        sequence=0,
+        operation_id=operation.operation_id,
+        order_id=operation.order_id,
+        held=decision.held,
+        operation_state=decision.state,
+        changed_at=at,
+        request_digest=operation.digest,
+        done_version=decision.after.version if decision.state == DONE else None,
+        order_version=operation.order_version,
+    )
+    return stocks.StockChange(movement, record, decision.previous_state)

@@ -1,0 +1,1 @@
+"""Resources with a unique value, such as a SKU or an e-mail address."""

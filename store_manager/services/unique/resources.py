@@ -1,0 +1,512 @@
+"""Products and users: rows with values that only one row may have, such as a SKU, a barcode or an e-mail address.
+
+An active row has the claim of each of its unique values (`store_manager.services.unique.claims`). A row is created so:
+
+1. Write the row as a DRAFT, which callers do not see.
+2. Claim its values, always in the same order. The last claim commits: from here on the resource exists.
+3. Add it to the listings, and make it ACTIVE.
+
+A value is changed so:
+
+1. Write the new value as pending.
+2. Claim it. This commits the change.
+3. Replace the old value, and release its claim.
+
+After a crash, the next request that finds the last claim, or the row, does step 3. Without the last claim, a draft
+stays hidden and a pending value has no effect. A request that wants a value which such a draft has claimed completes
+the draft first. Because all drafts claim in the same order, two of them never wait for each other.
+"""
+
+from __future__ import annotations
+
+from abc import ABC, abstractmethod
+from dataclasses import dataclass
+from itertools import chain
+from textwrap import shorten
+from typing import TYPE_CHECKING, Any, ClassVar, Generic, NamedTuple, TypeVar, cast
+from uuid import UUID, uuid4
+
+from store_manager.dao import claims as claim_rows
+from store_manager.dao import conditional, listings
+from store_manager.errors import Contended, DatabaseUnavailable, KeyInUse, OutcomeUnknown
+from store_manager.models.base import StoreModel
+from store_manager.models.changes import CHANGED, CREATED, Change
+from store_manager.models.claims import ACTIVE, DRAFT, REFUSED
+from store_manager.models.exposure import changeable_columns
+from store_manager.services.access import callers
+from store_manager.services.common import clocks, outcomes
+from store_manager.services.common.idempotency_keys import IdempotencyKey, key_spent_error
+from store_manager.services.common.versions import check_version
+from store_manager.services.indexes import changes
+from store_manager.services.unique import claims
+
+if TYPE_CHECKING:
+    from collections.abc import Callable, Iterable
+    from datetime import datetime
+
+    from store_manager.errors import Conflict, NotFound
+    from store_manager.models.claims import Claim
+    from store_manager.services.indexes.search import Index, Rows
+
+RowT = TypeVar("RowT", bound=StoreModel)
+
+NOBODY = UUID(int=0)
+
+MAX_SHOWN = 80
+"""How many characters of a value the list of changes shows."""
+
+
+class ClaimKey(NamedTuple):
+    """What a claim is for: a value, in the form in which values of its kind are compared."""
+
+    kind: str
+    value: str
+
+
+@dataclass(frozen=True)
+class UniqueColumn:
+    """A column whose values are unique: no two rows have values with the same `identity`.
+
+    `pending` is the column that has a new value until it is claimed; empty if the value can't change. `title` and
+    `error` tell callers that another row has the value.
+    """
+
+    name: str
+    kind: str
+    identity: Callable[[str], str]
+    title: str
+    error: type[Conflict]
+    pending: str = ""
+
+    def key_of(self, text: str) -> ClaimKey:
+        """Return what the claim of a text is for."""
+        return ClaimKey(self.kind, self.identity(text))
+
+    def key_in(self, row: Any) -> ClaimKey | None:
+        """Return what the claim of a row's value is for, or None if it has no value."""
+        text = getattr(row, self.name)
+        return None if text is None else self.key_of(text)
+
+
+class UniqueResource(ABC, Generic[RowT]):
+    """The rows of one table, each of which has the claims of its unique values."""
+
+    noun: str
+    """What callers call a row."""
+    path: str
+    """The path of the collection in the API."""
+    model: type[RowT]
+    rows: Rows[RowT]
+    index: Index[RowT]
+    unique: tuple[UniqueColumn, ...]
+    """In the order in which a draft claims them. Servers of the previous release know only the last one."""
+    changeable: UniqueColumn
+    """The unique column that callers can change."""
+    label: ClassVar[str] = ""
+    """The column by which people name a row, where that is no personal data."""
+    ended: str
+    """The state of a row that was retired or deleted."""
+    erased: ClassVar[tuple[str, ...]] = ()
+    """The columns that a row loses when it is refused or ends, because they are about a person."""
+
+    @abstractmethod
+    def not_found_error(self, resource_id: UUID) -> NotFound:
+        """Return the error for an id without an active row."""
+
+    @abstractmethod
+    def add_to_listings(self, row: RowT) -> None:
+        """Add a row to every listing that must contain it. Idempotent."""
+
+    @abstractmethod
+    def remove_from_listings(self, row: RowT, at: datetime) -> None:
+        """Remove a row, which ended at this time, from every listing. Idempotent."""
+
+    def update(self, row: RowT, changes: dict[str, Any]) -> bool:
+        """Change a row, its words and its listings if it still has the version that was read; return whether it had."""
+        return self.change_row(row, changes, time_next_change(row))
+
+    def change_row(self, row: RowT, values: dict[str, Any], at: datetime) -> bool:
+        """Change a row and its words, with the time and the caller's name, and list the change; return as `update`."""
+        values = values | {"updated_at": at, "updated_by": callers.caller_name()}
+        if not self.index.change(row, values):
+            return False
+        # The former change, too: the process that made it may have died before it was listed.
+        former = [self.last_change_of(row)] if row.updated_by else []
+        changed = self.model(**vars(row) | values)
+        changes.add(*former, self.last_change_of(changed, details=self._compare(row, changed)))
+        return True
+
+    def last_change_of(self, row: RowT, *, details: str | None = None) -> Change:
+        """Return what the list of changes has to say of the last change of a row."""
+        action = CREATED if row.updated_at == row.created_at else CHANGED
+        return Change(
+            kind=self.noun.upper(),
+            key=self.id_of(row),
+            position=listings.position_of(self.id_of(row), row.updated_at),
+            action=action if row.state in (DRAFT, ACTIVE) else row.state,
+            made_by=row.updated_by,
+            label=getattr(row, self.label) if self.label else None,
+            details=details,
+        )
+
+    def _compare(self, before: RowT, after: RowT) -> str | None:
+        """Return which fields differ, with their values unless they are about a person; None once the row has ended."""
+        if after.state == self.ended:
+            return None
+        pairs = [(name, getattr(before, name), getattr(after, name)) for name in changeable_columns(self.model)]
+        changed = [
+            name if name in self.erased else f"{name}: {_shorten(old)} -> {_shorten(new)}"
+            for name, old, new in pairs
+            if old != new
+        ]
+        return "; ".join(changed) or None
+
+    # Creation
+
+    def create(self, values: dict[str, Any], key: IdempotencyKey | None) -> RowT:
+        """Create a resource, or return what the first call with this idempotency key created.
+
+        Raises the `error` of a unique column; with a key also `KeyReused`, `KeyInUse` and `KeySpent`.
+        """
+        if key:
+            key.recall(lambda former_id: self.rows.find(former_id, serial=True) is not None)
+        first = self.rows.find(key.resource_id, serial=True) if key else None
+        if key and first:
+            return self._resume_first_call(first, values, key)
+        draft = self._build_draft(values, key)
+        with outcomes.unknown_at(self._address_of(draft), may_have_written=False):
+            if not self.rows.insert(draft):
+                raise KeyInUse("The first call with this idempotency key is still being processed.")
+            return self._claim_and_finish(draft)
+
+    def _build_draft(self, values: dict[str, Any], key: IdempotencyKey | None) -> RowT:
+        now = clocks.now()
+        return self.model(
+            created_at=now,
+            updated_at=now,
+            updated_by=callers.caller_name(),
+            state=DRAFT,
+            version=1,
+            change_id=uuid4(),
+            request_digest=key.digest if key else None,
+            **{self._id_column: key.resource_id if key else uuid4()},
+            **values,
+        )
+
+    def _resume_first_call(self, row: RowT, values: dict[str, Any], key: IdempotencyKey) -> RowT:
+        """Return the outcome of a key's first call; finish that call if it has been unfinished for too long."""
+        key.require_same_request(row.request_digest)
+        if row.state == DRAFT:
+            key.require_lease_over(row.created_at)
+            return self._claim_and_finish(row)
+        if row.state == REFUSED:
+            # The values of the request, because a refused row may have lost its own.
+            taken = self._find_taken(self.model(**values))
+            if taken is None:
+                raise key_spent_error()
+            key.mark_replayed()
+            raise taken
+        key.mark_replayed()
+        return row
+
+    def _find_taken(self, wanted: RowT) -> Conflict | None:
+        """Return the error for the first of these values that another row has, or None."""
+        for key, column in self.claims_of(wanted).items():
+            holder_id = self.find_holder(key)
+            if holder_id is not None:
+                return self._taken_error(column, getattr(wanted, column.name), holder_id)
+        return None
+
+    def _claim_and_finish(self, draft: RowT) -> RowT:
+        with outcomes.unknown_at(self._address_of(draft)):
+            taken = self._claim_all(draft)
+            if taken is not None and self.refuse(draft):
+                raise taken
+            row = self.finish(draft)
+            if row.state == REFUSED:
+                raise Contended("The creation took too long and was abandoned; nothing was created.")
+            return row
+
+    def _claim_all(self, draft: RowT) -> Conflict | None:
+        """Claim the values of a draft, in order; return the error for the first one that belongs to another row."""
+        for key, column in self.claims_of(draft).items():
+            holder_id = self.claim(key, self.id_of(draft))
+            if holder_id != self.id_of(draft):
+                return self._taken_error(column, getattr(draft, column.name), holder_id)
+        return None
+
+    def refuse(self, draft: RowT) -> bool:
+        """Refuse a draft, and release what it has claimed; return False if the draft was finished meanwhile."""
+        held = self._find_held(draft, list(self.claims_of(draft))[:-1])
+        # A late write of its last claim may have been found, and the draft finished, by another request.
+        is_refused = self.rows.change(draft, dict.fromkeys(self.erased) | {"state": REFUSED})
+        if not is_refused and self.read(self.id_of(draft)).state != REFUSED:
+            return False
+        _release(held)
+        return True
+
+    def finish(self, draft: RowT) -> RowT:
+        """Add a draft that has its claims to the listings and make it active. Idempotent."""
+        self.add_to_listings(draft)
+        self.rows.change(draft, {"state": ACTIVE})
+        return self.read(self.id_of(draft))
+
+    # Reading
+
+    def read(self, resource_id: UUID) -> RowT:
+        """Return a row that is known to exist, at SERIAL."""
+        row = self.rows.find(resource_id, serial=True)
+        if row is None:
+            raise OutcomeUnknown("The row was written, but can't be read.")
+        return row
+
+    def find(self, resource_id: UUID) -> RowT | None:
+        """Return an active row, or None; a draft that has its claims is finished first."""
+        row = self.rows.find(resource_id)
+        if row is not None and row.state == DRAFT and self.has_claims(row):
+            row = self.finish(row)
+        return row if row is not None and row.state == ACTIVE else None
+
+    def get(self, resource_id: UUID) -> RowT:
+        """Return an active row. Raises `not_found_error`."""
+        row = self.find(resource_id)
+        if row is None:
+            raise self.not_found_error(resource_id)
+        return row
+
+    def find_by(self, *keys: ClaimKey) -> list[RowT]:
+        """Return the active rows that have one of these values, which are of one kind, in the order of the values."""
+        # Not at SERIAL: no write depends on these claims, and the search goes on while nodes are down.
+        found = claim_rows.find_many(keys[0].kind, [key.value for key in keys])
+        rows = [
+            self.find(key) for key in dict.fromkeys(found[key.value].holder_id for key in keys if key.value in found)
+        ]
+        return [row for row in rows if row is not None and not self.claims_of(row).keys().isdisjoint(keys)]
+
+    def find_many(self, resource_ids: Iterable[UUID]) -> dict[UUID, RowT]:
+        """Return those of these rows that are active, by id; a draft that has its claims is finished first."""
+        found = self.rows.find_many(resource_ids)
+        rows = {key: self.find(key) if row.state == DRAFT else row for key, row in found.items()}
+        return {key: row for key, row in rows.items() if row is not None and row.state == ACTIVE}
+
+    def find_each(self, wanted: list[list[ClaimKey]]) -> list[RowT | None]:
+        """Return for each of these lists the active row that has its first value that any row has, or None."""
+        values: dict[str, list[str]] = {}
+        for key in chain.from_iterable(wanted):
+            values.setdefault(key.kind, []).append(key.value)
+        holders = {
+            ClaimKey(kind, value): claim.holder_id
+            for kind, of_kind in values.items()
+            for value, claim in claim_rows.find_many(kind, of_kind).items()
+        }
+        rows = self.find_many(holders.values())
+
+        def find_first(keys: list[ClaimKey]) -> RowT | None:
+            named = ((key, rows.get(holders.get(key, NOBODY))) for key in keys)
+            return next((row for key, row in named if row is not None and key in self.claims_of(row)), None)
+
+        return [find_first(keys) for keys in wanted]
+
+    def find_taken(self, wanted: list[RowT]) -> list[Conflict | None]:
+        """Return for each of these rows the error for its first value that an active row has now, or None."""
+        keys = [
+            (number, key, column) for number, row in enumerate(wanted) for key, column in self.claims_of(row).items()
+        ]
+        errors: list[Conflict | None] = [None] * len(wanted)
+        for (number, _, column), holder in zip(keys, self.find_each([[key] for _, key, _ in keys]), strict=True):
+            if holder is not None and errors[number] is None:
+                errors[number] = self._taken_error(column, getattr(wanted[number], column.name), self.id_of(holder))
+        return errors
+
+    # Change
+
+    def change(self, resource_id: UUID, changes: dict[str, Any], version: int | None) -> RowT:
+        """Change an active row if it still has this version; None accepts any.
+
+        Raises `not_found_error`, `VersionStale`, and the `error` of the changeable column.
+        """
+        for _ in conditional.attempts():
+            row = self.get(resource_id)
+            check_version(row.version, version)
+            with outcomes.unknown_at(self._address_of(row), may_have_written=False):
+                is_changed = self._change(row, changes)
+            if is_changed:
+                with outcomes.unknown_at(self._address_of(row)):
+                    return self.read(resource_id)
+        raise Contended(f"Other requests keep changing this {self.noun}; nothing was changed.")
+
+    def _change(self, row: RowT, changes: dict[str, Any]) -> bool:
+        column = self.changeable
+        if column.name not in changes:
+            return self.update(row, changes)
+        text, old = changes[column.name], column.key_in(row)
+        if text is not None and column.key_of(text) != old:
+            return self._change_value(row, changes, column.key_of(text))
+        # The row has this value already, or gives its own up. Both cancel a change to another value.
+        held = self._find_held(row, [old]) if text is None else []
+        is_changed = self.update(row, changes | {column.pending: None})
+        if is_changed:
+            _release(held)
+        return is_changed
+
+    def _change_value(self, row: RowT, changes: dict[str, Any], new: ClaimKey) -> bool:
+        """Change a row with a new unique value; return False if the row was changed meanwhile."""
+        column = self.changeable
+        holder_id = self.find_holder(new)
+        if holder_id is not None and holder_id != self.id_of(row):
+            raise self._taken_error(column, changes[column.name], holder_id)
+        if not self.rows.change(row, {column.pending: changes[column.name]}):
+            return False
+        with outcomes.unknown_at(self._address_of(row)):
+            return self._claim_pending(row, changes, new)
+
+    def _claim_pending(self, row: RowT, changes: dict[str, Any], new: ClaimKey) -> bool:
+        """Claim a pending value and replace the old one; return False if the value is no longer pending."""
+        column, resource_id = self.changeable, self.id_of(row)
+        for _ in conditional.attempts():
+            # Read in each attempt: a claim is live only while its holder's row wants the value.
+            pending = self.read(resource_id)
+            if not self.wants(pending, new):
+                return False
+            holder_id = self.claim(new, resource_id)
+            if holder_id != resource_id:
+                if self.rows.change(pending, {column.pending: None}):
+                    raise self._taken_error(column, changes[column.name], holder_id)
+                continue
+            if any(getattr(pending, name) != getattr(row, name) for name in changes.keys() - {column.name}):
+                # Another request has changed one of the same fields meanwhile: keep its change, drop the new value.
+                if new in self.claims_of(pending):  # unless a third one has found the claim and finished the change
+                    message = f"The {column.title} was changed; another request changed the other fields."
+                    raise OutcomeUnknown(message)
+                if self.rows.change(pending, {column.pending: None}):
+                    return False
+                continue
+            held = self._find_held(row, [column.key_in(row)])
+            if self.update(pending, changes | {column.pending: None}):
+                _release(held)
+                return True
+        raise Contended(f"Other requests keep changing this {self.noun}.")
+
+    def finish_change(self, row: RowT) -> bool:
+        """Replace a unique value by the pending one, which is claimed; return False if the row has changed."""
+        column = self.changeable
+        held = self._find_held(row, [column.key_in(row)])
+        with callers.as_service():  # the present caller has only come across it
+            is_changed = self.update(row, {column.name: getattr(row, column.pending), column.pending: None})
+        if is_changed:
+            _release(held)
+        return is_changed
+
+    # End
+
+    def end(self, resource_id: UUID, version: int | None) -> None:
+        """End an active row: callers no longer see it, and its unique values are free again.
+
+        Raises `not_found_error`, `VersionStale`.
+        """
+        for _ in conditional.attempts():
+            row = self.get(resource_id)
+            check_version(row.version, version)
+            held = self._find_held(row, [*self.claims_of(row), self.pending_claim_of(row)])
+            at = time_next_change(row)
+            with outcomes.unknown_at(self._address_of(row), may_have_written=False):
+                is_ended = self.change_row(row, dict.fromkeys(self.erased) | {"state": self.ended}, at)
+            if is_ended:
+                self._release_and_unlist(row, held, at)
+                return
+        raise Contended(f"Other requests keep changing this {self.noun}; nothing was changed.")
+
+    def _release_and_unlist(self, row: RowT, held: list[Claim], at: datetime) -> None:
+        _release(held)
+        try:
+            self.remove_from_listings(row, at)
+        except (DatabaseUnavailable, OutcomeUnknown):
+            return  # readers skip a dead listing row
+
+    # Claims
+
+    def claims_of(self, row: RowT) -> dict[ClaimKey, UniqueColumn]:
+        """Return the claims that a row must have, in the order in which a draft acquires them."""
+        keys = {column.key_in(row): column for column in self.unique}
+        return {key: column for key, column in keys.items() if key is not None}
+
+    def pending_claim_of(self, row: RowT) -> ClaimKey | None:
+        """Return the claim that a row wants for its pending value, or None if it has no pending value."""
+        text = getattr(row, self.changeable.pending)
+        return None if text is None else self.changeable.key_of(text)
+
+    def wants(self, row: RowT, key: ClaimKey) -> bool:
+        """Tell whether a row has a value, or wants it and may still get it."""
+        return row.state in (DRAFT, ACTIVE) and (key in self.claims_of(row) or key == self.pending_claim_of(row))
+
+    def find_holder(self, key: ClaimKey) -> UUID | None:
+        """Return the id of the row that has a value or may still get it, or None."""
+        claim = claim_rows.find(*key)
+        holder = self.rows.find(claim.holder_id, serial=True) if claim else None
+        return self.id_of(holder) if holder is not None and self.wants(holder, key) else None
+
+    def claim(self, key: ClaimKey, holder_id: UUID) -> UUID:
+        """Claim a value for a holder whose row already wants it; return the id of the row that has the claim now."""
+        return claims.acquire(*key, holder_id, lambda other_id: self._is_live(other_id, key))
+
+    def _is_live(self, holder_id: UUID, key: ClaimKey) -> bool:
+        """Tell whether the holder of a claim has or wants its value; finish what the holder left undone."""
+        row = self.rows.find(holder_id, serial=True)
+        if row is None or not self.wants(row, key):
+            return False
+        if row.state == DRAFT:
+            return self._complete(row, key)
+        return key in self.claims_of(row) or self.finish_change(row) or self._is_live(holder_id, key)
+
+    def _complete(self, draft: RowT, found: ClaimKey) -> bool:
+        """Finish a draft that was found by one of its claims; return False if another row has one of its values."""
+        is_committed = found == list(self.claims_of(draft))[-1] or self.has_claims(draft)
+        if not is_committed and self._claim_all(draft) is not None and self.refuse(draft):
+            return False
+        return bool(self.finish(draft).state == ACTIVE)
+
+    def has_claims(self, draft: RowT) -> bool:
+        """Tell whether a draft has its last claim, and with it all that it needs."""
+        return claims.find_held(*list(self.claims_of(draft))[-1], self.id_of(draft)) is not None
+
+    def _find_held(self, row: RowT, keys: Iterable[ClaimKey | None]) -> list[Claim]:
+        """Return those of these claims that a row has."""
+        held = [claims.find_held(*key, self.id_of(row)) for key in keys if key is not None]
+        return [claim for claim in held if claim is not None]
+
+    def _taken_error(self, column: UniqueColumn, text: str, holder_id: UUID) -> Conflict:
+        message = f"The {column.title} {text} belongs to another {self.noun}."
+        return column.error(message, param=column.name, **{self._id_column: str(holder_id)})
+
+    @property
+    def _id_column(self) -> str:
+        return str(self.model._pk_name)  # noqa: SLF001 - cqlengine has no public way
+
+    def id_of(self, row: RowT) -> UUID:
+        """Return the id of a row."""
+        return cast("UUID", getattr(row, self._id_column))
+
+    def _address_of(self, row: RowT) -> str:
+        return f"{self.path}/{self.id_of(row)}"
+
+
+def time_next_change(row: Any) -> datetime:
+    """Return the present time, or a moment after the row's last change if a clock that is ahead recorded that one.
+
+    So what comes back to a listing is listed there with a later time than it was removed with.
+    """
+    last: datetime = row.updated_at
+    return max(clocks.now(), last + clocks.TICK)
+
+
+def _shorten(value: Any) -> str:
+    return "null" if value is None else shorten(str(value), MAX_SHOWN)
+
+
+def _release(held: Iterable[Claim]) -> None:
+    """Release claims whose holder no longer wants their values."""
+    try:
+        for claim in held:
+            claims.release(claim)
+    except (DatabaseUnavailable, OutcomeUnknown):
+        return  # the next row with this value takes over a dead claim
