@@ -24,6 +24,7 @@ from store_manager.database.sessions import Rows
 from store_manager.database.statements import STATEMENTS, Kind
 from store_manager.http.contexts import EXTENSION
 from store_manager.server import main as server
+from store_manager.services.upkeep import jobs
 from store_manager.settings import load
 
 if TYPE_CHECKING:
@@ -115,7 +116,8 @@ def create_app(settings: Settings) -> Flask:
     own = connection.get_connection()
     own.session = PlainSession(own.session, settings.cassandra_keyspace)
     plain = app.create_app(settings, cast("Database", PlainDatabase(own.session)))
-    app.start_recovery(settings, plain.extensions[EXTENSION].connector)
+    store = plain.extensions[EXTENSION]
+    jobs.start(jobs.list_jobs(settings, store.keys), store.connector.require)
     return plain
 
 

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import threading
 from contextlib import closing, suppress
 from functools import partial
 from pathlib import Path
@@ -34,9 +33,7 @@ from store_manager.http.operations import NEEDS
 from store_manager.ring import cluster_api, page
 from store_manager.services.access import roles
 from store_manager.services.access.callers import AccessKeys
-from store_manager.services.indexes import sales_sums
-from store_manager.services.orders import recovery
-from store_manager.services.upkeep import currency_check
+from store_manager.services.upkeep import currency_check, jobs
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -99,10 +96,7 @@ def create_app(settings: Settings, database: Database | None = None) -> Flask:
     spreadsheets.register(app)
     connector.start()
     if database is None:
-        start_recovery(settings, connector)
-        threading.Thread(
-            target=access_keys.read_periodically, args=(connector.require,), name="access-keys", daemon=True
-        ).start()
+        jobs.start(jobs.list_jobs(settings, access_keys), connector.require)
     return app
 
 
@@ -141,22 +135,3 @@ def require_key(settings: Settings) -> None:
                 "make the first one by `store-manager keys create NAME --role owner`",
                 setting="HTTP_HOST",
             )
-
-
-def start_recovery(settings: Settings, connector: DatabaseConnector) -> None:
-    """Run recovery, and sum up sales, in the background every `RECOVERY_INTERVAL_S`, unless that is 0."""
-    if not settings.recovery_interval_s:
-        return
-    limits = recovery.limits_of(settings.order_pending_limit_s, settings.order_unpaid_limit_s)
-    threading.Thread(
-        target=recovery.recover_periodically,
-        args=(limits, settings.recovery_interval_s, connector.require),
-        name="recovery",
-        daemon=True,
-    ).start()
-    threading.Thread(
-        target=sales_sums.make_periodically,
-        args=(settings.recovery_interval_s, connector.require),
-        name="sales-sums",
-        daemon=True,
-    ).start()

@@ -31,6 +31,7 @@ from store_manager.services.access.callers import AccessKeys, digest_of, make_se
 from store_manager.services.catalogue import products
 from store_manager.services.common import clocks
 from store_manager.services.orders import lifecycle, placing
+from store_manager.services.upkeep import jobs
 from store_manager.settings import Settings
 
 if TYPE_CHECKING:
@@ -257,6 +258,10 @@ def test_while_no_node_answers_who_was_let_in_still_is_and_nobody_waits_for_them
         keys.identify(REVOKED, KEY)
 
 
+def job_of(keys: AccessKeys) -> jobs.Job:
+    return next(job for job in jobs.list_jobs(Settings(), keys) if job.name == "access-keys")
+
+
 def test_a_key_ends_while_no_node_answers_and_a_process_that_never_read_the_keys_still_knows_none(
     read: Mock, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -267,7 +272,7 @@ def test_a_key_ends_while_no_node_answers_and_a_process_that_never_read_the_keys
     for one in (keys, unread):
         monkeypatch.setattr("time.sleep", Mock(side_effect=[None, None, KeyboardInterrupt]))
         with pytest.raises(KeyboardInterrupt):
-            one.read_periodically(lambda: None)
+            jobs.repeat(job_of(one), lambda: None)
     with pytest.raises(callers.AccessKeyNeeded):
         keys.identify(SECRETS["owner"], KEY)
     assert not unread.are_known
@@ -276,7 +281,7 @@ def test_a_key_ends_while_no_node_answers_and_a_process_that_never_read_the_keys
 def test_the_log_tells_once_that_the_keys_can_t_be_read(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr("time.sleep", Mock(side_effect=[None, None, None, KeyboardInterrupt]))
     with capture_logs() as lines, pytest.raises(KeyboardInterrupt):
-        AccessKeys(is_open=True).read_periodically(Mock(side_effect=DatabaseUnavailable("away")))
+        jobs.repeat(job_of(AccessKeys(is_open=True)), Mock(side_effect=DatabaseUnavailable("away")))
     assert [(line["event"], line["reason"]) for line in lines] == [("access_keys_not_read", "away")]
 
 

@@ -17,6 +17,9 @@ from store_manager.cli import main
 from store_manager.database.statements import Kind
 from store_manager.lab.nodes import initial_nodes
 from store_manager.models import MODELS
+from store_manager.services.access.callers import AccessKeys
+from store_manager.services.upkeep.jobs import list_jobs
+from store_manager.settings import Settings
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
@@ -203,6 +206,8 @@ def test_every_figure_is_documented_with_its_labels() -> None:
 def test_every_event_of_the_log_is_documented_and_every_documented_one_exists() -> None:
     sources = [path.read_text(encoding="utf-8") for path in (ROOT / "store_manager").rglob("*.py")]
     logged = {name for source in sources for name in re.findall(r'\blog\.[a-z]+[(,]\s*"(\w+)"', source)}
+    for job in list_jobs(Settings(), AccessKeys(is_open=True)):
+        logged |= {job.put_off_event, job.failed_event}
     rows = re.findall(r"^\| ([^|]+) \| (?:debug|info|warning|error)[ ,]", read("docs/how-to/monitor.md"), re.MULTILINE)
     assert {name for cell in rows for name in IN_CODE.findall(cell)} == logged
 

@@ -31,7 +31,7 @@ from store_manager.models.access_keys import KEY
 from store_manager.services.common import clocks
 
 if TYPE_CHECKING:
-    from collections.abc import Callable, Iterable, Iterator
+    from collections.abc import Iterable, Iterator
 
     from store_manager.models.access_keys import AccessKey
 
@@ -185,23 +185,6 @@ class AccessKeys:
             if digest not in self._keys and self._began_s < asked_s:
                 self._read()
         return self._keys.get(digest)
-
-    def read_periodically(self, require_database: Callable[[], object]) -> None:
-        """Read the keys every `REFRESH_S`, for as long as the process lives."""
-        is_logged = False
-        while True:
-            time.sleep(REFRESH_S)
-            try:
-                require_database()
-                self.read()
-            except StoreError as error:
-                if not is_logged:  # log each outage once, not each attempt
-                    log.warning("access_keys_not_read", reason=error.message)
-                is_logged = True
-            except Exception:  # without this thread, a revoked key would never end
-                log.exception("access_keys_not_read")
-            else:
-                is_logged = False
 
 
 def access_key_needed_error() -> AccessKeyNeeded:

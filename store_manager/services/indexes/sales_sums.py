@@ -26,13 +26,12 @@ from itertools import groupby
 from operator import itemgetter
 from typing import TYPE_CHECKING
 
-import structlog
 from cassandra import ConsistencyLevel
 
 from store_manager.dao import chunks, sales_sums
 from store_manager.dao.sales_sums import Place
 from store_manager.database import context
-from store_manager.errors import DatabaseUnavailable, OutcomeUnknown, ReportNotReady, StoreError
+from store_manager.errors import DatabaseUnavailable, OutcomeUnknown, ReportNotReady
 from store_manager.models.orders import SALE_STATUSES
 from store_manager.services.common import clocks, parallel
 from store_manager.services.indexes import periods, tallies
@@ -40,7 +39,7 @@ from store_manager.services.indexes.periods import Length, Period
 from store_manager.services.indexes.tallies import EPOCH, Dimension
 
 if TYPE_CHECKING:
-    from collections.abc import Callable, Iterator
+    from collections.abc import Iterator
     from datetime import date
     from typing import Self
     from uuid import UUID
@@ -64,8 +63,6 @@ LAST_S = 0.5
 
 SAFE_LEVELS = (None, ConsistencyLevel.LOCAL_QUORUM, ConsistencyLevel.QUORUM, ConsistencyLevel.ALL)
 """The read levels at which no acknowledged change is missed; None is the configured one."""
-
-log = structlog.get_logger(__name__)
 
 
 def note_change(placed_at: datetime) -> None:
@@ -298,20 +295,6 @@ def _count(order: Order, placed_at: datetime, sums: dict[Dimension, Sum]) -> Non
 
 
 # In the background
-
-
-def make_periodically(interval_s: float, require_database: Callable[[], object]) -> None:
-    """Make the sums of what has closed about every `interval_s` seconds, for as long as the process lives."""
-    done = EPOCH
-    while True:
-        time.sleep(interval_s * random.uniform(0.5, 1.5))  # noqa: S311 - so that processes don't all start at once
-        try:
-            require_database()
-            done = make_missing(since=done)
-        except StoreError as error:
-            log.warning("sales_sums_put_off", reason=error.message)
-        except Exception:
-            log.exception("sales_sums_failed")
 
 
 def make_missing(*, since: datetime = EPOCH) -> datetime:

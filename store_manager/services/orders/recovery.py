@@ -7,8 +7,6 @@ up later: each of that worker's writes is conditioned on a version, and none is 
 
 from __future__ import annotations
 
-import random
-import time
 from dataclasses import dataclass
 from datetime import date, timedelta
 from itertools import product
@@ -269,17 +267,3 @@ def expire(order_id: UUID, *, placed_before: datetime) -> bool:
     except VersionStale:  # probably a payment: a paid order can be cancelled, but does not expire
         return expire(order_id, placed_before=placed_before)
     return True
-
-
-def recover_periodically(limits: Limits, interval_s: float, require_database: Callable[[], object]) -> None:
-    """Recover about every `interval_s` seconds, for as long as the process lives."""
-    while True:
-        time.sleep(interval_s * random.uniform(0.5, 1.5))  # noqa: S311 - so that processes don't all start at once
-        try:
-            require_database()
-            for one in recover(limits):
-                log.info("order_recovered", purpose=one.purpose, order_id=str(one.order_id), finished=one.finished)
-        except StoreError as error:
-            log.warning("recovery_put_off", reason=error.message)
-        except Exception:
-            log.exception("recovery_failed")

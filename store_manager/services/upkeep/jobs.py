@@ -1,0 +1,89 @@
+"""The background jobs that every server process runs, each in a thread of its own."""
+
+from __future__ import annotations
+
+import random
+import threading
+import time
+from dataclasses import dataclass
+from functools import partial
+from typing import TYPE_CHECKING
+
+import structlog
+
+from store_manager.errors import StoreError
+from store_manager.services.access import callers
+from store_manager.services.indexes import sales_sums
+from store_manager.services.orders import recovery
+
+if TYPE_CHECKING:
+    from collections.abc import Callable
+
+    from store_manager.settings import Settings
+
+log = structlog.get_logger(__name__)
+
+
+@dataclass(frozen=True)
+class Job:
+    """Work that is repeated every `interval_s`; 0 turns it off. Several processes may run it at the same time."""
+
+    name: str
+    run: Callable[[], object]
+    interval_s: float
+    put_off_event: str
+    """The warning for a `StoreError`, which is logged once for each outage."""
+    failed_event: str
+    """The log event for any other exception."""
+    jitter: float = 0.5
+    """The share by which a pause varies, so that the processes do not all start at once."""
+
+
+def list_jobs(settings: Settings, keys: callers.AccessKeys) -> list[Job]:
+    """Return all background jobs."""
+    interval_s = settings.recovery_interval_s
+    limits = recovery.limits_of(settings.order_pending_limit_s, settings.order_unpaid_limit_s)
+    return [
+        Job("access-keys", keys.read, callers.REFRESH_S, "access_keys_not_read", "access_keys_not_read", jitter=0),
+        Job("recovery", partial(_recover, limits), interval_s, "recovery_put_off", "recovery_failed"),
+        Job("sales-sums", _SalesSums().catch_up, interval_s, "sales_sums_put_off", "sales_sums_failed"),
+    ]
+
+
+def start(jobs: list[Job], require_database: Callable[[], object]) -> None:
+    """Start the jobs that are turned on."""
+    for job in jobs:
+        if job.interval_s:
+            threading.Thread(target=repeat, args=(job, require_database), name=job.name, daemon=True).start()
+
+
+def repeat(job: Job, require_database: Callable[[], object]) -> None:
+    """Run a job for as long as the process lives. After an error, the next round tries again."""
+    is_logged = False
+    while True:
+        time.sleep(job.interval_s * random.uniform(1 - job.jitter, 1 + job.jitter))  # noqa: S311 - no secret
+        try:
+            require_database()
+            job.run()
+        except StoreError as error:
+            if not is_logged:
+                log.warning(job.put_off_event, reason=error.message)
+            is_logged = True
+        except Exception:
+            log.exception(job.failed_event)
+        else:
+            is_logged = False
+
+
+def _recover(limits: recovery.Limits) -> None:
+    for one in recovery.recover(limits):
+        log.info("order_recovered", purpose=one.purpose, order_id=str(one.order_id), finished=one.finished)
+
+
+class _SalesSums:
+    """Remembers until when this process has seen the sums of sales complete."""
+
+    _done = sales_sums.EPOCH
+
+    def catch_up(self) -> None:
+        self._done = sales_sums.make_missing(since=self._done)
