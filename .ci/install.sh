@@ -1,0 +1,48 @@
+# shellcheck shell=bash
+# Installs the programs and packages that the jobs need.
+
+install_all() {
+    say 'Installing'
+    install_for_python
+    begin_aside make --no-print-directory venv
+    install_other_programs
+    end_aside
+}
+
+install_for_python() {
+    local missing=()
+    command -v make >/dev/null || missing+=(make)
+    python3 -c 'import ensurepip, venv' 2>/dev/null || missing+=(python3 python3-venv)
+    install_packages "${missing[@]}"
+}
+
+install_other_programs() {
+    local missing=()
+    command -v npm >/dev/null || missing+=(nodejs npm)
+    command -v pgrep >/dev/null || missing+=(procps)
+    command -v curl >/dev/null || missing+=(curl)
+    command -v openssl >/dev/null || missing+=(openssl)
+    if can_install; then
+        command -v caddy >/dev/null || missing+=(caddy)
+        { command -v chromium && command -v chromedriver; } >/dev/null || missing+=(chromium chromium-driver)
+        command -v iptables >/dev/null || missing+=(iptables)
+        engine_answers || command -v dockerd >/dev/null || missing+=(docker.io)
+        command -v docker >/dev/null || missing+=(docker.io)
+        docker compose version >/dev/null 2>&1 || command -v docker-compose >/dev/null || missing+=(docker-compose)
+        command -v debootstrap >/dev/null || missing+=(debootstrap)
+        command -v ip >/dev/null || missing+=(iproute2)
+    fi
+    install_packages "${missing[@]}"
+}
+
+install_packages() { # NAMES...
+    [ $# -gt 0 ] || return 0
+    can_install || fail "this machine lacks $*, and only root on Debian can install them here"
+    echo "Installing $*"
+    apt-get update -qq
+    # Services of packages are not started: this run starts the engine that it needs, and ends it.
+    RUNLEVEL=1 DEBIAN_FRONTEND=noninteractive apt-get install -qq -y --no-install-recommends "$@" >"$work/apt.log" 2>&1 \
+        || { tail -20 "$work/apt.log"; fail 'the packages could not be installed'; }
+}
+
+can_install() { [ "$(id -u)" = 0 ] && command -v apt-get >/dev/null; }

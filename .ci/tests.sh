@@ -1,0 +1,35 @@
+# shellcheck shell=bash
+# Runs the tests and the drills.
+
+readonly lab_test=test_whoever_works_through_a_lab_sees_what_its_page_says
+readonly short_labs=('[1-where-does-my-product-live]' '[6-a-race]') # of `make drill DRILLS=labs`
+
+job_tests() {
+    archive_classes
+    run_tests embedded tests/{cluster,lab,integration,unit} "${short_labs[@]/#/tests/drills/drill_labs.py::$lab_test}"
+}
+
+job_drills() {
+    say 'The documentation as a site'
+    make --no-print-directory docs
+    say 'The drills'
+    interruptible make --no-print-directory drill
+}
+
+archive_classes() { # nodes start sooner with this archive
+    TMPDIR=$work make --no-print-directory .lab/jars/classes.jsa
+}
+
+run_tests() { # container|embedded TESTS...
+    local cassandra=$1 tee_pid status=0
+    shift
+    say "Tests, Cassandra: $cassandra"
+    exec 3> >(tee "$work/tests.log")
+    tee_pid=$!
+    interruptible make --no-print-directory test ARGS="--cassandra=$cassandra --durations=25" TESTS="$*" \
+        >&3 2>&1 3>&- || status=$?
+    exec 3>&-
+    wait "$tee_pid"
+    summary+=("Tests ($cassandra): $(grep -E '^=+ .*(passed|failed|error)' "$work/tests.log" | tail -n 1 || true)")
+    return "$status"
+}
