@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from datetime import datetime
 from decimal import Decimal
 from typing import TYPE_CHECKING, Self
@@ -10,11 +10,13 @@ from uuid import UUID
 
 import orjson
 
+from store_manager.models.order_money import read_amounts, sum_taxes
+
 if TYPE_CHECKING:
     from collections.abc import Iterable
 
-HANDED_OVER, RETURNED = "HANDED_OVER", "RETURNED"
-"""The kinds of transfers."""
+HANDED_OVER, RETURNED, GIVEN_UP = "HANDED_OVER", "RETURNED", "GIVEN_UP"
+"""The kinds of transfers. Units that are given up were paid, but never handed over."""
 
 NOTHING = (0, Decimal(0))
 """The sum of a line without transfers."""
@@ -25,6 +27,7 @@ class HandoverItem:
     """Units of one line of an order.
 
     Of units that came back, `restock` says whether they went back into the stock, `refund` what was paid back for them.
+    `taxes` are part of the refund. A refund without units has the quantity 0.
     """
 
     line: int
@@ -32,6 +35,7 @@ class HandoverItem:
     quantity: int
     restock: bool = False
     refund: Decimal = Decimal(0)
+    taxes: dict[str, Decimal] = field(default_factory=dict)
 
 
 @dataclass(frozen=True)
@@ -57,6 +61,11 @@ class Handover:
         return sum((item.refund for item in self.items), Decimal(0))
 
     @property
+    def taxes(self) -> dict[str, Decimal]:
+        """The taxes in the refund, by code."""
+        return sum_taxes(item.taxes for item in self.items)
+
+    @property
     def restocked(self) -> dict[UUID, int]:
         """The units of each product that went back into the stock."""
         units: dict[UUID, int] = {}
@@ -67,16 +76,20 @@ class Handover:
 
     def encode(self) -> str:
         """Return everything but the number as JSON."""
-        items = [[one.line, one.product_id, one.quantity, one.restock, str(one.refund)] for one in self.items]
-        return orjson.dumps([self.kind, self.version, self.at, self.by, items, self.note, self.step_key]).decode()
+        items = [  # without taxes, an item has the five members that earlier releases expect
+            [one.line, one.product_id, one.quantity, one.restock, one.refund, *([one.taxes] if one.taxes else [])]
+            for one in self.items
+        ]
+        members = [self.kind, self.version, self.at, self.by, items, self.note, self.step_key]
+        return orjson.dumps(members, default=str).decode()
 
     @classmethod
     def decode(cls, number: int, text: str) -> Self:
         """Return the transfer that was stored under this number."""
-        kind, version, at, by, rows, note, step_key = orjson.loads(text)
+        kind, version, at, by, rows, note, step_key, *_ = orjson.loads(text)
         items = (
-            HandoverItem(line, UUID(product_id), quantity, restock, Decimal(refund))
-            for line, product_id, quantity, restock, refund in rows
+            HandoverItem(line, UUID(product_id), quantity, restock, Decimal(refund), *map(read_amounts, more[:1]))
+            for line, product_id, quantity, restock, refund, *more in rows
         )
         return cls(number, kind, version, datetime.fromisoformat(at), by, tuple(items), note, step_key)
 

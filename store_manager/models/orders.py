@@ -11,8 +11,19 @@ from cassandra.cqlengine import columns
 
 from store_manager.models.base import TABLE_OPTIONS, StoreModel
 from store_manager.models.exposure import hidden, shown, writable
-from store_manager.models.handovers import HANDED_OVER, NOTHING, RETURNED, Handover, sum_by_line
+from store_manager.models.handovers import GIVEN_UP, HANDED_OVER, NOTHING, RETURNED, Handover, sum_by_line
 from store_manager.models.listings import Listing, ListingDirectory
+from store_manager.models.order_money import (
+    PAYMENT,
+    REFUND,
+    ZERO,
+    Entry,
+    LinePricing,
+    Terms,
+    read_pricing,
+    read_terms,
+    sum_taxes,
+)
 
 if TYPE_CHECKING:
     from datetime import datetime
@@ -81,7 +92,9 @@ class OrderRow(StoreModel):
 
     user_id = shown(columns.UUID(static=True), "The customer, if the sale names one")
     status = shown(columns.Text(static=True), "The present status", example=CONFIRMED)
-    order_total = shown(columns.Decimal(static=True), "Sum of the totals of all lines", name="total", example="59.98")
+    order_total = shown(
+        columns.Decimal(static=True), "What it costs, after discounts and with taxes", name="total", example="59.98"
+    )
     currency = shown(columns.Text(static=True), "ISO 4217 code of the currency", example="CAD")
     created_at = shown(columns.DateTime(static=True), "When it was placed, UTC")
     updated_at = shown(columns.DateTime(static=True), "When its status or its units last changed, UTC")
@@ -103,6 +116,12 @@ class OrderRow(StoreModel):
     """For each status, the idempotency key and digest of the request that set it."""
     transfers = hidden(columns.Map(columns.SmallInt(), columns.Text(), static=True))
     """The hand-overs in parts and the returns by their numbers, as JSON (`store_manager.models.handovers`)."""
+    terms = hidden(columns.Text(static=True))
+    """The tax rates and discounts, as JSON (`store_manager.models.order_money.Terms`)."""
+    entries = hidden(columns.Map(columns.SmallInt(), columns.Text(), static=True))
+    """The payments and refunds by their numbers, as JSON. Empty as long as the other columns imply them."""
+    card_debits = hidden(columns.Map(columns.Text(), columns.UUID(), static=True))
+    """The gift card of each debit that was attempted, by operation. Settling undoes those that no entry names."""
 
     product_id = shown(columns.UUID(), "The ordered product")
     sku = shown(columns.Text(), "Its SKU when it was ordered", example="MOUSE-7")
@@ -110,6 +129,8 @@ class OrderRow(StoreModel):
     quantity = shown(columns.BigInt(), "Number of units", example=2)
     unit_price = shown(columns.Decimal(), "Price of one unit when it was ordered", example="29.99")
     total = shown(columns.Decimal(), "`quantity` times `unit_price`", example="59.98")
+    pricing = hidden(columns.Text())
+    """The line's discount and taxes, as JSON (`store_manager.models.order_money.LinePricing`)."""
 
 
 MAX_ROWS = 300
@@ -132,6 +153,14 @@ class OrderLine(NamedTuple):
     handed_over: int
     returned: int
     refunded: Decimal
+    given_up: int
+    pricing: LinePricing
+
+    @property
+    def payable(self) -> Decimal:
+        """What the line costs, after discounts and with taxes."""
+        payable: Decimal = self.row.total if self.pricing.payable is None else self.pricing.payable
+        return payable
 
 
 @dataclass(frozen=True)
@@ -155,10 +184,10 @@ class Order:
 
     @property
     def remaining(self) -> dict[UUID, int]:
-        """The units of each product that were not handed over in parts: they are reserved until the order ends."""
+        """The units of each product that were neither handed over in parts nor given up."""
         remaining = self.demand
         for transfer in self.transfers:
-            if transfer.kind == HANDED_OVER:
+            if transfer.kind != RETURNED:
                 for item in transfer.items:
                     remaining[item.product_id] -= item.quantity
         return remaining
@@ -189,8 +218,8 @@ class Order:
 
     @property
     def returns(self) -> list[Handover]:
-        """The returns, in their order."""
-        return [transfer for transfer in self.transfers if transfer.kind == RETURNED]
+        """The transfers with a refund, in their order: returns, and units that were given up."""
+        return [transfer for transfer in self.transfers if transfer.kind != HANDED_OVER]
 
     @property
     def refunded(self) -> Decimal:
@@ -200,18 +229,81 @@ class Order:
     @property
     def present_lines(self) -> list[OrderLine]:
         """The lines that were not taken off, with what was handed over and returned."""
-        handed_over = sum_by_line(transfer for transfer in self.transfers if transfer.kind == HANDED_OVER)
-        returned = sum_by_line(self.returns)
         is_done = self.head.status == FULFILLED
-        return [
-            OrderLine(
-                row,
-                row.quantity if is_done else handed_over.get(row.line, NOTHING)[0],
-                *returned.get(row.line, NOTHING),
-            )
-            for row in self.lines
-            if row.quantity
+        if not self.head.transfers:
+            return [
+                OrderLine(row, row.quantity if is_done else 0, 0, ZERO, 0, read_pricing(row.pricing))
+                for row in self.lines
+                if row.quantity
+            ]
+        sums = [
+            sum_by_line(transfer for transfer in self.transfers if transfer.kind == kind)
+            for kind in (HANDED_OVER, RETURNED, GIVEN_UP)
         ]
+        lines = []
+        for row in self.lines:
+            (in_parts, _), (returned, refund), (given_up, more) = (one.get(row.line, NOTHING) for one in sums)
+            if row.quantity or returned:  # a return without an order has lines that sold nothing
+                handed_over = row.quantity - given_up if is_done else in_parts
+                lines.append(OrderLine(row, handed_over, returned, refund + more, given_up, read_pricing(row.pricing)))
+        return lines
+
+    @property
+    def terms(self) -> Terms:
+        """The tax rates, exemptions and discounts with which the order was priced."""
+        return read_terms(self.head.terms)
+
+    @property
+    def taxes(self) -> dict[str, Decimal]:
+        """The taxes in the total, by code."""
+        return sum_taxes(read_pricing(row.pricing).taxes for row in self.lines if row.quantity)
+
+    @property
+    def cards_sold(self) -> Decimal:
+        """The part of the total that was loaded onto gift cards."""
+        return sum((row.total for row in self.lines if read_pricing(row.pricing).card_id), ZERO)
+
+    @cached_property
+    def entries(self) -> tuple[Entry, ...]:
+        """The payments, refunds and corrections, in their order."""
+        stored = self.head.entries
+        return tuple(Entry.decode(stored[number]) for number in sorted(stored)) if stored else self._imply_entries()
+
+    def _imply_entries(self) -> tuple[Entry, ...]:
+        """Return the entries of an order that stores none: one payment of the total, and refunds by the same method.
+
+        The versions of the payment and the cancellation are not known. They count as 1 and 2, before every transfer.
+        """
+        head = self.head
+        if PAID not in head.reached:
+            return ()
+        total, method, by = head.order_total, head.payment_method, self.name_for(PAID)
+        entries = [Entry(1, PAYMENT, 1, head.reached[PAID], total, method, by, head.payment_reference, completes=True)]
+        for one in self.returns:
+            if one.refund:
+                refund = (one.version, one.at, one.refund, method, one.by)
+                entries.append(
+                    Entry(len(entries) + 1, REFUND, *refund, taxes=one.taxes, transfer=one.number, payment=1)
+                )
+        if head.status == CANCELLED and total:
+            refund = (2, head.reached[CANCELLED], total, method, self.name_for(CANCELLED))
+            entries.append(Entry(len(entries) + 1, REFUND, *refund, taxes=self.taxes, payment=1))
+        return tuple(entries)
+
+    @property
+    def paid(self) -> Decimal:
+        """The sum of the payments."""
+        return sum((entry.amount for entry in self.entries if entry.kind == PAYMENT), ZERO)
+
+    @property
+    def paid_back(self) -> Decimal:
+        """The sum of the refunds, including that of a cancellation."""
+        return sum((entry.amount for entry in self.entries if entry.kind == REFUND), ZERO)
+
+    @property
+    def due(self) -> Decimal:
+        """What the customer still has to pay."""
+        return self.head.order_total - self.paid if self.head.status in (PENDING, CONFIRMED) else ZERO
 
     @property
     def history(self) -> list[StatusChange]:

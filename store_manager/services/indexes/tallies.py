@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections import defaultdict
 from datetime import datetime
 from decimal import Decimal
 from enum import StrEnum
@@ -50,16 +51,27 @@ def to_money(amount: int) -> Decimal:
 
 
 def tally_order(order: Order, placed_at: datetime) -> dict[Dimension, Tally]:
-    """Return what an order sold, by each dimension, less what came back. An order that came back whole sold nothing."""
+    """Return what an order sold, by each dimension, less what came back. An order that came back whole sold nothing.
+
+    Taxes and gift cards are not revenue.
+    """
     head = order.head
     products: Tally = {}
-    for row, _, returned, refunded in order.present_lines:
-        units, amount = row.quantity - returned, _to_number(row.total - refunded)
+    taxes_refunded: dict[int, Decimal] = defaultdict(Decimal)
+    for transfer in order.returns:
+        for item in transfer.items:
+            taxes_refunded[item.line] += sum(item.taxes.values())
+    for line in order.present_lines:
+        if line.pricing.card_id:
+            continue
+        row = line.row
+        taxes = sum(line.pricing.taxes.values()) - taxes_refunded[row.line]
+        units, amount = row.quantity - line.returned - line.given_up, _to_number(line.payable - line.refunded - taxes)
         if units or amount:
             add(products, {row.product_id.hex: [0, units, amount, [row.sku, row.name]]})
     if not products:
         return {dimension: {} for dimension in Dimension}
-    amount = _to_number(head.order_total - order.refunded)
+    amount = sum(sold[2] for sold in products.values())
     sale = [1, sum(sold[1] for sold in products.values()), amount, None]
     for sold in products.values():
         sold[0] = 1

@@ -1,0 +1,209 @@
+"""The money of an order: its terms, the pricing of its lines, and its entries. The order's row keeps them as JSON.
+
+Default values are not stored, so a field can be added without a migration. An order without taxes, discounts or a till
+stores none of this.
+"""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, field, fields
+from datetime import datetime
+from decimal import Decimal
+from functools import lru_cache
+from typing import TYPE_CHECKING, Any, ClassVar, Self
+from uuid import UUID
+
+import orjson
+
+if TYPE_CHECKING:
+    from collections.abc import Callable, Iterable, Mapping
+
+ZERO = Decimal(0)
+
+PAYMENT, REFUND, CORRECTION = "PAYMENT", "REFUND", "CORRECTION"
+"""The kinds of entries."""
+
+
+def read_amounts(stored: Mapping[str, str]) -> dict[str, Decimal]:
+    """Return stored amounts or rates by tax code."""
+    return {code: Decimal(amount) for code, amount in stored.items()}
+
+
+def sum_taxes(parts: Iterable[Mapping[str, Decimal]]) -> dict[str, Decimal]:
+    """Add up amounts by tax code."""
+    sums: dict[str, Decimal] = {}
+    for part in parts:
+        for code, amount in part.items():
+            sums[code] = sums.get(code, ZERO) + amount
+    return sums
+
+
+@dataclass
+class Document:
+    """A value that is stored as a JSON object. Instances are shared, so `dataclasses.replace` is how one changes."""
+
+    readers: ClassVar[dict[str, Callable[[Any], Any]]] = {}
+    """How to read the fields whose types JSON does not have."""
+
+    def encode(self) -> str | None:
+        """Return the JSON, or None if every field has its default."""
+        text = orjson.dumps(self, default=_to_json, option=orjson.OPT_PASSTHROUGH_DATACLASS).decode()
+        return None if text == "{}" else text
+
+    @classmethod
+    def decode(cls, text: str) -> Self:
+        """Return the value that `encode` stored."""
+        return cls.from_json(orjson.loads(text))
+
+    @classmethod
+    def from_json(cls, stored: dict[str, Any]) -> Self:
+        """Return the value of a JSON object, without the fields that only a later release knows."""
+        known, readers = cls.__dataclass_fields__, cls.readers
+        return cls(**{key: readers[key](one) if key in readers else one for key, one in stored.items() if key in known})
+
+
+def _to_json(value: Document | Decimal) -> dict[str, Any] | str:
+    if isinstance(value, Decimal):
+        return str(value)
+    return {one.name: member for one in fields(value) if (member := getattr(value, one.name)) not in (one.default, {})}
+
+
+@dataclass
+class Discount(Document):
+    """A discount by `percent` or by `amount`, on one `line` or on the order. `applied` is what it took off."""
+
+    reason: str
+    percent: Decimal | None = None
+    amount: Decimal | None = None
+    line: int | None = None
+    applied: Decimal = ZERO
+    by: str | None = None
+
+    readers: ClassVar = {"percent": Decimal, "amount": Decimal, "applied": Decimal}
+
+
+@dataclass
+class Flag(Document):
+    """A difference between an offline sale and what the store would have accepted."""
+
+    kind: str
+    line: int | None = None
+    expected: str | None = None
+    actual: str | None = None
+
+
+@dataclass
+class Review(Document):
+    """Who cleared the flags of an order, and when (naive UTC)."""
+
+    at: datetime
+    by: str | None = None
+    note: str | None = None
+
+    readers: ClassVar = {"at": datetime.fromisoformat}
+
+
+@dataclass
+class Terms(Document):
+    """The terms on which an order was sold. Later changes of the shop or the customer don't affect them.
+
+    `rates` has the percent of each tax code. `exemption` is why the customer does not pay the taxes in `exempt_from`.
+    `received_at` is when an offline sale reached the store (naive UTC).
+    """
+
+    shop_version: int = 0
+    prices_include_tax: bool = False
+    rates: dict[str, Decimal] = field(default_factory=dict)
+    exempt_from: tuple[str, ...] = ()
+    exemption: str | None = None
+    discounts: tuple[Discount, ...] = ()
+    received_at: datetime | None = None
+    flags: tuple[Flag, ...] = ()
+    review: Review | None = None
+
+    readers: ClassVar = {
+        "rates": read_amounts,
+        "exempt_from": tuple,
+        "discounts": lambda stored: tuple(map(Discount.from_json, stored)),
+        "received_at": datetime.fromisoformat,
+        "flags": lambda stored: tuple(map(Flag.from_json, stored)),
+        "review": Review.from_json,
+    }
+
+
+@dataclass
+class LinePricing(Document):
+    """A line's share of the discounts and of each tax. `payable` is None where it is the line's total.
+
+    A line with a `card_id` sells no product: it loads that gift card.
+    """
+
+    discount: Decimal = ZERO
+    taxes: dict[str, Decimal] = field(default_factory=dict)
+    payable: Decimal | None = None
+    card_id: UUID | None = None
+
+    readers: ClassVar = {"discount": Decimal, "taxes": read_amounts, "payable": Decimal, "card_id": UUID}
+
+
+@lru_cache(maxsize=256)  # most orders of a shop have the same terms
+def read_terms(text: str | None) -> Terms:
+    """Return the terms in an order's column."""
+    return Terms.decode(text or "{}")
+
+
+@lru_cache(maxsize=4096)
+def read_pricing(text: str | None) -> LinePricing:
+    """Return the pricing in a line's column."""
+    return LinePricing.decode(text or "{}")
+
+
+@dataclass
+class Entry(Document):
+    """A payment, a refund or half of a correction. An entry never changes; `number` counts those of an order from 1.
+
+    `amount` is what counts against the order, and `amount + rounding` is what changed hands. Only a correction can be
+    negative: one entry takes a payment off its method, and the next one puts it on another. Entries of one write share
+    their `version`. `completes` marks the payment that made the order PAID. A refund has the `taxes` in its amount and
+    the number of its `transfer`, unless it is for a cancellation. `payment` is the entry that is refunded or corrected.
+    `operation` names the debit or credit of the gift card `card_id`.
+    """
+
+    number: int
+    kind: str
+    version: int = field(compare=False)
+    at: datetime
+    amount: Decimal
+    method: str | None = None
+    by: str | None = None
+    reference: str | None = None
+    completes: bool = False
+    tendered: Decimal | None = None
+    rounding: Decimal = ZERO
+    till: str | None = None
+    shift: int | None = None
+    card_id: UUID | None = None
+    operation: str | None = None
+    taxes: dict[str, Decimal] = field(default_factory=dict)
+    transfer: int | None = None
+    payment: int | None = None
+    step_key: str = field(default="", compare=False)
+
+    readers: ClassVar = {
+        "at": datetime.fromisoformat,
+        "amount": Decimal,
+        "tendered": Decimal,
+        "rounding": Decimal,
+        "card_id": UUID,
+        "taxes": read_amounts,
+    }
+
+    @property
+    def change(self) -> Decimal | None:
+        """The cash that the customer got back from what was tendered."""
+        return None if self.tendered is None else self.tendered - self.amount - self.rounding
+
+    @property
+    def collected(self) -> Decimal:
+        """The money that the shop received by this method; negative if it paid out."""
+        return -(self.amount + self.rounding) if self.kind == REFUND else self.amount + self.rounding
