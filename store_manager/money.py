@@ -1,7 +1,11 @@
 """Amounts of money: their decimal places, and the store's one rounding rule, half up."""
 
-from decimal import ROUND_HALF_UP, Decimal
+from collections.abc import Sequence
+from decimal import Decimal
+from fractions import Fraction
 from itertools import accumulate, pairwise
+
+ZERO = Decimal(0)
 
 USUAL_PLACES = 2
 _OTHER_PLACES = {
@@ -21,9 +25,37 @@ def decimal_places(currency: str) -> int:
     return _PLACES.get(currency, USUAL_PLACES)
 
 
-def round_amount(amount: Decimal, currency: str) -> Decimal:
+def minor_unit(currency: str) -> Decimal:
+    """Return the smallest amount of a currency, such as 0.01."""
+    return Decimal(1).scaleb(-decimal_places(currency))
+
+
+def round_to_step(amount: Decimal | Fraction, step: Decimal) -> Decimal:
+    """Round an amount to a multiple of `step`. Half a step is rounded away from zero."""
+    (top, bottom), (step_top, step_bottom) = amount.as_integer_ratio(), step.as_integer_ratio()
+    steps = (2 * abs(top) * step_bottom + bottom * step_top) // (2 * bottom * step_top)
+    return step * (steps if top >= 0 else -steps)
+
+
+def round_amount(amount: Decimal | Fraction, currency: str) -> Decimal:
     """Round an amount half up to the decimal places of its currency."""
-    return amount.quantize(Decimal(1).scaleb(-decimal_places(currency)), ROUND_HALF_UP)
+    return round_to_step(amount, minor_unit(currency))
+
+
+def share(amount: Decimal, weights: Sequence[Decimal | Fraction], currency: str) -> list[Decimal]:
+    """Split an amount in proportion to the weights, so that the parts add up to it.
+
+    Each part is rounded down. The minor units that are left go to the largest remainders, the earlier part first.
+    """
+    unit = minor_unit(currency)
+    units = int(amount / unit)
+    if not units:
+        return [0 * unit for _ in weights]
+    whole = sum(map(Fraction, weights))
+    parts = [divmod(units * Fraction(weight), whole) for weight in weights]
+    by_remainder = sorted(range(len(parts)), key=lambda index: -parts[index][1])
+    rounded_up = set(by_remainder[: units - sum(part for part, _ in parts)])
+    return [(part + (index in rounded_up)) * unit for index, (part, _) in enumerate(parts)]
 
 
 def line_total(unit_price: Decimal, quantity: int) -> Decimal:

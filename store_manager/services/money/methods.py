@@ -1,0 +1,15 @@
+"""Payment methods. A method is any text; the store gives a meaning to the three that are named here."""
+
+from store_manager.services.common import texts
+
+CASH, GIFT_CARD, STORE_CREDIT = "CASH", "GIFT_CARD", "STORE_CREDIT"
+
+
+def key(method: str | None) -> str:
+    """Return a method in the form in which methods are compared, which is that of SKUs. No method is empty text."""
+    return texts.identity_of(method or "")
+
+
+def is_cash(method: str | None) -> bool:
+    """Tell whether money that is paid by this method goes into the drawer of a till."""
+    return key(method) == CASH

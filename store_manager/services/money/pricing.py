@@ -1,0 +1,191 @@
+"""The arithmetic of a sale: discounts, taxes, cash rounding and refunds. These functions read and write nothing.
+
+They compute in exact fractions and round only by `store_manager.money`. The lines of a sale add up to its totals, and
+the refunds of a line add up to what was paid for it.
+"""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, field
+from fractions import Fraction
+from typing import TYPE_CHECKING, NamedTuple
+
+from store_manager.errors import FieldError, RequestInvalid
+from store_manager.money import ZERO, round_amount, round_to_step, share
+
+if TYPE_CHECKING:
+    from collections.abc import Collection, Mapping, Sequence
+    from decimal import Decimal
+
+
+@dataclass(frozen=True)
+class Line:
+    """A line to price. `taxes` has percents by tax code. `unit_price` buys `price_per` units, such as 1,000 grams."""
+
+    quantity: int
+    unit_price: Decimal
+    taxes: Mapping[str, Decimal] = field(default_factory=dict)
+    price_per: int = 1
+    discountable: bool = True
+
+
+@dataclass(frozen=True)
+class Discount:
+    """A percent or an amount off the line with the index `line`, or off all lines."""
+
+    percent: Decimal | None = None
+    amount: Decimal | None = None
+    line: int | None = None
+
+
+class PricedLine(NamedTuple):
+    """A priced line: `total` is quantity times price, and `payable` is after discounts and with taxes."""
+
+    total: Decimal
+    discount: Decimal
+    taxes: dict[str, Decimal]
+    payable: Decimal
+
+
+class Priced(NamedTuple):
+    """A priced sale, with the amount that each discount took off and the amount of each tax."""
+
+    lines: list[PricedLine]
+    discounts: list[Decimal]
+    taxes: dict[str, Decimal]
+
+    @property
+    def discount(self) -> Decimal:
+        """The sum of the discounts."""
+        return sum((line.discount for line in self.lines), ZERO)
+
+    @property
+    def total(self) -> Decimal:
+        """What the customer owes."""
+        return sum((line.payable for line in self.lines), ZERO)
+
+    @property
+    def net(self) -> Decimal:
+        """The total without taxes."""
+        return self.total - sum(self.taxes.values())
+
+
+def price(
+    lines: Sequence[Line],
+    discounts: Sequence[Discount] = (),
+    *,
+    currency: str,
+    prices_include_tax: bool = False,
+    exempt_from: Collection[str] = (),
+) -> Priced:
+    """Price a sale.
+
+    Each discount applies to what the earlier ones left, and takes at most that. Each tax is rounded once for the sale
+    and then shared among the lines. A tax in `exempt_from` is zero, and is taken off a price that includes it.
+    """
+    zero = round_amount(ZERO, currency)
+    totals = [round_amount(Fraction(line.unit_price) * line.quantity / line.price_per, currency) for line in lines]
+    amounts, taken = totals, []
+    for discount in discounts:
+        parts = _share_discount(discount, lines, amounts, currency)
+        amounts = [amount - part for amount, part in zip(amounts, parts, strict=True)]
+        taken.append(sum(parts, zero))
+
+    codes = dict.fromkeys(code for line in lines for code in line.taxes)
+    shares = {code: _share_tax(code, lines, amounts, currency, included=prices_include_tax) for code in codes}
+    priced = []
+    for index, (line, total, amount) in enumerate(zip(lines, totals, amounts, strict=True)):
+        taxes = {code: zero if code in exempt_from else shares[code][index] for code in line.taxes}
+        included = sum(shares[code][index] for code in line.taxes) if prices_include_tax else zero
+        # A line of one cent may have got the odd cent of two included taxes.
+        payable = max(amount - included + sum(taxes.values()), zero)
+        priced.append(PricedLine(total, total - amount, taxes, payable))
+    return Priced(priced, taken, {code: zero if code in exempt_from else sum(shares[code], zero) for code in codes})
+
+
+def _share_discount(discount: Discount, lines: Sequence[Line], amounts: list[Decimal], currency: str) -> list[Decimal]:
+    weights = [
+        amounts[index] if line.discountable and discount.line in (None, index) else ZERO
+        for index, line in enumerate(lines)
+    ]
+    base = sum(weights, ZERO)
+    wanted = discount.amount or round_amount(Fraction(base) * Fraction(discount.percent or 0) / 100, currency)
+    return share(min(wanted, base), weights, currency)
+
+
+def _share_tax(
+    code: str, lines: Sequence[Line], amounts: list[Decimal], currency: str, *, included: bool
+) -> list[Decimal]:
+    exact = []
+    for line, amount in zip(lines, amounts, strict=True):
+        amount_percent = 100 + (sum(line.taxes.values()) if included else 0)
+        exact.append(Fraction(amount) * Fraction(line.taxes.get(code, 0)) / Fraction(amount_percent))
+    return share(round_amount(sum(exact, Fraction()), currency), exact, currency)
+
+
+class Refund(NamedTuple):
+    """An amount to pay back, and the taxes that it contains."""
+
+    amount: Decimal
+    taxes: dict[str, Decimal]
+
+
+def refund_units(
+    payable: Decimal,
+    taxes: Mapping[str, Decimal],
+    quantity: int,
+    *,
+    before: int,
+    now: int,
+    currency: str,
+    prices_include_tax: bool = False,
+) -> Refund:
+    """Return the refund for `now` units of a priced line, after `before` units have come back.
+
+    The refund is the increase of the rounded share of all returned units. So any sequence of returns ends at exactly
+    `payable`, and at exactly each tax.
+    """
+
+    def increase(whole: Decimal) -> Decimal:
+        each = Fraction(whole) / quantity
+        return round_amount(each * (before + now), currency) - round_amount(each * before, currency)
+
+    refunded = {code: increase(tax) for code, tax in taxes.items()}
+    if prices_include_tax:
+        return Refund(increase(payable), refunded)
+    return Refund(increase(payable - sum(taxes.values())) + sum(refunded.values()), refunded)
+
+
+def scale_refund(refund: Refund, amount: Decimal, currency: str) -> Refund:
+    """Return a refund of a smaller amount, with its taxes reduced in proportion."""
+    if amount == refund.amount:
+        return refund
+    ratio = Fraction(amount) / Fraction(refund.amount)
+    return Refund(amount, {code: round_amount(Fraction(tax) * ratio, currency) for code, tax in refund.taxes.items()})
+
+
+class Cash(NamedTuple):
+    """A cash payment. What was tendered, less `change`, is `amount` plus `rounding`."""
+
+    amount: Decimal
+    rounding: Decimal
+    change: Decimal
+
+
+def pay_cash(due: Decimal, tendered: Decimal, step: Decimal | None, *, param: str = "tendered") -> Cash:
+    """Return what tendered cash pays. Only a payment that clears the debt is rounded to `step`.
+
+    Raises `RequestInvalid` for the field `param` if a partial payment is not a multiple of `step`.
+    """
+    collected = round_to_step(due, step) if step else due
+    if tendered >= collected:
+        return Cash(due, collected - due, tendered - collected)
+    if step and tendered % step:
+        message = f"must be at least {collected}, or a multiple of {step}"
+        raise RequestInvalid("1 field is not valid", [FieldError(param, message)])
+    return Cash(tendered, 0 * due, 0 * due)
+
+
+def cash_out(refunded_before: Decimal, refund: Decimal, step: Decimal | None) -> Decimal:
+    """Return the cash to hand out for a refund. All cash refunds of an order together are rounded once."""
+    return round_to_step(refunded_before + refund, step) - round_to_step(refunded_before, step) if step else refund
