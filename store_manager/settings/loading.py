@@ -3,31 +3,33 @@
 from __future__ import annotations
 
 import os
+import sys
 from pathlib import Path
 from typing import TYPE_CHECKING
+
+from decouple import Config
 
 from store_manager.errors import SettingError
 from store_manager.settings import names
 from store_manager.settings.declarations import SETTINGS, Settings
-from store_manager.settings.env_files import read_env_file
+from store_manager.settings.env_files import EnvFile
 from store_manager.settings.values import format_value
 
 if TYPE_CHECKING:
-    from collections.abc import Mapping
-
     from store_manager.settings.declarations import Setting
 
 
 def load(directory: Path | None = None, **defaults: str) -> Settings:
     """Return the settings of the environment, else of `.env` in `directory`, else `defaults`, else the declared ones.
 
-    `directory` is the working directory by default. Raises SettingError, which names the setting that is wrong, or the
-    variable that looks like a setting and is none.
+    `directory` is the working directory by default. Raises SettingError, which names the setting that is wrong. A name
+    or line that only looks like a setting gets a warning on standard error: logging is not configured yet.
     """
-    file = read_env_file((directory or Path.cwd()) / ".env", names.LIKE_A_SETTING, names.SECRETS)
-    names.require_known(os.environ, file)
-    values = {**file, **os.environ}
-    texts = {one: _read(one, values) or defaults.get(one.attribute, "") for one in SETTINGS}
+    file = EnvFile((directory or Path.cwd()) / ".env")
+    for warning in (*file.warnings, *names.describe_unknown(os.environ, file.data)):
+        sys.stderr.write(f"Warning: {warning}\n")
+    config = Config(file)
+    texts = {one: _read(one, config) or defaults.get(one.attribute, "") for one in SETTINGS}
     return Settings(**{one.attribute: one.parse(text) for one, text in texts.items()})
 
 
@@ -36,10 +38,10 @@ def to_environment(settings: Settings) -> dict[str, str]:
     return {one.name: format_value(getattr(settings, one.attribute)) for one in SETTINGS}
 
 
-def _read(setting: Setting, values: Mapping[str, str]) -> str:
+def _read(setting: Setting, config: Config) -> str:
     """Return the text of a setting; that of a secret may be in a file of its own, which is how containers get it."""
-    text = values.get(setting.name, "").strip()
-    path = values.get(setting.file_name, "").strip() if setting.secret else ""
+    text: str = config(setting.name, default="").strip()
+    path = config(setting.file_name, default="").strip() if setting.secret else ""
     if not path:
         return text
     if text:

@@ -1,4 +1,4 @@
-"""Finds variables that are named like a setting but are none, so that a misspelt setting is not ignored."""
+"""Finds variables that are named like a setting but are none, so that a misspelt setting gets a warning."""
 
 from __future__ import annotations
 
@@ -6,11 +6,10 @@ import re
 from difflib import SequenceMatcher
 from typing import TYPE_CHECKING
 
-from store_manager.errors import SettingError
 from store_manager.settings.declarations import SETTINGS
 
 if TYPE_CHECKING:
-    from collections.abc import Mapping
+    from collections.abc import Iterator, Mapping
 
 SECRETS = frozenset(one.name for one in SETTINGS if one.secret)
 NAMES = frozenset(one.name for one in SETTINGS) | {one.file_name for one in SETTINGS if one.secret}
@@ -22,27 +21,28 @@ LIKE_A_SETTING = re.compile(rf"\b(?:{'|'.join(sorted(FAMILIES))})_[A-Z_]+\b")
 _OF_OTHERS = re.compile(r"HTTP_PROXY|\w+_IMAGE|\w+_SERVICE_(HOST|PORT)(_\w+)?|\w+_PORT_\d+_(TCP|UDP|SCTP)(_\w+)?")
 """What proxies, compose files and Kubernetes call their variables; the latter are named after its services."""
 
-MISSPELT = 0.8
+MISSPELT = 0.82
 """From which similarity on two words are the same one, misspelt."""
 
 
-def require_known(environment: Mapping[str, str], file: Mapping[str, str]) -> None:
-    """Raise SettingError for a variable that is meant to be a setting, with the name that it should have.
+def describe_unknown(environment: Mapping[str, str], file: Mapping[str, str]) -> Iterator[str]:
+    """Yield a warning for each variable that looks like a setting and is not one.
 
-    The `.env` file is the store's own, so each name in it that begins like a setting has to be one. The environment
-    belongs to other programs, too: there only a misspelt name is refused, and only while the right one is not set.
+    In the `.env` file, that is every name that begins like a setting. The environment has many variables of other
+    programs, so only a misspelt name counts there, and only while the right one is not set.
     """
     for name in _find_unknown(file):
         meant, similarity = _find_meant(name)
-        if _family_of(name) in FAMILIES or similarity >= MISSPELT:
-            raise SettingError(f"{name} in the file .env is no setting: {meant} is. Correct or remove it", setting=name)
+        warning = f"{name} in the file .env is not a setting of the store, and is ignored."
+        if similarity >= MISSPELT:
+            yield f"{warning} Did you mean {meant}?"
+        elif _family_of(name) in FAMILIES:
+            yield warning
     for name in _find_unknown(environment):
         if _family_of(name) in FAMILIES:
             meant, similarity = _find_meant(name)
             if similarity >= MISSPELT and meant not in environment:
-                raise SettingError(
-                    f"{name} in the environment is no setting: {meant} is. Correct it, or set {meant} too", setting=name
-                )
+                yield f"{name} in the environment is not a setting of the store, and is ignored. Did you mean {meant}?"
 
 
 def _find_unknown(values: Mapping[str, str]) -> list[str]:

@@ -15,7 +15,7 @@ from store_manager.cli import main
 from store_manager.cli.settings import settings as command
 from store_manager.errors import SettingError
 from store_manager.server import main as server
-from store_manager.settings import SETTINGS, Settings, load
+from store_manager.settings import SETTINGS, Settings, load, to_environment
 from store_manager.settings.reference import describe_as_env, describe_as_markdown
 from store_manager.settings.replication import replication_warnings
 
@@ -91,10 +91,10 @@ def test_every_character_of_a_password_counts_unless_it_is_in_quotes(tmp_path: P
     "line",
     ["CASSANDRA_KEYSPACE: shop", "CASSANDRA_KEYSPACE shop", "set CASSANDRA_KEYSPACE=shop", "- CASSANDRA_KEYSPACE=shop"],
 )
-def test_a_line_that_names_a_setting_without_setting_it_is_refused_by_its_number(tmp_path: Path, line: str) -> None:
+def test_a_line_that_names_a_setting_without_setting_it_gets_a_warning(tmp_path, capsys, line):
     (tmp_path / ".env").write_text(f"# ours\n{line}\n", encoding="utf-8")
-    with pytest.raises(SettingError, match=r"Line 2 of .*\.env does not set CASSANDRA_KEYSPACE: write it as "):
-        load(tmp_path)
+    assert load(tmp_path) == Settings()
+    assert f"Line 2 of {tmp_path}/.env does not set CASSANDRA_KEYSPACE: write it as " in capsys.readouterr().err
 
 
 @pytest.mark.parametrize(
@@ -109,28 +109,40 @@ def test_a_line_that_names_a_setting_without_setting_it_is_refused_by_its_number
         ("HTTP_TLS_KEY_FILE", "HTTP_TLS_KEY"),
     ],
 )
-def test_a_misspelt_setting_is_refused_with_the_name_that_was_meant(
-    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, written: str, meant: str
-) -> None:
+def test_a_misspelt_setting_gets_a_warning_with_the_right_name(tmp_path, monkeypatch, capsys, written, meant):
     monkeypatch.setenv(written, "shop")
-    with pytest.raises(SettingError, match=f"{written} in the environment is no setting: {meant} is"):
-        load(tmp_path)
-    monkeypatch.delenv(written)
     (tmp_path / ".env").write_text(f"{written}=shop\n", encoding="utf-8")
-    with pytest.raises(SettingError, match=f"{written} in the file .env is no setting: {meant} is"):
-        load(tmp_path)
+    assert load(tmp_path) == Settings()
+    assert capsys.readouterr().err.splitlines() == [
+        f"Warning: {written} in the {place} is not a setting of the store, and is ignored. Did you mean {meant}?"
+        for place in ("file .env", "environment")
+    ]
 
 
-@pytest.mark.parametrize("name", ["CASANDRA_HOSTS", "CASSANDRA-HOSTS", "CASSANDRA_SEEDS", "HTTP_TIMEOUT"])
-def test_in_a_file_of_its_own_every_name_that_begins_like_a_setting_has_to_be_one(tmp_path: Path, name: str) -> None:
+@pytest.mark.parametrize("name", ["CASANDRA_HOSTS", "CASSANDRA-HOSTS"])
+def test_a_misspelt_first_word_in_the_file_gets_a_warning(tmp_path, capsys, name):
     (tmp_path / ".env").write_text(f"{name}=10.0.0.1\n", encoding="utf-8")
-    with pytest.raises(SettingError, match=f"{name} in the file .env is no setting"):
-        load(tmp_path)
+    load(tmp_path)
+    assert "Did you mean CASSANDRA_HOSTS?" in capsys.readouterr().err
 
 
-def test_variables_that_other_programs_and_platforms_set_are_left_to_them(
-    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
+@pytest.mark.parametrize("name", ["MAX_HEAP_SIZE", "CASSANDRA_CLUSTER_NAME", "CASSANDRA_SEEDS"])
+def test_a_file_shared_with_cassandra_works_and_gets_no_useless_advice(tmp_path, capsys, name):
+    (tmp_path / ".env").write_text(f"{name}=1\nHTTP_PORT=5001\n", encoding="utf-8")
+    assert load(tmp_path) == Settings(http_port=5001)
+    warning = f"Warning: {name} in the file .env is not a setting of the store, and is ignored.\n"
+    assert capsys.readouterr() == ("", warning)
+
+
+def test_python_decouple_reads_every_setting(tmp_path, monkeypatch):
+    chosen = Settings(http_port=5001, cassandra_username="store", cassandra_password="secret")
+    values = to_environment(chosen)
+    monkeypatch.setattr("decouple.Config.get", lambda _self, name, default: values.pop(name, default))
+    assert load(tmp_path) == chosen
+    assert not values
+
+
+def test_variables_that_other_programs_and_platforms_set_are_left_to_them(tmp_path, monkeypatch, capsys):
     of_others = """
         HTTP_PROXY http_proxy HTTPS_PORT CASSANDRA_HOME CASSANDRA_CONF CASSANDRA_SEEDS CASSANDRA_DC LOG_DIR LOG_FILE
         CASSANDRA_SERVICE_HOST CASSANDRA_SERVICE_PORT_CQL CASSANDRA_PORT_9042_TCP CASSANDRA_PORT_9042_TCP_ADDR STORE_ID
@@ -141,6 +153,7 @@ def test_variables_that_other_programs_and_platforms_set_are_left_to_them(
     monkeypatch.setenv("CASSANDRA_HOST", "10.0.0.1")  # set for another program, beside the store's own
     monkeypatch.setenv("CASSANDRA_HOSTS", "10.0.0.2")
     assert load(tmp_path) == Settings(cassandra_hosts=("10.0.0.2",))
+    assert not capsys.readouterr().err
 
 
 def test_an_empty_value_is_the_default(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
