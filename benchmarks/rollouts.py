@@ -244,6 +244,7 @@ def _create_newer_source(directory: Path) -> Path:
     """Write the source of version N+1, and return its directory."""
     target = directory / "newer"
     shutil.copytree(PACKAGE, target / "store_manager", ignore=shutil.ignore_patterns("__pycache__"))
+    shutil.copytree(PACKAGE.parent / "migrations", target / "migrations")
     products, models = (target / "store_manager" / "models" / name for name in ("products.py", "__init__.py"))
     _edit(products, NEXT_COLUMN, NEW_COLUMN + NEXT_COLUMN)
     products.write_text(products.read_text(encoding="utf-8") + NEW_TABLE, encoding="utf-8")

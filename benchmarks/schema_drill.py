@@ -39,7 +39,8 @@ from benchmarks.concurrent_syncs import (
 from store_manager import logs
 from store_manager.database.connections import open_database
 from store_manager.errors import StoreError
-from store_manager.schema.syncs import SyncOptions, describe_progress, sync
+from store_manager.schema.runner import SyncOptions
+from store_manager.schema.syncs import describe_progress, sync
 from store_manager.settings import Settings
 
 if TYPE_CHECKING:
@@ -47,7 +48,7 @@ if TYPE_CHECKING:
 
     from benchmarks.concurrent_syncs import SyncProcess
     from store_manager.lab.clusters import Cluster
-    from store_manager.schema.syncs import SyncProgress
+    from store_manager.schema.runner import SyncProgress
 
 RUN_DIRECTORY = harness.LAB / "schema-drill"
 LEASE_S = 10.0

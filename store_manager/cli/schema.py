@@ -20,12 +20,12 @@ from store_manager import logs
 from store_manager.cli import checking
 from store_manager.database.connections import open_database
 from store_manager.schema import locks, migrations, own_tables
-from store_manager.schema.backfills import BackfillProgress
 from store_manager.schema.comparisons import plan
 from store_manager.schema.errors import ConfirmationMissing
 from store_manager.schema.own_tables import Checkpoints
+from store_manager.schema.runner import BackfillProgress, SyncOptions
 from store_manager.schema.steps import Plan
-from store_manager.schema.syncs import SyncOptions, SyncResult, describe_progress, sync
+from store_manager.schema.syncs import SyncResult, describe_progress, sync
 from store_manager.settings import load
 
 if TYPE_CHECKING:
@@ -34,8 +34,8 @@ if TYPE_CHECKING:
     from store_manager.database.connections import Database
     from store_manager.schema.migrations import Migration
     from store_manager.schema.own_tables import SchemaEvent
+    from store_manager.schema.runner import SyncProgress
     from store_manager.schema.steps import Step
-    from store_manager.schema.syncs import SyncProgress
     from store_manager.settings import Settings
 
 PRINT_EVERY_S = 10.0
@@ -50,7 +50,7 @@ migrations_option = click.option(
     "--migrations",
     "directory",
     type=click.Path(exists=True, file_okay=False, path_type=Path),
-    help="Directory with the migrations, instead of SCHEMA_MIGRATIONS.",
+    help="Directory with your own migrations, instead of SCHEMA_MIGRATIONS.",
 )
 
 

@@ -21,6 +21,7 @@ from store_manager.dao import conditional
 from store_manager.database.statements import Statement
 from store_manager.errors import OutcomeUnknown
 from store_manager.schema.errors import TRANSIENT_ERRORS, MigrationFailed, MigrationInvalid
+from store_manager.schema.runner import BackfillProgress
 from store_manager.tokens import FIRST_TOKEN, RING_SIZE
 
 if TYPE_CHECKING:
@@ -29,7 +30,7 @@ if TYPE_CHECKING:
     from store_manager.database.connections import Database
     from store_manager.database.sessions import Rows
     from store_manager.schema.own_tables import Checkpoints
-    from store_manager.schema.syncs import StepRunner
+    from store_manager.schema.runner import StepRunner
 
 PAGE_ROWS = 500
 
@@ -102,25 +103,6 @@ def change(table: str, key: Mapping[str, Any], values: Mapping[str, Any], *, ver
 def create(table: str, values: Mapping[str, Any]) -> Create:
     """Create a row of a table that only conditional writes change; a row that exists stays as it is."""
     return Create(table, values)
-
-
-@dataclass(frozen=True)
-class BackfillProgress:
-    """How far a back-fill is: `done` of its `parts`."""
-
-    migration: str
-    backfill: str
-    done: int
-    parts: int
-    rows: int
-    rows_per_s: float
-
-    def __str__(self) -> str:
-        """Return it as one line."""
-        return (
-            f"{self.migration}: {self.backfill}: {self.done / self.parts:.0%}, {self.rows:,} rows, "
-            f"{self.rows_per_s:,.0f} rows/s"
-        )
 
 
 VALUE = r"%\((\w+)\)s"

@@ -1,5 +1,6 @@
 """Migrations: which files there are, which of them are pending, and how one is run.
 
+The packaged migrations always run, and run first. An operator's own have numbers of their own, from 0001.
 `store_manager.schema.moves` has what a migration may do; `store_manager.schema.syncs` decides when it is run.
 """
 
@@ -27,12 +28,13 @@ from store_manager.schema.own_tables import (
     HistoryEntry,
     SchemaMigration,
 )
+from store_manager.schema.packaged import PACKAGED
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterable, Mapping
 
     from store_manager.database.connections import Database
-    from store_manager.schema.syncs import StepRunner
+    from store_manager.schema.runner import StepRunner
     from store_manager.settings import Settings
 
 FOLDER = "migrations"
@@ -70,35 +72,22 @@ class Migration:
 
 
 def find_directory(settings: Settings, chosen: Path | None = None) -> Path:
-    """Return the directory of the migrations: the chosen one, the one of the settings, `migrations/`, or the store's.
+    """Return the directory of the operator's migrations: the chosen one, the setting's, `migrations/`, or the store's.
 
-    `migrations/` is in the working directory. The store's own are in the installed package or, in a checkout, beside
-    it. Raises SettingError if there is no directory of the chosen name, or if `migrations/` lacks one of the store's.
+    `migrations/` is in the working directory. The store's is in the installed package or, in a checkout, beside it.
+    Raises SettingError if there is no directory of the chosen name.
     """
     if chosen is None and settings.schema_migrations:
         chosen = Path(settings.schema_migrations)
     if chosen is None:
-        return _find_default_directory()
+        here = Path.cwd() / FOLDER
+        return here if here.is_dir() else _store_directory()
     if chosen.is_dir():
         return chosen
     raise SettingError(
         f"There is no directory {chosen} with migrations: correct SCHEMA_MIGRATIONS or --migrations",
         setting="SCHEMA_MIGRATIONS",
     )
-
-
-def _find_default_directory() -> Path:
-    here, store = Path.cwd() / FOLDER, _store_directory()
-    if not here.is_dir():
-        return store
-    missing = sorted({path.name for path in store.glob("[0-9]*.py")} - {path.name for path in here.glob("*.py")})
-    if missing:
-        raise SettingError(
-            f"{here} lacks {', '.join(missing)}, which this version of the store needs: copy them from {store}, or set "
-            "SCHEMA_MIGRATIONS to that directory",
-            setting="SCHEMA_MIGRATIONS",
-        )
-    return here
 
 
 def _store_directory() -> Path:
@@ -110,12 +99,29 @@ def _store_directory() -> Path:
 def find_writable_directory(settings: Settings, chosen: Path | None = None) -> Path:
     """Return the directory for a new migration, as `find_directory` does, but never that of an installed package.
 
-    Instead of it `migrations/` is made in the working directory, with the same files, because they stay pending there.
+    `migrations/` is created in the working directory instead, with the operator's files that the package contains.
     """
     found = find_directory(settings, chosen)
     if found.parent != Path(store_manager.__file__).parent:
         return found
-    return Path(shutil.copytree(found, Path.cwd() / FOLDER))
+    packaged = shutil.ignore_patterns("__pycache__", *(f"{name}.py" for name in PACKAGED))
+    return Path(shutil.copytree(found, Path.cwd() / FOLDER, ignore=packaged))
+
+
+def read_all(settings: Settings, chosen: Path | None = None) -> list[Migration]:
+    """Return the packaged migrations, then the operator's own; raises as `find_directory` and `read_migrations` do.
+
+    The operator's directory may contain unchanged copies of packaged migrations, which earlier versions required.
+    """
+    packaged = {name: _read(_store_directory() / f"{name}.py") for name in PACKAGED}
+    directory = find_directory(settings, chosen)
+    found = read_migrations(directory)
+    for migration in found:
+        if migration.name in packaged and migration.checksum != packaged[migration.name].checksum:
+            raise MigrationInvalid(
+                f"{directory / migration.name}.py differs from the store's migration of that name: remove or rename it"
+            )
+    return [*packaged.values(), *(migration for migration in found if migration.name not in packaged)]
 
 
 def read_migrations(directory: Path) -> list[Migration]:
@@ -123,6 +129,8 @@ def read_migrations(directory: Path) -> list[Migration]:
     paths = sorted(path for path in directory.glob("*.py") if path.name != "__init__.py")
     numbers: dict[str, str] = {}
     for path in paths:
+        if path.stem in PACKAGED:
+            continue
         named = _NAME.fullmatch(path.stem)
         if named is None:
             raise MigrationInvalid(f"{path} has no valid name: it needs four digits, then _ and a title in lower case")
@@ -133,7 +141,10 @@ def read_migrations(directory: Path) -> list[Migration]:
 
 
 def _read(path: Path) -> Migration:
-    source = path.read_bytes()
+    try:
+        source = path.read_bytes()
+    except OSError as error:
+        raise MigrationInvalid(f"{path} can't be read ({error.strerror}): restore the file") from error
     spec = importlib.util.spec_from_file_location(f"_migration_{path.stem}", path)
     if spec is None or spec.loader is None:
         raise MigrationInvalid(f"{path} can't be read as Python")
@@ -150,12 +161,15 @@ def _read(path: Path) -> Migration:
 
 
 def write_skeleton(directory: Path, title: str) -> Path:
-    """Write a migration without content, with the next number, and return its path."""
+    """Write a migration without content, with the operator's next number, and return its path."""
     slug = re.sub(r"[^a-z0-9]+", "_", title.lower()).strip("_")
     if not slug:
         raise MigrationInvalid("The title of a migration needs letters or digits")
-    numbers = [int(named[1]) for path in directory.glob("*.py") if (named := _NAME.fullmatch(path.stem))]
+    own = {path.stem for path in directory.glob("*.py")}.difference(PACKAGED)
+    numbers = [int(named[1]) for name in own if (named := _NAME.fullmatch(name))]
     path = directory / f"{max(numbers, default=0) + 1:04}_{slug}.py"
+    if path.stem in PACKAGED:
+        raise MigrationInvalid(f"The store has a migration {path.name}: choose another title")
     path.write_text(_SKELETON.format(title=title.strip().rstrip(".")).replace("0000", path.stem), encoding="utf-8")
     return path
 
@@ -164,7 +178,7 @@ def choose_pending(migrations: Iterable[Migration], recorded: Mapping[str, Schem
     """Return the migrations that still have to run, in order; `recorded` are those that the keyspace has seen, by name.
 
     Raises MigrationChanged if the file of one that has ended is missing or was changed, MigrationInvalid if a pending
-    one has a lower number than one that has ended.
+    migration of the operator has a lower number than one of the operator's that has ended.
     """
     files = {migration.name: migration for migration in migrations}
     ended = {name: record for name, record in recorded.items() if record.has_ended}
@@ -176,23 +190,26 @@ def choose_pending(migrations: Iterable[Migration], recorded: Mapping[str, Schem
     if wrong:
         raise MigrationChanged(
             f"Applied migrations have changed ({'; '.join(wrong)}), so nothing was run: restore the files, and put "
-            "further changes into a new migration",
+            "further changes into a new migration. SCHEMA_MIGRATIONS names the directory of your own. After a "
+            "rollback to an older version of the store, start the service without a sync",
             migrations=wrong,
         )
-    pending = [migration for name, migration in sorted(files.items()) if name not in ended]
-    if pending and ended and pending[0].name < max(ended):
-        raise MigrationInvalid(
-            f"{pending[0].name}.py comes before {max(ended)}.py, which was already applied: give it a higher number"
-        )
+    pending = [migration for name, migration in files.items() if name not in ended]
+    last_own = max(ended.keys() - PACKAGED, default="")
+    for migration in pending:
+        if migration.name not in PACKAGED and migration.name < last_own:
+            raise MigrationInvalid(
+                f"{migration.name}.py comes before {last_own}.py, which was already applied: give it a higher number"
+            )
     return pending
 
 
 def find_pending(database: Database, settings: Settings, chosen: Path | None = None) -> list[Migration]:
     """Return the migrations that a sync would run, in order; none if the keyspace is empty.
 
-    Raises as `choose_pending`, `read_migrations` and `find_directory` do.
+    Raises as `choose_pending` and `read_all` do.
     """
-    migrations = read_migrations(find_directory(settings, chosen))
+    migrations = read_all(settings, chosen)
     if own_tables.is_keyspace_empty(database):
         return []
     return choose_pending(migrations, own_tables.find_migrations(database))

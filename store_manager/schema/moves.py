@@ -27,7 +27,7 @@ if TYPE_CHECKING:
 
     from store_manager.schema.backfills import Decide
     from store_manager.schema.own_tables import Checkpoints
-    from store_manager.schema.syncs import StepRunner
+    from store_manager.schema.runner import StepRunner
 
 __all__ = [
     "Change",

@@ -6,33 +6,25 @@ one statement. After any interruption, the next sync compares again and continue
 
 from __future__ import annotations
 
-import re
-from contextlib import contextmanager
-from dataclasses import dataclass, field
-from typing import TYPE_CHECKING, Any, TypeAlias
+from dataclasses import dataclass
+from typing import TYPE_CHECKING
 
-from cassandra import RequestValidationException
-from cassandra.protocol import SyntaxException
-
-from store_manager.database.failures import DRIVER_ERRORS
 from store_manager.models import MODELS
 from store_manager.schema import locks, migrations, own_tables
 from store_manager.schema.agreements import refresh_schema, require_agreement, require_nodes
 from store_manager.schema.comparisons import create_keyspace, plan
-from store_manager.schema.errors import SchemaRefused, SchemaStepFailed, StepRefused
-from store_manager.schema.own_tables import APPLIED, FAILED, OWN_MODELS, STEP, HistoryEntry
+from store_manager.schema.errors import SchemaRefused
+from store_manager.schema.own_tables import OWN_MODELS
 from store_manager.schema.recorded_ddl import table_ddl
+from store_manager.schema.runner import StepRunner, SyncOptions, SyncProgress, send
 from store_manager.schema.steps import Step
 from store_manager.schema.tables import add_table_id, declared_tables
 
 if TYPE_CHECKING:
-    from collections.abc import Callable, Collection, Iterator
-    from pathlib import Path
+    from collections.abc import Callable, Collection
 
     from store_manager.database.connections import Database
     from store_manager.models import StoreModel
-    from store_manager.schema.backfills import BackfillProgress
-    from store_manager.schema.locks import Lease
     from store_manager.schema.migrations import Migration
     from store_manager.schema.steps import Plan
     from store_manager.settings import Settings
@@ -40,32 +32,10 @@ if TYPE_CHECKING:
 PURPOSE = "schema sync"
 """For what the lock is held, as others see it."""
 
-SyncProgress: TypeAlias = "Step | BackfillProgress | str"
-"""A step that is about to run, how far a back-fill is, or a sentence."""
-
-_REFUSALS = (RequestValidationException, SyntaxException)
-_CREATED_TABLE = re.compile(r"CREATE TABLE IF NOT EXISTS \w+\.\"?(\w+)")
-
 
 def describe_progress(progress: SyncProgress) -> str:
     """Return the progress of a sync as one line."""
     return progress.what if isinstance(progress, Step) else str(progress)
-
-
-@dataclass(frozen=True)
-class SyncOptions:
-    """The options of `schema sync`.
-
-    `allow` names what may be destroyed, `confirmed` what migrations ask to confirm, `without` the addresses of nodes
-    that are known to be gone. `wait_s` limits the wait for the lock, `rows_per_s` the speed of back-fills; 0: no limit.
-    """
-
-    allow: Collection[str] = ()
-    confirmed: Collection[str] = ()
-    without: Collection[str] = ()
-    wait_s: float = 600.0
-    rows_per_s: int = 0
-    migrations: Path | None = None
 
 
 @dataclass(frozen=True)
@@ -104,7 +74,7 @@ def sync(
     if database.session.keyspace != settings.cassandra_keyspace:
         raise ValueError(f"This connection is for {database.session.keyspace}, not {settings.cassandra_keyspace}")
     options = options or SyncOptions()
-    known = migrations.read_migrations(migrations.find_directory(settings, options.migrations))
+    known = migrations.read_all(settings, options.migrations)
     planned = _plan(database, settings, models)
     pending = migrations.choose_pending(known, own_tables.find_migrations(database))
     if not (own_tables.is_keyspace_empty(database) or planned.allowing(options.allow) or pending):
@@ -203,81 +173,3 @@ def _plan_own_tables(database: Database, settings: Settings) -> list[Step]:
                 what, statement = f"add to table {table.name}", cql
             steps.append(Step(what, statement, "needed by schema sync itself"))
     return steps
-
-
-@dataclass
-class StepRunner:
-    """Runs the steps of one sync while this process holds the lock; `done` are those that were executed."""
-
-    database: Database
-    settings: Settings
-    lease: Lease
-    options: SyncOptions
-    on_progress: Callable[[SyncProgress], object]
-    done: list[Step] = field(default_factory=list)
-
-    def __post_init__(self) -> None:
-        """Choose the node that gets all statements."""
-        self._coordinator = self.database.cluster.get_control_connection_host()
-
-    def run(self, step: Step) -> None:
-        """Run a step, write it to the history, and return when all nodes have the new schema.
-
-        Raises SchemaStepFailed if it failed or its outcome is unknown, NodeAway and SchemaDisagreement if not all nodes
-        have it, and LockLost, before anything is sent, if another process may hold the lock.
-        """
-        self._refuse_spent_name(step)
-        require_nodes(self.database, self.options.without)
-        self.on_progress(step)
-        entry = HistoryEntry(self.database, STEP, step.what, self.lease.holder, cql=step.cql, destroys=step.destroys)
-        self.lease.require()
-        try:
-            send(self.database, step, self._coordinator, self.options.without)
-        except StepRefused:
-            entry.end(FAILED)
-            raise
-        entry.end(APPLIED)
-        self.done.append(step)
-
-    def _refuse_spent_name(self, step: Step) -> None:
-        """Raise SchemaRefused if a step creates a table whose name, and thus its id, belonged to a dropped table."""
-        created = _CREATED_TABLE.match(step.cql)
-        if created is None:
-            return
-        dropped = own_tables.find_destroyed(self.database).get(f"table:{created[1]}")
-        if dropped is not None:
-            raise SchemaRefused(
-                f"Table {created[1]} was dropped at {dropped.began_at:%Y-%m-%d %H:%M:%S} UTC by {dropped.holder}. A "
-                "new table of this name would have the same id, and a node that was away then would bring back the old "
-                "rows: choose another name"
-            )
-
-
-def send(database: Database, step: Step, coordinator: Any, without: Collection[str] = ()) -> None:
-    """Send a step to one node, and return when all nodes agree on the new schema; raises as `StepRunner.run` does."""
-    try:
-        with _no_wait_for_gossip(database.cluster):
-            database.raw.execute(step.cql, host=coordinator)
-    except _REFUSALS as error:
-        raise StepRefused(f"Cassandra refused this step: {step.what} ({error})") from error
-    except DRIVER_ERRORS as error:
-        raise SchemaStepFailed(
-            f"The outcome of this step is unknown: {step.what}. Once the nodes answer, run the sync again; it "
-            "continues from there",
-        ) from error
-    require_agreement(database, without)
-    if len({host.datacenter for host in database.cluster.metadata.all_hosts()}) > 1:
-        refresh_schema(database)  # waits for the other data centres, whose nodes `require_agreement` does not ask
-
-
-@contextmanager
-def _no_wait_for_gossip(cluster: Any) -> Iterator[None]:
-    """Keep the driver from waiting for a second until the nodes have heard of a change from each other.
-
-    They have it sooner, and `require_agreement` asks each of them.
-    """
-    wait_s, cluster.max_schema_agreement_wait = cluster.max_schema_agreement_wait, 0
-    try:
-        yield
-    finally:
-        cluster.max_schema_agreement_wait = wait_s

@@ -23,7 +23,8 @@ from store_manager.models.base import StoreModel
 from store_manager.schema import agreements
 from store_manager.schema.comparisons import plan
 from store_manager.schema.errors import NodeAway, SchemaDisagreement
-from store_manager.schema.syncs import SyncOptions, describe_progress, sync
+from store_manager.schema.runner import SyncOptions
+from store_manager.schema.syncs import describe_progress, sync
 from tests.support.drifts import make_model, shelf
 from tests.support.places import Place, settings_for
 from tests.support.schemas import new_keyspace, sync_at_once
@@ -34,7 +35,7 @@ if TYPE_CHECKING:
 
     from store_manager.lab.clusters import Cluster
     from store_manager.lab.nodes import Node
-    from store_manager.schema.syncs import SyncProgress
+    from store_manager.schema.runner import SyncProgress
     from store_manager.settings import Settings
 
 

@@ -11,7 +11,8 @@ from typing import TYPE_CHECKING
 import pytest
 
 from benchmarks import concurrent_syncs
-from store_manager.schema.syncs import SyncOptions, sync
+from store_manager.schema.runner import SyncOptions
+from store_manager.schema.syncs import sync
 
 if TYPE_CHECKING:
     from collections.abc import Iterator

@@ -18,7 +18,6 @@ from store_manager.database.connections import Database, open_database
 from store_manager.models.base import StoreModel
 from store_manager.models.claims import Claim
 from store_manager.schema import backfills, migrations, own_tables
-from store_manager.schema.backfills import BackfillProgress
 from store_manager.schema.errors import (
     ConfirmationMissing,
     MigrationChanged,
@@ -26,7 +25,8 @@ from store_manager.schema.errors import (
     MigrationInvalid,
     SchemaRefused,
 )
-from store_manager.schema.syncs import SyncOptions, SyncResult, describe_progress, sync
+from store_manager.schema.runner import BackfillProgress, SyncOptions
+from store_manager.schema.syncs import SyncResult, describe_progress, sync
 from tests.support.keyspaces import clear, used
 from tests.support.schemas import new_keyspace
 
@@ -34,7 +34,7 @@ if TYPE_CHECKING:
     from collections.abc import Iterator
     from pathlib import Path
 
-    from store_manager.schema.syncs import SyncProgress
+    from store_manager.schema.runner import SyncProgress
     from store_manager.settings import Settings
 
 BOXES = 60
@@ -105,6 +105,12 @@ def slug(row):
         slug = row["name"].lower().replace(" ", "-")
         return change("owned", {"box_id": row["box_id"]}, {"slug": slug}, version=row["version"])
 '''
+
+
+@pytest.fixture(autouse=True)
+def _no_packaged_migrations(monkeypatch: pytest.MonkeyPatch) -> None:
+    """The keyspaces of these tests lack the store's tables."""
+    monkeypatch.setattr(migrations, "PACKAGED", ())
 
 
 @pytest.fixture(scope="module")

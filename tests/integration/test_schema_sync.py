@@ -21,13 +21,14 @@ from store_manager.schema import syncs
 from store_manager.schema.comparisons import plan
 from store_manager.schema.errors import NodeAway, SchemaRefused, SchemaStepFailed
 from store_manager.schema.steps import Plan, Step
-from store_manager.schema.syncs import SyncProgress, SyncResult, describe_progress, sync
+from store_manager.schema.syncs import SyncResult, describe_progress, sync
 from store_manager.schema.tables import declared_tables
 from tests.support.schemas import SMALL, find_ids, new_keyspace, sync_at_once, write_and_read_every_column
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
 
+    from store_manager.schema.runner import SyncProgress
     from store_manager.settings import Settings
 
 

@@ -19,8 +19,9 @@ from store_manager.schema.comparisons import plan
 from store_manager.schema.migrations import read_migrations
 from store_manager.schema.moves import Migrating
 from store_manager.schema.recorded_ddl import table_ddl
+from store_manager.schema.runner import SyncOptions
 from store_manager.schema.steps import Plan
-from store_manager.schema.syncs import SyncOptions, sync
+from store_manager.schema.syncs import sync
 from store_manager.schema.tables import declared_tables, table_id
 from tests.support.keyspaces import used
 from tests.support.waiting import until

@@ -10,6 +10,7 @@ from pathlib import Path
 import pytest
 
 from store_manager import builds
+from store_manager.schema.packaged import PACKAGED
 
 ROOT = Path(__file__).parents[2]
 FIND_MIGRATIONS = """
@@ -48,7 +49,7 @@ def test_an_installed_package_has_its_migrations_with_it_and_needs_no_folder(bui
     of_checkout = sorted(path.stem for path in (ROOT / "migrations").glob("[0-9]*.py"))
     assert found.split() == of_checkout
     assert writable == str(tmp_path / "migrations"), "a new migration is not written into the package"
-    assert sorted(path.stem for path in Path(writable).glob("*.py")) == of_checkout
+    assert sorted(path.stem for path in Path(writable).glob("*.py")) == sorted(set(of_checkout) - set(PACKAGED))
 
 
 def test_two_builds_of_one_version_are_told_apart(built: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:

@@ -20,15 +20,18 @@ from store_manager.schema.migrations import (
     Migration,
     choose_pending,
     find_directory,
+    read_all,
     read_migrations,
     write_skeleton,
 )
 from store_manager.schema.moves import Migrating, put_words
 from store_manager.schema.own_tables import APPLIED, NOT_NEEDED, Checkpoints, SchemaMigration
-from store_manager.schema.syncs import StepRunner, SyncOptions
+from store_manager.schema.packaged import PACKAGED
+from store_manager.schema.runner import StepRunner, SyncOptions
 from store_manager.schema.tables import table_id
 from store_manager.services.common import clocks
 from store_manager.settings import Settings
+from tests.support.schemas import MIGRATIONS
 
 if TYPE_CHECKING:
     from store_manager.schema.steps import Step
@@ -137,18 +140,48 @@ def test_the_directory_is_the_chosen_one_or_that_of_the_settings_or_that_of_the_
     assert find_directory(named, tmp_path) == tmp_path
 
 
-def test_a_directory_that_lacks_a_migration_of_the_store_is_not_used_by_accident(
-    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    package = tmp_path / "installed" / "store_manager"
-    (package / "migrations").mkdir(parents=True)
-    file(package / "migrations", "0001_move.py")
-    monkeypatch.setattr("store_manager.__file__", str(package / "__init__.py"))
-    monkeypatch.chdir(tmp_path)
-    assert find_directory(Settings()) == package / "migrations"
-    (tmp_path / "migrations").mkdir()
-    with pytest.raises(SettingError, match=r"migrations lacks 0001_move\.py, which this version of the store needs"):
-        find_directory(Settings())
+@pytest.mark.parametrize("place", ["setting", "working directory", "beside copies", "checkout"])
+@pytest.mark.parametrize(("own", "packaged_before"), [("0001_copy_names", 0), ("0006_zip_codes", 5), ("0900_x", 2)])
+def test_an_upgrade_runs_the_packaged_migrations_whatever_own_one_was_applied(
+    tmp_path, monkeypatch, place, own, packaged_before
+):
+    folder = tmp_path / "migrations"
+    folder.mkdir()
+    if place in {"beside copies", "checkout"}:
+        for name in PACKAGED if place == "checkout" else PACKAGED[:packaged_before]:
+            shutil.copy(MIGRATIONS / f"{name}.py", folder)
+    if place == "checkout":
+        monkeypatch.setattr("store_manager.__file__", str(tmp_path / "store_manager" / "__init__.py"))
+    monkeypatch.chdir(folder if place in {"setting", "checkout"} else tmp_path)
+    file(folder, f"{own}.py")
+    following = write_skeleton(folder, "Next").stem
+    assert int(following[:4]) == int(own[:4]) + 1
+
+    known = read_all(Settings(schema_migrations=str(folder) if place == "setting" else ""))
+    records = {}
+    for one in known:
+        if one.name in {own, *PACKAGED[:packaged_before]}:
+            records |= recorded(one.name, checksum=one.checksum)
+    assert [one.name for one in choose_pending(known, records)] == [*PACKAGED[packaged_before:], following]
+
+
+def test_the_list_of_packaged_migrations_is_complete_and_has_no_gap():
+    assert [int(name[:4]) for name in PACKAGED] == list(range(1, len(PACKAGED) + 1))
+    assert not list(MIGRATIONS.glob(f"{len(PACKAGED) + 1:04}_*.py")), "list it in store_manager/schema/packaged.py"
+
+
+def test_an_own_file_cannot_replace_a_packaged_migration(tmp_path):
+    with pytest.raises(MigrationInvalid, match="choose another title"):
+        write_skeleton(tmp_path, "Find by words")
+    file(tmp_path, "0001_find_by_words.py")
+    with pytest.raises(MigrationInvalid, match="differs from the store's migration"):
+        read_all(Settings(), tmp_path)
+
+
+def test_an_installation_that_lacks_a_packaged_migration_is_refused(tmp_path, monkeypatch):
+    monkeypatch.setattr("store_manager.__file__", str(tmp_path / "store_manager" / "__init__.py"))
+    with pytest.raises(MigrationInvalid, match=r"0001_find_by_words\.py can't be read"):
+        read_all(Settings(), tmp_path)
 
 
 def test_a_directory_that_is_not_there_is_named_with_the_setting() -> None:

@@ -14,11 +14,11 @@ from click.testing import CliRunner
 from store_manager.cli import schema as verbs
 from store_manager.models import MODELS
 from store_manager.schema import locks
-from store_manager.schema.backfills import BackfillProgress
 from store_manager.schema.errors import ConfirmationMissing
 from store_manager.schema.own_tables import OWN_MODELS, PREFIX, SchemaLock
+from store_manager.schema.runner import BackfillProgress, SyncOptions
 from store_manager.schema.steps import Step
-from store_manager.schema.syncs import SyncOptions, SyncResult, describe_progress, sync
+from store_manager.schema.syncs import SyncResult, describe_progress, sync
 from store_manager.settings import Settings
 
 if TYPE_CHECKING:

@@ -1,0 +1,12 @@
+"""The migrations that ship with the store. Every other migration is an operator's own.
+
+A list is needed because a checkout keeps both kinds in `migrations/`, and an applied file can't be renamed.
+"""
+
+PACKAGED: tuple[str, ...] = (
+    "0001_find_by_words",
+    "0002_compare_by_identity",
+    "0003_find_orders_by_status_and_number",
+    "0004_find_rejected_orders_by_status",
+    "0005_find_products_with_low_stock",
+)
