@@ -108,6 +108,7 @@ class Terms(Document):
     """The terms on which an order was sold. Later changes of the shop or the customer don't affect them.
 
     `rates` has the percent of each tax code. `exemption` is why the customer does not pay the taxes in `exempt_from`.
+    An order with `is_sale` was completed in one call, and never open.
     `received_at` is when an offline sale reached the store (naive UTC).
     """
 
@@ -117,6 +118,7 @@ class Terms(Document):
     exempt_from: tuple[str, ...] = ()
     exemption: str | None = None
     discounts: tuple[Discount, ...] = ()
+    is_sale: bool = False
     received_at: datetime | None = None
     flags: tuple[Flag, ...] = ()
     review: Review | None = None
@@ -135,13 +137,14 @@ class Terms(Document):
 class LinePricing(Document):
     """A line's share of the discounts and of each tax. `payable` is None where it is the line's total.
 
-    A line with a `card_id` sells no product: it loads that gift card.
+    A line with a `card_id` sells no product: it loads that gift card. A line that is not `tracked` has no stock.
     """
 
     discount: Decimal = ZERO
     taxes: dict[str, Decimal] = field(default_factory=dict)
     payable: Decimal | None = None
     card_id: UUID | None = None
+    tracked: bool = True
 
     readers: ClassVar = {"discount": Decimal, "taxes": read_amounts, "payable": Decimal, "card_id": UUID}
 

@@ -205,6 +205,12 @@ class Order:
             demand[line.product_id] = demand.get(line.product_id, 0) + line.quantity
         return demand
 
+    @property
+    def stock_demand(self) -> dict[UUID, int]:
+        """The part of `demand` that is reserved and taken from the stock."""
+        untracked = {row.product_id for row in self.lines if not read_pricing(row.pricing).tracked}
+        return {product_id: units for product_id, units in self.demand.items() if product_id not in untracked}
+
     @cached_property
     def transfers(self) -> tuple[Handover, ...]:
         """The hand-overs in parts and the returns, in their order."""
@@ -259,6 +265,11 @@ class Order:
         return sum_taxes(read_pricing(row.pricing).taxes for row in self.lines if row.quantity)
 
     @property
+    def discount(self) -> Decimal:
+        """What the discounts took off."""
+        return sum((discount.applied for discount in self.terms.discounts), ZERO)
+
+    @property
     def cards_sold(self) -> Decimal:
         """The part of the total that was loaded onto gift cards."""
         return sum((row.total for row in self.lines if read_pricing(row.pricing).card_id), ZERO)
@@ -266,8 +277,22 @@ class Order:
     @cached_property
     def entries(self) -> tuple[Entry, ...]:
         """The payments, refunds and corrections, in their order."""
-        stored = self.head.entries
-        return tuple(Entry.decode(stored[number]) for number in sorted(stored)) if stored else self._imply_entries()
+        if self.head.status in (PENDING, REJECTED):
+            return ()
+        return self.stored_entries or self._imply_entries()
+
+    @property
+    def stored_entries(self) -> tuple[Entry, ...]:
+        """The entries in the row. Those of a sale that is still PENDING are only its plan."""
+        return tuple(Entry.decode(text) for _, text in sorted(self.head.entries.items()))
+
+    @property
+    def latest_entries(self) -> list[Entry]:
+        """The entries that the last change of an unsettled order added."""
+        head = self.head
+        if not head.entries and head.status in (PAID, CANCELLED) and self.unsettled_transfer is None:
+            return list(self.entries[-1:])  # it is implied, so its version is not known
+        return [entry for entry in self.entries if entry.version == head.version]
 
     def _imply_entries(self) -> tuple[Entry, ...]:
         """Return the entries of an order that stores none: one payment of the total, and refunds by the same method.

@@ -33,7 +33,8 @@ def _places_of(order: Order, status: str = CONFIRMED) -> tuple[Place, ...]:
     """Return each listing that contains an order with this status, with the scope."""
     buyer = order.head.user_id
     mine = ((listings.USER_ORDERS, str(buyer)),) if buyer else ()
-    return (listings.ORDERS, listings.ALL), *mine, (listings.OPEN_ORDERS, status)
+    of_status = () if status == CONFIRMED and order.terms.is_sale else ((listings.OPEN_ORDERS, status),)
+    return (listings.ORDERS, listings.ALL), *mine, *of_status
 
 
 def add(order: Order) -> None:

@@ -73,18 +73,39 @@ def reserve(
     made_by: str | None = None,
     *,
     found: Mapping[UUID, Product] | None = None,
+    is_sale: bool = False,
 ) -> list[ShortProduct]:
     """Reserve every product of an order; return the short ones. The caller then releases the other reservations.
 
     `made_by`, here and below, is the name of who gave the order the status that the stock follows. It does not depend
     on the process that does it, so the movement of an order that a crash left to recovery has the right name as well.
-    `found` are the products if the caller has just read them.
+    `found` are the products if the caller has just read them. `is_sale` says that `take_sold` follows at once.
     Waits for every outcome. Raises the errors of the writers, an unknown outcome first.
     """
     operations = _end_or_begin(order_id, Action.RESERVE, demand, made_by)
     if found is not None:
-        operations = {key: replace(one, product=found.get(key)) for key, one in operations.items()}
+        operations = {key: replace(one, product=found.get(key), is_sale=is_sale) for key, one in operations.items()}
     return _list_short(_run_operations(operations), demand)
+
+
+def reserve_sold(order_id: UUID, demand: Mapping[UUID, int], made_by: str | None, since: datetime) -> dict[UUID, int]:
+    """Reserve units that have already left the shop, and book the missing ones as found. Return how many these were.
+
+    Idempotent, also in its result. `since` is a time before the first attempt (naive UTC).
+    """
+    operations = _end_or_begin(order_id, Action.RESERVE, demand, made_by)
+    completed = _run_operations(
+        {key: replace(one, finds_missing=True, is_sale=True) for key, one in operations.items()}
+    )
+    found = {}
+    for product_id, one in completed.items():
+        units = one.decision.delta
+        if not one.decision.changes:  # an earlier attempt made the reservation
+            movements = read_back(stocks.find(product_id, serial=True), since=since - CLOCKS_DIFFER)
+            units = next((row.delta for row in movements if row.order_id == order_id and row.reserved_delta > 0), 0)
+        if units:
+            found[product_id] = units
+    return found
 
 
 def _list_short(completed: Mapping[UUID, CompletedOperation], demand: Mapping[UUID, int]) -> list[ShortProduct]:
@@ -115,6 +136,12 @@ def release(order_id: UUID, product_ids: Iterable[UUID], made_by: str | None = N
 def fulfil(order_id: UUID, product_ids: Iterable[UUID], made_by: str | None = None) -> None:
     """Take an order's reserved units from the stock on hand. Idempotent."""
     _run_operations(_end_or_begin(order_id, Action.FULFIL, dict.fromkeys(product_ids, 0), made_by))
+
+
+def take_sold(order_id: UUID, demand: Mapping[UUID, int], made_by: str | None) -> None:
+    """Do what `fulfil` does without reading first, for an order whose reservations have never changed."""
+    operations = _end_or_begin(order_id, Action.FULFIL, demand, made_by)
+    _run_operations({key: replace(one, is_sale=True) for key, one in operations.items()})
 
 
 def hand_over(order_id: UUID, transfer: Handover, remaining: Mapping[UUID, int]) -> None:

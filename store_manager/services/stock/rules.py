@@ -43,6 +43,8 @@ class Operation:
     `order_version`.
     `expected_version` is the version that the stock must have, None for any. `digest` is that of a request with an
     idempotency key. `made_by` is the name of the caller. `product` is the row if the caller has just read it.
+    A reservation with `finds_missing` is never short: it adds the missing units to those on hand.
+    `is_sale` marks both steps of a sale in one call, where the second takes exactly the `quantity` of the first.
     """
 
     action: Action
@@ -55,6 +57,8 @@ class Operation:
     digest: str | None = None
     made_by: str | None = None
     order_version: int | None = None
+    finds_missing: bool = False
+    is_sale: bool = False
     product: Product | None = field(default=None, compare=False, repr=False)
 
     def __post_init__(self) -> None:
@@ -173,9 +177,13 @@ def _reserve(balance: Balance, operation: Operation, reservation: Reservation | 
     if reservation is not None:
         has_ended = reservation.state in (RELEASED, VOID)
         return Decision(operation, balance, Refusal.VOIDED if has_ended else None)
-    if balance.available < operation.quantity:
+    units = operation.quantity
+    missing = max(units - balance.available, 0)
+    if missing and not operation.finds_missing:
         return Decision(operation, balance, Refusal.SHORT)
-    return _accept(balance, operation, reserved_delta=operation.quantity, state=HELD, held=operation.quantity)
+    if missing:
+        operation = replace(operation, reason="FOUND")
+    return _accept(balance, operation, delta=missing, reserved_delta=units, state=HELD, held=units)
 
 
 def _release(balance: Balance, operation: Operation, reservation: Reservation | None) -> Decision:

@@ -30,6 +30,7 @@ from store_manager.errors import Contended, DatabaseUnavailable, OutcomeUnknown,
 from store_manager.models.stocks import (
     DONE,
     HEAD,
+    HELD,
     MOVEMENT,
     NO_OPERATION,
     OPERATION,
@@ -207,7 +208,10 @@ class StockWriters:
         for queued, one in zip(batch, completed, strict=True):
             queued.future.set_result(one)
         if head is not None:
-            if product_id in self._prefetched:  # replace what was read before this batch
+            # Replace what was read before this batch, and keep the balance for a sale that takes its units next.
+            if product_id in self._prefetched or any(
+                one.is_sale and one.action is Action.RESERVE for one in operations
+            ):
                 self._prefetched[product_id] = head
             self._drains.consider(head)
         return head
@@ -283,15 +287,22 @@ def _read_reservations(product_id: UUID, operations: list[Operation], *, is_seri
     """Return what is recorded of these operations.
 
     In the first attempt, a reservation is assumed to be new and not read. If it is not, the batch does not apply,
-    because it inserts the reservation only if it does not exist.
+    because it inserts the reservation only if it does not exist. Likewise, the reservation that a sale has just made
+    is assumed to be held.
     """
+    assumed = {
+        operation.operation_id: Reservation(operation.quantity, HELD)
+        for operation in operations
+        if operation.is_sale and operation.action is Action.FULFIL and not is_serial
+    }
     operation_ids = [
         operation.operation_id
         for operation in operations
+        if operation.operation_id not in assumed
         if operation.action in CHANGE_RESERVATIONS or (is_serial and operation.is_remembered)
     ]
     rows = stocks.find_operations(product_id, operation_ids) if operation_ids else {}
-    return {key: Reservation(row.held, row.operation_state, row.order_version) for key, row in rows.items()}
+    return assumed | {key: Reservation(row.held, row.operation_state, row.order_version) for key, row in rows.items()}
 
 
 def _build_change(product_id: UUID, decision: Decision, at: datetime) -> stocks.StockChange:
