@@ -5,18 +5,16 @@ from __future__ import annotations
 from decimal import Decimal
 from itertools import groupby, zip_longest
 from typing import TYPE_CHECKING, Any
-from uuid import UUID, uuid4
-
-from cassandra.query import UNSET_VALUE
 
 from store_manager.dao import chunks, conditional
-from store_manager.database.statements import declare, run_batch
-from store_manager.models.exposure import changeable_columns
+from store_manager.dao.versioned import VersionedRows
+from store_manager.database.queries import param, prepare
 from store_manager.models.orders import Order, OrderRow
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Sequence
     from datetime import datetime
+    from uuid import UUID
 
     from store_manager.models.handovers import Handover
 
@@ -26,40 +24,17 @@ MAX_KEYS = 20
 LINE_COLUMNS = tuple(name for name, column in OrderRow._columns.items() if not column.static)  # noqa: SLF001 - no public way
 """The columns of a single line; the others are static and belong to the whole order."""
 
-CHANGEABLE = changeable_columns(OrderRow)
-"""What callers can change of an open order; each change writes all of it, so that there is only one statement."""
+ROWS = VersionedRows(OrderRow, unlisted=("change_id", "request_digest", "short_lines", "step_keys"))
 
-_FIND = declare(OrderRow, "SELECT {columns} FROM {table} WHERE order_id = ?")
-_FIND_MANY = declare(
-    OrderRow,
-    "SELECT {columns} FROM {table} WHERE order_id IN ?",
-    columns=OrderRow.columns_except("change_id", "request_digest", "short_lines", "step_keys"),
+_INSERT_LINE = prepare(OrderRow.objects.insert(*LINE_COLUMNS))
+_CHANGE_STATUS = ROWS.prepare_change(
+    *("status", "updated_at", "payment_method", "payment_reference", "short_lines", "settled"),
+    maps=("reached", "reached_by", "step_keys"),
 )
-_INSERT = declare(OrderRow, "INSERT INTO {table} ({columns}) VALUES ({markers}) IF NOT EXISTS")
-_INSERT_LINE = declare(OrderRow, "INSERT INTO {table} ({columns}) VALUES ({markers})", columns=LINE_COLUMNS)
-_CHANGE_STATUS = declare(
-    OrderRow,
-    "UPDATE {table} SET status = ?, updated_at = ?, payment_method = ?, payment_reference = ?, short_lines = ?, "
-    "version = ?, change_id = ?, settled = ?, reached[?] = ?, reached_by[?] = ?, step_keys[?] = ? WHERE order_id = ? "
-    "IF version = ?",
-)
-_CHANGE = declare(
-    OrderRow,
-    "UPDATE {table} SET {assignments}, version = ?, change_id = ? WHERE order_id = ? IF version = ?",
-    columns=CHANGEABLE,
-)
-_FENCE = declare(OrderRow, "UPDATE {table} SET version = ?, change_id = ? WHERE order_id = ? IF version = ?")
-_ADD_TRANSFER = declare(
-    OrderRow,
-    "UPDATE {table} SET transfers[?] = ?, updated_at = ?, version = ?, change_id = ?, settled = false "
-    "WHERE order_id = ? IF version = ?",
-)
-_CHANGE_LINES = declare(
-    OrderRow,
-    "UPDATE {table} SET order_total = ?, updated_at = ?, version = ?, change_id = ?, settled = false "
-    "WHERE order_id = ? IF version = ?",
-)
-_SETTLE = declare(OrderRow, "UPDATE {table} SET settled = true WHERE order_id = ? IF version = ?")
+_FENCE = ROWS.prepare_change()
+_ADD_TRANSFER = ROWS.prepare_change("updated_at", "settled", maps=("transfers",))
+_CHANGE_LINES = ROWS.prepare_change("order_total", "updated_at", "settled")
+_SETTLE = prepare(OrderRow.objects.filter(order_id=param()).iff(version=param()).update(settled=True))
 
 
 def insert(order: Order) -> bool:
@@ -69,11 +44,7 @@ def insert(order: Order) -> bool:
     (order_id).
     """
     head, *others = order.lines
-    parts = [
-        (_INSERT, head.values_to_insert()),
-        *((_INSERT_LINE, line.values_to_insert(LINE_COLUMNS)) for line in others),
-    ]
-    return conditional.apply(lambda: run_batch(parts), lambda: _wrote(head.order_id, head.change_id, 1))
+    return ROWS.insert(head, [_INSERT_LINE.part(line) for line in others])
 
 
 def find(order_id: UUID, *, serial: bool = False) -> Order | None:
@@ -81,7 +52,7 @@ def find(order_id: UUID, *, serial: bool = False) -> Order | None:
 
     Consistency: the read level, or SERIAL when asked. Idempotent. Partition: (order_id).
     """
-    lines = _FIND.all(order_id, level=conditional.SERIAL if serial else None)
+    lines = ROWS.find_query.all(order_id=order_id, level=conditional.SERIAL if serial else None)
     return Order(tuple(lines)) if lines else None
 
 
@@ -92,7 +63,7 @@ def find_many(order_ids: Iterable[UUID]) -> dict[UUID, Order]:
     """
     found: dict[UUID, Order] = {}
     for ids in chunks.split(order_ids, MAX_KEYS):
-        for key, lines in groupby(_FIND_MANY.all(ids), key=lambda line: line.order_id):
+        for key, lines in groupby(ROWS.find_many_query.all(keys=ids), key=lambda line: line.order_id):
             found[key] = Order(tuple(lines))
     return found
 
@@ -124,22 +95,10 @@ def change_status(
         "payment_method": method or head.payment_method,
         "payment_reference": reference or head.payment_reference,
         "short_lines": short_lines,
-        "version": head.version + 1,
-        "change_id": uuid4(),
         "settled": settled,
     }
-    name = UNSET_VALUE if by is None else by
-    values = (*changed.values(), status, at, status, name, status, step_key, head.order_id, head.version)
-    if not conditional.apply(
-        lambda: _CHANGE_STATUS.run(*values), lambda: _wrote(head.order_id, changed["change_id"], changed["version"])
-    ):
-        return None
-    grown = {
-        "reached": {**head.reached, status: at},
-        "reached_by": head.reached_by if by is None else {**head.reached_by, status: by},
-        "step_keys": {**head.step_keys, status: step_key},
-    }
-    return Order((OrderRow(**vars(head) | changed | grown), *order.lines[1:]))
+    entries = {"reached": (status, at), "reached_by": (status, by), "step_keys": (status, step_key)}
+    return _with_head(order, ROWS.apply(_CHANGE_STATUS, head, changed, entries=entries))
 
 
 def change(order: Order, values: dict[str, Any]) -> Order | None:
@@ -149,15 +108,7 @@ def change(order: Order, values: dict[str, Any]) -> Order | None:
 
     Consistency: LWT on `version`. Safe to send again. Partition: (order_id).
     """
-    head, change_id = order.head, uuid4()
-    changed = {name: values.get(name, getattr(head, name)) for name in CHANGEABLE}
-    if not conditional.apply(
-        lambda: _CHANGE.run(*changed.values(), head.version + 1, change_id, head.order_id, head.version),
-        lambda: _wrote(head.order_id, change_id, head.version + 1),
-    ):
-        return None
-    changed |= {"version": head.version + 1, "change_id": change_id}
-    return Order((OrderRow(**vars(head) | changed), *order.lines[1:]))
+    return _with_head(order, ROWS.apply(ROWS.change_query, order.head, values))
 
 
 def fence(order: Order) -> bool:
@@ -167,11 +118,7 @@ def fence(order: Order) -> bool:
 
     Consistency: LWT on `version`. Safe to send again. Partition: (order_id).
     """
-    head, change_id = order.head, uuid4()
-    return conditional.apply(
-        lambda: _FENCE.run(head.version + 1, change_id, head.order_id, head.version),
-        lambda: _wrote(head.order_id, change_id, head.version + 1),
-    )
+    return ROWS.apply(_FENCE, order.head, {}) is not None
 
 
 def add_transfer(order: Order, transfer: Handover) -> Order | None:
@@ -181,20 +128,9 @@ def add_transfer(order: Order, transfer: Handover) -> Order | None:
 
     Consistency: LWT on `version`. Safe to send again. Partition: (order_id).
     """
-    head, change_id, text = order.head, uuid4(), transfer.encode()
-    values = (transfer.number, text, transfer.at, transfer.version, change_id, head.order_id, head.version)
-    if not conditional.apply(
-        lambda: _ADD_TRANSFER.run(*values), lambda: _wrote(head.order_id, change_id, transfer.version)
-    ):
-        return None
-    changed = {
-        "transfers": {**head.transfers, transfer.number: text},
-        "updated_at": transfer.at,
-        "version": transfer.version,
-        "change_id": change_id,
-        "settled": False,
-    }
-    return Order((OrderRow(**vars(head) | changed), *order.lines[1:]))
+    changed = {"updated_at": transfer.at, "settled": False}
+    entries = {"transfers": (transfer.number, transfer.encode())}
+    return _with_head(order, ROWS.apply(_ADD_TRANSFER, order.head, changed, entries=entries))
 
 
 def change_lines(order: Order, lines: Sequence[OrderRow], *, at: datetime) -> Order | None:
@@ -204,24 +140,12 @@ def change_lines(order: Order, lines: Sequence[OrderRow], *, at: datetime) -> Or
 
     Consistency: LWT, one batch on `version`. Safe to send again. Partition: (order_id).
     """
-    head = order.head
-    changed = {
-        "order_total": sum((line.total for line in lines), Decimal(0)),
-        "updated_at": at,
-        "version": head.version + 1,
-        "change_id": uuid4(),
-    }
-    changed_lines = [line for line, before in zip_longest(lines, order.lines) if line is not before]
-    parts = [
-        (_CHANGE_LINES, [*changed.values(), head.order_id, head.version]),
-        *((_INSERT_LINE, line.values_to_insert(LINE_COLUMNS)) for line in changed_lines),
-    ]
-    if not conditional.apply(
-        lambda: run_batch(parts), lambda: _wrote(head.order_id, changed["change_id"], changed["version"])
-    ):
+    changed = {"order_total": sum((line.total for line in lines), Decimal(0)), "updated_at": at, "settled": False}
+    others = [_INSERT_LINE.part(line) for line, before in zip_longest(lines, order.lines) if line is not before]
+    head = ROWS.apply(_CHANGE_LINES, order.head, changed, others=others)
+    if head is None:
         return None
-    first = {name: getattr(lines[0], name) for name in LINE_COLUMNS}
-    return Order((OrderRow(**vars(head) | changed | first | {"settled": False}), *lines[1:]))
+    return Order((head.replace(**{name: getattr(lines[0], name) for name in LINE_COLUMNS}), *lines[1:]))
 
 
 def settle(order: Order) -> bool:
@@ -232,7 +156,7 @@ def settle(order: Order) -> bool:
     Consistency: LWT on `version`. Idempotent, because only the next version resets the value. Partition: (order_id).
     """
     head = order.head
-    return conditional.apply(lambda: _SETTLE.run(head.order_id, head.version), lambda: _is_settled(head.order_id))
+    return conditional.apply(lambda: _SETTLE.run(head, if_version=head.version), lambda: _is_settled(head.order_id))
 
 
 def _is_settled(order_id: UUID) -> bool:
@@ -240,6 +164,5 @@ def _is_settled(order_id: UUID) -> bool:
     return order is not None and bool(order.head.settled)
 
 
-def _wrote(order_id: UUID, change_id: UUID, version: int) -> bool:
-    order = find(order_id, serial=True)
-    return conditional.has_written(order and order.head, change_id, version)
+def _with_head(order: Order, head: OrderRow | None) -> Order | None:
+    return None if head is None else Order((head, *order.lines[1:]))

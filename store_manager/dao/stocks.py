@@ -7,11 +7,13 @@ batch contains.
 from __future__ import annotations
 
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING
 from uuid import UUID, uuid4
 
+from cassandra.query import UNSET_VALUE
+
 from store_manager.dao import chunks, conditional
-from store_manager.database.statements import declare, run_batch
+from store_manager.database.queries import BatchPart, param, params, prepare, run_batch
 from store_manager.models.stocks import (
     DONE,
     DONE_TTL_S,
@@ -33,52 +35,40 @@ from store_manager.models.stocks import (
 if TYPE_CHECKING:
     from collections.abc import Iterable, Iterator
 
-    from store_manager.database.statements import Statement
 
 MAX_KEYS = 100
 """How many balances or operations one statement reads."""
 
-_HEAD_KEY = f"kind = {HEAD} AND sequence = 0 AND operation_id = {NO_OPERATION}"
-_OPERATION_KEY = f"product_id = ? AND kind = {OPERATION} AND sequence = 0 AND operation_id = ?"
-_MOVEMENTS = f"SELECT {{columns}} FROM {{table}} WHERE product_id = ? AND kind = {MOVEMENT}"
-
-_FIND = declare(Stock, f"SELECT {{columns}} FROM {{table}} WHERE product_id = ? AND {_HEAD_KEY}")
-_FIND_MANY = declare(Stock, f"SELECT {{columns}} FROM {{table}} WHERE product_id IN ? AND {_HEAD_KEY}")
-_INSERT = declare(Stock, "INSERT INTO {table} ({columns}) VALUES ({markers}) IF NOT EXISTS")
-_CHANGE = declare(
-    Stock,
-    "UPDATE {table} SET on_hand = ?, reserved = ?, version = ?, updated_at = ?, drained = ? "
-    f"WHERE product_id = ? AND {_HEAD_KEY} IF version = ? AND drained = ?",
+_HEAD_KEY = {"kind": HEAD, "sequence": 0, "operation_id": NO_OPERATION}
+_HEAD = Stock.objects.filter(product_id=param(), **_HEAD_KEY)
+_FIND = prepare(_HEAD)
+_FIND_MANY = prepare(Stock.objects.filter(product_id__in=param("ids"), **_HEAD_KEY))
+_INSERT = prepare(Stock.objects.if_not_exists().insert())
+_CHANGE = prepare(
+    _HEAD.iff(version=param(), drained=param()).update(
+        **params("on_hand", "reserved", "version", "updated_at", "drained")
+    )
 )
 
-_FIND_OPERATIONS = declare(
-    StockOperation,
-    f"SELECT {{columns}} FROM {{table}} WHERE product_id = ? AND kind = {OPERATION} AND sequence = 0 "
-    "AND operation_id IN ?",
-)
-_INSERT_OPERATION = declare(StockOperation, "INSERT INTO {table} ({columns}) VALUES ({markers}) IF NOT EXISTS")
-_INSERT_DONE = declare(StockOperation, "INSERT INTO {table} ({columns}) VALUES ({markers}) IF NOT EXISTS USING TTL ?")
-_CHANGE_OPERATION = declare(
-    StockOperation,
-    "UPDATE {table} SET operation_state = ?, held = ?, order_version = ?, changed_at = ? "
-    f"WHERE {_OPERATION_KEY} IF operation_state = ?",
-)
-_DELETE_OPERATION = declare(StockOperation, f"DELETE FROM {{table}} WHERE {_OPERATION_KEY}")
+_OPERATIONS = StockOperation.objects.filter(product_id=param(), kind=OPERATION, sequence=0)
+_OPERATION = _OPERATIONS.filter(operation_id=param())
+_FIND_OPERATIONS = prepare(_OPERATIONS.filter(operation_id__in=param("ids")))
+_INSERT_OPERATION = prepare(StockOperation.objects.if_not_exists().insert())
+_INSERT_DONE = prepare(StockOperation.objects.if_not_exists().ttl(param()).insert())
+_OPERATION_STATE = ("operation_state", "held", "order_version", "changed_at")
+_CHANGE_OPERATION = prepare(_OPERATION.iff(operation_state=param()).update(**params(*_OPERATION_STATE)))
+_DELETE_OPERATION = prepare(_OPERATION.delete())
 
-_FIND_MOVEMENT = declare(StockMovement, f"{_MOVEMENTS} AND sequence = ?")
-_LIST_MOVEMENTS = declare(StockMovement, f"{_MOVEMENTS} AND sequence > ? AND sequence < ? LIMIT ?")
-_INSERT_MOVEMENT = declare(StockMovement, "INSERT INTO {table} ({columns}) VALUES ({markers})")
-_DELETE_MOVEMENTS = declare(
-    StockMovement, f"DELETE FROM {{table}} WHERE product_id = ? AND kind = {MOVEMENT} AND sequence <= ?"
-)
+_MOVEMENTS = StockMovement.objects.filter(product_id=param(), kind=MOVEMENT)
+_FIND_MOVEMENT = prepare(_MOVEMENTS.filter(sequence=param()))
+_LIST_MOVEMENTS = prepare(_MOVEMENTS.filter(sequence__gt=param("after"), sequence__lt=param("before")).limit(param()))
+_INSERT_MOVEMENT = prepare(StockMovement.objects.insert())
+_DELETE_MOVEMENTS = prepare(_MOVEMENTS.filter(sequence__lte=param("last")).delete())
 
-_FIND_OLD_MOVEMENT = declare(
-    LedgerMovement, "SELECT {columns} FROM {table} WHERE product_id = ? AND span = ? AND sequence = ?"
-)
-_LIST_OLD_MOVEMENTS = declare(
-    LedgerMovement, "SELECT {columns} FROM {table} WHERE product_id = ? AND span = ? AND sequence < ? LIMIT ?"
-)
-_INSERT_OLD_MOVEMENT = declare(LedgerMovement, "INSERT INTO {table} ({columns}) VALUES ({markers})")
+_LEDGER = LedgerMovement.objects.filter(product_id=param(), span=param())
+_FIND_OLD_MOVEMENT = prepare(_LEDGER.filter(sequence=param()))
+_LIST_OLD_MOVEMENTS = prepare(_LEDGER.filter(sequence__lt=param("before")).limit(param()))
+_INSERT_OLD_MOVEMENT = prepare(LedgerMovement.objects.insert())
 
 
 @dataclass(frozen=True)
@@ -111,7 +101,7 @@ def find(product_id: UUID, *, serial: bool = False) -> Stock | None:
 
     Consistency: the read level, or SERIAL when asked. Idempotent. Partition: (product_id).
     """
-    return _FIND.one(product_id, level=conditional.SERIAL if serial else None)
+    return _FIND.one(product_id=product_id, level=conditional.SERIAL if serial else None)
 
 
 def find_many(product_ids: Iterable[UUID]) -> dict[UUID, Stock]:
@@ -119,7 +109,7 @@ def find_many(product_ids: Iterable[UUID]) -> dict[UUID, Stock]:
 
     Consistency: the read level. Idempotent. Partitions: each (product_id), `MAX_KEYS` a statement.
     """
-    return {row.product_id: row for ids in chunks.split(product_ids, MAX_KEYS) for row in _FIND_MANY.all(ids)}
+    return {row.product_id: row for ids in chunks.split(product_ids, MAX_KEYS) for row in _FIND_MANY.all(ids=ids)}
 
 
 def find_operations(product_id: UUID, operation_ids: Iterable[UUID]) -> dict[UUID, StockOperation]:
@@ -130,7 +120,7 @@ def find_operations(product_id: UUID, operation_ids: Iterable[UUID]) -> dict[UUI
     return {
         row.operation_id: row
         for ids in chunks.split(operation_ids, MAX_KEYS)
-        for row in _FIND_OPERATIONS.all(product_id, ids, level=conditional.SERIAL)
+        for row in _FIND_OPERATIONS.all(product_id=product_id, ids=ids, level=conditional.SERIAL)
     }
 
 
@@ -140,8 +130,8 @@ def find_movement(product_id: UUID, version: int) -> StockMovement | LedgerMovem
     Consistency: SERIAL in the partition; the read level in the ledger, which never changes. Idempotent. Partitions:
     (product_id), then (product_id, span).
     """
-    recent = _FIND_MOVEMENT.one(product_id, version, level=conditional.SERIAL)
-    return recent or _FIND_OLD_MOVEMENT.one(product_id, version // LEDGER_SPAN, version)
+    recent = _FIND_MOVEMENT.one(product_id=product_id, sequence=version, level=conditional.SERIAL)
+    return recent or _FIND_OLD_MOVEMENT.one(product_id=product_id, span=version // LEDGER_SPAN, sequence=version)
 
 
 def commit(before: Stock | None, after: Stock, changes: list[StockChange], copied: LedgerCopy | None = None) -> bool:
@@ -160,38 +150,32 @@ def commit(before: Stock | None, after: Stock, changes: list[StockChange], copie
         if change.operation is not None:
             parts.append(_write_operation(change.operation, change.expected_state))
         change.movement.batch_id = batch_id
-        parts.append((_INSERT_MOVEMENT, change.movement.values_to_insert()))
+        parts.append(_INSERT_MOVEMENT.part(change.movement))
     if copied is not None:
         parts += _delete_copied(after.product_id, copied)
     first = changes[0].movement.sequence
     return conditional.apply(lambda: run_batch(parts), lambda: _batch_of(after.product_id, first) == batch_id)
 
 
-BatchPart = tuple["Statement", "list[Any]"]
-"""A statement of a batch, with its values."""
-
-
 def _write_head(before: Stock | None, after: Stock) -> BatchPart:
     if before is None:
-        return _INSERT, after.values_to_insert()
-    changed = [after.on_hand, after.reserved, after.version, after.updated_at, after.drained]
-    return _CHANGE, [*changed, after.product_id, before.version, before.drained]
+        return _INSERT.part(after)
+    return _CHANGE.part(after, if_version=before.version, if_drained=before.drained)
 
 
 def _write_operation(operation: StockOperation, before: str | None) -> BatchPart:
     if before is None and operation.operation_state == DONE:
-        ttl_s = DONE_TTL_S if operation.order_id is None else RETURN_TTL_S
-        return _INSERT_DONE, [*operation.values_to_insert(), ttl_s]
+        return _INSERT_DONE.part(operation, ttl=DONE_TTL_S if operation.order_id is None else RETURN_TTL_S)
     if before is None:
-        return _INSERT_OPERATION, operation.values_to_insert()
-    changed = operation.values_to_insert(["operation_state", "held", "order_version", "changed_at"])
-    return _CHANGE_OPERATION, [*changed, operation.product_id, operation.operation_id, before]
+        return _INSERT_OPERATION.part(operation)
+    kept = {name: UNSET_VALUE for name in _OPERATION_STATE if getattr(operation, name) is None}
+    return _CHANGE_OPERATION.part(operation, if_operation_state=before, **kept)
 
 
 def _delete_copied(product_id: UUID, copied: LedgerCopy) -> Iterator[BatchPart]:
-    yield _DELETE_MOVEMENTS, [product_id, copied.last_version]
+    yield _DELETE_MOVEMENTS.part(product_id=product_id, last=copied.last_version)
     for operation_id in copied.ended_operation_ids:
-        yield _DELETE_OPERATION, [product_id, operation_id]
+        yield _DELETE_OPERATION.part(product_id=product_id, operation_id=operation_id)
 
 
 def _batch_of(product_id: UUID, version: int) -> UUID | None:
@@ -207,13 +191,13 @@ def list_movements(stock: Stock, *, before: int, limit: int) -> list[StockMoveme
     Consistency: the read level. Idempotent. Partitions: (product_id), then (product_id, span), newest first.
     """
     found: list[StockMovement | LedgerMovement] = list(
-        _LIST_MOVEMENTS.all(stock.product_id, stock.drained, before, limit)
+        _LIST_MOVEMENTS.all(product_id=stock.product_id, after=stock.drained, before=before, limit=limit)
     )
     below = found[-1].sequence if found else before
     for span in range((below - 1) // LEDGER_SPAN, -1, -1):
         if len(found) >= limit or below <= 1:
             break
-        found += _LIST_OLD_MOVEMENTS.all(stock.product_id, span, below, limit - len(found))
+        found += _LIST_OLD_MOVEMENTS.all(product_id=stock.product_id, span=span, before=below, limit=limit - len(found))
     return found
 
 
@@ -224,7 +208,9 @@ def list_undrained(stock: Stock, *, limit: int) -> list[StockMovement]:
 
     Consistency: the read level, so that the writers are not slowed down. Idempotent. Partition: (product_id).
     """
-    newest_first = _LIST_MOVEMENTS.all(stock.product_id, stock.drained, stock.drained + limit + 1, limit)
+    newest_first = _LIST_MOVEMENTS.all(
+        product_id=stock.product_id, after=stock.drained, before=stock.drained + limit + 1, limit=limit
+    )
     return newest_first[::-1]
 
 
@@ -240,7 +226,7 @@ def copy_to_ledger(stock: Stock, movements: list[StockMovement]) -> LedgerCopy:
         span = row.sequence // LEDGER_SPAN
         values = {name: value for name, value in vars(row).items() if name != "kind"}
         copy = LedgerMovement(span=span, **values)
-        by_span.setdefault(span, []).append((_INSERT_OLD_MOVEMENT, copy.values_to_insert()))
+        by_span.setdefault(span, []).append(_INSERT_OLD_MOVEMENT.part(copy))
     for parts in by_span.values():
         run_batch(parts)
     ended = tuple(row.operation_id for row in movements if row.reason in (RELEASED, FULFILLED, VOID))

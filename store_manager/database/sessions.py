@@ -23,12 +23,12 @@ from store_manager.database import context, levels, tracing
 from store_manager.database.context import Resends
 from store_manager.database.failures import DRIVER_ERRORS, CopyRefused, ReplicasBehind, lacks_schema, raise_translated
 from store_manager.database.replicas import CircuitBreaker
-from store_manager.database.statements import Kind
+from store_manager.database.statements import Kind, Rows
 from store_manager.database.stats import StatementResult
 from store_manager.errors import DatabaseUnavailable
 
 if TYPE_CHECKING:
-    from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+    from collections.abc import Iterable, Mapping, Sequence
 
     from store_manager.database.probes import Prober
     from store_manager.database.replicas import Replicas, Shortage
@@ -48,40 +48,6 @@ SCHEMA_LAG_PAUSE_S = 0.05
 """For how long, and after which pauses, a read is sent again whose replicas have yet to learn of a schema change."""
 
 log = structlog.get_logger(__name__)
-
-
-class Rows:
-    """The rows of a statement, as dicts; further pages are fetched while iterating, each within its own timeout."""
-
-    def __init__(
-        self,
-        current_rows: list[dict[str, Any]],
-        *,
-        kind: Kind = Kind.READ,
-        paging_state: bytes | None = None,
-        fetch: Callable[[bytes], Rows] | None = None,
-    ) -> None:
-        self.current_rows = current_rows
-        self.paging_state = paging_state
-        self._fetch = fetch
-        self.was_applied = kind is not Kind.CONDITIONAL or not current_rows or bool(current_rows[0]["[applied]"])
-        """Whether a conditional statement or batch was applied, however many of its conditions failed."""
-
-    def __iter__(self) -> Iterator[dict[str, Any]]:
-        page: Rows | None = self
-        while page is not None:
-            yield from page.current_rows
-            page = None if page.paging_state is None else page.read_next()
-
-    def read_next(self) -> Rows | None:
-        """Ask for the page that follows, None at the end; it may be asked for again when no answer came."""
-        if self.paging_state is None or self._fetch is None:
-            return None
-        return self._fetch(self.paging_state)
-
-    def one(self) -> dict[str, Any] | None:
-        """Return the first row, or None."""
-        return self.current_rows[0] if self.current_rows else None
 
 
 @dataclass

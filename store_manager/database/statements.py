@@ -14,10 +14,8 @@ from cassandra.cqlengine.connection import get_session
 from cassandra.metadata import protect_names
 
 if TYPE_CHECKING:
-    from collections.abc import Iterable
+    from collections.abc import Callable, Iterable, Iterator
     from typing import Self
-
-    from store_manager.database.sessions import Rows
 
 
 class Kind(StrEnum):
@@ -61,6 +59,44 @@ class Statement:
 
     def __repr__(self) -> str:
         return f"{type(self).__name__}({self.cql!r})"
+
+
+BatchPart = tuple[Statement, list[Any]]
+"""A statement of a batch, with its values."""
+
+
+class Rows:
+    """The rows of a statement, as dicts; further pages are fetched while iterating, each within its own timeout."""
+
+    def __init__(
+        self,
+        current_rows: list[dict[str, Any]],
+        *,
+        kind: Kind = Kind.READ,
+        paging_state: bytes | None = None,
+        fetch: Callable[[bytes], Rows] | None = None,
+    ) -> None:
+        self.current_rows = current_rows
+        self.paging_state = paging_state
+        self._fetch = fetch
+        self.was_applied = kind is not Kind.CONDITIONAL or not current_rows or bool(current_rows[0]["[applied]"])
+        """Whether a conditional statement or batch was applied, however many of its conditions failed."""
+
+    def __iter__(self) -> Iterator[dict[str, Any]]:
+        page: Rows | None = self
+        while page is not None:
+            yield from page.current_rows
+            page = None if page.paging_state is None else page.read_next()
+
+    def read_next(self) -> Rows | None:
+        """Ask for the page that follows, None at the end; it may be asked for again when no answer came."""
+        if self.paging_state is None or self._fetch is None:
+            return None
+        return self._fetch(self.paging_state)
+
+    def one(self) -> dict[str, Any] | None:
+        """Return the first row, or None."""
+        return self.current_rows[0] if self.current_rows else None
 
 
 class ModelStatement(Statement, Generic[RowT]):

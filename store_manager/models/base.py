@@ -1,17 +1,21 @@
 """The base of every Model, and the limits that columns share.
 
-A Model declares a table with cqlengine's columns. An instance is one row: a plain object with the columns as
-attributes. Rows are read and written by the statements of `store_manager.dao` alone; cqlengine's own querysets, which
-write the text of a statement for each call, are not used.
+A Model declares a table with cqlengine's columns, and has cqlengine's queries and writes. An instance is one row. Its
+columns are plain attributes, so `vars(row)` has exactly the columns, and reading a row costs almost nothing.
 """
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Any, ClassVar
+from copy import deepcopy
+from operator import attrgetter
+from typing import TYPE_CHECKING, Any, ClassVar, TypeVar, cast
 
-from cassandra.cqlengine import columns
-from cassandra.cqlengine.models import Model
+from cassandra.cqlengine import CQLEngineException, columns
+from cassandra.cqlengine.connection import NOT_SET
+from cassandra.cqlengine.models import ColumnQueryEvaluator, Model, ModelMetaClass, QuerySetDescriptor
 from cassandra.query import UNSET_VALUE
+
+from store_manager.database.querysets import StoreQuerySet
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterable
@@ -24,36 +28,101 @@ TABLE_OPTIONS: dict[str, str | int] = {"speculative_retry": "MIN(99p,50ms)"}
 """Every table's options: a coordinator asks a second replica after 50 ms, so that a hung one does not stall a read."""
 
 
-class StoreModel(Model):
-    """A Model whose instances are plain objects: a column that was not given is None, a map empty."""
+RowT = TypeVar("RowT")
 
+
+class WriteRefused(CQLEngineException):
+    """A direct write to a table that only its service may write."""
+
+
+class _ModelType(ModelMetaClass):
+    def __getattr__(cls, name: str) -> Any:  # noqa: N805 - a metaclass
+        """Return a column for a comparison, as in `Product.objects.filter(Product.product_id == key)`."""
+        if name not in vars(cls).get("_columns", ()):
+            raise AttributeError(f"{cls.__name__} has no attribute {name}")
+        return ColumnQueryEvaluator(cls._columns[name])
+
+
+class _Objects(QuerySetDescriptor):
+    def __get__(self, row: object, model: type[RowT]) -> StoreQuerySet[RowT]:
+        return cast("StoreQuerySet[RowT]", super().__get__(row, model))
+
+
+class _WriteState:
+    """An attribute that cqlengine needs to write a row. It is kept in a slot, apart from the columns."""
+
+    def __init__(self, default: Any = None) -> None:
+        self._default = default
+
+    def __set_name__(self, _model: type, name: str) -> None:
+        self._name = name
+
+    def __get__(self, row: object, _model: type) -> Any:
+        return getattr(row, "write_state", {}).get(self._name, self._default)
+
+    def __set__(self, row: Any, value: Any) -> None:
+        row.write_state = {**getattr(row, "write_state", {}), self._name: value}  # a copied row shares the old dict
+
+
+class StoreModel(Model, metaclass=_ModelType):
+    """A cqlengine Model with plain attributes. A column that was not given has its default, or None."""
+
+    __slots__ = ("write_state",)
     __abstract__ = True
     __options__ = TABLE_OPTIONS
+    __queryset__ = StoreQuerySet
+
+    __written_by__: ClassVar[str] = ""
+    """The module of the service that owns the table by conditional writes. Direct writes are then refused."""
+
+    __rows_with__: ClassVar[dict[str, Any]] = {}
+    """If Models share a table: the key values of this Model's rows. Queries that run at once are filtered by them."""
+
+    objects = _Objects()
 
     _converters: ClassVar[dict[str, Callable[[Any], Any]]] = {}
-    """How values are read of which the driver has a type of its own."""
+    """Converts the values for which the driver has a type of its own."""
+    _nulls: ClassVar[dict[str, None]] = {}
+    _with_default: ClassVar[dict[str, columns.Column]] = {}
+
+    _ttl, _timestamp, _conditional, _batch = _WriteState(), _WriteState(), _WriteState(), _WriteState()
+    _if_exists, _if_not_exists, _is_persisted = _WriteState(), _WriteState(), _WriteState()
+    _connection, __consistency__, _timeout = _WriteState(), _WriteState(), _WriteState(NOT_SET)
+    _stored = _WriteState({})
+    """The values as they were last read or saved."""
+    _implicit = _WriteState({})
+    """The values that the caller has not set: defaults and stored values. An update does not write them."""
 
     def __init_subclass__(cls, **options: Any) -> None:
         super().__init_subclass__(**options)
         for name in cls._columns:
             delattr(cls, name)  # cqlengine's descriptor would come before the attribute, and check each access
-        del cls.pk
+        cls.pk = property(attrgetter(*cls._partition_keys)) if cls._partition_keys else None
+        if "__table_name__" in vars(cls):
+            cls._table_name = None  # cqlengine would use the name that it has cached for the parent
+        cls._nulls = dict.fromkeys(cls._columns)
+        cls._with_default = {name: column for name, column in cls._columns.items() if column.has_default}
         cls._converters = {
             name: _CONVERTERS[type(column)] for name, column in cls._columns.items() if type(column) in _CONVERTERS
         }
 
     def __init__(self, **values: Any) -> None:
-        unknown = values.keys() - self._columns.keys()
-        if unknown:
-            raise TypeError(f"{type(self).__name__} has no column {', '.join(sorted(unknown))}")
-        row = dict.fromkeys(self._columns) | values
-        for name, column in self._columns.items():
-            if row[name] is None and isinstance(column, columns.Map):
-                row[name] = {}
-        self.__dict__ = row
+        self.__dict__ = row = self._nulls | values
+        if len(row) > len(self._nulls):
+            self._require_columns(values)
+        for name, column in self._with_default.items():
+            if name not in values:
+                row[name] = column.default() if callable(column.default) else deepcopy(column.default)
+            elif row[name] is None:
+                row[name] = column.to_python(None)  # a collection is empty, never null
+        if not self.__written_by__:
+            implicit = {name: value for name, value in row.items() if name not in values}
+            self._implicit = deepcopy(implicit) if self._with_default else implicit
+
+    def __len__(self) -> int:
+        return len(self._columns)  # cqlengine would keep the number among the values
 
     def __bool__(self) -> bool:
-        """Return true; cqlengine would count the columns, and keep the number among the values."""
         return True
 
     def __repr__(self) -> str:
@@ -62,6 +131,8 @@ class StoreModel(Model):
     @classmethod
     def from_row(cls, row: dict[str, Any]) -> Self:
         """Return a row of the driver as an instance, which takes the dict over; it has the columns that were read."""
+        if cls._db_map:
+            row = {cls._db_map.get(name, name): value for name, value in row.items()}
         for name, convert in cls._converters.items():
             if name in row:
                 row[name] = convert(row[name])
@@ -72,7 +143,7 @@ class StoreModel(Model):
     @classmethod
     def table_name(cls) -> str:
         """Return the table as a statement names it."""
-        return f"{cls.__keyspace__ or '{keyspace}'}.{cls.__table_name__}"
+        return f"{cls.__keyspace__ or '{keyspace}'}.{cls.column_family_name(include_keyspace=False)}"
 
     @classmethod
     def column(cls, name: str) -> columns.Column:
@@ -84,13 +155,83 @@ class StoreModel(Model):
         """Return the names of all columns but these."""
         return tuple(name for name in cls._columns if name not in left_out)
 
+    @classmethod
+    def partition_key_names(cls) -> tuple[str, ...]:
+        """Return the names of the columns of the partition key."""
+        return tuple(cls._partition_keys)
+
+    def replace(self, **values: Any) -> Self:
+        """Return a copy of the row with these values. Nothing is written."""
+        self._require_columns(values)
+        changed = self.__new__(type(self))
+        changed.__dict__ = self.__dict__ | values
+        return changed
+
     def values_to_insert(self, names: Iterable[str] = ()) -> list[Any]:
         """Return the values of these columns, or of all, in their order; what is null is left unset: no tombstone."""
         row = self.__dict__
         return [UNSET_VALUE if row[name] is None or row[name] == {} else row[name] for name in names or self._columns]
 
+    @classmethod
+    def require_plain_writes(cls) -> None:
+        """Raise `WriteRefused` if a service owns the table."""
+        if cls.__written_by__:
+            raise WriteRefused(
+                f"{cls.__name__} is owned by conditional writes, and a direct write could undo one of them. "
+                f"Call {cls.__written_by__} instead."
+            )
+
+    def validate(self) -> None:
+        """Check and convert the value of each column that the row has. Raises `ValidationError`."""
+        row = self.__dict__
+        row.update({name: column.validate(row[name]) for name, column in self._columns.items() if name in row})
+
+    def save(self) -> Self:
+        """Insert a new row, or write the changed columns of a stored one."""
+        self.require_plain_writes()
+        return cast("Self", super().save())
+
+    def update(self, **values: Any) -> Self:
+        """Set these columns, and write the changed columns."""
+        self.require_plain_writes()
+        self._implicit = {name: value for name, value in self._implicit.items() if name not in values}
+        return cast("Self", super().update(**values))
+
+    def delete(self) -> None:
+        """Delete the row."""
+        self.require_plain_writes()
+        super().delete()
+
+    @classmethod
+    def _require_columns(cls, values: dict[str, Any]) -> None:
+        if unknown := values.keys() - cls._nulls.keys():
+            raise TypeError(f"{cls.__name__} has no column {', '.join(sorted(unknown))}")
+
+    @classmethod
+    def _construct_instance(cls, values: dict[str, Any]) -> Self:
+        row = cls.from_row(values)
+        if not cls.__written_by__:
+            cls._set_persisted(row)
+        return row
+
+    def _set_persisted(self) -> None:
+        self._stored = self._implicit = deepcopy(self.__dict__)
+        self._is_persisted = True
+
+    @property
+    def _values(self) -> dict[str, columns.BaseValueManager]:
+        """What has changed in each column. cqlengine tracks this on every assignment; here only a write pays for it."""
+        row, stored, implicit, managers = self.__dict__, self._stored, self._implicit, {}
+        for name, column in self._columns.items():
+            manager = managers[name] = column.value_manager(self, column, row.get(name))
+            manager.previous_value = stored.get(name, manager.previous_value)
+            manager.explicit = name in row and (name not in implicit or row[name] != implicit[name])
+        return managers
+
 
 _CONVERTERS: dict[type[columns.Column], Callable[[Any], Any]] = {
     columns.Date: lambda day: None if day is None else day.date(),
+    columns.List: lambda items: items or [],
+    columns.Set: lambda items: set(items or ()),
     columns.Map: lambda items: {} if items is None else dict(items._items),  # noqa: SLF001 - each look-up serialises
 }

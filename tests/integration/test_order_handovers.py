@@ -229,7 +229,9 @@ def test_a_return_whose_row_has_expired_is_still_finished_only_once(
         handovers.return_items(order_id, [ReturnedItem(product.product_id, 1)])
     order = lifecycle.get(order_id)
     assert balance(product.product_id) == (3 if is_done else 2, 0)
-    stock_rows._DELETE_OPERATION.run(product.product_id, reservations.return_id_of(order_id, product.product_id, 1))
+    stock_rows._DELETE_OPERATION.run(
+        product_id=product.product_id, operation_id=reservations.return_id_of(order_id, product.product_id, 1)
+    )
     monkeypatch.setattr(reservations, "INTENT_TTL_S", -1)
     lifecycle.finish(order)
     assert balance(product.product_id) == (3, 0)

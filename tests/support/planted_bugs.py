@@ -23,7 +23,7 @@ from history_checker.histories import Journal
 from history_checker.shoppers import SCARCE_UNITS, Traffic, Workload, create_stocked_shop
 from store_manager.dao import orders as order_rows
 from store_manager.dao import stocks as stock_rows
-from store_manager.database.statements import build
+from store_manager.database.queries import BatchPart, param, params, prepare
 from store_manager.errors import CountBelowReserved
 from store_manager.models.orders import CONFIRMED, PAID, TRANSITIONS, Order
 from store_manager.models.stocks import RELEASED, Stock
@@ -156,18 +156,13 @@ def write_on(planted: pytest.MonkeyPatch, *unchanged: str) -> None:
     The first write comes late, when another was made and the condition holds again.
     """
     commit, write_head, turn = stock_rows.commit, stock_rows._write_head, itertools.count()
-    condition = " AND ".join(f"{name} = ?" for name in unchanged)
-    change = build(
-        Stock,
-        "UPDATE {table} SET on_hand = ?, reserved = ?, version = ?, updated_at = ? "
-        f"WHERE product_id = ? AND {stock_rows._HEAD_KEY}" + (f" IF {condition}" if condition else ""),
-    )
+    head = stock_rows._HEAD.iff(**dict.fromkeys(unchanged, param()))
+    change = prepare(head.update(**params("on_hand", "reserved", "version", "updated_at")), at_start=False)
 
-    def write(before: Stock | None, after: Stock) -> stock_rows.BatchPart:
+    def write(before: Stock | None, after: Stock) -> BatchPart:
         if before is None:
             return write_head(before, after)
-        changed = [after.on_hand, after.reserved, after.version, after.updated_at]
-        return change, [*changed, after.product_id, *(getattr(before, name) for name in unchanged)]
+        return change.part(after, **{f"if_{name}": getattr(before, name) for name in unchanged})
 
     def commit_late(before: Stock | None, *rest: Any) -> bool:
         if before is not None and next(turn) == 0:

@@ -80,16 +80,6 @@ def test_only_daos_have_the_store_s_statements() -> None:
     assert not offenders
 
 
-def test_no_statement_is_written_by_cqlengine() -> None:
-    offenders = {
-        f"{path.relative_to(PACKAGE)}: {', '.join(sorted(found))}"
-        for path in files_with(*QUERYSETS)
-        if path.parent.name != "spreadsheets"  # a workbook is saved, too
-        if (found := attributes_in(parse(path)) & QUERYSETS)
-    }
-    assert not offenders
-
-
 def test_no_statement_filters_or_counts_what_all_nodes_have() -> None:
     for path in DAOS:
         texts = [node.value for node in ast.walk(parse(path)) if isinstance(node, ast.Constant)]
@@ -107,7 +97,7 @@ def test_who_sends_a_statement_says_its_consistency_its_idempotence_and_its_part
 
 def test_whoever_sends_a_statement_is_known() -> None:
     found = {path.stem: senders_in(path) for path in DAOS}
-    assert {"find", "find_many", "insert", "change", "touch"} <= found["products"].keys()
+    assert {"find_at", "touch"} <= found["products"].keys()
     assert {"add", "add_to_all", "walk"} <= found["listings"].keys()
     assert {"scan_products", "scan_recent_movements", "find_orders"} <= found["scans"].keys()
     assert "position_of" not in found["listings"]

@@ -89,4 +89,4 @@ def test_models_that_share_a_table_have_columns_of_their_own() -> None:
 
 def test_a_column_s_declaration_stays_known() -> None:
     assert OrderRow.column("status").static
-    assert not hasattr(OrderRow, "status"), "it would come before the attribute of an instance"
+    assert "status" not in vars(OrderRow), "it would come before the attribute of an instance"
