@@ -66,7 +66,7 @@ class StoreApi(Api):
 
 def register(app: Flask, namespaces: Iterable[Namespace]) -> StoreApi:
     """Register these namespaces, the Swagger document, the Swagger page and the start page on the application."""
-    app.config["RESTX_MASK_SWAGGER"] = False
+    app.config["RESTX_MASK_SWAGGER"] = False  # each contract documents `X-Fields` itself
     app.url_map.strict_slashes = False  # `/products/` is `/products`
     api = StoreApi(
         app,

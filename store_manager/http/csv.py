@@ -7,29 +7,26 @@ from __future__ import annotations
 
 import csv
 import io
+import sys
 from typing import TYPE_CHECKING, Any
 from urllib.parse import urlencode
 
 from flask import Response, request
-from flask_restx import fields as restx
 from werkzeug.datastructures import MIMEAccept
 
 from store_manager.database import context
 from store_manager.http.fields import TextField
-from store_manager.http.pagination import MAX_ENTRIES
+from store_manager.http.pagination import MAX_ENTRIES, NEXT
 from store_manager.spreadsheets.escapes import escape
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterator
 
-    from flask_restx import Model as RestxModel
+    from flask_restx import fields as restx
 
-    from store_manager.http.representations import Representation
+    from store_manager.http.representations import Fields, Representation
 
 MEDIA_TYPE = "text/csv"
-
-NEXT = "next"
-"""The field with the cursor of the next page, which is a header here."""
 
 MAX_PAGES = 100
 """How many pages of `MAX_ENTRIES` one table has."""
@@ -57,7 +54,10 @@ def read_whole(read_page: Callable[..., Response], query: dict[str, Any]) -> Res
     """Return a table with the entries of all pages: nobody sees in a file that there are more.
 
     It ends after `MAX_PAGES`, or when half of the request's time is over. Then `Link` says where the rest is.
+    A ranking has no pages, so its table is always complete.
     """
+    if "cursor" not in query:
+        return read_page(query={**query, "limit": sys.maxsize})
     allowed_s, parts = context.require_time(), list[bytes]()
     while True:
         page = read_page(query={**query, "limit": MAX_ENTRIES})
@@ -72,9 +72,10 @@ def read_whole(read_page: Callable[..., Response], query: dict[str, Any]) -> Res
 def answer(representation: Representation, content: dict[str, Any]) -> Table:
     """Return the answer that shows the serialised content as a table, and names the next page in its `Link`."""
     text = io.StringIO()
+    columns = dict.fromkeys((*representation.first_columns, *_name_columns(representation.model, representation.rows)))
     writer = csv.writer(text)
-    writer.writerow(_name_columns(representation.model, representation.rows))
-    writer.writerows(_list_rows(representation.model, representation.rows, content))
+    writer.writerow(columns)
+    writer.writerows(map(row.get, columns) for row in _list_rows(representation.model, representation.rows, content))
     response = Table((BYTE_ORDER_MARK + text.getvalue()).encode(), content_type=f"{MEDIA_TYPE}; charset=utf-8")
     response.next_cursor = content.get(NEXT)
     if response.next_cursor is not None:
@@ -82,42 +83,49 @@ def answer(representation: Representation, content: dict[str, Any]) -> Table:
     return response
 
 
-def _name_columns(model: RestxModel, rows: tuple[str, ...], *, is_entry: bool = False) -> Iterator[str]:
-    for name, field in model.items():
+def _name_columns(fields: Fields, rows: tuple[str, ...], prefix: str | None = None) -> Iterator[str]:
+    for name, field in fields.items():
         if rows and name == rows[0]:
-            inner = _name_columns(field.container.model, rows[1:], is_entry=True)
-            yield from (f"{name}.{column}" for column in inner) if is_entry else inner
+            yield from _name_columns(field.container.model, rows[1:], _prefix_inside(name, prefix))
         elif name != NEXT:
-            yield name
+            yield (prefix or "") + name
 
 
-def _list_rows(model: RestxModel, rows: tuple[str, ...], content: dict[str, Any]) -> Iterator[list[Any]]:
-    """Yield a row for each item of the innermost list, with the values of what contains it repeated."""
-    if not rows:
-        yield [_write_cell(field, content[name]) for name, field in model.items()]
-        return
-    for item in content[rows[0]]:
-        for inner in _list_rows(model[rows[0]].container.model, rows[1:], item):
-            cells = []
-            for name, field in model.items():
-                if name == rows[0]:
-                    cells += inner
-                elif name != NEXT:
-                    cells.append(_write_cell(field, content[name]))
-            yield cells
+def _prefix_inside(name: str, prefix: str | None) -> str:
+    """Return the prefix of a list's columns: none for the entries of the table, `lines.` for a list inside an entry."""
+    return "" if prefix is None else f"{prefix}{name}."
+
+
+def _list_rows(
+    fields: Fields, rows: tuple[str, ...], content: dict[str, Any], prefix: str | None = None
+) -> Iterator[dict[str, Any]]:
+    """Yield the cells by column for each item of the innermost list, with the values of what contains it repeated."""
+    inner, start = rows[0] if rows else "", prefix or ""
+    cells = {
+        start + name: _write_cell(fields[name], value)
+        for name, value in content.items()
+        if value is not None and name != inner
+    }
+    if content.get(inner):
+        for item in content[inner]:
+            for row in _list_rows(fields[inner].container.model, rows[1:], item, _prefix_inside(inner, prefix)):
+                yield cells | row
+    elif prefix is not None or inner not in fields:  # an entry without lines still has a row
+        yield cells
 
 
 def _write_cell(field: restx.Raw, value: Any) -> Any:
-    if isinstance(field, restx.List):
-        return _join_items(value)
+    if isinstance(field, TextField):
+        return escape(value)
     if isinstance(value, bool):
         return str(value).lower()
-    return escape(value) if isinstance(field, TextField) and value is not None else value
+    return escape(_join(value)) if isinstance(value, (list, dict)) else value
 
 
-def _join_items(items: list[dict[str, Any]]) -> str:
-    """Return a list inside an entry as the text of one cell."""
-    return "; ".join(
-        " ".join(_join_items(one) if isinstance(one, list) else str(one) for one in item.values() if one is not None)
-        for item in items
-    )
+def _join(value: Any) -> str:
+    """Return a list or an object inside an entry as the text of one cell."""
+    if isinstance(value, list):
+        return "; ".join(map(_join, value))
+    if isinstance(value, dict):
+        return " ".join(_join(one) for one in value.values() if one is not None)
+    return str(value)

@@ -79,7 +79,7 @@ class ColumnField(fields.Raw):
         self.limits = limits or {}
 
     def format(self, value: Any) -> Any:
-        """Return the value as `flask_restx.marshal` answers it: the same JSON as the compiled serialiser's."""
+        """Return the value as the response has it."""
         convert = type(self).answered_as
         return value if convert is None else convert(value)
 
@@ -188,7 +188,7 @@ class StaffField(TextField):
 
     def __init__(self, *, description: str, **options: Any) -> None:
         options = {"required": True, "nullable": True, "example": "Marie", **options}
-        super().__init__(description=f"{description}, or your role lacks `{SEES_PEOPLE}`", **options)
+        super().__init__(description=f"{description}. Also null if your role lacks `{SEES_PEOPLE}`", **options)
 
 
 class IdField(ColumnField):

@@ -19,7 +19,7 @@ import structlog
 from store_manager import logs, metrics
 from store_manager.database import context
 from store_manager.database.stats import StatementStats
-from store_manager.http import origins, problems, proxies, rates
+from store_manager.http import masks, origins, problems, proxies, rates
 from store_manager.http.fields import DECIMAL_PLACES
 from store_manager.http.operations import ATTEMPTS, COORDINATOR, KEY, REPLAYED, STALE
 from store_manager.http.origins import REQUEST_ID
@@ -51,6 +51,8 @@ _DEFAULT_HEADERS = (
 )
 """Headers of every answer that does not set them itself."""
 
+_VARY = ("Vary", f"Accept, {masks.HEADER}")
+
 log = structlog.get_logger(__name__)
 
 
@@ -62,7 +64,7 @@ def install(app: Flask, settings: Settings) -> None:
         decimal_places=decimal_places(settings.store_currency),
         allowed_origins=frozenset(settings.http_allowed_origins),
     )
-    answer: WSGIApplication = partial(_surround, app.wsgi_app, surroundings)
+    answer: WSGIApplication = partial(_isolate, app.wsgi_app, surroundings)
     if settings.http_trusted_proxies:
         answer = proxies.behind(settings.http_trusted_proxies, answer)
     app.wsgi_app = answer  # type: ignore[assignment, method-assign]
@@ -75,6 +77,11 @@ class _Surroundings:
     timeout_s: float
     decimal_places: int
     allowed_origins: frozenset[str]
+
+
+def _isolate(*arguments: Any) -> Iterable[bytes]:
+    """Handle a request in a copy of the context, so that no context variable that it sets outlives it."""
+    return copy_context().run(_surround, *arguments)
 
 
 def _surround(
@@ -97,6 +104,8 @@ def _surround(
         headers += [header for header in _DEFAULT_HEADERS if header[0] not in names]
         headers += [(REQUEST_ID, request_id), *_describe_statements(stats)]
         headers += environ.get(rates.HEADERS, ())
+        if "ETag" in names and "Vary" not in names:
+            headers.append(_VARY)
         headers += origins.headers_for(environ, same.allowed_origins)
         key: IdempotencyKey | None = environ.get(KEY)
         code = int(status[:3])
@@ -105,10 +114,9 @@ def _surround(
         _log_and_count(environ["werkzeug.request"], code, time.perf_counter() - started_s, stats)
         return start_response(status, headers, *failed)
 
-    logs.request_id.set(request_id)  # until the thread answers the next one
+    logs.request_id.set(request_id)
     with context.statements(end_s=end_s, stats=stats):
-        # In a copy of the context, so that the thread's next request does not inherit the caller.
-        return copy_context().run(answer, environ, start)
+        return answer(environ, start)
 
 
 def _describe_statements(stats: StatementStats) -> Headers:

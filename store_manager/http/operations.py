@@ -6,6 +6,7 @@ representation. What an operation does is in the resources, one module for each 
 
 from __future__ import annotations
 
+import zlib
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 from functools import cached_property, partial, wraps
@@ -14,10 +15,11 @@ from typing import TYPE_CHECKING, Any
 
 import orjson
 from cassandra import ConsistencyLevel
-from flask import Response, request
+from flask import Flask, Response, request
 from flask_restx import Model as RestxModel
 from flask_restx import Namespace, Resource
 from flask_restx import fields as restx
+from werkzeug.exceptions import HTTPException
 
 from store_manager.database.context import statements
 from store_manager.errors import (
@@ -36,9 +38,10 @@ from store_manager.errors import (
     TooManyRequests,
     VersionStale,
 )
-from store_manager.http import access, csv, requests
+from store_manager.http import access, csv, masks, requests
 from store_manager.http.contexts import store
 from store_manager.http.fields import ColumnField, IdField
+from store_manager.http.pagination import NEXT
 from store_manager.http.problems import (
     MEDIA_TYPE,
     PROBLEM,
@@ -64,6 +67,8 @@ NO_QUERY = Query("NoQuery", {})
 
 KEY = "store_manager.idempotency_key"
 """The key of the request's idempotency key in the WSGI environment."""
+
+FILE_TYPE = "application/octet-stream"
 
 REPLAYED = "Idempotency-Replayed"
 
@@ -148,6 +153,8 @@ class Contract:
             requests.read_query(NO_QUERY, errors)
         if "HTTP_CONSISTENCY_LEVEL" in environ:
             arguments["level"] = requests.read_level(errors, is_allowed=self.reads is not None)
+        if masks.ENVIRON_KEY in environ:
+            masks.check(environ[masks.ENVIRON_KEY], [_negotiate(one) for one in self.representations], errors)
         if self.writes:
             version = requests.read_precondition(errors, self.preconditions)
             if self.if_match:
@@ -171,6 +178,11 @@ class Contract:
             if not errors:
                 raise
             return {}
+
+    @cached_property
+    def representations(self) -> list[Representation]:
+        """What the operation's responses show."""
+        return [kind.shows for kind in self.answers.values() if kind.shows is not None]
 
     @cached_property
     def preconditions(self) -> tuple[str, ...]:
@@ -205,8 +217,7 @@ def operation(namespace: Namespace, contract: Contract) -> Callable[[Handler], H
     The access key is checked before the request is read, so that a caller without one learns nothing about its errors.
     """
     NEEDS[contract.name] = contract.needs
-    shown = contract.answers[200].shows if contract.reads else None
-    has_pages = shown is not None and bool(shown.rows) and csv.NEXT in shown.model
+    has_limit = "limit" in contract.query.model and any(shown.rows for shown in contract.representations)
 
     def decorate(handler: Handler) -> Handler:
         @wraps(handler)
@@ -224,14 +235,26 @@ def operation(namespace: Namespace, contract: Contract) -> Callable[[Handler], H
             if contract.reads is None:
                 return handler(self, **arguments)
             with statements(**contract.reads.terms(context.settings, level)):
-                if has_pages and csv.is_wanted() and "limit" not in request.args:
+                if has_limit and csv.is_wanted() and "limit" not in request.args:
                     query = arguments.pop("query")
                     return _revalidate(environ, csv.read_whole(partial(handler, self, **arguments), query))
                 return _revalidate(environ, handler(self, **arguments))
 
+        vars(run)["contract"] = contract
         return namespace.doc(**_documentation(namespace, contract))(run)  # type: ignore[no-any-return]
 
     return decorate
+
+
+def max_file_bytes(app: Flask, environ: dict[str, Any]) -> int:
+    """Return how large a file the operation of a request takes, 0 if it takes none."""
+    try:
+        endpoint, _ = app.url_map.bind("").match(environ["PATH_INFO"], environ["REQUEST_METHOD"])
+    except HTTPException:
+        return 0
+    resource = getattr(app.view_functions[endpoint], "view_class", None)
+    contract = getattr(getattr(resource, environ["REQUEST_METHOD"].lower(), None), "contract", None)
+    return 0 if contract is None else int(contract.max_file_bytes)
 
 
 class _CompleteResponse(Response):
@@ -244,16 +267,24 @@ class _CompleteResponse(Response):
 
 def answer(representation: Representation, thing: Any, *, status: int = 200, location: str | None = None) -> Response:
     """Return the answer that shows this thing, with its ETag if it has versions; a list or report also as CSV."""
-    content = representation.serialise(thing)
-    if representation.rows and csv.is_wanted():
-        return csv.answer(representation, content)
+    shown, mask = _negotiate(representation), request.environ.get(masks.ENVIRON_KEY)
+    if mask is not None:
+        shown = masks.apply(mask, shown)
+    content = shown.serialise(thing)
+    if shown.rows and csv.is_wanted():
+        return csv.answer(shown, content)
     body = orjson.dumps(content)
     headers = [("Content-Type", "application/json"), ("Content-Length", str(len(body)))]
     if representation.read_version is not None:
-        headers.append(("ETag", f'"{representation.read_version(thing)}"'))
+        suffix = "" if mask is None else f"-{zlib.crc32(mask.encode()):08x}"  # a part must not revalidate the whole
+        headers.append(("ETag", f'"{representation.read_version(thing)}{suffix}"'))
     if location is not None:
         headers.append(("Location", locate(location)))
     return _CompleteResponse([body], status, headers, direct_passthrough=True)
+
+
+def _negotiate(representation: Representation) -> Representation:
+    return representation.table if representation.rows and csv.is_wanted() else representation
 
 
 def _revalidate(environ: dict[str, Any], response: Response) -> Response:
@@ -282,7 +313,7 @@ def path_id(name: str, description: str) -> dict[str, Any]:
 
 
 def _documentation(namespace: Namespace, contract: Contract) -> dict[str, Any]:
-    has_rows = any(kind.shows is not None and kind.shows.rows for kind in contract.answers.values())
+    has_rows = any(shown.rows for shown in contract.representations)
     documentation: dict[str, Any] = {
         "id": contract.name,
         "params": {name: {**_parameter(of), "in": "query"} for name, of in contract.query.model.items()},
@@ -297,6 +328,14 @@ def _documentation(namespace: Namespace, contract: Contract) -> dict[str, Any]:
             "type": "string",
             "enum": list(requests.LEVELS),
             "description": "Read at this level instead of the configured one",
+        }
+    if contract.representations:
+        documentation["params"][masks.HEADER] = {
+            "in": "header",
+            "type": "string",
+            "format": "mask",
+            "maxLength": masks.MAX_LENGTH,
+            "description": "Respond with only these fields: names with commas, and nested names in braces",
         }
     if contract.if_match:
         documentation["params"]["If-Match"] = {
@@ -322,6 +361,7 @@ def _documentation(namespace: Namespace, contract: Contract) -> dict[str, Any]:
         documentation["expect"] = [_registered(namespace, contract.body.model)]
         documentation["params"]["payload"] = {"required": not contract.body_is_optional}
     if contract.max_file_bytes:
+        documentation["consumes"] = [FILE_TYPE]
         documentation["params"]["payload"] = {
             "in": "body",
             "required": True,
@@ -360,7 +400,7 @@ def _documented(
         headers[STALE] = "true if an acknowledged write may be missing"
     if kind.shows is not None and kind.shows.read_version is not None:
         headers["ETag"] = "Its version, for If-Match and If-None-Match"
-    if kind.shows is not None and kind.shows.rows and csv.NEXT in kind.shows.model:
+    if kind.shows is not None and kind.shows.rows and NEXT in kind.shows.model:
         headers["Link"] = "The next page, in an answer in CSV"
     if kind.located:
         headers["Location"] = "Where it is found"

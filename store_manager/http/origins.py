@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Any
 
+from store_manager.http import masks
 from store_manager.http.operations import ATTEMPTS, COORDINATOR, REPLAYED, STALE
 from store_manager.http.requests import KEY_HEADER, LEVEL_HEADER
 
@@ -16,7 +17,10 @@ if TYPE_CHECKING:
 
 REQUEST_ID = "X-Request-ID"
 
-SENT = ("Authorization", "Content-Type", "If-Match", "If-None-Match", KEY_HEADER, LEVEL_HEADER, REQUEST_ID)
+SENT = (
+    *("Authorization", "Content-Type", "If-Match", "If-None-Match"),
+    *(KEY_HEADER, LEVEL_HEADER, REQUEST_ID, masks.HEADER),
+)
 """The headers that a page may send."""
 
 READ = (

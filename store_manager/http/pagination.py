@@ -10,6 +10,9 @@ from store_manager.http.representations import Fields, Query, Representation
 MAX_ENTRIES = 100
 DEFAULT_ENTRIES = 20
 
+NEXT = "next"
+"""The field with the cursor of the next page."""
+
 
 def limit_field(entries: str = "entries on a page; a page can have fewer without being the last") -> Fields:
     """Return the parameter for the maximum number of entries."""
@@ -45,7 +48,7 @@ def page_of(name: str, collection: str, entry: Representation, *, lines: str | N
             collection: restx.List(
                 restx.Nested(entry.model), attribute="items", required=True, description="The entries of this page"
             ),
-            "next": TextField(
+            NEXT: TextField(
                 description="The cursor of the next page; null on the last page", required=True, nullable=True
             ),
         },

@@ -2,26 +2,28 @@
 
 Three words: a *Model* is a table (`store_manager.models`), a *representation* is what is answered for it, an *input*
 is what callers may give. Both hold a Flask-RESTX model, which is the contract that Swagger documents. A representation
-is serialised by a function that is compiled once; an input is read by its fields, in one pass. No request is read here
+is marshalled (`store_manager.http.marshalling`); an input is read by its fields, in one pass. No request is read here
 and no answer is made.
 """
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Iterator
 from itertools import islice
 from operator import attrgetter
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from flask_restx import Model as RestxModel
 from flask_restx import fields as restx
 
 from store_manager.errors import FieldError
 from store_manager.http.fields import ColumnField, StaffField, field_class_of, make_printable, widest_limits_of
+from store_manager.http.marshalling import marshaller_of
 from store_manager.models.exposure import ApiExposure, exposure_of
 
+if TYPE_CHECKING:
+    from collections.abc import Callable, Collection, Iterator
+
 Fields = dict[str, restx.Raw]
-Serialise = Callable[[Any], Any]
 
 MAX_ERRORS = 100
 """How many wrong fields one answer names."""
@@ -39,9 +41,13 @@ class Representation:
 
     def __init__(self, name: str, fields: Fields, *, version: str | None = None, rows: tuple[str, ...] = ()) -> None:
         self.model = RestxModel(name, fields)
-        self.serialise: Serialise = _compile_serialiser(self.model)
+        self.serialise = marshaller_of(self.model)
         self.read_version: Callable[[Any], int] | None = attrgetter(version) if version else None
         self.rows = rows
+        self.table = self
+        """The representation that is used for CSV."""
+        self.first_columns: tuple[str, ...] = ()
+        """The columns that a table begins with. The others follow in the order of the fields."""
 
 
 class _InputModel(RestxModel):
@@ -208,27 +214,3 @@ def _columns_of(model: Any) -> Iterator[tuple[str, Any, ApiExposure]]:
 
 def _must_be_given(column: Any, mark: ApiExposure) -> bool:
     return bool(column.required or mark.limits.get("required"))
-
-
-# What is compiled from fields
-
-
-def _compile_serialiser(model: RestxModel) -> Serialise:
-    """Return `lambda thing: {"sku": thing.sku, …}`, which takes half as long as a loop over the fields."""
-    members, converters = list[str](), dict[str, Serialise]()
-    for key, field in model.items():
-        value, convert = f"thing.{field.attribute or key}", _converter(field)
-        if convert is not None:
-            converters[f"convert_{key}"] = convert
-            value = f"None if (value := {value}) is None else convert_{key}(value)"
-        members.append(f"{key!r}: {value}")
-    return eval(f"lambda thing: {{{', '.join(members)}}}", converters)  # type: ignore[no-any-return] # noqa: S307
-
-
-def _converter(field: restx.Raw) -> Serialise | None:
-    if isinstance(field, restx.List):
-        convert = _converter(field.container)
-        return list if convert is None else lambda values: [convert(value) for value in values]
-    if isinstance(field, restx.Nested):
-        return _compile_serialiser(field.model)
-    return type(field).answered_as if isinstance(field, ColumnField) else None

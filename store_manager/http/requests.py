@@ -245,8 +245,8 @@ def read_precondition(errors: list[FieldError], heeded: Collection[str]) -> int 
     if tag is None:
         errors.append(FieldError("If-Match", 'must be one entity tag such as "17", or *'))
         return None
-    is_ours = tag[1] is None and re.fullmatch(r"[0-9]{1,18}", tag[2])
-    return int(tag[2]) if is_ours else UNKNOWN_VERSION
+    ours = re.fullmatch(r"([0-9]{1,18})(-[0-9a-f]{8})?", tag[2])  # the ETag of a masked response has a suffix
+    return int(ours[1]) if ours and tag[1] is None else UNKNOWN_VERSION
 
 
 def read_key(body: dict[str, Any] | None, errors: list[FieldError]) -> IdempotencyKey | None:

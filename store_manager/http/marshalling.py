@@ -1,0 +1,90 @@
+"""Turns what a service returns into the content of a response, with `flask_restx.marshal`.
+
+Lists are the exception: `marshal` would look up every field again for each entry. So a list field gets a marshaller
+that is put together once. `tests/unit/test_marshalling.py` compares the result with plain `marshal` for every model.
+"""
+
+from __future__ import annotations
+
+from operator import attrgetter
+from typing import TYPE_CHECKING, Any
+
+from flask_restx import fields as restx
+from flask_restx import marshal
+
+from store_manager.http.fields import ColumnField, Convert
+
+if TYPE_CHECKING:
+    from collections.abc import Callable, Iterable, Mapping
+
+
+def marshaller_of(fields: Mapping[str, restx.Raw]) -> Callable[[Any], dict[str, Any]]:
+    """Return the function that marshals one object with these fields."""
+    bound = {name: _BoundField(name, field) for name, field in fields.items()}
+    return lambda thing: marshal(_Record(thing) if isinstance(thing, tuple) else thing, bound)
+
+
+class _BoundField(restx.Raw):
+    """A field that knows its attribute. A misspelt attribute raises AttributeError, where `Raw` would give null."""
+
+    def __init__(self, name: str, field: restx.Raw) -> None:
+        super().__init__()
+        self._read, self._format = _reader_of(name, field), _formatter_of(field)
+
+    def output(self, key: str, obj: Any, *, ordered: bool = False) -> Any:  # noqa: ARG002 - `marshal` passes them
+        """Return the field's value in this object."""
+        value = self._read(obj)
+        return value if value is None or self._format is None else self._format(value)
+
+
+class _Record:
+    """The attributes of a named tuple, which `marshal` would take for a list."""
+
+    def __init__(self, values: tuple[Any, ...]) -> None:
+        self._values = values
+
+    def __getattr__(self, name: str) -> Any:
+        return getattr(self._values, name)
+
+
+def _reader_of(name: str, field: restx.Raw) -> Convert:
+    source: Convert | str = field.attribute or name
+    return attrgetter(source) if isinstance(source, str) else source
+
+
+def _formatter_of(field: restx.Raw) -> Convert | None:
+    """Return what formats a value other than None, or None if the value is written as it is."""
+    if isinstance(field, restx.Nested):
+        return marshaller_of(field.model)
+    if not isinstance(field, restx.List):
+        return type(field).answered_as if isinstance(field, ColumnField) else field.format
+    if isinstance(field.container, restx.Nested):
+        return _compile_list(field.container.model)
+    format_item = _formatter_of(field.container)
+    return list if format_item is None else lambda items: [None if one is None else format_item(one) for one in items]
+
+
+def _compile_list(fields: Mapping[str, restx.Raw]) -> Convert:
+    """Return the marshaller of a list of objects. It reads all attributes of an entry with one call."""
+    names, read = tuple(fields), _reader_of_all(fields)
+    formatters = [(name, formatter) for name, field in fields.items() if (formatter := _formatter_of(field))]
+
+    def marshal_list(things: Iterable[Any]) -> list[dict[str, Any]]:
+        entries = []
+        for thing in things:
+            entry = dict(zip(names, read(thing)))  # noqa: B905 - both come from `fields`; a keyword slows the call
+            for name, formatter in formatters:
+                if (value := entry[name]) is not None:
+                    entry[name] = formatter(value)
+            entries.append(entry)
+        return entries
+
+    return marshal_list
+
+
+def _reader_of_all(fields: Mapping[str, restx.Raw]) -> Callable[[Any], Iterable[Any]]:
+    sources = [field.attribute or name for name, field in fields.items()]
+    if len(sources) > 1 and all(isinstance(source, str) for source in sources):
+        return attrgetter(*sources)
+    readers = [_reader_of(name, field) for name, field in fields.items()]
+    return lambda thing: [read(thing) for read in readers]
