@@ -7,6 +7,7 @@ for, or break with, what another one needs. What the verbs do stands elsewhere.
 from __future__ import annotations
 
 from contextlib import contextmanager
+from contextvars import copy_context
 from importlib import import_module
 from keyword import iskeyword
 from typing import TYPE_CHECKING
@@ -78,9 +79,9 @@ class Commands(click.Group):
             formatter.write_dl([(name, summary) for name, (_, summary) in COMMANDS.items()])
 
     def invoke(self, ctx: click.Context) -> object:
-        """Run the verb."""
+        """Run the verb in a copy of the context, so that no context variable that it sets outlives it."""
         try:
-            return super().invoke(ctx)
+            return copy_context().run(super().invoke, ctx)
         except StoreError as error:
             raise click.ClickException(error.message) from error
 

@@ -6,12 +6,14 @@ from typing import TYPE_CHECKING, Any
 
 from flask_restx import Namespace
 
+from store_manager.errors import OperationNotAllowed
 from store_manager.http.contexts import store
-from store_manager.http.fields import DayField, IdField, TextField, TimeField
+from store_manager.http.fields import SEES_PEOPLE, STAFF_IS_SHOWN, DayField, IdField, StaffField, TextField, TimeField
 from store_manager.http.operations import READS_OTHER, Answer, Contract, StoreResource, answer, operation
 from store_manager.http.pagination import page_of, page_query
 from store_manager.http.representations import Representation, shown_fields
-from store_manager.models.changes import KINDS, Change
+from store_manager.models.changes import ACCESS_KEY, KINDS, Change
+from store_manager.models.exposure import exposure_of
 from store_manager.services.access.roles import MANAGER
 from store_manager.services.common.clocks import bounds_of_day
 from store_manager.services.indexes import changes
@@ -25,7 +27,8 @@ CHANGE = Representation(
     "Change",
     {
         "at": TimeField(description="When it was done, UTC", required=True),
-        **shown_fields(Change, only=("made_by", "kind", "action")),
+        **shown_fields(Change, only=("kind", "action")),
+        "by": StaffField(attribute="made_by", description=exposure_of(Change.column("made_by")).description),
         "id": IdField(
             attribute="key",
             description="The order, product, user or access key; for a stock, its product",
@@ -68,6 +71,12 @@ class Changes(StoreResource):
 
         Filter by `by`, `kind`, `id` and `since`, alone or together. Changes are listed for 400 days.
         """
+        if query["by"] is not None and not STAFF_IS_SHOWN.get():
+            raise OperationNotAllowed(f"Your role lacks {SEES_PEOPLE}, so it can't filter by a name.")
         day = query.pop("since")
         since = bounds_of_day(day, store().settings.timezone)[0] if day else None
-        return answer(CHANGE_PAGE, changes.find_page(since=since, **query))
+        page = changes.find_page(since=since, **query)
+        for change in page.items:
+            if change.kind == ACCESS_KEY and not STAFF_IS_SHOWN.get():
+                change.label = None  # a key has the name of its holder
+        return answer(CHANGE_PAGE, page)

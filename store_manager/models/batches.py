@@ -41,9 +41,7 @@ class BatchLine(StoreModel):
     )
     note = writable(columns.Text(static=True), "Any text", maxLength=500)
     created_at = shown(columns.DateTime(static=True), "When it was sent first, UTC")
-    created_by = staff_name(
-        columns.Text(static=True), "By whose call, by name; null where nobody had to say who they are"
-    )
+    created_by = staff_name(columns.Text(static=True), "Who sent it; null if unknown")
     taken_back_at = shown(columns.DateTime(static=True), "When somebody first took it back, UTC")
     taken_back_by = staff_name(columns.Text(static=True), "Who took it back, by name; null where nobody did")
     next_cursor = hidden(columns.Text(static=True))

@@ -48,8 +48,7 @@ class Change(Listing):
     )
     made_by = shown(
         columns.Text(),
-        "By whose call, by name: `store-manager` if the service did it by itself; null where nobody had to say who "
-        "they are",
+        "Who did it: `store-manager` for the service itself; null if unknown",
         name="by",
         example="Marie",
     )

@@ -62,10 +62,7 @@ class Product(StoreModel):
     description = writable(columns.Text(), "Any text", example="Seven buttons", maxLength=4000)
     created_at = shown(columns.DateTime(), "When it was created, UTC")
     updated_at = shown(columns.DateTime(), "When it was last changed, UTC")
-    updated_by = staff_name(
-        columns.Text(),
-        "By whose call, by name; null where nobody had to say who they are, an older release wrote this",
-    )
+    updated_by = staff_name(columns.Text(), "Who changed it last; null if unknown")
     pending_barcode = hidden(columns.Text())
     state = hidden(columns.Text())
     version = hidden(columns.BigInt())

@@ -123,11 +123,7 @@ class MovementColumns(StoreModel):
         columns.UUID(), "The order that changed the stock; null if none did, or an older release wrote this"
     )
     created_at = shown(columns.DateTime(), "When it happened, UTC")
-    created_by = staff_name(
-        columns.Text(),
-        "By whose call, by name: `store-manager` if the service did it by itself; null where nobody had to say who "
-        "they are",
-    )
+    created_by = staff_name(columns.Text(), "Who did it: `store-manager` for the service itself; null if unknown")
     batch_id = hidden(columns.UUID())
     """The batch that wrote it: after a lost answer, it tells whose batch was applied."""
 

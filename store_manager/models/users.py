@@ -37,10 +37,7 @@ class User(StoreModel):
     phone = writable(columns.Text(), "Telephone number", example="+1 514 555-0199", minLength=1, maxLength=40)
     created_at = shown(columns.DateTime(), "When the user was created, UTC")
     updated_at = shown(columns.DateTime(), "When the user was last changed, UTC")
-    updated_by = staff_name(
-        columns.Text(),
-        "By whose call, by name; null where nobody had to say who they are, an older release wrote this",
-    )
+    updated_by = staff_name(columns.Text(), "Who changed it last; null if unknown")
     pending_email = hidden(columns.Text())
     state = hidden(columns.Text())
     version = hidden(columns.BigInt())
