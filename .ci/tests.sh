@@ -13,7 +13,7 @@ job_drills() {
     say 'The documentation as a site'
     make --no-print-directory docs
     say 'The drills'
-    interruptible make --no-print-directory drill
+    interruptible make --no-print-directory drill ARGS=--fail-on-skip
 }
 
 archive_classes() { # nodes start sooner with this archive
@@ -26,8 +26,8 @@ run_tests() { # container|embedded TESTS...
     say "Tests, Cassandra: $cassandra"
     exec 3> >(tee "$work/tests.log")
     tee_pid=$!
-    interruptible make --no-print-directory test ARGS="--cassandra=$cassandra --durations=25" TESTS="$*" \
-        >&3 2>&1 3>&- || status=$?
+    interruptible make --no-print-directory test ARGS="--cassandra=$cassandra --fail-on-skip --durations=25" \
+        TESTS="$*" >&3 2>&1 3>&- || status=$?
     exec 3>&-
     wait "$tee_pid"
     summary+=("Tests ($cassandra): $(grep -E '^=+ .*(passed|failed|error)' "$work/tests.log" | tail -n 1 || true)")

@@ -13,6 +13,7 @@ import signal
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
+import hypothesis
 import pytest
 import structlog
 from xdist.scheduler import LoadScopeScheduling
@@ -25,6 +26,14 @@ if TYPE_CHECKING:
 
     from store_manager.database.connections import Database
     from store_manager.settings import Settings
+
+pytest_plugins = ("tests.support.ordering", "tests.support.skips")
+
+# Every run tries the same examples, and none fails because the machine is slow.
+hypothesis.settings.register_profile(
+    "repeatable", derandomize=True, deadline=None, suppress_health_check=[hypothesis.HealthCheck.too_slow]
+)
+hypothesis.settings.load_profile("repeatable")
 
 NETWORK = "127.0.8{}"
 """The network of each worker's node, by its last digit: one that ended in the middle of a test is replaced."""
@@ -45,24 +54,6 @@ class ByNodes(LoadScopeScheduling):  # type: ignore[misc]
     def _split_scope(self, nodeid: str) -> str:
         file = Path(nodeid.partition("::")[0])
         return str(file) if file.parent.name in {"integration", "unit"} else file.parent.name
-
-
-def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
-    """Run the files in the order that costs least."""
-    folders = list(dict.fromkeys(item.path.parent for item in items))
-    items.sort(
-        key=lambda item: (
-            # Folders whose files stay together come first: they take longest, and all workers shall end together.
-            item.path.parent.name in {"integration", "unit"},
-            folders.index(item.path.parent),
-            # This one looks at nodes that have just come up.
-            item.path.name != "test_cluster_up.py",
-            # A node reads all its table definitions for each schema change, so these come before there are many.
-            "schema" not in item.path.name,
-            # A restarted node has to compile its code again.
-            item.get_closest_marker("restarts_nodes") is not None,
-        )
-    )
 
 
 def pytest_collection_finish() -> None:

@@ -6,7 +6,6 @@ import time
 from typing import TYPE_CHECKING
 from unittest.mock import create_autospec
 
-import hypothesis
 import pytest
 
 from store_manager.app import create_app
@@ -16,10 +15,6 @@ from store_manager.settings import Settings
 if TYPE_CHECKING:
     from flask import Flask
     from flask.testing import FlaskClient
-
-# A machine that others keep busy is slow at times: how long an example takes says nothing.
-hypothesis.settings.register_profile("patient", deadline=None)
-hypothesis.settings.load_profile("patient")
 
 
 @pytest.fixture

@@ -1,0 +1,27 @@
+"""A pytest plugin that fails the run if a test was skipped unexpectedly."""
+
+import pytest
+
+EXPECTED = ("needs CAP_SYS_NICE", "a cluster can't be cut in two here")
+"""These tests need kernel privileges, which `.ci/run` can't install."""
+
+
+def pytest_addoption(parser):
+    parser.addoption("--fail-on-skip", action="store_true", help="fail if a test is skipped, except for privileges")
+
+
+def pytest_sessionfinish(session):
+    if find_unexpected(session.config) and session.exitstatus == pytest.ExitCode.OK:
+        session.exitstatus = pytest.ExitCode.TESTS_FAILED
+
+
+def pytest_terminal_summary(terminalreporter, config):
+    for report in find_unexpected(config):
+        terminalreporter.write_line(f"UNEXPECTED SKIP {report.nodeid}: {report.longrepr[2]}", red=True)
+
+
+def find_unexpected(config):
+    if not config.option.fail_on_skip or hasattr(config, "workerinput"):
+        return []
+    skipped = config.pluginmanager.get_plugin("terminalreporter").stats.get("skipped", [])
+    return [report for report in skipped if not any(reason in report.longrepr[2] for reason in EXPECTED)]
