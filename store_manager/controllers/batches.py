@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING, Any, ClassVar
 from flask_restx import Namespace
 from flask_restx import fields as restx
 
-from store_manager.errors import BatchNotFound, FieldError, RequestInvalid
+from store_manager.errors import BatchNotFound, FieldError, OperationNotAllowed, RequestInvalid
 from store_manager.http import problems
 from store_manager.http.contexts import store
 from store_manager.http.fields import (
@@ -17,6 +17,7 @@ from store_manager.http.fields import (
     ObjectField,
     PercentField,
     TextField,
+    TimeField,
     WholeField,
 )
 from store_manager.http.operations import (
@@ -54,6 +55,7 @@ from store_manager.models.batches import (
     UNCHANGED,
     UNKNOWN,
 )
+from store_manager.services.access import callers
 from store_manager.services.access.roles import CLERK, MANAGER
 from store_manager.services.batches import runs
 
@@ -158,6 +160,7 @@ _PRODUCT_NAMES: Fields = {
 _QUANTITY = WholeField(
     description="Units on hand", limits={"minimum": 0, "maximum": MAX_QUANTITY}, required=True, example=42
 )
+_COUNTED_AT = TimeField(description="When `quantity` was counted: the movements since then are added. By default, now")
 _PRICE = given_field(Product.column("price"))
 
 
@@ -181,7 +184,23 @@ def _input_of(name: str, line: Fields, *, example: dict[str, Any] | None = None,
     )
 
 
-PRODUCT_BATCH = _input_of("Product", {"sku": given_field(Product.column("sku")), **fields_on_change(Product)})
+PRODUCT_BATCH = _input_of(
+    "Product",
+    {
+        "sku": given_field(Product.column("sku")),
+        **fields_on_change(Product),
+        "initial_quantity": WholeField(
+            description="Units on hand, if the product has no stock yet; an existing count stays",
+            limits=_QUANTITY.limits,
+            example=42,
+        ),
+        "quantity": WholeField(
+            description="Units on hand; replaces an existing count", limits=_QUANTITY.limits, example=42
+        ),
+        "counted_at": _COUNTED_AT,
+    },
+    example={"sku": "MOUSE-7", "name": "Gamer mouse", "price": "29.99", "initial_quantity": 42},
+)
 PRICE_BATCH = _input_of(
     "Price",
     {**_PRODUCT_NAMES, "price": _PRICE},
@@ -209,6 +228,7 @@ COUNT_BATCH = _input_of(
     {
         **_PRODUCT_NAMES,
         "quantity": _QUANTITY,
+        "counted_at": _COUNTED_AT,
         "note": given_field(LedgerMovement.column("note"), required=False),
     },
     example={"sku": "MOUSE-7", "quantity": 42},
@@ -249,6 +269,26 @@ def _answer(batch: runs.Batch) -> Response:
     return answer(BATCH, batch, status=207, location=f"/batches/{batch.head.batch_id}")
 
 
+def require_operation(name: str) -> None:
+    """Raise unless the caller's role also has this operation."""
+    caller = callers.caller()
+    if caller is not None and name not in store().roles.get(caller.role, ()):
+        raise OperationNotAllowed(f"The role {caller.role} lacks {name}.")
+
+
+def _check_stock_fields(lines: list[dict[str, Any]]) -> None:
+    errors = []
+    for number, line in enumerate(lines):
+        if "quantity" in line or "initial_quantity" in line:
+            require_operation("batch_counts")
+        if "quantity" in line and "initial_quantity" in line:
+            errors.append(FieldError(f"lines[{number}].initial_quantity", "can't be combined with quantity"))
+        if "counted_at" in line and "quantity" not in line:
+            errors.append(FieldError(f"lines[{number}].counted_at", "needs a quantity"))
+    if errors:
+        raise RequestInvalid("The stock of a line is not clear.", errors)
+
+
 @ns.route("/products")
 class ProductBatches(StoreResource):
     """Batches of products."""
@@ -258,8 +298,9 @@ class ProductBatches(StoreResource):
         """Create or change up to 100 products.
 
         A line whose `sku` exists changes the other fields that it names; any other line creates a product, which needs
-        a name and a price.
+        a name and a price. To set the stock too, the caller's role needs `batch_counts`.
         """
+        _check_stock_fields(body["lines"])
         return _run(PRODUCTS, body, query, key, store().settings.store_currency)
 
 
@@ -377,7 +418,8 @@ class OneBatch(StoreResource):
     def delete(self, batch_id: UUID) -> Response:
         """Take a batch back.
 
-        Stock gets the opposite movement. A price or another value is set back if nobody has changed it since. A new
-        product is retired, a new customer deleted. Sent again, the call finishes what is left.
+        Stock gets the opposite movement, unless it was counted later. A price or another value is set back if nobody
+        has changed it since. A new product is retired and a new customer deleted, unless others have changed or used
+        them. Sent again, the call finishes what is left.
         """
         return answer(BATCH, runs.undo(batch_id), status=207)

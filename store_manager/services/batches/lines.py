@@ -3,25 +3,18 @@
 from __future__ import annotations
 
 from abc import ABC, abstractmethod
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any, NamedTuple
-from uuid import UUID, uuid4, uuid5
+from uuid import UUID, uuid5
 
 from store_manager.errors import FieldError, ReferenceInvalid, RequestInvalid, StoreError
-from store_manager.models.batches import CHANGED, UNCHANGED, UNKNOWN, BatchLine
+from store_manager.models.batches import UNKNOWN, BatchLine
 from store_manager.services.catalogue import products
-from store_manager.services.stock import balances
-from store_manager.services.stock.balances import UnitsChange
-from store_manager.services.stock.rules import Action, Operation
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Hashable, Iterable
-    from datetime import datetime
 
     from store_manager.models.products import Product
-
-TAKEN_BACK = "CORRECTION"
-"""The reason of a movement that takes another one back."""
 
 MAX_NOTE = 500
 """How many characters the note of a movement has."""
@@ -113,76 +106,6 @@ class Kind(ABC):
     @abstractmethod
     def undo(self, batch: Batch, line: Line) -> str:
         """Take a line back, or find that it never was done; return the outcome."""
-
-
-class StockKind(Kind):
-    """Counts, or adjustments."""
-
-    def __init__(self, action: Action) -> None:
-        self._action = action
-
-    def plan(self, lines: list[Line]) -> None:
-        """Find the products."""
-        for line, product in zip(lines, find_products(lines), strict=True):
-            if product is not None:
-                line.product_id = product.product_id
-        if self._action is Action.COUNT:
-            refuse_repeated(lines, lambda line: [line.product_id])
-
-    def preview(self, lines: list[Line]) -> None:
-        """Compare the lines with the present balances, one after the other."""
-        operations = [(line.planned_id, self._operation_of(line, uuid4())) for line in lines]
-        for line, expected in zip(lines, balances.preview_changes(operations), strict=True):
-            if isinstance(expected, StoreError):
-                line.note_error(expected)
-            else:
-                line.outcome = _note_units(line, expected)
-
-    def do(self, batch: Batch, line: Line) -> str:
-        """Count or adjust the stock, once under the line's id."""
-        operation = self._operation_of(line, batch.operation_id_of(line))
-        operation = replace(operation, note=operation.note or batch.describe())
-        return _note_units(line, _change_once(batch, line, operation, since=batch.head.created_at))
-
-    def _operation_of(self, line: Line, operation_id: UUID) -> Operation:
-        quantity = line.given["quantity" if self._action is Action.COUNT else "delta"]
-        return Operation(
-            self._action, operation_id, quantity, reason=line.given.get("reason"), note=line.given.get("note")
-        )
-
-    def undo(self, batch: Batch, line: Line) -> str:
-        """Add the units that the line removed, or remove those that it added; sales since then stay."""
-        if line.before is None or line.after is None:
-            operation_id = batch.operation_id_of(line)
-            done = balances.find_units_change(line.planned_id, operation_id, since=batch.head.created_at)
-        else:
-            done = UnitsChange(line.before["quantity"], line.after["quantity"])
-        if done is None or done.before == done.after:
-            return UNCHANGED
-        operation = Operation(
-            Action.ADJUST,
-            batch.operation_id_of(line, TAKEN_BACK),
-            done.before - done.after,
-            reason=TAKEN_BACK,
-            note=f"Taken back: {batch.describe() or batch.head.batch_id}"[:MAX_NOTE],
-        )
-        _change_once(batch, line, operation, since=batch.head.taken_back_at)
-        return CHANGED
-
-
-def _note_units(line: Line, done: UnitsChange) -> str:
-    line.before, line.after = {"quantity": done.before}, {"quantity": done.after}
-    return UNCHANGED if done.before == done.after else CHANGED
-
-
-def _change_once(batch: Batch, line: Line, operation: Operation, *, since: datetime) -> UnitsChange:
-    """Count or adjust the stock of a line's product, unless that was done after `since`.
-
-    The record of an operation expires in days, and a batch may be sent again later: its movement stays.
-    """
-    product_id = line.planned_id
-    done = balances.find_units_change(product_id, operation.operation_id, since=since) if line.was_tried else None
-    return done or balances.change_units(product_id, replace(operation, digest=batch.head.request_digest))
 
 
 def find_products(lines: list[Line]) -> list[Product | None]:

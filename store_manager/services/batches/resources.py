@@ -11,10 +11,7 @@ from uuid import UUID, uuid4
 from store_manager.dao import conditional
 from store_manager.errors import Conflict, Contended, FieldError, RequestInvalid, VersionStale
 from store_manager.models.batches import CHANGED, CREATED, UNCHANGED
-from store_manager.models.exposure import changeable_columns
-from store_manager.models.products import Product
-from store_manager.services.batches.lines import Batch, Kind, Line, find_products, refuse_repeated
-from store_manager.services.catalogue import products
+from store_manager.services.batches.lines import Batch, Kind, Line, refuse_repeated
 from store_manager.services.common.idempotency_keys import IdempotencyKey
 from store_manager.services.customers import users
 from store_manager.services.orders import lifecycle
@@ -35,6 +32,8 @@ class ResourceKind(Kind):
     """The fields that a new one must have."""
     changeable: ClassVar[tuple[str, ...]]
     """The fields that a line changes."""
+    foreign: ClassVar[tuple[str, ...]] = ()
+    """The fields of a line that are no columns of the row."""
 
     def plan(self, lines: list[Line]) -> None:
         """Compare each line with the product or customer that it names; a new one gets its id."""
@@ -46,6 +45,12 @@ class ResourceKind(Kind):
             else:
                 self._plan_new(line)
         refuse_repeated(lines, self._things_of)
+        # Decided before any line runs: otherwise a value that another line releases would be free only by chance.
+        possible = [line for line in lines if line.problem is None]
+        wanted = [self.resource.model(**line.after or {}) for line in possible]
+        for line, taken in zip(possible, self.resource.find_taken(wanted), strict=True):
+            if taken is not None:
+                line.note_error(taken)
 
     def _compare(self, line: Line, row: Any) -> None:
         """Note which of the given values differ from those of a row."""
@@ -71,7 +76,10 @@ class ResourceKind(Kind):
             line.note_error(RequestInvalid(message, [FieldError(name, "is required") for name in missing]))
             return
         self._set_id(line, uuid4())
-        line.before, line.after = None, {name: value for name, value in line.given.items() if value is not None}
+        line.before = None
+        line.after = {
+            name: value for name, value in line.given.items() if value is not None and name not in self.foreign
+        }
 
     def _things_of(self, line: Line) -> Iterator[Hashable]:
         """Yield what no two lines may be about: a row, and each unique value."""
@@ -82,12 +90,9 @@ class ResourceKind(Kind):
         line.product_id = key
 
     def preview(self, lines: list[Line]) -> None:
-        """Tell what each line would do, and whether another row has one of its unique values."""
-        wanted = [self.resource.model(**line.after or {}) for line in lines]
-        for line, taken in zip(lines, self.resource.find_taken(wanted), strict=True):
-            if taken is not None:
-                line.note_error(taken)
-            elif line.before is None:
+        """Tell what each line would do."""
+        for line in lines:
+            if line.before is None:
                 line.outcome = CREATED
             else:
                 line.outcome = CHANGED if line.after else UNCHANGED
@@ -119,7 +124,7 @@ class ResourceKind(Kind):
 
     def end(self, row: Any) -> None:
         """End a row that a line created."""
-        self.resource.end(self.resource.id_of(row), None)
+        self.resource.end(self.resource.id_of(row), row.version)
 
     def _replace(self, row_id: UUID, before: dict[str, Any], after: dict[str, Any]) -> bool:
         """Change values; return False if the row has the new ones already.
@@ -128,44 +133,24 @@ class ResourceKind(Kind):
         """
         for _ in conditional.attempts():
             row = self.resource.get(row_id)
-            if _has(row, after):
+            if has_values(row, after):
                 return False
-            if not _has(row, before):
-                raise VersionStale("Somebody else has changed the same values since; nothing was changed.")
+            if not has_values(row, before):
+                raise changed_since_error()
             with suppress(VersionStale):  # other values were changed at this moment
                 self.resource.change(row_id, after, row.version)
                 return True
         raise Contended(f"Other requests keep changing this {self.resource.noun}; nothing was changed.")
 
 
-def _has(row: Any, values: dict[str, Any]) -> bool:
+def changed_since_error() -> VersionStale:
+    """Return the error for a line whose values somebody else has changed."""
+    return VersionStale("Somebody else has changed the same values since; nothing was changed.")
+
+
+def has_values(row: Any, values: dict[str, Any]) -> bool:
+    """Tell whether a row has all of these values."""
     return all(getattr(row, name) == value for name, value in values.items())
-
-
-class ProductKind(ResourceKind):
-    """New products, and new values for those whose SKU exists."""
-
-    resource = products.PRODUCTS
-    named_by = "sku"
-    required = ("name", "price")
-    changeable = changeable_columns(Product)
-
-    def create(self, line: Line, batch: Batch, key: IdempotencyKey) -> None:
-        """Create a product in the store's currency."""
-        products.create(line.after or {}, batch.currency, key)
-
-
-class PriceKind(ProductKind):
-    """New prices for products that exist."""
-
-    changeable = ("price",)
-
-    def plan(self, lines: list[Line]) -> None:
-        """Find the products and their present prices."""
-        for line, product in zip(lines, find_products(lines), strict=True):
-            if product is not None:
-                self._compare(line, product)
-        refuse_repeated(lines, lambda line: [line.product_id])
 
 
 class CustomerKind(ResourceKind):

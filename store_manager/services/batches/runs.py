@@ -47,15 +47,15 @@ from store_manager.models.batches import (
 from store_manager.models.changes import KEPT_DAYS
 from store_manager.money import round_amount
 from store_manager.services.access import callers
-from store_manager.services.batches import records
-from store_manager.services.batches.lines import Batch, Kind, Line, Problem, StockKind
+from store_manager.services.batches import categories, records
+from store_manager.services.batches.lines import Batch, Kind, Line, Problem
+from store_manager.services.batches.product_lines import PriceKind, ProductKind
 from store_manager.services.batches.records import scopes_of
-from store_manager.services.batches.resources import CustomerKind, PriceKind, ProductKind
-from store_manager.services.catalogue import products
+from store_manager.services.batches.resources import CustomerKind
+from store_manager.services.batches.stock_lines import StockKind
 from store_manager.services.common import clocks, parallel
 from store_manager.services.common.idempotency_keys import IdempotencyKey, derive_id
 from store_manager.services.common.pages import Page, decode_cursor, encode_cursor
-from store_manager.services.stock.rules import Action
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -138,7 +138,7 @@ def reprice(
         recorded = [] if preview else _find_first_call(head, key)
         if recorded:  # the new prices are in the record: those of today may be the new ones already
             return _carry_out(records.read(recorded), key)
-        page = products.find_page(limit=MAX_LINES, cursor=cursor, category=category)
+        page = categories.find_page(category, limit=MAX_LINES, cursor=cursor)
         head.next_cursor = page.next
         lines = [
             {"product_id": product.product_id, "price": _add_percent(product.price, percent, product.currency)}
@@ -207,30 +207,35 @@ def _refuse_problems(lines: list[Line]) -> None:
 def _do_all(lines: list[Line], act: Callable[[Line], str], noted_as: str) -> None:
     """Act on these lines, `AT_ONCE` at a time, and note the outcome of each as this attribute.
 
-    What the database did not answer, or what was not begun in time, has the outcome `unknown`.
+    The lines of one product run in their order. A line is `unknown` if the database did not answer, if it was not begun
+    in time, or if an earlier line of its product is `unknown`.
     """
-    waiting = iter(lines)  # shared: each thread takes the next one
+    groups: dict[UUID, list[Line]] = {}
+    for line in lines:
+        groups.setdefault(line.planned_id, []).append(line)
+    waiting = iter(groups.values())  # shared: each thread takes the next group
 
     def act_on_next_lines() -> None:
-        for line in waiting:
-            line.problem, outcome = None, UNKNOWN
-            try:
-                _require_time_for_line()
-                outcome = act(line)
-            except UNDECIDED as error:
-                line.note_error(error)
-            except StoreError as error:
-                line.note_error(error)
-                outcome = REFUSED
-            setattr(line, noted_as, outcome)
+        for group in waiting:
+            outcome = None
+            for line in group:
+                outcome = _try_line(line, act, is_blocked=outcome == UNKNOWN)
+                setattr(line, noted_as, outcome)
 
     with context.deadline(context.require_time() * SHARE_OF_LINES):
         parallel.run(*[act_on_next_lines] * min(AT_ONCE, max(1, len(lines))))
 
 
-def _require_time_for_line() -> None:
-    if context.require_time() < MIN_LINE_S:
-        raise DatabaseUnavailable("This line was not begun, because the call's time was over: send the call again.")
+def _try_line(line: Line, act: Callable[[Line], str], *, is_blocked: bool) -> str:
+    line.problem = None
+    try:
+        if not is_blocked and context.require_time() >= MIN_LINE_S:
+            return act(line)
+    except StoreError as error:
+        line.note_error(error)
+        return UNKNOWN if isinstance(error, UNDECIDED) else REFUSED
+    line.note_error(DatabaseUnavailable("This line was not begun in time: send the call again."))
+    return UNKNOWN
 
 
 # Looking up and taking back
@@ -291,20 +296,18 @@ def undo(batch_id: UUID) -> Batch:
         ]
         if head.taken_back_at and not todo:
             return batch
-        for line in todo:
-            line.was_tried = head.taken_back_at is not None
         if head.taken_back_at is None:
             head.taken_back_at, head.taken_back_by = clocks.now(), callers.caller_name()
         if not records.begin(batch, [], is_new=False):
             raise Contended("Another call still works on this batch; nothing was changed.")
-        _do_all(todo, partial(kind.undo, batch), "taken_back")
+        _do_all(todo[::-1], partial(kind.undo, batch), "taken_back")
         records.finish(batch, todo)
         return batch
 
 
 KINDS: dict[str, Kind] = {
-    ADJUSTMENTS: StockKind(Action.ADJUST),
-    COUNTS: StockKind(Action.COUNT),
+    ADJUSTMENTS: StockKind(),
+    COUNTS: StockKind(),
     PRODUCTS: ProductKind(),
     PRICES: PriceKind(),
     CUSTOMERS: CustomerKind(),

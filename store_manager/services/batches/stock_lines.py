@@ -1,0 +1,174 @@
+"""The lines of a batch that count or adjust a stock.
+
+A count replaces everything before it. So neither an undo nor an older count may change a stock that was counted later.
+Both read the movements first, and write only if the stock still has the version that they read.
+"""
+
+from __future__ import annotations
+
+from contextlib import suppress
+from dataclasses import replace
+from itertools import takewhile
+from typing import TYPE_CHECKING
+from uuid import UUID, uuid4, uuid5
+
+from store_manager.dao import conditional, stocks
+from store_manager.errors import Conflict, Contended, FieldError, RequestInvalid, StoreError, VersionStale
+from store_manager.models.batches import CHANGED, UNCHANGED
+from store_manager.services.batches.lines import MAX_NOTE, Batch, Kind, Line, find_products, refuse_repeated
+from store_manager.services.common import clocks
+from store_manager.services.common.versions import ABSENT
+from store_manager.services.stock import balances
+from store_manager.services.stock.balances import UnitsChange
+from store_manager.services.stock.rules import Action, Operation
+
+if TYPE_CHECKING:
+    from store_manager.models.stocks import MovementColumns
+
+UNDO_REASON = "CORRECTION"
+"""The reason of a movement that undoes another one."""
+
+
+class StockKind(Kind):
+    """Counts, or adjustments."""
+
+    def plan(self, lines: list[Line]) -> None:
+        """Find the products."""
+        for line, product in zip(lines, find_products(lines), strict=True):
+            if product is not None:
+                line.product_id = product.product_id
+        refuse_repeated(lines, lambda line: [] if "delta" in line.given else [line.product_id])
+
+    def preview(self, lines: list[Line]) -> None:
+        """Compare the lines with the present balances, one after the other."""
+        for line, expected in preview_units(lines):
+            line.outcome = _note_units(line, expected)
+
+    def do(self, batch: Batch, line: Line) -> str:
+        """Count or adjust the stock, once under the line's id."""
+        return _note_units(line, change_units(batch, line))
+
+    def undo(self, batch: Batch, line: Line) -> str:
+        """Add the units that the line removed, or remove those that it added; sales since then stay."""
+        return CHANGED if undo_units(batch, line) else UNCHANGED
+
+
+def _note_units(line: Line, done: UnitsChange) -> str:
+    line.before, line.after = {"quantity": done.before}, {"quantity": done.after}
+    return UNCHANGED if done.before == done.after else CHANGED
+
+
+def preview_units(lines: list[Line]) -> list[tuple[Line, UnitsChange]]:
+    """Return the lines that could be done now with their changes, and note the problem of the others."""
+    operations = []
+    for line in lines:
+        try:
+            operations.append((line.planned_id, replace(_operation_of(line, uuid4()), expected_version=None)))
+        except (Conflict, RequestInvalid) as error:
+            line.note_error(error)
+    possible, accepted = [line for line in lines if line.problem is None], []
+    for line, expected in zip(possible, balances.preview_changes(operations), strict=True):
+        if isinstance(expected, StoreError):
+            line.note_error(expected)
+        else:
+            accepted.append((line, expected))
+    return accepted
+
+
+def change_units(batch: Batch, line: Line) -> UnitsChange:
+    """Count or adjust the stock of a line's product, once. An initial quantity leaves an existing stock as it is."""
+    operation_id, head = batch.operation_id_of(line), batch.head
+    # The record of an operation expires in days, and a batch may be sent again later. Its movement stays.
+    if line.was_tried and (done := balances.find_units_change(line.planned_id, operation_id, since=head.created_at)):
+        return done
+    for _ in conditional.attempts():
+        operation = _operation_of(line, operation_id)
+        note = line.given.get("note") or batch.describe()
+        with suppress(VersionStale):
+            return balances.change_units(line.planned_id, replace(operation, note=note, digest=head.request_digest))
+        if "initial_quantity" in line.given:
+            on_hand = balances.get(line.planned_id).on_hand
+            return UnitsChange(on_hand, on_hand)
+    raise _contended_error()
+
+
+def _operation_of(line: Line, operation_id: UUID) -> Operation:
+    """Return what a line asks of its stock. A count of an earlier time is moved on by the movements since then."""
+    given = line.given
+    if "delta" in given:
+        return Operation(Action.ADJUST, operation_id, given["delta"], reason=given.get("reason"))
+    if "initial_quantity" in given:
+        return Operation(Action.COUNT, operation_id, given["initial_quantity"], expected_version=ABSENT)
+    counted_at = given.get("counted_at")
+    if counted_at is None:
+        return Operation(Action.COUNT, operation_id, given["quantity"])
+    if counted_at > clocks.now() + balances.CLOCKS_DIFFER:
+        raise RequestInvalid("The time of the count is in the future.", [FieldError("counted_at", "is in the future")])
+    stock = stocks.find(line.planned_id, serial=True)
+    later = _standing([one for one in balances.read_back(stock, since=counted_at) if one.created_at > counted_at])
+    quantity = given["quantity"] + sum(one.delta for one in later if one.reason != Action.COUNT)
+    if stock is not None and quantity != stock.on_hand:
+        _require_no_count(later)
+    if quantity < 0:
+        raise Conflict("More units have left since the count than were counted. Count this product again.")
+    return Operation(Action.COUNT, operation_id, quantity, expected_version=stock.version if stock else ABSENT)
+
+
+def undo_units(batch: Batch, line: Line, *, must_be_unused: bool = False) -> bool:
+    """Undo the movement of a line, once; return False if the line moved no units.
+
+    Raises `Conflict` if the stock was counted later, and with `must_be_unused` if others have stocked or ordered the
+    product.
+    """
+    operation_id = batch.operation_id_of(line)
+    undo_ids = (_undo_id_of(operation_id), batch.operation_id_of(line, UNDO_REASON))  # older releases used the second
+    for _ in conditional.attempts():
+        stock = stocks.find(line.planned_id, serial=True)
+        if stock is None:
+            return False
+        movements = list(balances.read_back(stock, since=batch.head.created_at - balances.CLOCKS_DIFFER))
+        is_undone = any(one.movement_id in undo_ids for one in movements)
+        delta = 0 if is_undone else sum(one.delta for one in movements if one.movement_id == operation_id)
+        if must_be_unused and (stock.on_hand != delta or any(one.order_id for one in movements)):
+            raise Conflict("This product was stocked or ordered since; nothing was changed.")
+        if not delta:
+            return is_undone
+        _require_no_count(_standing(list(takewhile(lambda one: one.movement_id != operation_id, movements))))
+        own_ids = {batch.operation_id_of(one) for one in batch.lines if one.product_id == line.product_id}
+        if delta < 0 and stock.available < sum(one.delta for one in _standing(movements) if one.movement_id in own_ids):
+            raise Conflict("Too few units are left to undo the other lines of this product; nothing was changed.")
+        operation = Operation(
+            Action.ADJUST,
+            undo_ids[0],
+            -delta,
+            reason=UNDO_REASON,
+            note=f"Taken back: {batch.describe() or batch.head.batch_id}"[:MAX_NOTE],
+            expected_version=stock.version,
+            digest=batch.head.request_digest,
+        )
+        with suppress(VersionStale):
+            balances.change_units(line.planned_id, operation)
+            return True
+    raise _contended_error()
+
+
+def _undo_id_of(movement_id: UUID) -> UUID:
+    return uuid5(movement_id, UNDO_REASON)
+
+
+def _standing(movements: list[MovementColumns]) -> list[MovementColumns]:
+    """Return the movements without the pairs of a movement and its undo."""
+    ids = {one.movement_id for one in movements}
+    undone = {key for key in ids if _undo_id_of(key) in ids}
+    paired = undone | {_undo_id_of(key) for key in undone}
+    return [one for one in movements if one.movement_id not in paired]
+
+
+def _require_no_count(movements: list[MovementColumns]) -> None:
+    for movement in movements:
+        if movement.reason == Action.COUNT:
+            raise Conflict(f"The stock was counted later, at {movement.created_at:%F %R} UTC. That count stands.")
+
+
+def _contended_error() -> Contended:
+    return Contended("Other requests keep changing the stock of this product; nothing was changed.")

@@ -1,0 +1,128 @@
+"""Batches whose lines depend on each other, or on what others did later."""
+
+from decimal import Decimal
+from uuid import uuid4
+
+import pytest
+
+from store_manager.app import create_app
+from store_manager.errors import RequestInvalid
+from store_manager.services.batches import runs
+from store_manager.services.catalogue import products
+from store_manager.services.common import clocks
+from store_manager.services.stock import balances
+from tests.support import shops
+
+pytestmark = pytest.mark.usefixtures("database")
+
+
+def run(kind, *lines):
+    """Run a batch, and check that its preview said the same."""
+    preview, batch = (runs.run(kind, list(lines), preview=flag, currency="CAD") for flag in (True, False))
+    assert [(one.outcome, one.before, one.after) for one in preview.lines] == [
+        (one.outcome, one.before, one.after) for one in batch.lines
+    ]
+    return batch
+
+
+def adjust(product, *deltas):
+    return run("adjustments", *({"sku": product.sku, "delta": delta, "reason": "CORRECTION"} for delta in deltas))
+
+
+def create(**values):
+    batch = run("products", {"sku": shops.new_key(), "name": "Mug", "price": Decimal(10), **values})
+    return batch, products.get(batch.lines[0].product_id)
+
+
+def undo(batch):
+    return [line.taken_back for line in runs.undo(batch.head.batch_id).lines]
+
+
+def units(product):
+    return balances.get(product.product_id).on_hand
+
+
+def test_a_later_count_stands_until_it_is_undone_itself():
+    mug = shops.new_product(10)
+    delivery, recount = adjust(mug, 5), run("counts", {"sku": mug.sku, "quantity": 11})
+    assert (undo(delivery), units(mug)) == (["refused"], 11)
+    assert "counted" in runs.get(delivery.head.batch_id).lines[0].problem.message
+    assert (undo(recount), undo(delivery), units(mug)) == (["changed"], ["changed"], 10)
+
+
+@pytest.mark.parametrize("change", [{"price": Decimal(11)}, {"category": "cups"}])
+def test_a_new_product_that_was_changed_is_not_retired(change):
+    batch, mug = create()
+    later = run("products", {"sku": mug.sku, **change})
+    assert [undo(batch), undo(later), undo(batch)] == [["refused"], ["changed"], ["changed"]]
+
+
+def test_a_new_product_that_was_stocked_is_not_retired():
+    batch, mug = create()
+    count = run("counts", {"sku": mug.sku, "quantity": 30})
+    assert [undo(batch), undo(count), undo(batch)] == [["refused"], ["changed"], ["changed"]]
+
+
+def test_a_new_product_that_was_ordered_keeps_its_stock(settings, database):
+    batch, mug = create(initial_quantity=5)
+    order = {"user_id": shops.new_user().user_id, "items": [{"product_id": mug.product_id, "quantity": 2}]}
+    assert create_app(settings, database).test_client().post("/orders", json=order).status_code == 201
+    assert (undo(batch), units(mug)) == (["refused"], 5)
+
+
+def test_the_lines_of_one_product_run_in_order_and_are_undone_in_reverse():
+    mug = shops.new_product()
+    batch = adjust(mug, *[5, -5] * 5, 5, -2)
+    assert units(mug) == 3
+    assert (set(undo(batch)), units(mug)) == ({"changed"}, 0)
+
+
+def test_an_undo_adds_no_units_that_it_could_not_remove_again():
+    mug = shops.new_product()
+    batch = adjust(mug, 5, -2)
+    adjust(mug, -1)
+    assert (undo(batch), units(mug)) == (["refused", "refused"], 2)
+
+
+def test_a_barcode_that_an_earlier_line_releases_is_refused_as_in_the_preview():
+    code = str(uuid4().int)[:13]
+    mug, cup = shops.new_product(barcode=code), shops.new_product()
+    batch = run("products", {"sku": mug.sku, "barcode": None}, {"sku": cup.sku, "barcode": code})
+    assert [line.outcome for line in batch.lines] == ["changed", "refused"]
+
+
+def test_a_percentage_changes_only_the_category_that_was_named():
+    key = shops.new_key()
+    pasta = shops.new_product(category=f"Pâtes {key}", price=Decimal(10))
+    assert len(runs.reprice(f"PATES {key}", Decimal(-20), preview=True).lines) == 1
+    assert not runs.reprice(f"Pâtés {key}", Decimal(-20), preview=True).lines
+    pie = shops.new_product(category=f"Pâtés {key}", price=Decimal(10))
+    runs.reprice(f"pâtes {key}", Decimal(-20))
+    assert [products.get(one.product_id).price for one in (pasta, pie)] == [8, 10]
+    with pytest.raises(RequestInvalid, match=r"Pâtes .* Pâtés"):
+        runs.reprice(f"PATES {key}", Decimal(-20))
+
+
+def test_a_percentage_keeps_the_limit_of_prices():
+    yacht = shops.new_product(category=shops.new_key(), price=Decimal(999_999_999))
+    for preview in (True, False):
+        assert runs.reprice(yacht.category, Decimal("12.5"), preview=preview).lines[0].outcome == "refused"
+    assert products.get(yacht.product_id).price == 999_999_999
+
+
+def test_an_initial_quantity_never_replaces_a_count_but_a_quantity_does():
+    batch, mug = create(initial_quantity=12)
+    assert run("products", {"sku": mug.sku, "initial_quantity": 7}).lines[0].outcome == "unchanged"
+    recount = run("products", {"sku": mug.sku, "name": "Cup", "quantity": 7})
+    assert (units(mug), undo(recount), units(mug), undo(batch), units(mug)) == (7, ["changed"], 12, ["changed"], 0)
+
+
+@pytest.mark.parametrize("kind", ["counts", "products"])
+def test_a_count_with_its_time_keeps_later_movements(kind):
+    mug = shops.new_product(10)
+    line = {"sku": mug.sku, "quantity": 8, "counted_at": clocks.now()}
+    adjust(mug, -3)
+    assert [run(kind, line).lines[0].outcome for _ in range(2)] == ["changed", "unchanged"]
+    assert units(mug) == 5
+    balances.count(mug.product_id, 20, None)
+    assert (run(kind, line).lines[0].outcome, units(mug)) == ("refused", 20)
