@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING, Any
 from flask_restx import Namespace
 from flask_restx import fields as restx
 
+from store_manager.controllers.order_table import page_of_orders
 from store_manager.errors import OrderGivenUp, OrderNotFound, OrderStateConflict, ReferenceInvalid, StockShort
 from store_manager.http import requests
 from store_manager.http.access import require_price_change
@@ -30,7 +31,7 @@ from store_manager.http.operations import (
     operation,
     path_id,
 )
-from store_manager.http.pagination import page_of, page_query
+from store_manager.http.pagination import page_query
 from store_manager.http.representations import (
     Input,
     Representation,
@@ -82,7 +83,7 @@ ORDER_RETURN = Representation(
     "OrderReturn",
     {
         "at": TimeField(description="When the units came back, UTC", required=True),
-        "by": StaffField(description="By whose call, by name; null where nobody had to say who they are"),
+        "by": StaffField(description="Who booked it; null if unknown"),
         "refund": MoneyField(description="What was paid back for them", required=True, example="29.99"),
         "note": TextField(description="Any text", required=True, nullable=True, example="Too small"),
         "items": restx.List(restx.Nested(RETURNED_ITEM.model), required=True, description="What came back"),
@@ -93,10 +94,7 @@ STATUS_CHANGE = Representation(
     {
         "status": TextField(description="The status", required=True, limits={"enum": list(STATUSES)}),
         "at": TimeField(description="When the order reached it, UTC", required=True),
-        "by": StaffField(
-            description="By whose call, by name: `store-manager` if the service did it by itself, such as cancel what "
-            "was not paid in time; null where nobody had to say who they are"
-        ),
+        "by": StaffField(description="Who did it: `store-manager` for the service itself; null if unknown"),
     },
 )
 ORDER = Representation(
@@ -119,7 +117,7 @@ ORDER = Representation(
     },
     version="head.version",
 )
-ORDER_PAGE = page_of("OrderPage", "orders", ORDER, lines="lines")
+ORDER_PAGE = page_of_orders(ORDER)
 
 ITEM = Input(
     "OrderItem",

@@ -72,7 +72,8 @@ def read_whole(read_page: Callable[..., Response], query: dict[str, Any]) -> Res
 def answer(representation: Representation, content: dict[str, Any]) -> Table:
     """Return the answer that shows the serialised content as a table, and names the next page in its `Link`."""
     text = io.StringIO()
-    columns = dict.fromkeys((*representation.first_columns, *_name_columns(representation.model, representation.rows)))
+    names = _name_columns(representation.model, representation.rows)
+    columns = sorted(names, key=lambda name: name in representation.last_columns)
     writer = csv.writer(text)
     writer.writerow(columns)
     writer.writerows(map(row.get, columns) for row in _list_rows(representation.model, representation.rows, content))

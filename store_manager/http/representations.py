@@ -46,8 +46,8 @@ class Representation:
         self.rows = rows
         self.table = self
         """The representation that is used for CSV."""
-        self.first_columns: tuple[str, ...] = ()
-        """The columns that a table begins with. The others follow in the order of the fields."""
+        self.last_columns: tuple[str, ...] = ()
+        """The columns that a table ends with, so that the released ones keep their places."""
 
 
 class _InputModel(RestxModel):

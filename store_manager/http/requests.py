@@ -22,7 +22,8 @@ from store_manager.http.contexts import store
 from store_manager.http.fields import IdField, make_printable
 from store_manager.http.problems import BodyIncomplete, BodySizeError, HttpError, MediaTypeError
 from store_manager.http.representations import MAX_ERRORS, MAX_NAME_LENGTH
-from store_manager.services.common.idempotency_keys import IdempotencyKey, derive_id
+from store_manager.services.access import callers
+from store_manager.services.common.idempotency_keys import IdempotencyKey, derive_id, owner_of
 from store_manager.services.common.versions import ABSENT, EXISTING, UNKNOWN_VERSION
 from store_manager.services.orders.numbers import read_number
 
@@ -264,7 +265,8 @@ def read_key(body: dict[str, Any] | None, errors: list[FieldError]) -> Idempoten
         errors.append(FieldError(KEY_HEADER, f"must be 1 to {MAX_KEY_LENGTH} printable characters without spaces"))
         return None
     lease = timedelta(seconds=store().settings.request_timeout_s)
-    return IdempotencyKey(_derive_id(key), digest_of(body), lease, former_id=_derive_id(given) if quoted else None)
+    former_id, owner = _derive_id(given) if quoted else None, owner_of(key, callers.caller_name())
+    return IdempotencyKey(_derive_id(key), digest_of(body), lease, former_id=former_id, owner=owner)
 
 
 def digest_of(body: dict[str, Any] | None) -> str:

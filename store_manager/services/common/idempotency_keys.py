@@ -3,16 +3,21 @@
 There is no table of keys. The id of the created resource is derived from the key, and the resource's row contains a
 digest of the request. So the row says whether the request was received before, whether it is still being processed, and
 how it ended. A request that was refused without a change has no row, and is decided again.
+
+Two callers may choose the same key, such as a receipt number. So the digest of such a key also names its caller, and
+another caller is refused. The id does not depend on the caller: a repeated request can never create a second resource.
 """
 
 from __future__ import annotations
 
+import hashlib
+import re
 from dataclasses import dataclass
 from typing import TYPE_CHECKING
 from uuid import UUID, uuid5
 
 from store_manager.errors import KeyInUse, KeyReused, KeySpent
-from store_manager.services.common import clocks
+from store_manager.services.common import clocks, texts
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -21,6 +26,9 @@ if TYPE_CHECKING:
 KEY_NAMESPACE = UUID("5d9a1c9e-7f0b-4c39-9a53-0f3f7a6f6f11")
 """Ids that follow from keys are derived in this space; a new one would forget every key."""
 
+_UNIQUE = re.compile(r"[0-9a-f]{8}(-?[0-9a-f]{4}){3}-?[0-9a-f]{12}", re.IGNORECASE)
+"""A UUID or 32 hexadecimal digits, which two callers do not choose by chance."""
+
 
 @dataclass
 class IdempotencyKey:
@@ -28,7 +36,7 @@ class IdempotencyKey:
 
     `resource_id` is derived from the key, `digest` from the request; `lease` is how long the first call may take.
     `replayed` is set once the outcome of the first call was found. `former_id` is the id that version 0.1.0 derived
-    from a key in quotes, which it took for another key.
+    from a key in quotes, which it took for another key. `owner` is what `owner_of` returns; the digest ends with it.
     """
 
     resource_id: UUID
@@ -36,6 +44,17 @@ class IdempotencyKey:
     lease: timedelta
     replayed: bool = False
     former_id: UUID | None = None
+    owner: str = ""
+
+    def __post_init__(self) -> None:
+        """Add the owner to the digest, which services store."""
+        if self.owner:
+            self.digest = f"{self.body_digest}:{self.owner}"
+
+    @property
+    def body_digest(self) -> str:
+        """The digest without the owner."""
+        return self.digest.partition(":")[0]
 
     @property
     def ids(self) -> tuple[str, str]:
@@ -47,9 +66,15 @@ class IdempotencyKey:
         if self.former_id is not None and is_used(self.former_id):
             self.resource_id = self.former_id
 
-    def require_same_request(self, digest: str | None) -> None:
-        """Raise `KeyReused` unless this is the digest of the same request."""
-        if digest != self.digest:
+    def require_same_request(self, digest: str | None, *, by: str | None = None) -> None:
+        """Raise `KeyReused` unless this is the stored digest of the same request from the same caller.
+
+        `by` is the name of the first caller if the row has it, for digests that were stored without an owner.
+        """
+        body_digest, _, owner = (digest or "").partition(":")
+        if self.owner and (owner or _hash_name(by)) not in ("", self.owner):
+            raise KeyReused("Another caller has used this idempotency key; use a UUID, or a prefix of your own.")
+        if digest is None or body_digest != self.body_digest:
             raise KeyReused("This idempotency key was used for another request; use a new key.")
 
     def require_lease_over(self, started_at: datetime) -> None:
@@ -60,6 +85,19 @@ class IdempotencyKey:
     def mark_replayed(self) -> None:
         """Note that the outcome of the first call was found."""
         self.replayed = True
+
+
+def owner_of(key: str, caller_name: str | None) -> str:
+    """Return what identifies the only caller who may repeat a key, or "" if every caller may.
+
+    The name counts, so a new access key or sign-in changes nothing. A unique key has no owner: a till may send its
+    waiting sales after a colleague has signed in.
+    """
+    return "" if _UNIQUE.search(key) else _hash_name(caller_name)
+
+
+def _hash_name(name: str | None) -> str:
+    return hashlib.sha256(texts.identity_of(name).encode()).hexdigest()[:16] if name else ""
 
 
 def derive_id(call: str, key: str) -> UUID:

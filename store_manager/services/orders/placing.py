@@ -211,7 +211,7 @@ def _resume_first_call(order: Order, key: IdempotencyKey) -> Order:
     head = order.head
     if head.status == VOID:
         raise key_spent_error()
-    key.require_same_request(head.request_digest)
+    key.require_same_request(head.request_digest, by=order.name_for(PENDING))
     if head.status == PENDING:
         key.require_lease_over(head.created_at)
         with outcomes.unknown_at(f"/orders/{head.order_id}"):

@@ -115,7 +115,7 @@ def _bind_key(key: IdempotencyKey, product_id: UUID) -> None:
 
     The path of `POST /stocks` does not name the product, so another one could follow with the same key.
     """
-    claim_id = uuid5(key.resource_id, key.digest)
+    claim_id = uuid5(key.resource_id, key.body_digest)
     with outcomes.nothing_follows():
         is_bound = claim_rows.acquire(KEY, str(key.resource_id), product_id, claim_id)
     if is_bound:

@@ -1,0 +1,33 @@
+"""The list of orders, whose table has two more columns for bookkeeping: each line's refund, and the store's day."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from flask_restx import fields as restx
+
+from store_manager.http.contexts import store
+from store_manager.http.fields import DayField, MoneyField
+from store_manager.http.pagination import page_of
+from store_manager.http.representations import Representation
+from store_manager.services.common import clocks
+
+if TYPE_CHECKING:
+    from datetime import date
+
+    from store_manager.models.orders import Order
+
+
+def page_of_orders(order: Representation) -> Representation:
+    """Return the representation of a page whose entries have the fields of `order`."""
+    lines = order.model["lines"]
+    line = restx.Nested({**lines.container.model, "refunded": MoneyField()})
+    more = {"lines": restx.List(line, attribute=lines.attribute), "day": DayField(attribute=_day_of)}
+    page = page_of("OrderPage", "orders", order, lines="lines")
+    page.table = page_of("OrderTable", "orders", Representation("OrderRows", {**order.model, **more}), lines="lines")
+    page.table.last_columns = ("lines.refunded", "day")
+    return page
+
+
+def _day_of(order: Order) -> date:
+    return clocks.day_of(order.head.created_at, store().settings.timezone)
