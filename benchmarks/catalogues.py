@@ -71,7 +71,7 @@ def write(database: Database, *, number: int, a_day: int, findable_by: Collectio
         )
         for place in range(number)
     ]
-    writer.write(products._INSERT, (row.values_to_insert() for row in made))  # noqa: SLF001 - as the store writes them
+    writer.write(products.ROWS.insert_query, (products.ROWS.insert_query.bind(row) for row in made))
     heads = (
         Stock(
             product_id=row.product_id,
@@ -86,7 +86,7 @@ def write(database: Database, *, number: int, a_day: int, findable_by: Collectio
         )
         for row in made
     )
-    writer.write(stocks._INSERT, (row.values_to_insert() for row in heads))  # noqa: SLF001
+    writer.write(stocks._INSERT, (stocks._INSERT.bind(row) for row in heads))  # noqa: SLF001
     writer.add(listings.PRODUCTS, [(listings.ALL, row.product_id, row.created_at) for row in made])
     if findable_by:
         writer.write(words._ADD, _list_words(made, tuple(findable_by)))  # noqa: SLF001
@@ -114,7 +114,7 @@ def _write_user(writer: Writer, product: Product, today: datetime, apart: timede
         version=2,
         change_id=uuid4(),
     )
-    writer.write(users._INSERT, [user.values_to_insert()])  # noqa: SLF001
+    writer.write(users.ROWS.insert_query, [users.ROWS.insert_query.bind(user)])
     placed = [
         OrderRow(
             order_id=uuid4(),
@@ -138,7 +138,7 @@ def _write_user(writer: Writer, product: Product, today: datetime, apart: timede
         )
         for number in range(20)
     ]
-    writer.write(orders._INSERT, (row.values_to_insert() for row in placed))  # noqa: SLF001
+    writer.write(orders.ROWS.insert_query, (orders.ROWS.insert_query.bind(row) for row in placed))
     writer.add(listings.USER_ORDERS, [(str(user_id), row.order_id, row.created_at) for row in placed])
     return user_id
 

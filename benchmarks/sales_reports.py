@@ -81,8 +81,8 @@ def write_orders(writer: Writer, made: Iterator[Order]) -> UUID:
     ids: list[UUID] = []
     while some := list(islice(made, ORDERS_AT_ONCE)):
         ids.append(some[0].head.order_id)
-        writer.write(orders._INSERT, (order.head.values_to_insert() for order in some))  # noqa: SLF001 - as the store
-        more = (line.values_to_insert(orders.LINE_COLUMNS) for order in some for line in order.lines[1:])
+        writer.write(orders.ROWS.insert_query, (orders.ROWS.insert_query.bind(order.head) for order in some))
+        more = (orders._INSERT_LINE.bind(line) for order in some for line in order.lines[1:])  # noqa: SLF001
         writer.write(orders._INSERT_LINE, more)  # noqa: SLF001
         writer.add(listings.ORDERS, [(listings.ALL, one.head.order_id, one.head.created_at) for one in some])
     return ids[0]

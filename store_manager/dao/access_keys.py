@@ -4,8 +4,10 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
+from cassandra.query import UNSET_VALUE
+
 from store_manager.dao import conditional
-from store_manager.database.statements import declare
+from store_manager.database.queries import NULL, param, params, prepare
 from store_manager.models.access_keys import AccessKey
 
 if TYPE_CHECKING:
@@ -15,18 +17,17 @@ if TYPE_CHECKING:
 ALL = "all"
 """The one partition."""
 
-_LIST = declare(AccessKey, "SELECT {columns} FROM {table} WHERE scope = ?")
-_FIND = declare(AccessKey, "SELECT {columns} FROM {table} WHERE scope = ? AND key_id = ?")
-_INSERT = declare(AccessKey, "INSERT INTO {table} ({columns}) VALUES ({markers}) IF NOT EXISTS USING TTL ?")
-_REVOKE = declare(
-    AccessKey, "UPDATE {table} USING TTL ? SET revoked_at = ? WHERE scope = ? AND key_id = ? IF digest = ?"
-)
-_EXCHANGE = declare(
-    AccessKey,
-    "UPDATE {table} USING TTL ? SET {assignments} WHERE scope = ? AND key_id = ? IF digest = ? AND revoked_at = null",
-    columns=AccessKey.columns_except("scope", "key_id", "revoked_at"),
-)
-_DELETE = declare(AccessKey, "DELETE FROM {table} WHERE scope = ? AND key_id = ? IF digest = ?")
+_KEYS = AccessKey.objects.filter(scope=ALL)
+_KEY = _KEYS.filter(key_id=param())
+_UNCHANGED = _KEY.iff(digest=param())
+
+_LIST = prepare(_KEYS)
+_FIND = prepare(_KEY)
+_INSERT = prepare(AccessKey.objects.if_not_exists().ttl(param()).insert())
+_REVOKE = prepare(_UNCHANGED.ttl(param()).update(revoked_at=param()))
+_EXCHANGED = AccessKey.columns_except("scope", "key_id", "revoked_at")
+_EXCHANGE = prepare(_UNCHANGED.iff(revoked_at=NULL).ttl(param()).update(**params(*_EXCHANGED)))
+_DELETE = prepare(_UNCHANGED.delete())
 
 
 def list_all() -> list[AccessKey]:
@@ -35,7 +36,7 @@ def list_all() -> list[AccessKey]:
     Consistency: SERIAL. A stale read could let in a key that was revoked, or find no key at all and open the store.
     Idempotent. Partition: the only one.
     """
-    rows = _LIST.all(ALL, level=conditional.SERIAL)
+    rows = _LIST.all(level=conditional.SERIAL)
     return [row for row in rows if row.digest]  # columns of a row that expires may go one after the other
 
 
@@ -45,7 +46,7 @@ def insert(key: AccessKey, ttl_s: int) -> bool:
     Consistency: LWT. Safe to send again. Partition: the only one.
     """
     key.scope = ALL
-    return conditional.apply(lambda: _INSERT.run(*key.values_to_insert(), ttl_s), lambda: _find(key.key_id) is not None)
+    return conditional.apply(lambda: _INSERT.run(key, ttl=ttl_s), lambda: _find(key.key_id) is not None)
 
 
 def revoke(key: AccessKey, at: datetime, ttl_s: int) -> bool:
@@ -54,7 +55,7 @@ def revoke(key: AccessKey, at: datetime, ttl_s: int) -> bool:
     Consistency: LWT on the digest, which never changes back. Safe to send again. Partition: the only one.
     """
     return conditional.apply(
-        lambda: _REVOKE.run(ttl_s, at, ALL, key.key_id, key.digest),
+        lambda: _REVOKE.run(key, revoked_at=at, ttl=ttl_s, if_digest=key.digest),
         lambda: (row := _find(key.key_id)) is not None and row.revoked_at is not None,
     )
 
@@ -66,9 +67,9 @@ def exchange(key: AccessKey, successor: AccessKey, ttl_s: int) -> bool:
 
     Consistency: LWT on the digest, which never comes back. Safe to send again. Partition: the only one.
     """
-    values = successor.values_to_insert(AccessKey.columns_except("scope", "key_id", "revoked_at"))
+    kept = {name: UNSET_VALUE for name in _EXCHANGED if getattr(successor, name) is None}
     return conditional.apply(
-        lambda: _EXCHANGE.run(ttl_s, *values, ALL, key.key_id, key.digest),
+        lambda: _EXCHANGE.run(successor, key_id=key.key_id, ttl=ttl_s, if_digest=key.digest, **kept),
         lambda: (row := _find(key.key_id)) is not None and row.digest == successor.digest,
     )
 
@@ -78,8 +79,8 @@ def delete(key: AccessKey) -> bool:
 
     Consistency: LWT on the digest. Safe to send again. Partition: the only one.
     """
-    return conditional.apply(lambda: _DELETE.run(ALL, key.key_id, key.digest), lambda: _find(key.key_id) is None)
+    return conditional.apply(lambda: _DELETE.run(key, if_digest=key.digest), lambda: _find(key.key_id) is None)
 
 
 def _find(key_id: UUID) -> AccessKey | None:
-    return _FIND.one(ALL, key_id, level=conditional.SERIAL)
+    return _FIND.one(key_id=key_id, level=conditional.SERIAL)

@@ -6,7 +6,7 @@ from typing import TYPE_CHECKING
 from uuid import UUID, uuid4
 
 from store_manager.dao import chunks, conditional
-from store_manager.database.statements import declare, run_batch
+from store_manager.database.queries import param, params, prepare, run_batch
 from store_manager.models.batches import BatchLine
 
 if TYPE_CHECKING:
@@ -19,20 +19,16 @@ MAX_KEYS = 50
 LINE_COLUMNS = ("product_id", "user_id", "before", "after", "outcome", "problem", "taken_back")
 """The columns of a line that change."""
 
-_KEY = ("batch_id", "line")
+_BATCH = BatchLine.objects.filter(batch_id=param())
 
-_FIND = declare(BatchLine, "SELECT {columns} FROM {table} WHERE batch_id = ?")
-_FIND_HEADS = declare(BatchLine, "SELECT {columns} FROM {table} WHERE batch_id IN ? PER PARTITION LIMIT 1")
-_INSERT = declare(BatchLine, "INSERT INTO {table} ({columns}) VALUES ({markers}) IF NOT EXISTS")
-_INSERT_LINE = declare(BatchLine, "INSERT INTO {table} ({columns}) VALUES ({markers})", columns=(*_KEY, *LINE_COLUMNS))
-_CHANGE = declare(
-    BatchLine,
-    "UPDATE {table} SET change_id = ?, busy_until = ?, taken_back_at = ?, taken_back_by = ? WHERE batch_id = ? "
-    "IF change_id = ?",
+_FIND = prepare(_BATCH)
+_FIND_HEADS = prepare(BatchLine.objects.filter(batch_id__in=param("ids")).per_partition_limit(1))
+_INSERT = prepare(BatchLine.objects.if_not_exists().insert())
+_INSERT_LINE = prepare(BatchLine.objects.insert("batch_id", "line", *LINE_COLUMNS))
+_CHANGE = prepare(
+    _BATCH.iff(change_id=param()).update(**params("change_id", "busy_until", "taken_back_at", "taken_back_by"))
 )
-_CHANGE_LINE = declare(
-    BatchLine, "UPDATE {table} SET {assignments} WHERE batch_id = ? AND line = ?", columns=LINE_COLUMNS
-)
+_CHANGE_LINE = prepare(_BATCH.filter(line=param()).update(**params(*LINE_COLUMNS)))
 
 
 def insert(lines: list[BatchLine]) -> bool:
@@ -42,10 +38,7 @@ def insert(lines: list[BatchLine]) -> bool:
     (batch_id).
     """
     head, *others = lines
-    parts = [
-        (_INSERT, head.values_to_insert()),
-        *((_INSERT_LINE, line.values_to_insert((*_KEY, *LINE_COLUMNS))) for line in others),
-    ]
+    parts = [_INSERT.part(head), *(_INSERT_LINE.part(line) for line in others)]
     return conditional.apply(lambda: run_batch(parts), lambda: _wrote(head.batch_id, head.change_id))
 
 
@@ -54,7 +47,7 @@ def find(batch_id: UUID, *, serial: bool = False) -> list[BatchLine]:
 
     Consistency: the read level, or SERIAL when asked. Idempotent. Partition: (batch_id).
     """
-    lines = _FIND.all(batch_id, level=conditional.SERIAL if serial else None)
+    lines = _FIND.all(batch_id=batch_id, level=conditional.SERIAL if serial else None)
     return [line for line in lines if line.created_at is not None and line.line is not None]
 
 
@@ -63,7 +56,7 @@ def find_heads(batch_ids: Iterable[UUID]) -> dict[UUID, BatchLine]:
 
     Consistency: the read level. Idempotent. Partitions: each (batch_id), `MAX_KEYS` a statement.
     """
-    return {row.batch_id: row for ids in chunks.split(batch_ids, MAX_KEYS) for row in _FIND_HEADS.all(ids)}
+    return {row.batch_id: row for ids in chunks.split(batch_ids, MAX_KEYS) for row in _FIND_HEADS.all(ids=ids)}
 
 
 def change(head: BatchLine, lines: Iterable[BatchLine], *, busy_until: datetime | None) -> bool:
@@ -75,8 +68,8 @@ def change(head: BatchLine, lines: Iterable[BatchLine], *, busy_until: datetime 
     """
     change_id, batch_id = uuid4(), head.batch_id
     parts = [
-        (_CHANGE, [change_id, busy_until, head.taken_back_at, head.taken_back_by, batch_id, head.change_id]),
-        *((_CHANGE_LINE, [*(getattr(line, name) for name in LINE_COLUMNS), batch_id, line.line]) for line in lines),
+        _CHANGE.part(head, change_id=change_id, busy_until=busy_until, if_change_id=head.change_id),
+        *(_CHANGE_LINE.part(line, batch_id=batch_id) for line in lines),
     ]
     if not conditional.apply(lambda: run_batch(parts), lambda: _wrote(batch_id, change_id)):
         return False

@@ -6,7 +6,7 @@ from datetime import date, timedelta
 from typing import TYPE_CHECKING
 
 from store_manager.dao.listings import MAX_PARTITIONS, position_of
-from store_manager.database.statements import build, declare, run_batch
+from store_manager.database.queries import BatchPart, param, params, prepare, run_batch
 from store_manager.models.changes import Change
 
 if TYPE_CHECKING:
@@ -14,7 +14,6 @@ if TYPE_CHECKING:
     from datetime import datetime
     from uuid import UUID
 
-    from store_manager.dao.listings import BatchPart
 
 SHARDS = 4
 """Over how many partitions the changes of a scope and month are spread."""
@@ -22,20 +21,19 @@ SHARDS = 4
 MAX_POSITIONS = 100
 """How many changes one statement looks up."""
 
-_COLUMNS = Change.columns_except("scope", "day", "shard")
-
-_ADD = declare(Change, "INSERT INTO {table} ({columns}) VALUES ({markers})")
-_ADD_KEY = declare(Change, "INSERT INTO {table} (scope, day, shard, position, key) VALUES (?, ?, ?, ?, ?)")
-_FIND = declare(
-    Change,
-    "SELECT {columns} FROM {table} WHERE scope IN ? AND day IN ? AND shard IN ? AND position > ? AND position < ? "
-    "ORDER BY position DESC PER PARTITION LIMIT ? LIMIT ?",
-    columns=_COLUMNS,
+_ADD = prepare(Change.objects.insert())
+_ADD_KEY = prepare(Change.objects.insert("scope", "day", "shard", "position", "key"))
+_FIND = prepare(
+    Change.objects.filter(scope__in=param("scopes"), day__in=param("months"), shard__in=list(range(SHARDS)))
+    .filter(position__gt=param("after"), position__lt=param("before"))
+    .defer(["scope", "day", "shard"])
+    .order_by("-position")
+    .per_partition_limit(param("limit"))
+    .limit(param())
 )
-
-
-_FIND_POSITIONS = build(
-    Change, "SELECT position FROM {table} WHERE scope = ? AND day = ? AND shard = ? AND position IN ?"
+_FIND_POSITIONS = prepare(
+    Change.objects.filter(**params("scope", "day", "shard"), position__in=param("positions")).only(["position"]),
+    at_start=False,
 )
 
 
@@ -44,13 +42,13 @@ def additions_of(change: Change, scopes: Iterable[str]) -> Iterator[BatchPart]:
     change.day, change.shard = _month_of(change.position), change.key.int % SHARDS
     for scope in scopes:
         change.scope = scope
-        yield _ADD, change.values_to_insert()
+        yield _ADD.part(change)
 
 
 def additions_of_key(key: UUID, at: datetime, scopes: Iterable[str]) -> list[BatchPart]:
     """Return the statements that list an order or a batch in these scopes, for a batch: it tells the rest itself."""
-    place = [at.date().replace(day=1), key.int % SHARDS, position_of(key, at), key]
-    return [(_ADD_KEY, [scope, *place]) for scope in scopes]
+    month, shard, position = at.date().replace(day=1), key.int % SHARDS, position_of(key, at)
+    return [_ADD_KEY.part(scope=scope, day=month, shard=shard, position=position, key=key) for scope in scopes]
 
 
 def add(parts: Iterable[BatchPart]) -> None:
@@ -72,7 +70,7 @@ def find(scopes: list[str], *, after: str, before: str, limit: int) -> list[Chan
     for start in range(0, len(months), together):
         missing = limit - len(found)
         some = months[start : start + together]
-        found += _FIND.all(scopes, some, range(SHARDS), after, before, missing, missing)
+        found += _FIND.all(scopes=scopes, months=some, after=after, before=before, limit=missing)
         if len(found) == limit:
             break
     return found
@@ -88,10 +86,11 @@ def find_missing(changes: Iterable[Change]) -> list[Change]:
         partition = change.kind, _month_of(change.position), change.key.int % SHARDS
         wanted.setdefault(partition, []).append(change)
     missing: list[Change] = []
-    for partition, of_partition in wanted.items():
+    for (scope, month, shard), of_partition in wanted.items():
         for start in range(0, len(of_partition), MAX_POSITIONS):
             some = of_partition[start : start + MAX_POSITIONS]
-            there = {row["position"] for row in _FIND_POSITIONS.rows(*partition, [one.position for one in some])}
+            rows = _FIND_POSITIONS.rows(scope=scope, day=month, shard=shard, positions=[one.position for one in some])
+            there = {row["position"] for row in rows}
             missing += [one for one in some if one.position not in there]
     return missing
 

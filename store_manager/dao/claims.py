@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from store_manager.dao import chunks, conditional
-from store_manager.database.statements import declare
+from store_manager.database.queries import param, prepare
 from store_manager.models.claims import KEY, Claim
 from store_manager.models.stocks import DONE_TTL_S
 
@@ -16,18 +16,14 @@ if TYPE_CHECKING:
 MAX_KEYS = 50
 """How many claims one statement reads."""
 
-_FIND = declare(Claim, "SELECT {columns} FROM {table} WHERE kind = ? AND value = ?")
-_FIND_MANY = declare(Claim, "SELECT {columns} FROM {table} WHERE kind = ? AND value IN ?")
-_TAKE = declare(Claim, "INSERT INTO {table} (kind, value, holder_id, claim_id) VALUES (?, ?, ?, ?) IF NOT EXISTS")
-_TAKE_KEY = declare(
-    Claim,
-    "INSERT INTO {table} (kind, value, holder_id, claim_id) VALUES (?, ?, ?, ?) IF NOT EXISTS "
-    f"USING TTL {DONE_TTL_S}",
-)
-_TAKE_OVER = declare(
-    Claim, "UPDATE {table} SET holder_id = ?, claim_id = ? WHERE kind = ? AND value = ? IF claim_id = ?"
-)
-_RELEASE = declare(Claim, "DELETE FROM {table} WHERE kind = ? AND value = ? IF claim_id = ?")
+_CLAIM = Claim.objects.filter(kind=param(), value=param())
+
+_FIND = prepare(_CLAIM)
+_FIND_MANY = prepare(Claim.objects.filter(kind=param(), value__in=param("values")))
+_TAKE = prepare(Claim.objects.if_not_exists().insert())
+_TAKE_KEY = prepare(Claim.objects.if_not_exists().ttl(DONE_TTL_S).insert())
+_TAKE_OVER = prepare(_CLAIM.iff(claim_id=param()).update(holder_id=param(), claim_id=param()))
+_RELEASE = prepare(_CLAIM.iff(claim_id=param()).delete())
 
 
 def find(kind: str, value: str) -> Claim | None:
@@ -36,7 +32,7 @@ def find(kind: str, value: str) -> Claim | None:
     Consistency: SERIAL, so that a claim whose write was interrupted is completed first. Idempotent. Partition: (kind,
     value).
     """
-    return _FIND.one(kind, value, level=conditional.SERIAL)
+    return _FIND.one(kind=kind, value=value, level=conditional.SERIAL)
 
 
 def find_many(kind: str, values: Iterable[str]) -> dict[str, Claim]:
@@ -44,7 +40,11 @@ def find_many(kind: str, values: Iterable[str]) -> dict[str, Claim]:
 
     Consistency: the read level. Idempotent. Partitions: each (kind, value), `MAX_KEYS` a statement.
     """
-    return {claim.value: claim for some in chunks.split(values, MAX_KEYS) for claim in _FIND_MANY.all(kind, some)}
+    return {
+        claim.value: claim
+        for some in chunks.split(values, MAX_KEYS)
+        for claim in _FIND_MANY.all(kind=kind, values=some)
+    }
 
 
 def acquire(kind: str, value: str, holder_id: UUID, claim_id: UUID) -> bool:
@@ -55,9 +55,8 @@ def acquire(kind: str, value: str, holder_id: UUID, claim_id: UUID) -> bool:
     Consistency: LWT. Safe to send again: each attempt to claim has a new `claim_id`. Partition: (kind, value).
     """
     statement = _TAKE_KEY if kind == KEY else _TAKE
-    return conditional.apply(
-        lambda: statement.run(kind, value, holder_id, claim_id), lambda: _holds(kind, value, claim_id)
-    )
+    claim = Claim(kind=kind, value=value, holder_id=holder_id, claim_id=claim_id)
+    return conditional.apply(lambda: statement.run(claim), lambda: _holds(kind, value, claim_id))
 
 
 def take_over(dead: Claim, holder_id: UUID, claim_id: UUID) -> bool:
@@ -66,7 +65,7 @@ def take_over(dead: Claim, holder_id: UUID, claim_id: UUID) -> bool:
     Consistency: LWT on the dead claim's id. Safe to send again: that id never comes back. Partition: (kind, value).
     """
     return conditional.apply(
-        lambda: _TAKE_OVER.run(holder_id, claim_id, dead.kind, dead.value, dead.claim_id),
+        lambda: _TAKE_OVER.run(dead, holder_id=holder_id, claim_id=claim_id, if_claim_id=dead.claim_id),
         lambda: _holds(dead.kind, dead.value, claim_id),
     )
 
@@ -77,7 +76,7 @@ def release(claim: Claim) -> bool:
     Consistency: LWT on the claim's id. Safe to send again: that id never comes back. Partition: (kind, value).
     """
     return conditional.apply(
-        lambda: _RELEASE.run(claim.kind, claim.value, claim.claim_id),
+        lambda: _RELEASE.run(claim, if_claim_id=claim.claim_id),
         lambda: not _holds(claim.kind, claim.value, claim.claim_id),
     )
 

@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
-from store_manager.database.statements import declare
+from store_manager.database.queries import param, prepare
 from store_manager.models.facts import StoreFact
 
-_FIND = declare(StoreFact, "SELECT {columns} FROM {table} WHERE name = ?")
-_RECORD = declare(StoreFact, "INSERT INTO {table} (name, value) VALUES (?, ?)")
+_FIND = prepare(StoreFact.objects.filter(name=param()))
+_RECORD = prepare(StoreFact.objects.insert("name", "value"))
 
 
 def find(name: str) -> str | None:
@@ -14,7 +14,7 @@ def find(name: str) -> str | None:
 
     Consistency: the read level. Idempotent. Partition: (name).
     """
-    fact = _FIND.one(name)
+    fact = _FIND.one(name=name)
     return None if fact is None else fact.value
 
 
@@ -23,4 +23,4 @@ def record(name: str, value: str) -> None:
 
     Consistency: the write level. Idempotent. Partition: (name).
     """
-    _RECORD.run(name, value)
+    _RECORD.run(name=name, value=value)

@@ -5,15 +5,15 @@ from __future__ import annotations
 from datetime import datetime
 
 from store_manager.dao import listings
-from store_manager.database.statements import declare
+from store_manager.database.queries import param, prepare
 from store_manager.models.orders import RecoveryCheckpoint
 
 PENDING, ENDING, CHANGED, UNPAID = "pending", "ending", "changed", "unpaid"
 """The purposes of a recovery; each has checkpoints of its own."""
 
-_FIND = declare(RecoveryCheckpoint, "SELECT {columns} FROM {table} WHERE purpose = ? AND shard = ?")
-_FIND_ALL = declare(RecoveryCheckpoint, "SELECT position FROM {table} WHERE purpose = ? AND shard IN ?")
-_SAVE = declare(RecoveryCheckpoint, "INSERT INTO {table} (purpose, shard, position) VALUES (?, ?, ?)")
+_FIND = prepare(RecoveryCheckpoint.objects.filter(purpose=param(), shard=param()))
+_FIND_ALL = prepare(RecoveryCheckpoint.objects.filter(purpose=param(), shard__in=param("shards")).only(["position"]))
+_SAVE = prepare(RecoveryCheckpoint.objects.insert("purpose", "shard", "position"))
 
 
 def find_checkpoint(purpose: str, shard: int) -> str:
@@ -21,7 +21,7 @@ def find_checkpoint(purpose: str, shard: int) -> str:
 
     Consistency: the read level. Idempotent. Partition: (purpose, shard).
     """
-    found = _FIND.one(purpose, shard)
+    found = _FIND.one(purpose=purpose, shard=shard)
     return "" if found is None else str(found.position)
 
 
@@ -31,7 +31,7 @@ def find_finished_until(purpose: str) -> datetime:
     Consistency: the read level. Idempotent. Partition: (purpose, shard) of each shard.
     """
     shards = range(listings.INTENTS.shards)
-    found = [row.position for row in _FIND_ALL.all(purpose, shards)]
+    found = [row.position for row in _FIND_ALL.all(purpose=purpose, shards=shards)]
     return listings.moment_of(min(found)) if len(found) == len(shards) else datetime.min  # noqa: DTZ901 - naive UTC
 
 
@@ -41,4 +41,4 @@ def save_checkpoint(purpose: str, shard: int, position: str) -> None:
     Consistency: the write level. Idempotent. If an older position overwrites a newer one, recovery only works twice.
     Partition: (purpose, shard).
     """
-    _SAVE.run(purpose, shard, position)
+    _SAVE.run(purpose=purpose, shard=shard, position=position)

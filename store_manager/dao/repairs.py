@@ -4,14 +4,14 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from store_manager.database.statements import declare
+from store_manager.database.queries import param, prepare
 from store_manager.models.repairs import Repair
 
 if TYPE_CHECKING:
     from datetime import datetime
 
-_FIND = declare(Repair, "SELECT {columns} FROM {table} WHERE kind = ?")
-_NOTE = declare(Repair, "INSERT INTO {table} (kind, started_at, finished_at, nodes) VALUES (?, ?, ?, ?)")
+_FIND = prepare(Repair.objects.filter(kind=param()))
+_NOTE = prepare(Repair.objects.insert())
 
 
 def find_repair(kind: str) -> Repair | None:
@@ -19,7 +19,7 @@ def find_repair(kind: str) -> Repair | None:
 
     Consistency: the read level. Idempotent. Partition: (kind).
     """
-    return _FIND.one(kind)
+    return _FIND.one(kind=kind)
 
 
 def note_repair(kind: str, *, started_at: datetime, finished_at: datetime, nodes: int) -> None:
@@ -27,4 +27,4 @@ def note_repair(kind: str, *, started_at: datetime, finished_at: datetime, nodes
 
     Consistency: the write level. Idempotent. Partition: (kind).
     """
-    _NOTE.run(kind, started_at, finished_at, nodes)
+    _NOTE.run(Repair(kind=kind, started_at=started_at, finished_at=finished_at, nodes=nodes))

@@ -5,12 +5,10 @@ from __future__ import annotations
 from datetime import datetime
 from itertools import groupby
 from operator import attrgetter
-from typing import TYPE_CHECKING, Any, NamedTuple
-
-from cassandra.cqlengine.connection import get_session
+from typing import TYPE_CHECKING, NamedTuple
 
 from store_manager.dao import chunks, listings
-from store_manager.database.statements import declare, run_batch
+from store_manager.database.queries import BatchPart, param, prepare, run_batch
 from store_manager.models.orders import Order, OrderListing, OrderListingDirectory, OrderRow
 from store_manager.models.sales import SalesSum
 
@@ -19,7 +17,6 @@ if TYPE_CHECKING:
     from datetime import date
     from uuid import UUID
 
-    from store_manager.database.statements import Statement
 
 MAX_KEYS = 50
 """How many orders one statement reads."""
@@ -39,32 +36,29 @@ TIME_LENGTH = len("2026-11-22T12:00:00.000")
 
 SALE_COLUMNS = (
     *("order_id", "line", "status", "user_id", "order_total", "updated_at", "settled"),
-    *("product_id", "sku", "name", "quantity", "total", "transfers"),
+    *("product_id", "sku", "name", "quantity", "total", "transfers", "pricing"),
 )
 """The columns of an order that the sums are made of."""
 
-_FIND = declare(
-    SalesSum,
-    "SELECT start, part, parts, tally, summed_at, changed_at FROM {table} "
-    "WHERE length = ? AND span IN ? AND dimension = ? AND start >= ? AND start < ?",
+_PLACE = ("length", "span", "dimension", "start")
+
+_FIND = prepare(
+    SalesSum.objects.filter(length=param(), span__in=param("spans"), dimension=param())
+    .filter(start__gte=param("start"), start__lt=param("end"))
+    .defer(["length", "span", "dimension"])
 )
-_KEEP = declare(
-    SalesSum,
-    "INSERT INTO {table} (length, span, dimension, start, part, parts, tally, summed_at) "
-    "VALUES (?, ?, ?, ?, ?, ?, ?, ?) USING TIMESTAMP ?",
+_KEEP = prepare(SalesSum.objects.timestamp(param()).insert(*_PLACE, "part", "parts", "tally", "summed_at"))
+_NOTE_CHANGE = prepare(SalesSum.objects.timestamp(param()).insert(*_PLACE, "changed_at", part=0))
+_ORDER_IDS = prepare(
+    OrderListing.objects.filter(scope=listings.ALL, day__in=param("days"), shard__in=param("shards"))
+    .filter(position__gte=param("start"), position__lt=param("end"))
+    .only(["position", "key"])
 )
-_NOTE_CHANGE = declare(
-    SalesSum,
-    "INSERT INTO {table} (length, span, dimension, start, part, changed_at) VALUES (?, ?, ?, ?, 0, ?) "
-    "USING TIMESTAMP ?",
-)
-_ORDER_IDS = declare(
-    OrderListing,
-    "SELECT position, key FROM {table} WHERE scope = ? AND day IN ? AND shard IN ? AND position >= ? AND position < ?",
-)
-_SALES = declare(OrderRow, "SELECT {columns} FROM {table} WHERE order_id IN ?", columns=SALE_COLUMNS)
-_DAYS = declare(
-    OrderListingDirectory, "SELECT day FROM {table} WHERE scope = ? AND day >= ? AND day <= ? GROUP BY scope, day"
+_SALES = prepare(OrderRow.objects.filter(order_id__in=param("ids")).only(SALE_COLUMNS))
+_DAYS = prepare(
+    OrderListingDirectory.objects.filter(scope=listings.ALL, day__gte=param("first"), day__lte=param("last"))
+    .only(["day"])
+    .group_by("scope", "day")
 )
 
 
@@ -84,7 +78,9 @@ def find(
 
     Consistency: the read level. Idempotent. Partitions: each (length, span).
     """
-    rows = get_session().execute(_FIND, [length, list(spans), dimension, start, end], fetch_size=ROWS_PER_PAGE)
+    rows = _FIND.rows(
+        length=length, spans=list(spans), dimension=dimension, start=start, end=end, fetch_size=ROWS_PER_PAGE
+    )
     return {start: list(parts) for start, parts in groupby(map(_FIND.make, rows), key=attrgetter("start"))}
 
 
@@ -94,7 +90,7 @@ def keep(sums: Iterable[tuple[Place, Sequence[str]]], *, summed_at: datetime) ->
     Consistency: the write level. Idempotent. Partitions: (length, span) of each.
     """
     written_us = listings.microseconds_of(summed_at)
-    batch: list[tuple[Statement, list[Any]]] = []
+    batch: list[BatchPart] = []
     size = 0
     for place, parts in sums:
         for number, tally in enumerate(parts):
@@ -102,7 +98,8 @@ def keep(sums: Iterable[tuple[Place, Sequence[str]]], *, summed_at: datetime) ->
             if batch and (size > MAX_BATCH_BYTES or len(batch) == ROWS_PER_BATCH):
                 run_batch(batch)
                 batch, size = [], len(tally.encode())
-            batch.append((_KEEP, [*place, number, len(parts), tally, summed_at, written_us]))
+            row = SalesSum(**place._asdict(), part=number, parts=len(parts), tally=tally, summed_at=summed_at)
+            batch.append(_KEEP.part(row, timestamp=written_us))
     if batch:
         run_batch(batch)
 
@@ -113,7 +110,7 @@ def note_change(places: Iterable[Place], *, changed_at: datetime) -> None:
     Consistency: the write level. Idempotent. Partitions: (length, span) of each.
     """
     written_us = listings.microseconds_of(changed_at)
-    run_batch((_NOTE_CHANGE, [*place, changed_at, written_us]) for place in places)
+    run_batch(_NOTE_CHANGE.part(**place._asdict(), changed_at=changed_at, timestamp=written_us) for place in places)
 
 
 def find_days(first: date, last: date) -> set[date]:
@@ -121,7 +118,7 @@ def find_days(first: date, last: date) -> set[date]:
 
     Consistency: the read level. Idempotent. Partition: the directory's (scope).
     """
-    return {row.day for row in _DAYS.all(listings.ALL, first, last)}
+    return {row.day for row in _DAYS.all(first=first, last=last)}
 
 
 def list_orders(days: Iterable[date], start: datetime, end: datetime) -> dict[UUID, datetime]:
@@ -131,7 +128,7 @@ def list_orders(days: Iterable[date], start: datetime, end: datetime) -> dict[UU
     Consistency: the read level. Idempotent. Partitions: the listing's (scope, day, shard), all shards of each day.
     """
     shards = list(range(listings.ORDERS.shards))
-    rows = _ORDER_IDS.rows(listings.ALL, list(days), shards, listings.time_of(start), listings.time_of(end))
+    rows = _ORDER_IDS.rows(days=list(days), shards=shards, start=listings.time_of(start), end=listings.time_of(end))
     return {row["key"]: datetime.fromisoformat(row["position"][:TIME_LENGTH]) for row in rows}
 
 
@@ -143,5 +140,5 @@ def find_orders(order_ids: Iterable[UUID]) -> list[Order]:
     return [
         Order(tuple(lines))
         for ids in chunks.split(order_ids, MAX_KEYS)
-        for _, lines in groupby(_SALES.all(ids), key=attrgetter("order_id"))
+        for _, lines in groupby(_SALES.all(ids=ids), key=attrgetter("order_id"))
     ]

@@ -14,11 +14,13 @@ from typing import TYPE_CHECKING, Any, Generic, NamedTuple, TypeAlias, TypeVar
 from uuid import UUID
 
 from cassandra.cqlengine.connection import get_session
+from cassandra.metadata import protect_names
 
 from store_manager.dao import chunks, conditional, listings
 from store_manager.dao.listing_checks import ListingRow
 from store_manager.dao.words import WordRow
-from store_manager.database.statements import build
+from store_manager.database.queries import Query, param, prepare
+from store_manager.database.statements import Rows, Statement
 from store_manager.models import Claim, OrderNumber, OrderRow, Product, SalesSum, User, Word
 from store_manager.models.orders import Order
 from store_manager.models.stocks import (
@@ -36,12 +38,10 @@ from store_manager.models.stocks import (
 from store_manager.tokens import RING_SIZE
 
 if TYPE_CHECKING:
-    from collections.abc import Iterable, Iterator, Sequence
+    from collections.abc import Callable, Iterable, Iterator
     from datetime import date, datetime
 
     from store_manager.dao.listings import ListingTable
-    from store_manager.database.sessions import Rows
-    from store_manager.database.statements import ModelStatement
     from store_manager.models.base import StoreModel
 
 T = TypeVar("T")
@@ -74,23 +74,24 @@ ENTRY_COLUMNS = (
 )
 """The columns of a stock's balance and operations that the audit checks."""
 
-_FIND_ORDERS = build(OrderRow, "SELECT {columns} FROM {table} WHERE order_id IN ?", columns=ORDER_COLUMNS)
-_FIND_RESERVATIONS = build(
-    StockOperation,
-    f"SELECT operation_id, held, operation_state FROM {{table}} WHERE product_id = ? AND kind = {OPERATION} "
-    "AND sequence = 0 AND operation_id IN ?",
+_FIND_ORDERS = prepare(OrderRow.objects.filter(order_id__in=param("ids")).only(ORDER_COLUMNS), at_start=False)
+_OPERATIONS = StockOperation.objects.filter(product_id=param(), kind=OPERATION, sequence=0)
+_FIND_RESERVATIONS = prepare(
+    _OPERATIONS.filter(operation_id__in=param("ids")).only(["operation_id", "held", "operation_state"]), at_start=False
 )
-_MOVED = "SELECT sequence, operation_id, delta, reserved_delta, reason, created_at FROM {table} WHERE product_id = ?"
-_RECENT = build(StockMovement, f"{_MOVED} AND kind = {MOVEMENT} AND sequence > ? AND sequence <= ?")
-_LEDGER = build(LedgerMovement, f"{_MOVED} AND span = ? AND sequence > ? AND sequence <= ?")
-_HEAD = build(Stock, f"SELECT drained FROM {{table}} WHERE product_id = ? AND kind = {HEAD}")
-_ENTRIES = "SELECT {columns} FROM {table} WHERE product_id = ?"
-_WHOLE = build(StockRow, f"{_ENTRIES} AND kind <= {OPERATION}", columns=ENTRY_COLUMNS)
-_HEAD_SLICE = build(StockRow, f"{_ENTRIES} AND kind = {HEAD}", columns=ENTRY_COLUMNS)
-_SLICE = build(
-    StockRow,
-    f"{_ENTRIES} AND kind = {OPERATION} AND sequence = 0 AND operation_id > ? AND operation_id <= ?",
-    columns=ENTRY_COLUMNS,
+
+_MOVED = ("sequence", "operation_id", "delta", "reserved_delta", "reason", "created_at")
+_VERSIONS = {"product_id": param(), "sequence__gt": param("since"), "sequence__lte": param("until")}
+_RECENT = prepare(StockMovement.objects.filter(kind=MOVEMENT, **_VERSIONS).only(_MOVED), at_start=False)
+_LEDGER = prepare(LedgerMovement.objects.filter(span=param(), **_VERSIONS).only(_MOVED), at_start=False)
+
+_HEAD = prepare(Stock.objects.filter(product_id=param(), kind=HEAD).only(["drained"]), at_start=False)
+_ENTRIES = StockRow.objects.filter(product_id=param()).only(ENTRY_COLUMNS)
+_WHOLE = prepare(_ENTRIES.filter(kind__lte=OPERATION), at_start=False)
+_HEAD_SLICE = prepare(_ENTRIES.filter(kind=HEAD), at_start=False)
+_SLICE = prepare(
+    _ENTRIES.filter(kind=OPERATION, sequence=0, operation_id__gt=param("low"), operation_id__lte=param("high")),
+    at_start=False,
 )
 
 FIRST_OPERATION, LAST_OPERATION = UUID(int=0), UUID(int=(1 << 128) - 1)
@@ -137,14 +138,17 @@ ScopedBucket: TypeAlias = tuple[str, listings.Bucket]
 """A scope of a listing and one of its buckets."""
 
 
-def _read_pages(
-    statement: ModelStatement[Any], values: Sequence[Any], size: int, *, level: int | None = None
-) -> Iterator[tuple[list[Any], Rows]]:
-    """Yield the rows of a statement page by page; request a page again if it was not answered."""
-    execute = partial(get_session().execute, statement, values, level=level, fetch_size=size)
-    page: Rows | None = conditional.retry_until_answered(execute)
+def _read_pages(query: Query[T], size: int, **values: Any) -> Iterator[tuple[list[T], Rows]]:
+    """Yield the rows of a query page by page."""
+    for page in _turn_pages(partial(query.rows, fetch_size=size, **values)):
+        yield [query.make(row) for row in page.current_rows], page
+
+
+def _turn_pages(read_first: Callable[[], Rows]) -> Iterator[Rows]:
+    """Yield the first page and all that follow; request a page again if it was not answered."""
+    page: Rows | None = conditional.retry_until_answered(read_first)
     while page is not None:
-        yield [statement.make(row) for row in page.current_rows], page
+        yield page
         page = conditional.retry_until_answered(page.read_next)
 
 
@@ -152,16 +156,18 @@ def _scan_table(
     model: type[StoreModel], columns: Iterable[str] = (), *, select: str = "SELECT", size: int = ROWS_PER_PAGE
 ) -> Iterator[ScanPage[Any]]:
     """Yield these columns of all rows of a table, in the order of their tokens."""
-    token = f"token({', '.join(model._partition_keys)})"  # noqa: SLF001 - no public way
-    walk = build(model, f"{select} {{columns}}, {token} AS ring_token FROM {{table}}", columns=columns)
-    for items, _ in _read_pages(walk, (), size):
-        if items:
+    names, key = (
+        ", ".join(protect_names(some)) for some in (columns or model.columns_except(), model.partition_key_names())
+    )
+    # CQL text, because cqlengine can't select a token.
+    walk = Statement(f"{select} {names}, token({key}) AS ring_token FROM {model.table_name()}")
+    for page in _turn_pages(partial(get_session().execute, walk, (), fetch_size=size)):
+        if items := [model.from_row(row) for row in page.current_rows]:
             yield ScanPage(items, items[-1].ring_token / RING_SIZE + 0.5)
 
 
 def _scan_keys(model: type[StoreModel], *, size: int = ROWS_PER_PAGE) -> Iterator[ScanPage[Any]]:
-    keys_only = model._partition_keys  # noqa: SLF001 - no public way
-    return _scan_table(model, keys_only, select="SELECT DISTINCT", size=size)
+    return _scan_table(model, model.partition_key_names(), select="SELECT DISTINCT", size=size)
 
 
 def scan_products() -> Iterator[ScanPage[Product]]:
@@ -256,7 +262,7 @@ def find_orders(order_ids: Iterable[UUID]) -> dict[UUID, Order]:
     """
     found: dict[UUID, Order] = {}
     for ids in chunks.split(order_ids, MAX_KEYS):
-        for key, lines in groupby(_FIND_ORDERS.all(ids), key=attrgetter("order_id")):
+        for key, lines in groupby(_FIND_ORDERS.all(ids=ids), key=attrgetter("order_id")):
             found[key] = Order(tuple(lines))
     return found
 
@@ -275,28 +281,29 @@ def scan_stock(product_id: UUID) -> Iterator[StockPage]:
 
     Consistency: SERIAL. Idempotent. Partition: (product_id), in slices if many operations were deleted from it.
     """
-    head = conditional.retry_until_answered(partial(_HEAD.one, product_id))
+    head = conditional.retry_until_answered(partial(_HEAD.one, product_id=product_id))
     slices = ((head and head.drained) or 0) // MAX_DELETED_PER_SLICE + 1
-    for statement, values, end in _slice_partition(product_id, slices):
-        for entries, page in _read_pages(statement, values, OPERATIONS_PER_PAGE, level=conditional.SERIAL):
+    for query, bounds, end in _slice_partition(slices):
+        pages = _read_pages(query, OPERATIONS_PER_PAGE, level=conditional.SERIAL, product_id=product_id, **bounds)
+        for entries, page in pages:
             if page.paging_state is None:
                 yield StockPage(entries, end)
             elif entries:
                 yield StockPage(entries, entries[-1].operation_id)
 
 
-def _slice_partition(product_id: UUID, slices: int) -> Iterator[tuple[ModelStatement[StockRow], list[UUID], UUID]]:
+def _slice_partition(slices: int) -> Iterator[tuple[Query[StockRow], dict[str, UUID], UUID]]:
     """Yield a statement for each slice of a partition, with its values and its last operation id.
 
     The slices are about equally large, because the ids are hashes.
     """
     if slices == 1:
-        yield _WHOLE, [product_id], LAST_OPERATION
+        yield _WHOLE, {}, LAST_OPERATION
         return
-    yield _HEAD_SLICE, [product_id], NO_OPERATION
+    yield _HEAD_SLICE, {}, NO_OPERATION
     inner = [UUID(int=(number << 128) // slices, version=5) for number in range(1, slices)]
     for low, high in pairwise([FIRST_OPERATION, *inner, LAST_OPERATION]):
-        yield _SLICE, [product_id, low, high], high
+        yield _SLICE, {"low": low, "high": high}, high
 
 
 def scan_recent_movements(product_id: UUID, *, since: int = 0, until: int) -> Iterator[ScannedMovement]:
@@ -304,7 +311,9 @@ def scan_recent_movements(product_id: UUID, *, since: int = 0, until: int) -> It
 
     Consistency: SERIAL. Idempotent. Partition: (product_id).
     """
-    for rows, _ in _read_pages(_RECENT, [product_id, since, until], MOVEMENTS_PER_PAGE, level=conditional.SERIAL):
+    for rows, _ in _read_pages(
+        _RECENT, MOVEMENTS_PER_PAGE, product_id=product_id, since=since, until=until, level=conditional.SERIAL
+    ):
         yield from (_make_movement(row, drained=False) for row in rows)
 
 
@@ -315,7 +324,9 @@ def scan_ledger(product_id: UUID, *, since: int = 0, until: int) -> Iterator[Sca
     first.
     """
     for span in range(until // LEDGER_SPAN, (since + 1) // LEDGER_SPAN - 1, -1):
-        for rows, _ in _read_pages(_LEDGER, [product_id, span, since, until], MOVEMENTS_PER_PAGE):
+        for rows, _ in _read_pages(
+            _LEDGER, MOVEMENTS_PER_PAGE, product_id=product_id, span=span, since=since, until=until
+        ):
             yield from (_make_movement(row, drained=True) for row in rows)
 
 
@@ -333,5 +344,5 @@ def find_reservations(product_id: UUID, operation_ids: Iterable[UUID]) -> dict[U
     return {
         row.operation_id: row
         for ids in chunks.split(operation_ids, MAX_KEYS)
-        for row in _FIND_RESERVATIONS.all(product_id, ids)
+        for row in _FIND_RESERVATIONS.all(product_id=product_id, ids=ids)
     }

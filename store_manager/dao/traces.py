@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING
 
 from cassandra import ConsistencyLevel
 
-from store_manager.database.statements import build
+from store_manager.database.queries import param, prepare
 from store_manager.models.traces import TraceEvent, TraceSession
 
 if TYPE_CHECKING:
@@ -18,8 +18,8 @@ if TYPE_CHECKING:
 
 MAX_EVENTS = 1000
 
-_FIND_SESSION = build(TraceSession, "SELECT {columns} FROM {table} WHERE session_id = ?")
-_LIST_EVENTS = build(TraceEvent, f"SELECT {{columns}} FROM {{table}} WHERE session_id = ? LIMIT {MAX_EVENTS}")
+_FIND_SESSION = prepare(TraceSession.objects.filter(session_id=param()), at_start=False)
+_LIST_EVENTS = prepare(TraceEvent.objects.filter(session_id=param()).limit(MAX_EVENTS), at_start=False)
 
 
 def find_session(session_id: UUID) -> TraceSession | None:
@@ -27,7 +27,7 @@ def find_session(session_id: UUID) -> TraceSession | None:
 
     Consistency: ONE, so that traces can be read while nodes are down. Idempotent. Partition: (session_id).
     """
-    return _FIND_SESSION.one(session_id, level=ConsistencyLevel.ONE)
+    return _FIND_SESSION.one(session_id=session_id, level=ConsistencyLevel.ONE)
 
 
 def list_events(session_id: UUID) -> list[TraceEvent]:
@@ -35,4 +35,4 @@ def list_events(session_id: UUID) -> list[TraceEvent]:
 
     Consistency: ONE, so events may be missing that another replica has. Idempotent. Partition: (session_id).
     """
-    return _LIST_EVENTS.all(session_id, level=ConsistencyLevel.ONE)
+    return _LIST_EVENTS.all(session_id=session_id, level=ConsistencyLevel.ONE)

@@ -7,23 +7,27 @@
 
 from __future__ import annotations
 
+import copy
 import logging
 import threading
 import time
 from collections import deque
+from contextlib import nullcontext
 from dataclasses import dataclass
+from decimal import Decimal
 from functools import partial
 from typing import TYPE_CHECKING, Any
 
 import structlog
 from cassandra import ConsistencyLevel, OperationTimedOut
-from cassandra.query import BatchStatement, BatchType
+from cassandra.encoder import Encoder
+from cassandra.query import BatchStatement, BatchType, SimpleStatement, bind_params
 
 from store_manager.database import context, levels, tracing
 from store_manager.database.context import Resends
 from store_manager.database.failures import DRIVER_ERRORS, CopyRefused, ReplicasBehind, lacks_schema, raise_translated
 from store_manager.database.replicas import CircuitBreaker
-from store_manager.database.statements import Kind, Rows
+from store_manager.database.statements import Kind, Rows, is_repeatable, kind_of
 from store_manager.database.stats import StatementResult
 from store_manager.errors import DatabaseUnavailable
 
@@ -46,6 +50,9 @@ LOOK_AGAIN_S = 0.05
 MAX_SCHEMA_LAG_S = 5.0
 SCHEMA_LAG_PAUSE_S = 0.05
 """For how long, and after which pauses, a read is sent again whose replicas have yet to learn of a schema change."""
+
+_LITERALS = Encoder()
+_LITERALS.mapping |= {Decimal: str, tuple: _LITERALS.cql_encode_tuple}  # the driver would round a decimal to a float
 
 log = structlog.get_logger(__name__)
 
@@ -117,17 +124,20 @@ class PreparingSession:
 
     def execute(
         self,
-        statement: Statement,
+        statement: Statement | SimpleStatement,
         values: Sequence[Any] | Mapping[str, Any] = (),
         *,
         level: int | None = None,
         fetch_size: int | None = None,
+        timeout: object = None,
     ) -> Rows:
         """Send a statement within the deadline and return its rows; at `level`, or as the context and settings say.
 
         Raises DatabaseUnavailable if it certainly changed nothing, OutcomeUnknown if nobody knows, SchemaBehind if a
-        table or column is missing.
+        table or column is missing. cqlengine passes a `SimpleStatement` and a `timeout` when a query runs at once.
         """
+        if isinstance(statement, SimpleStatement):
+            return self._execute_unprepared(statement, values, timeout)
         bound = (self._prepared.get(statement.cql) or self._prepare_late(statement.cql)).bind(values)
         if fetch_size is not None:
             bound.fetch_size = fetch_size
@@ -142,6 +152,17 @@ class PreparingSession:
             if statement.kind is Kind.CONDITIONAL:
                 kind = Kind.CONDITIONAL
         return self._send(self._route(batch, tuple(texts), kind, None))
+
+    def _execute_unprepared(self, query: SimpleStatement, values: Any, timeout_s: object) -> Rows:
+        """Send a query as text. Its shapes are unlimited, so preparing them could evict the statements of the DAOs."""
+        text = query.query_string
+        query = copy.copy(query)
+        query._query_string = bind_params(text, values, _LITERALS) if values else text
+        query.keyspace = query.keyspace or self.keyspace
+        out = self._route(query, (text,), kind_of(text), query.consistency_level)
+        query.is_idempotent = is_repeatable(text)
+        with context.deadline(timeout_s) if isinstance(timeout_s, int | float) else nullcontext():
+            return self._send(out)
 
     def _prepare_late(self, cql: str) -> Any:
         self.prepared_late.append(cql)

@@ -45,15 +45,26 @@ _NOT_REPEATABLE = re.compile(r"\b(now|uuid)\(\)|\b(\w+) = (\2 [+-]|\? \+ \2\b)| 
 """A value that the server chooses, and a column that is computed from itself."""
 
 
+def kind_of(cql: str) -> Kind:
+    """Return what a statement does."""
+    if cql.startswith("SELECT"):
+        return Kind.READ
+    return Kind.CONDITIONAL if _CONDITION.search(cql) else Kind.WRITE
+
+
+def is_repeatable(cql: str) -> bool:
+    """Return whether a statement or a batch is known to have the same effect and response when it is sent twice."""
+    plain = re.sub(r"%\(\w+\)s", "?", cql).replace('"', "")
+    is_on_rows = plain.startswith(("SELECT", "INSERT", "UPDATE", "DELETE", "BEGIN"))
+    return is_on_rows and kind_of(cql) is not Kind.CONDITIONAL and not _NOT_REPEATABLE.search(plain)
+
+
 class Statement:
     """One CQL statement: `?` stands for each value, in the order of the text, `{keyspace}` for the store's keyspace."""
 
     def __init__(self, cql: str) -> None:
         self.cql = cql
-        if cql.startswith("SELECT"):
-            self.kind = Kind.READ
-        else:
-            self.kind = Kind.CONDITIONAL if _CONDITION.search(cql) else Kind.WRITE
+        self.kind = kind_of(cql)
         if self.kind is Kind.WRITE and _NOT_REPEATABLE.search(cql):
             raise ValueError(f"a plain write has to do the same when it is sent twice: {cql}")
 

@@ -21,7 +21,7 @@ from cassandra.cqlengine import columns
 
 from store_manager import __version__
 from store_manager.dao import conditional
-from store_manager.database.statements import build
+from store_manager.database.queries import Query, param, params, prepare
 from store_manager.models.base import StoreModel
 from store_manager.schema.errors import TRANSIENT_ERRORS
 
@@ -29,7 +29,7 @@ if TYPE_CHECKING:
     from collections.abc import Collection
 
     from store_manager.database.connections import Database
-    from store_manager.database.statements import ModelStatement, RowT
+    from store_manager.database.queries import RowT
 
 PREFIX = "schema_"
 """The names of these tables begin with it."""
@@ -58,6 +58,7 @@ class SchemaLock(StoreModel):
     """
 
     __table_name__ = "schema_lock"
+    __written_by__ = "store_manager.schema.locks"
 
     name = columns.Text(partition_key=True)
     version = columns.BigInt()
@@ -142,19 +143,21 @@ OWN_MODELS: tuple[type[StoreModel], ...] = (SchemaLock, SchemaEvent, SchemaMigra
 
 _STATE_OF_LOCK = ("version", "holder_id", "holder", "purpose", "lease_s", "taken_at")
 
-_FIND_LOCK = build(SchemaLock, "SELECT {columns} FROM {table} WHERE name = ?")
-_CREATE_LOCK = build(SchemaLock, "INSERT INTO {table} ({columns}) VALUES ({markers}) IF NOT EXISTS")
-_CHANGE_LOCK = build(
-    SchemaLock, "UPDATE {table} SET {assignments} WHERE name = ? IF version = ?", columns=_STATE_OF_LOCK
-)
-_WRITE_EVENT = build(SchemaEvent, "INSERT INTO {table} ({columns}) VALUES ({markers})")
-_FIND_NEWEST_EVENTS = build(SchemaEvent, "SELECT {columns} FROM {table} WHERE book = ? LIMIT ?")
-_FIND_EVENTS = build(SchemaEvent, "SELECT {columns} FROM {table} WHERE book = ?")
-_WRITE_MIGRATION = build(SchemaMigration, "INSERT INTO {table} ({columns}) VALUES ({markers})")
-_FIND_MIGRATIONS = build(SchemaMigration, "SELECT {columns} FROM {table} WHERE book = ?")
-_WRITE_CHECKPOINT = build(SchemaCheckpoint, "INSERT INTO {table} ({columns}) VALUES ({markers})")
-_FIND_CHECKPOINTS = build(SchemaCheckpoint, "SELECT {columns} FROM {table} WHERE migration = ? AND checksum = ?")
-_FIND_PARTS = build(SchemaCheckpoint, "SELECT {columns} FROM {table} WHERE migration = ? AND checksum = ? AND step = ?")
+_LOCK = SchemaLock.objects.filter(name=LOCK)
+_EVENTS = SchemaEvent.objects.filter(book=BOOK)
+_CHECKPOINTS = SchemaCheckpoint.objects.filter(migration=param(), checksum=param())
+
+_FIND_LOCK = prepare(_LOCK, at_start=False)
+_CREATE_LOCK = prepare(SchemaLock.objects.if_not_exists().insert(), at_start=False)
+_CHANGE_LOCK = prepare(_LOCK.iff(version=param()).update(**params(*_STATE_OF_LOCK)), at_start=False)
+_WRITE_EVENT = prepare(SchemaEvent.objects.insert(), at_start=False)
+_FIND_NEWEST_EVENTS = prepare(_EVENTS.limit(param()), at_start=False)
+_FIND_EVENTS = prepare(_EVENTS, at_start=False)
+_WRITE_MIGRATION = prepare(SchemaMigration.objects.insert(), at_start=False)
+_FIND_MIGRATIONS = prepare(SchemaMigration.objects.filter(book=BOOK), at_start=False)
+_WRITE_CHECKPOINT = prepare(SchemaCheckpoint.objects.insert(), at_start=False)
+_FIND_CHECKPOINTS = prepare(_CHECKPOINTS, at_start=False)
+_FIND_PARTS = prepare(_CHECKPOINTS.filter(step=param()), at_start=False)
 
 
 def now() -> datetime:
@@ -183,7 +186,7 @@ def find_lock(database: Database, *, serial: bool = False) -> SchemaLock | None:
     Consistency: the read level, or SERIAL when asked. Idempotent. Partition: (name).
     """
     level = conditional.SERIAL if serial else None
-    row = database.session.execute(_FIND_LOCK, [LOCK], level=level).one()
+    row = database.session.execute(_FIND_LOCK, _FIND_LOCK.bind(), level=level).one()
     return None if row is None else SchemaLock.from_row(row)
 
 
@@ -192,11 +195,9 @@ def change_lock(database: Database, seen: SchemaLock | None, wanted: SchemaLock)
 
     Consistency: LWT on `version`. Safe to send again. Partition: (name).
     """
-    if seen is None:
-        statement, values = _CREATE_LOCK, wanted.values_to_insert()
-    else:
-        state = [getattr(wanted, name) for name in _STATE_OF_LOCK]
-        statement, values = _CHANGE_LOCK, [*state, LOCK, seen.version]
+    statement, values = (
+        _CREATE_LOCK.part(wanted) if seen is None else _CHANGE_LOCK.part(wanted, if_version=seen.version)
+    )
 
     def has_landed() -> bool:
         found = find_lock(database, serial=True)
@@ -245,7 +246,8 @@ def find_newest_events(database: Database, limit: int) -> list[SchemaEvent]:
 
     Consistency: the read level. Idempotent. Partition: (book).
     """
-    return [SchemaEvent.from_row(row) for row in database.session.execute(_FIND_NEWEST_EVENTS, [BOOK, limit])]
+    rows = database.session.execute(_FIND_NEWEST_EVENTS, _FIND_NEWEST_EVENTS.bind(limit=limit))
+    return [SchemaEvent.from_row(row) for row in rows]
 
 
 def find_destroyed(database: Database) -> dict[str, SchemaEvent]:
@@ -253,7 +255,7 @@ def find_destroyed(database: Database) -> dict[str, SchemaEvent]:
 
     Consistency: the read level. Idempotent. Partition: (book), all of it.
     """
-    events = _read(database, _FIND_EVENTS, BOOK)
+    events = _read(database, _FIND_EVENTS)
     return {event.destroys: event for event in reversed(events) if event.destroys and event.outcome != FAILED}
 
 
@@ -272,7 +274,7 @@ def find_migrations(database: Database) -> dict[str, SchemaMigration]:
     """
     if SchemaMigration.__table_name__ not in _known_tables(database):
         return {}
-    return {migration.name: migration for migration in _read(database, _FIND_MIGRATIONS, BOOK)}
+    return {migration.name: migration for migration in _read(database, _FIND_MIGRATIONS)}
 
 
 @dataclass(frozen=True)
@@ -289,7 +291,7 @@ class Checkpoints:
 
         Consistency: the read level. Idempotent. Partition: (migration, checksum).
         """
-        found = _read(self.database, _FIND_PARTS, self.migration, self.checksum, step)
+        found = _read(self.database, _FIND_PARTS, migration=self.migration, checksum=self.checksum, step=step)
         return {row.part: row.rows for row in found if row.parts == parts}
 
     def is_done(self, step: str) -> bool:
@@ -311,23 +313,23 @@ class Checkpoints:
         Consistency: the read level. Idempotent. Partition: (migration, checksum), all of it.
         """
         found: dict[tuple[str, int], list[int]] = defaultdict(list)
-        for row in _read(self.database, _FIND_CHECKPOINTS, self.migration, self.checksum):
+        for row in _read(self.database, _FIND_CHECKPOINTS, migration=self.migration, checksum=self.checksum):
             found[row.step, row.parts].append(row.rows)
         return [
             f"{step}: {len(rows) / parts:.0%}, {sum(rows):,} rows" for (step, parts), rows in found.items() if parts > 1
         ]
 
 
-def _read(database: Database, statement: ModelStatement[RowT], *values: Any) -> list[RowT]:
+def _read(database: Database, statement: Query[RowT], **values: Any) -> list[RowT]:
     """Return every row; asks again for half a minute, or until the deadline."""
 
     def read() -> list[RowT]:
-        return [statement.make(row) for row in database.session.execute(statement, values)]
+        return [statement.make(row) for row in database.session.execute(statement, statement.bind(**values))]
 
     return conditional.retry_until_answered(read, TRANSIENT_ERRORS)
 
 
-def _write(database: Database, statement: ModelStatement[Any], row: StoreModel) -> None:
+def _write(database: Database, statement: Query[RowT], row: RowT) -> None:
     """Insert a row; sends it again for half a minute, or until the deadline."""
-    write = partial(database.session.execute, statement, row.values_to_insert())
+    write = partial(database.session.execute, statement, statement.bind(row))
     conditional.retry_until_answered(write, TRANSIENT_ERRORS)
