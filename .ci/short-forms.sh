@@ -23,7 +23,7 @@ run_short_benchmarks() {
 run_short_faults() {
     # Failover and chaos audit their keyspace, and the benchmarks have reserved units without orders in theirs.
     export BENCHMARK_KEYSPACE=faults
-    run_short failover '--short --rate 20'
+    run_short failover --short
     run_short chaos '--seconds 15 --calm 1'
     run_short schema-drill --short
 }

@@ -10,7 +10,9 @@ job_store() {
     # Data of its own: those of this clone stay as they are.
     mkdir -p .lab/jars "$work/lab"
     ln -s "$PWD/.lab/jars" "$work/lab/jars"
-    LAB_HOME="$work/lab" make --no-print-directory run >"$work/store.log" 2>&1 &
+    # The collection checks responses, not speed, and a node that has just started is slow.
+    env CASSANDRA_{READ,WRITE,CONDITIONAL,SHORTAGE,PROBE}_TIMEOUT_S=10 REQUEST_TIMEOUT_S=25 \
+        LAB_HOME="$work/lab" make --no-print-directory run >"$work/store.log" 2>&1 &
     store_pid=$!
     wait_until 180 store_answers || { cat "$work/store.log"; fail 'the store did not open'; }
     run_newman

@@ -89,6 +89,20 @@ CALM_S, DOWN_S, FROZEN_S = 8.0, 15.0, 60.0
 
 SHORT_CALM_S, SHORT_DOWN_S, SHORT_FROZEN_S = 4.0, 8.0, 8.0
 
+SHORT_LOAD, MAX_SHORT_RATE = 0.25, 20.0
+"""A short run sends this part of the machine's capacity, up to so many requests a second."""
+
+SHORT_SETTINGS: dict[str, Any] = {
+    "http_threads": loads.MAX_CONCURRENT_REQUESTS,
+    "cassandra_shortage_timeout_s": 5.0,
+    "cassandra_read_timeout_s": 5.0,
+    "cassandra_write_timeout_s": 5.0,
+}
+"""A short run checks failover, not speed: a pause of the machine must not count as overload or as a second fault.
+
+The timeouts stay below `SHORT_FROZEN_S`, so a statement that waits only for the frozen node still times out.
+"""
+
 console = Console(highlight=False, soft_wrap=True, width=harness.TABLE_WIDTH)
 
 
@@ -102,12 +116,16 @@ def set_up(side: str, rates: dict[str, float], *, short: bool) -> Iterator[Testb
                 harness.new_cluster("failover", NODES, network=NETWORK, heap_mb=HEAP_MB, on_progress=status.update)
             )
         settings = replace(harness.create_keyspace(cluster), http_host=HOST, http_port=PORT, log_level="WARNING")
+        if short:
+            settings = replace(settings, **SHORT_SETTINGS)
         process = ServerProcess(1, settings, RUN_DIRECTORY, PROGRAMS[side])
         stack.callback(process.kill)
         process.start()
         server = HttpServer(HOST, PORT, timeout_s=loads.CLIENT_TIMEOUT_S, connections=loads.MAX_CONCURRENT_REQUESTS)
         client = loads.LoadClient(server, loads.create_plentiful_shop(server), side)
-        loads.measure_capacity(client, SHORT_WARM_UP_S if short else WARM_UP_S)  # a warm-up: the first answers are slow
+        capacity = loads.measure_capacity(client, SHORT_WARM_UP_S if short else WARM_UP_S)  # also a warm-up
+        if short and not rates:
+            rates.update(dict.fromkeys(FAULTS, min(max(SHORT_LOAD * capacity, 1.0), MAX_SHORT_RATE)))
         durations_s = (SHORT_CALM_S, SHORT_DOWN_S, SHORT_FROZEN_S) if short else (CALM_S, DOWN_S, FROZEN_S)
         yield Testbed(cluster, client, settings, rates, *durations_s)
 

@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
+import threading
 from collections import Counter
 from datetime import UTC, datetime, timedelta
 from decimal import Decimal
+from itertools import count, cycle
 from random import randrange
 from typing import TYPE_CHECKING, Any
 from unittest.mock import Mock
@@ -38,6 +40,7 @@ from store_manager.services.orders.placing import Item
 from store_manager.services.reports import sales
 from store_manager.services.reports.sales import DayRange
 from store_manager.services.stock import balances, reservations
+from store_manager.services.stock.writers import StockWriters
 from tests.support import shops
 from tests.support.statements import counted
 
@@ -70,9 +73,20 @@ def test_an_order_holds_its_lines_prices_and_total() -> None:
     assert balance(mouse.product_id) == (5, 2)
 
 
-@pytest.mark.parametrize("_round", range(3))
-def test_of_twenty_buyers_of_two_units_exactly_two_get_one(_round: int) -> None:
+@pytest.mark.parametrize("servers", [1, 4])
+def test_of_twenty_buyers_of_two_units_exactly_two_get_one(monkeypatch: pytest.MonkeyPatch, servers: int) -> None:
+    """One server queues its buyers. Between servers, only the condition on the stock's version prevents overselling."""
     product, user = shops.new_product(2), shops.new_user()
+    writers, writes = cycle([StockWriters() for _ in range(servers)]), count()
+    commit, all_have_read = stock_rows.commit, threading.Barrier(servers, timeout=shops.PATIENCE_S)
+
+    def commit_together(*args: Any) -> bool:
+        if next(writes) < servers:  # the first write of each server is based on the same version
+            all_have_read.wait()
+        return commit(*args)
+
+    monkeypatch.setattr(reservations.WRITERS, "submit", lambda *args: next(writers).submit(*args))
+    monkeypatch.setattr(stock_rows, "commit", commit_together)
     outcomes = shops.at_once(20, lambda _: place(user.user_id, (product.product_id, 1)))
     assert Counter(type(outcome) for outcome in outcomes) == {Order: 2, StockShort: 18}
     assert balances.get(product.product_id).available == 0

@@ -7,8 +7,10 @@ import os
 import socket
 import threading
 import time
+from concurrent.futures import ThreadPoolExecutor
 from io import BytesIO
 from typing import TYPE_CHECKING, Any
+from unittest.mock import Mock
 
 import pytest
 from werkzeug.wsgi import ClosingIterator
@@ -18,7 +20,7 @@ from store_manager.server import buffering
 from store_manager.server import main as server
 from store_manager.server.buffering import Turns, cut_off_if_silent, take_turns
 from store_manager.settings import Settings
-from tests.support.waiting import until
+from tests.support.waiting import PATIENCE_S, until
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
@@ -64,30 +66,24 @@ def test_requests_whose_body_is_still_to_come_take_no_turn() -> None:
     assert answers == [[b"{}"]] * 3
 
 
-def test_no_more_requests_than_turns_are_answered_at_once() -> None:
-    at_work, most, lock = 0, 0, threading.Lock()
+@pytest.mark.usefixtures("patient")
+def test_no_more_requests_than_turns_are_answered_at_once(monkeypatch: pytest.MonkeyPatch) -> None:
+    turns, started, go_on = Turns(4), [], threading.Event()
+    monkeypatch.setattr(buffering, "Turns", lambda _count: turns)
 
     def work(*_: Any) -> list[bytes]:
-        nonlocal at_work, most
-        with lock:
-            at_work += 1
-            most = max(most, at_work)
-        time.sleep(0.01)
-        with lock:
-            at_work -= 1
+        started.append(True)
+        assert go_on.wait(PATIENCE_S)
         raise ValueError("even a failed one gives its turn back")
 
-    def call() -> None:
-        with pytest.raises(ValueError, match="even"):
-            answer({}, None)
-
     answer = take_turns(work, refuse, turns=4, max_body_bytes=10)
-    callers = [threading.Thread(target=call) for _ in range(8)]
-    for one in callers:
-        one.start()
-    for one in callers:
-        one.join()
-    assert most == 4
+    with ThreadPoolExecutor(8) as pool:
+        calls = [pool.submit(answer, {}, None) for _ in range(8)]
+        until(lambda: len(started) + len(turns._waiting) == 8)
+        at_once = len(started)
+        go_on.set()
+    assert at_once == 4
+    assert [type(call.exception()) for call in calls] == [ValueError] * 8
 
 
 @pytest.mark.usefixtures("patient")
@@ -128,6 +124,7 @@ def test_when_no_turn_has_been_free_for_a_while_hardly_any_request_may_wait(cloc
     assert waited == [False] * 14 + [True] * 2
 
 
+@pytest.mark.usefixtures("clock")
 def test_while_requests_are_refused_none_waits_long_before_it_is_refused_too(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(buffering, "BURST_S", 30.0)
     turns = Turns(1)
@@ -138,9 +135,10 @@ def test_while_requests_are_refused_none_waits_long_before_it_is_refused_too(mon
     assert not turns.take()  # the burst is over
     turns.give_back()
     waiting.join()
-    began_s = time.monotonic()
+    lock = Mock(acquire=Mock(return_value=False))
+    monkeypatch.setattr(buffering, "threading", Mock(Lock=lambda: lock))
     assert not turns.take()
-    assert time.monotonic() - began_s < 15
+    lock.acquire.assert_called_with(timeout=buffering.OVERLOAD_WAIT_S)
 
 
 @pytest.mark.usefixtures("patient")

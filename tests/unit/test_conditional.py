@@ -23,10 +23,8 @@ SHORT = {"replicas_required": 2, "replicas_alive": 1}
 
 
 @pytest.fixture(autouse=True)
-def _no_pause(monkeypatch: pytest.MonkeyPatch) -> None:
-    now = [100.0]
-    monkeypatch.setattr(time, "monotonic", lambda: now[0])
-    monkeypatch.setattr(time, "sleep", lambda seconds: now.__setitem__(0, now[0] + seconds))
+def _no_pause(monkeypatch: pytest.MonkeyPatch, clock: list[float]) -> None:
+    monkeypatch.setattr(time, "sleep", lambda seconds: clock.__setitem__(0, clock[0] + seconds))
 
 
 def in_turn(*outcomes: Any) -> Callable[[], Any]:
@@ -102,8 +100,8 @@ def test_what_was_never_sent_has_not_happened() -> None:
         conditional.apply(in_turn(DatabaseUnavailable("refused")), never_asked)
 
 
-def test_nobody_waits_for_copies_that_can_not_be_reached() -> None:
-    short, began_s = OutcomeUnknown("no answer", **SHORT), time.monotonic()
+def test_nobody_waits_for_copies_that_can_not_be_reached(clock: list[float]) -> None:
+    short, began_s = OutcomeUnknown("no answer", **SHORT), clock[0]
     later = DatabaseUnavailable("too few", **SHORT)
     for write in (in_turn(short), in_turn(OutcomeUnknown("no answer"), later)):
         with pytest.raises(OutcomeUnknown) as raised:
@@ -111,7 +109,7 @@ def test_nobody_waits_for_copies_that_can_not_be_reached() -> None:
         assert raised.value.details == SHORT
     with pytest.raises(OutcomeUnknown):
         conditional.apply(in_turn(CopyRefused("one of two")), in_turn(later))
-    assert time.monotonic() < began_s + 1
+    assert clock[0] < began_s + 1
 
 
 def test_a_version_is_of_the_write_whose_id_it_has_unless_later_ones_hide_it() -> None:

@@ -374,12 +374,13 @@ def test_a_fault_that_nobody_sees_is_explained(client: Any, body: str, hint: str
     assert hint in error["message"]
 
 
-@pytest.mark.parametrize("text", ["mailto:" * 140_000, "@" * 900_000 + "<", "1 " * 450_000])
+@pytest.mark.parametrize("text", ["mailto:" * 140_000, "@" * 900_000 + "<", "1 " * 450_000], ids=lambda text: text[:7])
 def test_a_long_text_is_refused_at_once(client: Any, text: str) -> None:
-    started_s = time.monotonic()
+    """A pattern that backtracks would need minutes of CPU time. Other processes do not add to that time."""
+    started_s = time.thread_time()
     assert params_of(client.post("/users", json={"name": "J", "email": text})) == {"email"}
     assert "barcode" in params_of(client.post("/products", json={"barcode": text}))
-    assert time.monotonic() - started_s < 5
+    assert time.thread_time() - started_s < 5
 
 
 @pytest.mark.parametrize("encoding", ["gzip", "br", "deflate, gzip"])

@@ -116,6 +116,7 @@ def test_the_history_is_where_the_schema_tools_write_it() -> None:
     assert (own_tables.SchemaEvent.__table_name__, own_tables.BOOK) == (keyspace_ages.HISTORY, keyspace_ages.BOOK)
 
 
+@pytest.mark.usefixtures("clock")
 def test_the_age_is_asked_for_as_a_read_is_and_within_the_request() -> None:
     raw = raw_with(MADE)
     ask(raw)

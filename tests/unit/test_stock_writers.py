@@ -226,14 +226,17 @@ def test_when_no_thread_can_be_started_the_next_one_may_find_one(monkeypatch: py
 def test_who_gives_up_in_the_queue_has_changed_nothing_and_who_is_being_written_does_not_know(rows: Rows) -> None:
     rows.gate = multiprocessing.get_context("fork").Event()  # type: ignore[assignment]
     writers, product_id = StockWriters(), uuid4()
-    with deadline(0.2):
-        futures = [count(writers, product_id) for _ in range(stock_writers.MAX_BATCH_SIZE * 2)]
+    futures = [count(writers, product_id)]
+    until(futures[0].running)
+    futures.append(count(writers, product_id))
+    with deadline(0):
         with pytest.raises(OutcomeUnknown):
             await_completion(futures[0])
         with pytest.raises(Contended):
             await_completion(futures[-1])
     assert rows.gate is not None
     rows.gate.set()
+    assert futures[0].result(PATIENCE_S).decision.after.version == 1
 
 
 def test_a_process_that_was_frozen_has_no_time_anew_for_those_who_gave_up(
@@ -279,7 +282,7 @@ def hasty(monkeypatch: pytest.MonkeyPatch) -> None:
 
 
 def change_until(writers: StockWriters, product_id: object, rows: Rows, drained: int) -> None:
-    end_s = time.monotonic() + 10
+    end_s = time.monotonic() + PATIENCE_S
     while rows.head is None or rows.head.drained < drained:
         assert time.monotonic() < end_s, "nothing leaves the partition"
         await_completion(count(writers, product_id, rows.head.version + 1 if rows.head else 1))
@@ -329,7 +332,7 @@ def test_what_another_process_has_drained_meanwhile_is_not_taken_away_twice(rows
     writers, product_id = StockWriters(), uuid4()
     for number in range(1, 9):
         await_completion(count(writers, product_id, number))
-    end_s = time.monotonic() + 10
+    end_s = time.monotonic() + PATIENCE_S
     while not writers._drains.copied:
         assert time.monotonic() < end_s
     assert rows.head is not None
