@@ -6,9 +6,9 @@ StoreError
 ├── AccessKeyNeeded (SignInLinkSpent), OperationNotAllowed, TooManyRequests
 ├── RequestInvalid, ReferenceInvalid, KeyReused, VersionStale, SpreadsheetUnreadable
 ├── NotFound: ProductNotFound, StockNotFound, OrderNotFound, UserNotFound, AccessKeyNotFound,
-│             BatchNotFound
+│             BatchNotFound, GiftCardNotFound, ShiftNotFound
 ├── Conflict: SkuTaken, BarcodeTaken, EmailTaken, StockShort, StockFull, CountBelowReserved, OrderStateConflict,
-│             KeyInUse, KeySpent, AccessKeyLimit, ReferenceTaken
+│             KeyInUse, KeySpent, AccessKeyLimit, ReferenceTaken, InsufficientBalance, ShiftClosed
 ├── DatabaseUnavailable (nothing was changed): Contended, OrderGivenUp
 └── OutcomeUnknown (a change may have been made)
 ```
@@ -128,6 +128,18 @@ class BatchNotFound(NotFound):
     code = "BATCH_NOT_FOUND"
 
 
+class GiftCardNotFound(NotFound):
+    """There is no gift card with this code or id."""
+
+    code = "GIFT_CARD_NOT_FOUND"
+
+
+class ShiftNotFound(NotFound):
+    """There is no such till, or the till has no shift with this number."""
+
+    code = "SHIFT_NOT_FOUND"
+
+
 class AccessKeyNotFound(NotFound):
     """There is no access key with this id."""
 
@@ -190,6 +202,18 @@ class OrderStateConflict(Conflict):
     """The order's status, or what was done with it already, does not allow the requested change."""
 
     code = "ORDER_STATE_CONFLICT"
+
+
+class InsufficientBalance(Conflict):
+    """A gift card, store credit or the drawer of a till holds less than the amount."""
+
+    code = "INSUFFICIENT_BALANCE"
+
+
+class ShiftClosed(Conflict):
+    """The shift is already closed."""
+
+    code = "SHIFT_CLOSED"
 
 
 class KeyInUse(Conflict):

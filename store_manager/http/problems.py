@@ -74,6 +74,8 @@ PROBLEM_TYPES: dict[str, ProblemType] = {
     "ORDER_NOT_FOUND": ProblemType(404, "Order not found", "Check the id."),
     "USER_NOT_FOUND": ProblemType(404, "User not found", "Check the id. Deleted users are not found."),
     "BATCH_NOT_FOUND": ProblemType(404, "Batch not found", "Check the id. Batches are kept for 400 days."),
+    "GIFT_CARD_NOT_FOUND": ProblemType(404, "Gift card not found", "Check the code."),
+    "SHIFT_NOT_FOUND": ProblemType(404, "Till or shift not found", "`GET /tills` lists the tills and open shifts."),
     "ACCESS_KEY_NOT_FOUND": ProblemType(404, "Access key not found", "`GET /keys` lists all keys."),
     "ROUTE_NOT_FOUND": ProblemType(404, "Address not found", "`/swagger.json` lists all addresses."),
     "METHOD_NOT_ALLOWED": ProblemType(405, "Method not allowed", "The header `Allow` lists the allowed methods."),
@@ -98,6 +100,8 @@ PROBLEM_TYPES: dict[str, ProblemType] = {
         "The order does not allow this now",
         "`detail` says what it allows.",
     ),
+    "INSUFFICIENT_BALANCE": ProblemType(409, "The card or drawer holds too little", "`detail` says what is left."),
+    "SHIFT_CLOSED": ProblemType(409, "The shift is already closed", "`GET /tills` names the open shift."),
     "IDEMPOTENCY_KEY_IN_USE": ProblemType(
         409, "The first call with this key is still being processed", "Repeat the call a little later.", retry_after_s=2
     ),

@@ -8,6 +8,8 @@ from store_manager.models.batches import BatchLine
 from store_manager.models.changes import Change
 from store_manager.models.claims import Claim
 from store_manager.models.facts import StoreFact
+from store_manager.models.gift_cards import CardOperation, GiftCard
+from store_manager.models.journal import JournalDocument, JournalSum
 from store_manager.models.orders import (
     OpenOrderListing,
     OpenOrderListingDirectory,
@@ -33,7 +35,9 @@ from store_manager.models.products import (
 )
 from store_manager.models.repairs import Repair
 from store_manager.models.sales import SalesSum
+from store_manager.models.shop import ShopVersion
 from store_manager.models.stocks import LedgerMovement, Stock, StockMovement, StockOperation
+from store_manager.models.tills import Posting, Shift
 from store_manager.models.users import User, UserListing, UserListingDirectory
 from store_manager.models.words import Word
 
@@ -70,6 +74,13 @@ MODELS: tuple[type[StoreModel], ...] = (
     Change,
     AccessKey,
     BatchLine,
+    ShopVersion,
+    GiftCard,
+    CardOperation,
+    Shift,
+    Posting,
+    JournalDocument,
+    JournalSum,
 )
 """Every Model, in the order in which the tables are created. A table that Models share has the columns of all."""
 
@@ -77,10 +88,14 @@ __all__ = [
     "MODELS",
     "AccessKey",
     "BatchLine",
+    "CardOperation",
     "CategoryListing",
     "CategoryListingDirectory",
     "Change",
     "Claim",
+    "GiftCard",
+    "JournalDocument",
+    "JournalSum",
     "LedgerMovement",
     "LowStock",
     "OpenOrderListing",
@@ -93,12 +108,15 @@ __all__ = [
     "OrderRow",
     "OrdersByStatus",
     "OrdersByStatusDirectory",
+    "Posting",
     "Product",
     "ProductListing",
     "ProductListingDirectory",
     "RecoveryCheckpoint",
     "Repair",
     "SalesSum",
+    "Shift",
+    "ShopVersion",
     "Stock",
     "StockMovement",
     "StockOperation",

@@ -63,6 +63,13 @@ class Product(StoreModel):
     created_at = shown(columns.DateTime(), "When it was created, UTC")
     updated_at = shown(columns.DateTime(), "When it was last changed, UTC")
     updated_by = staff_name(columns.Text(), "Who changed it last; null if unknown")
+    tax_class = writable(
+        columns.Text(),
+        "One of the shop's tax classes; null for the default class",
+        example="standard",
+        minLength=1,
+        maxLength=64,
+    )
     pending_barcode = hidden(columns.Text())
     state = hidden(columns.Text())
     version = hidden(columns.BigInt())

@@ -38,6 +38,20 @@ class User(StoreModel):
     created_at = shown(columns.DateTime(), "When the user was created, UTC")
     updated_at = shown(columns.DateTime(), "When the user was last changed, UTC")
     updated_by = staff_name(columns.Text(), "Who changed it last; null if unknown")
+    tax_exemption = writable(
+        columns.Text(),
+        "Why the customer is exempt from taxes; null if the customer pays them",
+        example="Certificate 1234",
+        minLength=1,
+        maxLength=200,
+    )
+    exempt_from = writable(
+        columns.Text(),
+        "The codes of the taxes that `tax_exemption` covers, separated by commas; null for all",
+        example="QST",
+        minLength=1,
+        maxLength=200,
+    )
     pending_email = hidden(columns.Text())
     state = hidden(columns.Text())
     version = hidden(columns.BigInt())

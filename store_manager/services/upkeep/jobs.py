@@ -14,6 +14,7 @@ import structlog
 from store_manager.errors import StoreError
 from store_manager.services.access import callers
 from store_manager.services.indexes import sales_sums
+from store_manager.services.money import journal, shop
 from store_manager.services.orders import recovery
 
 if TYPE_CHECKING:
@@ -47,6 +48,10 @@ def list_jobs(settings: Settings, keys: callers.AccessKeys) -> list[Job]:
         Job("access-keys", keys.read, callers.REFRESH_S, "access_keys_not_read", "access_keys_not_read", jitter=0),
         Job("recovery", partial(_recover, limits), interval_s, "recovery_put_off", "recovery_failed"),
         Job("sales-sums", _SalesSums().catch_up, interval_s, "sales_sums_put_off", "sales_sums_failed"),
+        Job(
+            "journal-sums", journal.BackgroundSums().catch_up, interval_s, "journal_sums_put_off", "journal_sums_failed"
+        ),
+        Job("shop-settings", shop.read, shop.REFRESH_S, "shop_settings_not_read", "shop_settings_not_read", jitter=0),
     ]
 
 

@@ -1,0 +1,127 @@
+"""The documents of the journal, and their sums."""
+
+from __future__ import annotations
+
+import zlib
+from collections import Counter
+from datetime import date, datetime
+from operator import attrgetter
+from typing import TYPE_CHECKING, Any
+
+from store_manager.dao import chunks
+from store_manager.dao.keyspaces import current_keyspace
+from store_manager.dao.listings import microseconds_of
+from store_manager.database.queries import param, params, prepare, run_batch
+from store_manager.models.journal import SHARDS, JournalDocument, JournalSum
+
+if TYPE_CHECKING:
+    from collections.abc import Iterable, Iterator
+
+MAX_KEYS = 100
+"""How many documents one statement reads by their positions."""
+
+_ADD = prepare(JournalDocument.objects.insert())
+_FIND_MANY = prepare(JournalDocument.objects.filter(**params("day", "shard"), position__in=param("positions")))
+_WALK = prepare(
+    JournalDocument.objects.filter(
+        day=param(), shard__in=param("shards"), position__gt=param("after"), position__lt=param("before")
+    ).per_partition_limit(param("limit"))
+)
+
+_SUM_KEY = ("year", "length", "start")
+_ANNOUNCE = prepare(JournalSum.objects.insert(*_SUM_KEY))
+_STORE = prepare(JournalSum.objects.timestamp(param()).insert(*_SUM_KEY, "figures", "summed_at"))
+_NOTE_CHANGE = prepare(JournalSum.objects.timestamp(param()).insert(*_SUM_KEY, "changed_at"))
+_FIND_SUMS = prepare(
+    JournalSum.objects.filter(
+        year__in=param("years"), length=param(), start__gte=param("start"), start__lt=param("end")
+    )
+)
+
+announced: set[tuple[str, datetime]] = set()
+"""The keyspaces and days for which this process has written the day's row."""
+
+
+def _partition_of(position: str) -> tuple[date, int]:
+    return date.fromisoformat(position[:10]), zlib.crc32(position.encode()) % SHARDS
+
+
+def _sum_key(length: str, start: datetime) -> dict[str, Any]:
+    return {"year": start.year, "length": length, "start": start}
+
+
+def add(position: str, figures: str) -> None:
+    """Write a document. The first one of a process and day also writes the row by which readers find the day.
+
+    Consistency: the write level. Idempotent. Partitions: (day, shard), and (year).
+    """
+    day, shard = _partition_of(position)
+    row = JournalDocument(day=day, shard=shard, position=position, figures=figures)
+    midnight = datetime.fromisoformat(position[:10])
+    if (current_keyspace(), midnight) in announced:
+        _ADD.run(row)
+    else:
+        run_batch([_ADD.part(row), _ANNOUNCE.part(**_sum_key("day", midnight))])
+        announced.add((current_keyspace(), midnight))
+
+
+def find_many(positions: Iterable[str]) -> dict[str, str]:
+    """Return the figures of those of these documents that exist, by position.
+
+    Consistency: the read level. Idempotent. Partitions: each (day, shard), one for each statement.
+    """
+    partitions: dict[tuple[date, int], list[str]] = {}
+    for position in positions:
+        partitions.setdefault(_partition_of(position), []).append(position)
+    return {
+        row.position: row.figures
+        for (day, shard), wanted in partitions.items()
+        for some in chunks.split(wanted, MAX_KEYS)
+        for row in _FIND_MANY.all(day=day, shard=shard, positions=some)
+    }
+
+
+def walk(day: date, after: str, before: str, rows_per_shard: int) -> Iterator[JournalDocument]:
+    """Yield the documents of a UTC day between two positions, in order.
+
+    Consistency: the read level. Idempotent. Partitions: all (day, shard).
+    """
+    while after < before:
+        rows = _WALK.all(day=day, shards=list(range(SHARDS)), after=after, before=before, limit=rows_per_shard)
+        seen, after = Counter[int](), before
+        for row in sorted(rows, key=attrgetter("position")):
+            yield row
+            seen[row.shard] += 1
+            if seen[row.shard] == rows_per_shard:  # this shard may have more rows before the next one of the others
+                after = row.position
+                break
+
+
+def find_sums(length: str, start: datetime, end: datetime) -> list[JournalSum]:
+    """Return the rows of the periods that begin from `start` until before `end`, in order.
+
+    Consistency: the read level. Idempotent. Partitions: each (year).
+    """
+    years = list(range(start.year, end.year + 1))
+    return sorted(_FIND_SUMS.all(years=years, length=length, start=start, end=end), key=attrgetter("start"))
+
+
+def store_sums(sums: Iterable[tuple[str, datetime, str]], summed_at: datetime) -> None:
+    """Write sums of one day, each as length, start and figures. The sum that was read last wins.
+
+    Consistency: the write level. Idempotent. Partition: (year).
+    """
+    timestamp = microseconds_of(summed_at)
+    run_batch(
+        _STORE.part(**_sum_key(length, start), figures=figures, summed_at=summed_at, timestamp=timestamp)
+        for length, start, figures in sums
+    )
+
+
+def note_change(periods: Iterable[tuple[str, datetime]], changed_at: datetime) -> None:
+    """Note when periods of one day changed. The latest time wins.
+
+    Consistency: the write level. Idempotent. Partition: (year).
+    """
+    timestamp = microseconds_of(changed_at)
+    run_batch(_NOTE_CHANGE.part(**_sum_key(*period), changed_at=changed_at, timestamp=timestamp) for period in periods)

@@ -1,0 +1,43 @@
+"""The versions of the shop's settings."""
+
+from __future__ import annotations
+
+from uuid import uuid4
+
+from store_manager.dao import conditional
+from store_manager.database.queries import param, prepare
+from store_manager.models.shop import ShopVersion
+
+SCOPE = "shop"
+
+_NEWEST = prepare(ShopVersion.objects.filter(scope=SCOPE).limit(1))
+_FIND = prepare(ShopVersion.objects.filter(scope=SCOPE, version=param()))
+_INSERT = prepare(ShopVersion.objects.if_not_exists().insert())
+
+
+def find_newest(*, serial: bool = False) -> ShopVersion | None:
+    """Return the newest version, or None.
+
+    Consistency: the read level, or SERIAL when asked. Idempotent. Partition: the only one.
+    """
+    return _NEWEST.one(level=conditional.SERIAL if serial else None)
+
+
+def find(version: int) -> ShopVersion | None:
+    """Return a version, or None.
+
+    Consistency: the read level. Idempotent. Partition: the only one.
+    """
+    return _FIND.one(version=version)
+
+
+def insert(version: int, document: str) -> bool:
+    """Write a version unless it exists, and return whether it was written.
+
+    Consistency: LWT. Safe to send again. Partition: the only one.
+    """
+    row = ShopVersion(scope=SCOPE, version=version, document=document, change_id=uuid4())
+    return conditional.apply(
+        lambda: _INSERT.run(row),
+        lambda: conditional.has_written(_FIND.one(version=version, level=conditional.SERIAL), row.change_id, version),
+    )

@@ -1,0 +1,65 @@
+"""Shifts of tills. A shift and its postings share a partition, so that one LWT adds a posting and raises the sums."""
+
+from __future__ import annotations
+
+from cassandra.cqlengine import columns
+
+from store_manager.models.base import StoreModel
+from store_manager.models.exposure import hidden, shown, staff_name
+
+HEAD, CASH_MOVEMENT, RECEIPT = 0, 1, 2
+"""The sections of a shift's partition."""
+
+MAX_POSTINGS = 10_000
+"""A shift with this many postings closes without a count."""
+
+
+class Shift(StoreModel):
+    """What a till did between two closings. Serves: the closing report, the next receipt number.
+
+    Partition size: `MAX_POSTINGS` rows after this one, about 5 MB. Owned by LWT on `version`.
+    """
+
+    __table_name__ = "shifts"
+    __written_by__ = "store_manager.services.money.shifts"
+
+    till = shown(columns.Text(partition_key=True), "The till", example="front")
+    shift = shown(columns.Integer(partition_key=True), "The shift's number at this till, from 1", example=1)
+    section = hidden(columns.TinyInt(primary_key=True))
+    position = hidden(columns.Text(primary_key=True))
+    version = hidden(columns.BigInt())
+    change_id = hidden(columns.UUID())
+    figures = hidden(columns.Text())
+    """The sum of the postings (`store_manager.models.journal.Figures`)."""
+    opened_at = shown(columns.DateTime(), "When it began, UTC")
+    opening_cash = shown(columns.Decimal(), "The cash that the previous shift left in the drawer", example="100.00")
+    receipts_before = hidden(columns.BigInt())
+    last_number = hidden(columns.BigInt())
+    closed_at = shown(columns.DateTime(), "When it was closed, UTC; null while it is open")
+    closed_by = staff_name(columns.Text(), "Who closed it; null if it is open, the call needed no key")
+    counted = shown(columns.Decimal(), "The cash that was counted; null without a count", example="329.85")
+    left_in_drawer = shown(columns.Decimal(), "The cash that stayed for the next shift", example="100.00")
+    note = shown(columns.Text(), "A remark on the closing", example="One roll of coins is unopened")
+
+
+class Posting(StoreModel):
+    """A receipt or a cash movement of a shift. Serves: post each one once, list them. Never changes."""
+
+    __table_name__ = "shifts"
+    __written_by__ = "store_manager.services.money.shifts"
+
+    till = shown(columns.Text(partition_key=True), "The till", example="front")
+    shift = shown(columns.Integer(partition_key=True), "The shift that contains it", example=1)
+    section = hidden(columns.TinyInt(primary_key=True))
+    position = hidden(columns.Text(primary_key=True))
+    """For a receipt, its position in the journal. For a cash movement, the id of the request."""
+    change_id = hidden(columns.UUID())
+    figures = hidden(columns.Text())
+    number = shown(columns.BigInt(), "The receipt's number at this till; null for a cash movement", example=42)
+    kind = shown(columns.Text(), "SALE, DEPOSIT, REFUND, CORRECTION, PAYOUT, FLOAT, IN or OUT", example="SALE")
+    amount = shown(columns.Decimal(), "The money that came in; negative if it went out", example="29.99")
+    at = shown(columns.DateTime(), "When the money changed hands, UTC")
+    order_id = shown(columns.UUID(), "The order, if there is one")
+    entry = shown(columns.Integer(), "The order's entry, by which to ask for the receipt", example=1)
+    made_by = staff_name(columns.Text(), "Who did it; null if the call needed no key")
+    note = shown(columns.Text(), "The reason for a cash movement", example="Window cleaner")

@@ -1,0 +1,152 @@
+"""The journal and its sums. A report reads stored sums, and only the documents of the last minutes.
+
+Invariant: a valid sum equals the documents of its period.
+
+1. A period closes `CLOSED_AFTER` its end. Only the sums of closed periods are stored.
+2. A writer looks at the clock after its document is written. If the period has closed, the writer notes a change.
+3. A sum is valid if its reading began after the last noted change.
+
+If a writer dies between its two writes, the source of the document is still unsettled, so recovery repeats both.
+"""
+
+from __future__ import annotations
+
+from contextlib import suppress
+from datetime import datetime, timedelta
+from itertools import groupby
+from typing import TYPE_CHECKING
+
+from store_manager.dao import journal
+from store_manager.database import context
+from store_manager.errors import DatabaseUnavailable, OutcomeUnknown, ReportNotReady
+from store_manager.models.journal import Figures
+from store_manager.services.common import clocks
+from store_manager.services.indexes import periods
+from store_manager.services.indexes.periods import Length, Period
+from store_manager.services.indexes.sales_sums import CLOSED_AFTER, LAST_S, MAX_CLOCK_SKEW, SAFE_LEVELS
+from store_manager.services.money.documents import Position
+
+if TYPE_CHECKING:
+    from collections.abc import Iterator
+
+    from store_manager.models.journal import JournalSum
+
+FIRST_TIME = datetime(2000, 1, 1)  # noqa: DTZ001 - naive UTC
+"""No store has an earlier document."""
+
+ROWS_PER_SHARD = 250
+"""How many documents one statement reads from each shard."""
+
+
+def add(position: Position, figures: Figures) -> None:
+    """Write a document. It is safe to write the same one again."""
+    journal.add(str(position), figures.encode())
+    if clocks.now() > periods.containing(position.at)[-1].end + CLOSED_AFTER:
+        note_change(position.at)
+
+
+def note_change(at: datetime) -> None:
+    """Invalidate the sums that contain this time (naive UTC)."""
+    journal.note_change(periods.containing(at)[1:], clocks.now() + MAX_CLOCK_SKEW)
+
+
+def list_days(start: datetime, end: datetime) -> list[JournalSum]:
+    """Return the row of each UTC day that has documents and overlaps this range, oldest first."""
+    first_day = periods.containing(max(start, FIRST_TIME))[1]
+    return journal.find_sums(Length.DAY, first_day.start, min(end, clocks.now() + periods.DAY))
+
+
+def walk(
+    start: datetime, end: datetime, *, after: str = "", rows_per_shard: int = ROWS_PER_SHARD
+) -> Iterator[tuple[Position, Figures]]:
+    """Yield the documents from `start` until before `end` whose positions follow `after`, oldest first."""
+    for day in list_days(start, end):
+        yield from _walk_day(max(start, day.start), end, after, rows_per_shard)
+
+
+def _walk_day(
+    start: datetime, end: datetime, after: str = "", rows_per_shard: int = ROWS_PER_SHARD
+) -> Iterator[tuple[Position, Figures]]:
+    first, before = (moment.isoformat(timespec="milliseconds") for moment in (start, end))
+    for row in journal.walk(start.date(), max(first, after), before, rows_per_shard):
+        yield Position.parse(row.position), Figures.decode(row.figures)
+
+
+def total(start: datetime, end: datetime) -> Figures:
+    """Return the sum of the documents from `start` until before `end` (naive UTC, whole quarter-hours).
+
+    Raises `ReportNotReady` if the request has no time to make the missing sums. Those that it made are stored.
+    """
+    began_at, whole = clocks.now(), Figures()
+    for row in list_days(start, end):
+        day = Period(Length.DAY, row.start)
+        is_whole_day = start <= day.start and day.end <= end
+        if is_whole_day and is_valid(row):
+            whole.add_all(Figures.decode(row.figures))
+            continue
+        figures = _sum_quarter_hours([one for one in day.split() if start <= one.start < end], began_at)
+        if is_whole_day:
+            _store({day: figures}, began_at)
+        whole.add_all(figures)
+    return whole
+
+
+def is_valid(row: JournalSum) -> bool:
+    """Tell whether a row has a sum that no later document has changed."""
+    return row.summed_at is not None and (row.changed_at is None or row.summed_at > row.changed_at)
+
+
+def _sum_quarter_hours(wanted: list[Period], began_at: datetime) -> Figures:
+    """Return the sum of consecutive quarter-hours of one day, and store the sums that were missing."""
+    whole, made = Figures(), dict[Period, Figures]()
+    rows = journal.find_sums(Length.QUARTER_HOUR, wanted[0].start, wanted[-1].end) if wanted else []
+    stored = {row.start: Figures.decode(row.figures) for row in rows if is_valid(row)}
+    gaps = [list(run) for is_stored, run in groupby(wanted, key=lambda one: one.start in stored) if not is_stored]
+    try:
+        for gap in gaps:
+            for period, figures in sum_documents(gap):
+                made[period] = figures
+    finally:
+        _store(made, began_at)
+    for figures in (*stored.values(), *made.values()):
+        whole.add_all(figures)
+    return whole
+
+
+def sum_documents(quarter_hours: list[Period]) -> Iterator[tuple[Period, Figures]]:
+    """Yield each of these consecutive quarter-hours of one day with the sum of its documents."""
+    documents = _walk_day(quarter_hours[0].start, quarter_hours[-1].end)
+    document = next(documents, None)
+    for period in quarter_hours:
+        figures, end = Figures(), period.end
+        while document is not None and document[0].at < end:
+            if (left_s := context.remaining_s()) is not None and left_s < LAST_S:
+                raise ReportNotReady("There was no time to sum all payments of these days. What was summed is kept.")
+            figures.add_all(document[1])
+            document = next(documents, None)
+        yield period, figures
+
+
+def _closed_until(now: datetime) -> datetime:
+    return periods.containing(now - CLOSED_AFTER - MAX_CLOCK_SKEW)[-1].start
+
+
+def _store(sums: dict[Period, Figures], began_at: datetime) -> None:
+    until = _closed_until(began_at)
+    closed = [(*period, figures.encode()) for period, figures in sums.items() if period.end <= until]
+    if closed and context.current().read_level in SAFE_LEVELS:
+        with suppress(DatabaseUnavailable, OutcomeUnknown):  # the next report makes them again
+            journal.store_sums(closed, began_at)
+
+
+class BackgroundSums:
+    """Makes the missing sums once in each quarter-hour, so that reports find them ready."""
+
+    _done = FIRST_TIME
+
+    def catch_up(self) -> None:
+        """Sum what has closed since the last call. The first call looks at the whole journal."""
+        until = _closed_until(clocks.now())
+        if until > self._done:
+            total(periods.containing(self._done - timedelta(days=1))[1].start, until)
+            self._done = until

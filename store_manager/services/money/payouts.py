@@ -1,0 +1,94 @@
+"""Pays out the balance of a gift card or of store credit.
+
+The debit of the card decides, and its row holds all that has to be booked. An intent is written before the debit, so
+recovery books a payout whose process died.
+"""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from typing import TYPE_CHECKING, NamedTuple
+from uuid import UUID, uuid4
+
+from store_manager.dao import gift_cards as card_rows
+from store_manager.dao import listings
+from store_manager.errors import FieldError, InsufficientBalance, KeyReused, RequestInvalid
+from store_manager.models.gift_cards import CardOperation, GiftCard
+from store_manager.models.order_money import PAYMENT, REFUND, Entry
+from store_manager.money import ZERO
+from store_manager.services.access import callers
+from store_manager.services.common import clocks, outcomes
+from store_manager.services.money import books, documents, gift_cards, methods, pricing, shifts, shop
+
+if TYPE_CHECKING:
+    from decimal import Decimal
+
+    from store_manager.models.tills import Posting
+
+PAYING_OUT = "paying out"
+"""The scope of the intents of payouts. Their keys are the ids of cards."""
+
+
+class Payout(NamedTuple):
+    """The refund of a payout, its posting at a till, and whether an earlier request had made it."""
+
+    entry: Entry
+    posting: Posting | None
+    replayed: bool
+
+
+def pay_out(
+    card_id: UUID, key: UUID, amount: Decimal | None = None, method: str | None = methods.CASH, till: str | None = None
+) -> Payout:
+    """Pay out an amount, by default the whole balance, once for each key. Cash is rounded to the shop's step.
+
+    Raises `GiftCardNotFound`, `InsufficientBalance`, `KeyReused`, `RequestInvalid`.
+    """
+    if methods.key(method) in (methods.GIFT_CARD, methods.STORE_CREDIT):
+        raise RequestInvalid("1 field is not valid", [FieldError("method", "can't be a gift card or store credit")])
+    known = gift_cards.get(card_id)
+    shift = shifts.current_number(till) if till else None
+    step = shop.current().cash_step if methods.is_cash(method) else None
+    at, call_id = clocks.now(), uuid4()
+
+    def build(card: GiftCard) -> CardOperation:
+        taken = card.balance if amount is None else amount
+        if not taken:
+            raise InsufficientBalance("There is nothing to pay out.", balance=str(card.balance))
+        rounding, by = pricing.cash_out(ZERO, taken, step) - taken, callers.caller_name()
+        entry = Entry(
+            1, REFUND, 1, at, taken, method, by, rounding=rounding, till=till, shift=shift, step_key=str(call_id)
+        )
+        return CardOperation(amount=-taken, payout=entry.encode())
+
+    with outcomes.nothing_follows():
+        listings.note_intent(PAYING_OUT, card_id, at, call_id)
+    debit = gift_cards.apply_once(card_id, str(key), build)
+    entry = Entry.decode(debit.payout)
+    if amount not in (None, entry.amount) or (method, till) != (entry.method, entry.till):
+        raise KeyReused("This idempotency key was used for another payout; use a new key.")
+    with outcomes.unknown_at(f"/gift-cards/{card_id}"):
+        posting = books.record_document(document_of(known, debit))
+    return Payout(entry, posting, entry.step_key != str(call_id))
+
+
+def document_of(card: GiftCard, debit: CardOperation) -> documents.Document:
+    """Return the document of a payout: the card pays, and the same amount is refunded by another method."""
+    refund = Entry.decode(debit.payout)
+    method = methods.GIFT_CARD if card.last4 else methods.STORE_CREDIT
+    figures = documents.sum_entries((replace(refund, kind=PAYMENT, method=method, rounding=ZERO), refund))
+    position = documents.Position(refund.at, documents.CARD, str(card.card_id), debit.operation)
+    return documents.Document(position, documents.PAYOUT, (refund,), figures)
+
+
+def finish(card_id: UUID) -> bool:
+    """Book every payout of a card, for recovery. Returns false if it has to be tried again."""
+    card = card_rows.find(card_id, serial=True)
+    if card is None:
+        return True
+    if not card_rows.fence(card):  # after the fence, a debit that is still on its way fails
+        return False
+    for operation in card_rows.list_operations(card_id):
+        if operation.payout:
+            books.record_document(document_of(card, operation))
+    return True

@@ -1,0 +1,297 @@
+"""The shifts of tills: postings, receipt numbers, cash movements and closings.
+
+Invariant: each document of a till is in exactly one shift, and the till's receipt numbers have no gap.
+
+- One conditional batch on the shift's version inserts a posting, takes the next number and raises the sums.
+- A document is posted after its order has decided, so a failed sale uses no number.
+- A document names the shift that was open before the decision, and every attempt starts there. An attempt moves to the
+  next shift only after it has read that the shift is closed, and then that it lacks the posting.
+- A closing is one write on the same version. Any process that finds the last shift closed writes the closing to the
+  journal and then creates the next shift. So the next use of the till finishes a closing that crashed.
+"""
+
+from __future__ import annotations
+
+import threading
+import time
+from contextlib import contextmanager, suppress
+from typing import TYPE_CHECKING, Any
+from uuid import uuid4
+
+from store_manager.dao import conditional, shifts
+from store_manager.dao.keyspaces import current_keyspace
+from store_manager.database import context
+from store_manager.errors import (
+    Contended,
+    DatabaseUnavailable,
+    FieldError,
+    InsufficientBalance,
+    KeyReused,
+    OutcomeUnknown,
+    RequestInvalid,
+    ShiftClosed,
+    ShiftNotFound,
+)
+from store_manager.models.journal import Figure, Figures
+from store_manager.models.tills import CASH_MOVEMENT, HEAD, MAX_POSTINGS, RECEIPT, Posting, Shift
+from store_manager.money import ZERO
+from store_manager.services.access import callers
+from store_manager.services.common import clocks, outcomes, versions
+from store_manager.services.money import journal, shop, summaries
+from store_manager.services.money.documents import TILL, Document, Position
+
+if TYPE_CHECKING:
+    from collections.abc import Iterator
+    from datetime import datetime
+    from decimal import Decimal
+
+    from store_manager.services.common.idempotency_keys import IdempotencyKey
+
+MOVEMENTS = {"FLOAT": Figure.FLOAT, "IN": Figure.CASH_IN, "OUT": Figure.CASH_OUT}
+
+_last_seen: dict[tuple[str, str], Shift] = {}
+"""The newest state of each till that this process has seen, by keyspace and till. It only saves reads."""
+
+_turns: dict[str, threading.Lock] = {}
+
+
+def current(till: str) -> Shift:
+    """Return the open shift of a till, usually by one read. Raises `RequestInvalid` for a till that never existed."""
+    seen = _last_seen.get((current_keyspace(), till))
+    shift = (seen and shifts.find(till, seen.shift)) or _find_last(till)
+    with outcomes.nothing_follows():
+        if shift is None:
+            shop.current(till=till)
+            shift = _open(till, 1, clocks.now(), ZERO, 0)
+        while shift.closed_at:
+            shift = open_next(shift)
+    return _remember(shift)
+
+
+def current_number(till: str) -> int:
+    """Return the number of the open shift, for an entry to name."""
+    return int(current(till).shift)
+
+
+def get(till: str, number: int, *, serial: bool = False) -> Shift:
+    """Return a shift. Raises `ShiftNotFound`."""
+    shift = shifts.find(till, number, serial=serial)
+    if shift is None and (shift := get_open(till)).shift != number:
+        raise ShiftNotFound(f"The till {till} has no shift {number}. Its open shift is {shift.shift}.")
+    return shift
+
+
+def get_open(till: str) -> Shift:
+    """Return the open shift of a till. Raises `ShiftNotFound`."""
+    try:
+        return current(till)
+    except RequestInvalid as error:
+        raise ShiftNotFound(error.message) from error
+
+
+def _find_last(till: str) -> Shift | None:
+    """Find the last shift by doubling and halving a step. This works because shift numbers have no gap."""
+    last, step = None, 1
+    while step:
+        found = shifts.find(till, (last.shift if last else 0) + step)
+        last, step = (found, step * 2) if found else (last, step // 2)
+    return last
+
+
+def _remember(shift: Shift) -> Shift:
+    seen = _last_seen.get(key := (current_keyspace(), shift.till), shift)
+    if (shift.shift, shift.version) >= (seen.shift, seen.version):
+        _last_seen[key] = shift
+    return shift
+
+
+def _open(till: str, number: int, at: datetime, cash: Decimal, last_number: int) -> Shift:
+    shift = Shift(
+        till=till,
+        shift=number,
+        section=HEAD,
+        position="",
+        version=1,
+        figures="{}",
+        opened_at=at,
+        opening_cash=cash,
+        receipts_before=last_number,
+        last_number=last_number,
+    )
+    return shift if shifts.create(shift) else get(till, number, serial=True)
+
+
+def open_next(closed: Shift) -> Shift:
+    """Return the shift after a closed one. If there is none, write the closing to the journal and create it."""
+    following = shifts.find(closed.till, closed.shift + 1)
+    if following is not None:
+        return following
+    journal.add(*closing_document(closed))
+    return _open(closed.till, closed.shift + 1, closed.closed_at, closed.left_in_drawer, closed.last_number)
+
+
+def expected_cash(shift: Shift) -> Decimal:
+    """Return the cash that should be in the drawer."""
+    figures = Figures.decode(shift.figures)
+    opening: Decimal = shift.opening_cash
+    return opening + summaries.cash_taken(figures) + summaries.cash_moved(figures)
+
+
+def closing_document(closed: Shift) -> tuple[Position, Figures]:
+    """Return what the journal gets of a closed shift: its cash movements, and the difference of the count."""
+    sums, figures = Figures.decode(closed.figures), Figures()
+    for kind in MOVEMENTS.values():
+        figures.add(kind, sums.of(kind))
+    if closed.counted is not None:
+        figures.add(Figure.DIFFERENCE, closed.counted - expected_cash(closed))
+        figures.add(Figure.CASH_OUT, closed.counted - closed.left_in_drawer)
+    return Position(closed.closed_at, TILL, closed.till, str(closed.shift)), figures
+
+
+def post(document: Document) -> Posting | None:
+    """Post a document once and return its posting, usually by one statement. Returns None if it names no till."""
+    if document.first_shift is None:
+        return None
+    till, number = document.first_shift
+    with _turn(till):
+        seen = _last_seen.get((current_keyspace(), till))
+        if seen and seen.shift == number and not seen.closed_at and (posting := _add_receipt(seen, document)):
+            return posting
+        for pause_s in conditional.attempts():
+            shift = get(till, number, serial=True)
+            if posting := shifts.find_posting(till, number, RECEIPT, str(document.position), serial=True):
+                return posting
+            if shift.closed_at:
+                number = open_next(shift).shift
+            elif posting := _add_receipt(shift, document):
+                return posting
+            else:
+                time.sleep(pause_s)
+    raise _contended_error(till)
+
+
+def find_posting(document: Document) -> Posting | None:
+    """Return the posting of a document, or None if it is not posted."""
+    if document.first_shift is None:
+        return None
+    till, number = document.first_shift
+    while not (posting := shifts.find_posting(till, number, RECEIPT, str(document.position))):
+        number += 1
+        if shifts.find(till, number) is None:
+            return None
+    return posting
+
+
+@contextmanager
+def _turn(till: str) -> Iterator[None]:
+    """Let the threads of this process post to a till one by one, which is cheaper than competing in Paxos."""
+    lock = _turns.setdefault(till, threading.Lock())
+    if not lock.acquire(timeout=min(context.require_time(), conditional.MAX_RETRY_S)):
+        raise _contended_error(till)
+    try:
+        yield
+    finally:
+        lock.release()
+
+
+def _add_receipt(shift: Shift, document: Document) -> Posting | None:
+    first, figures = document.entries[0], Figures(document.figures)
+    if shift.shift > 1 and first.at < shift.opened_at:
+        figures.add(Figure.LATE_CASH, summaries.cash_taken(figures))
+    posting = Posting(
+        section=RECEIPT,
+        position=str(document.position),
+        number=shift.last_number + 1,
+        kind=document.kind,
+        amount=sum(entry.collected for entry in document.entries),
+        at=first.at,
+        order_id=document.order_id,
+        entry=first.number if document.order_id else None,
+        made_by=first.by,
+    )
+    return posting if _add(shift, posting, figures) else None
+
+
+def _add(shift: Shift, posting: Posting, figures: Figures) -> bool:
+    """Add a posting if the shift is unchanged and lacks it. The posting that fills a shift also closes it."""
+    sums = Figures.decode(shift.figures).add_all(figures)
+    after = _next_version(shift, figures=sums.encode(), last_number=posting.number or shift.last_number)
+    if shift.version >= MAX_POSTINGS:
+        after.closed_at, after.left_in_drawer = clocks.now(), expected_cash(after)
+    posting.till, posting.shift = shift.till, shift.shift
+    posting.figures, posting.change_id = figures.encode(), after.change_id
+    if is_added := shifts.commit(after, posting):
+        _remember(after)
+    return is_added
+
+
+def _next_version(shift: Shift, **changes: Any) -> Shift:
+    return shift.replace(**changes, version=shift.version + 1, change_id=uuid4())
+
+
+def move_cash(
+    till: str, number: int, key: IdempotencyKey | None, *, kind: str, amount: Decimal, note: str | None = None
+) -> Posting:
+    """Record a float, or other cash that was put into the drawer or taken out, once for each key.
+
+    Raises `ShiftNotFound`, `ShiftClosed`, `InsufficientBalance`, `KeyReused`.
+    """
+    position, signed = str(key.resource_id if key else uuid4()), -amount if kind == "OUT" else amount
+    for pause_s in conditional.attempts():
+        shift = get(till, number, serial=True)
+        if key and (found := shifts.find_posting(till, number, CASH_MOVEMENT, position, serial=True)):
+            if (found.kind, found.amount, found.note) != (kind, signed, note):
+                raise KeyReused("This idempotency key was used for another cash movement; use a new key.")
+            key.mark_replayed()
+            return found
+        if shift.closed_at:
+            raise _closed_error(shift)
+        if signed < 0 and amount > (cash := expected_cash(shift)):
+            raise InsufficientBalance(f"The drawer should hold only {cash}. Is its float recorded?", balance=str(cash))
+        posting = Posting(section=CASH_MOVEMENT, position=position, kind=kind, amount=signed, note=note)
+        posting.at, posting.made_by = clocks.now(), callers.caller_name()
+        if _add(shift, posting, Figures().add(MOVEMENTS[kind], amount)):
+            return posting
+        time.sleep(pause_s)
+    raise _contended_error(till)
+
+
+def close(
+    till: str,
+    number: int,
+    version: int | None,
+    *,
+    counted: Decimal,
+    left_in_drawer: Decimal | None = None,
+    note: str | None = None,
+) -> Shift:
+    """Close a shift with the counted cash, and open the next one. The same closing may be sent again.
+
+    Raises `ShiftNotFound`, `VersionStale`, and `ShiftClosed` if it was closed with other values.
+    """
+    left = counted if left_in_drawer is None else left_in_drawer
+    if left > counted:
+        raise RequestInvalid("1 field is not valid", [FieldError("left_in_drawer", "must be at most `counted`")])
+    count = {"counted": counted, "left_in_drawer": left, "note": note}
+    for pause_s in conditional.attempts():
+        shift = get(till, number, serial=True)
+        if not shift.closed_at:
+            versions.check_version(shift.version, version)
+            shift = _next_version(shift, closed_at=clocks.now(), closed_by=callers.caller_name(), **count)
+            if not shifts.commit(shift):
+                time.sleep(pause_s)
+                continue
+        elif any(getattr(shift, name) != value for name, value in count.items()):
+            raise _closed_error(shift)
+        with suppress(DatabaseUnavailable, OutcomeUnknown):  # the shift is closed, and the till's next use does this
+            _remember(open_next(shift))
+        return shift
+    raise _contended_error(till)
+
+
+def _closed_error(shift: Shift) -> ShiftClosed:
+    return ShiftClosed(f"Shift {shift.shift} of the till {shift.till} is already closed.")
+
+
+def _contended_error(till: str) -> Contended:
+    return Contended(f"Other requests kept changing the till {till}.")

@@ -1,0 +1,86 @@
+"""Figures as people read them: by payment method and by tax. Reports, closings and receipts share this."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from decimal import Decimal
+from itertools import groupby
+
+from store_manager.models.journal import Figure, Figures
+from store_manager.money import ZERO
+from store_manager.services.money import methods
+
+
+@dataclass(frozen=True)
+class Takings:
+    """What was paid by one method, which is None where the payments named none."""
+
+    method: str | None
+    payments: int
+    paid: Decimal
+    refunded: Decimal
+
+    @property
+    def total(self) -> Decimal:
+        """What is left. It is negative if more was paid back than paid."""
+        return self.paid - self.refunded
+
+
+@dataclass(frozen=True)
+class TaxSum:
+    """One tax at one rate. `taxable` and `exempt` are sales less returns, without tax."""
+
+    code: str
+    percent: Decimal
+    taxable: Decimal
+    exempt: Decimal
+    collected: Decimal
+    refunded: Decimal
+
+    @property
+    def total(self) -> Decimal:
+        """The tax that was collected and not paid back."""
+        return self.collected - self.refunded
+
+
+def by_method(figures: Figures) -> list[Takings]:
+    """Return the takings of each method. A method that was spelled in several ways is shown in capitals."""
+    kinds, found = (Figure.PAYMENTS, Figure.PAID, Figure.REFUNDED), []
+    for key, group in groupby(sorted(figures.names(*kinds), key=methods.key), key=methods.key):
+        spellings = list(group)
+        payments, paid, refunded = (sum((figures.of(kind, one) for one in spellings), ZERO) for kind in kinds)
+        found.append(Takings((spellings[0] if len(spellings) == 1 else key) or None, int(payments), paid, refunded))
+    return found
+
+
+def by_tax(figures: Figures) -> list[TaxSum]:
+    """Return the sums of each tax and rate."""
+    kinds, found = (Figure.TAXABLE, Figure.EXEMPT, Figure.TAX, Figure.TAX_REFUNDED), []
+    for name in figures.names(*kinds):
+        code, percent = name.split()
+        found.append(TaxSum(code, Decimal(percent), *(figures.of(kind, name) for kind in kinds)))
+    return found
+
+
+def cash_taken(figures: Figures) -> Decimal:
+    """Return the cash that customers paid, less the cash that they got back."""
+    return sum((one.total for one in by_method(figures) if methods.is_cash(one.method)), ZERO)
+
+
+def cash_moved(figures: Figures) -> Decimal:
+    """Return the cash that staff put into the drawer, less the cash that they took out."""
+    return figures.of(Figure.FLOAT) + figures.of(Figure.CASH_IN) - figures.of(Figure.CASH_OUT)
+
+
+class Summary:
+    """The sales, takings and taxes of a shift or a period."""
+
+    def __init__(self, figures: Figures) -> None:
+        self.sales = figures.of(Figure.SALES)
+        self.returns = figures.of(Figure.RETURNS)
+        self.discounts = figures.of(Figure.DISCOUNTS)
+        self.gift_cards_sold = figures.of(Figure.CARDS_SOLD)
+        self.deposits = figures.of(Figure.DEPOSITS)
+        self.rounding = figures.of(Figure.ROUNDING)
+        self.methods = by_method(figures)
+        self.taxes = by_tax(figures)
