@@ -1,8 +1,9 @@
 """A rolling deployment under load: versions N and N+1 of the service run side by side, and no request may fail.
 
 N+1 is this source with one more column and one more table. It is deployed as the how-to says: sync the schema with its
-Models, replace one server, back-fill by a migration, replace the other server. A server that is being replaced refuses
-new connections; the clients then use the other one, as behind a load balancer.
+Models, replace one server, back-fill by a migration, replace the other server. As behind a load balancer, a server
+is taken out of rotation before it stops. A stopping server closes its idle connections, so a request that is sent on
+one at that moment would get no response.
 """
 
 from __future__ import annotations
@@ -32,7 +33,7 @@ from benchmarks.concurrent_syncs import DrillError
 from benchmarks.loads import create_plentiful_shop
 from benchmarks.server_processes import CLI, ServerProcess
 from benchmarks.thresholds import quantile
-from history_checker.clients import HttpServer, NoAnswerError
+from history_checker.clients import HttpServer, NoAnswerError, Reply
 from store_manager.database.connections import open_database
 from store_manager.lab import processes
 from store_manager.settings import to_environment
@@ -90,6 +91,22 @@ class DeployedServer(ServerProcess):
         super().__init__(number, settings, directory)
         self.source = source
         self.http = HttpServer(HOST, settings.http_port, timeout_s=CLIENT_TIMEOUT_S, connections=SHOPPERS)
+        self._rotation = threading.Condition()
+        self._is_in_rotation = False
+        self._in_flight = 0
+
+    def send(self, method: str, path: str, body: Any) -> Reply | None:
+        """Return the response, or None if the server is out of rotation; raises NoAnswerError."""
+        with self._rotation:
+            if not self._is_in_rotation:
+                return None
+            self._in_flight += 1
+        try:
+            return self.http.send(method, path, body, {})
+        finally:
+            with self._rotation:
+                self._in_flight -= 1
+                self._rotation.notify()
 
     def start(self) -> None:
         """Start it, and return when it is ready; raises DrillError if it does not get ready."""
@@ -103,9 +120,13 @@ class DeployedServer(ServerProcess):
             if time.monotonic() > deadline_s or not processes.is_alive(self._process):
                 raise DrillError(f"Server {self.settings.http_port} is not ready: {output.read_text(encoding='utf-8')}")
             time.sleep(POLL_S)
+        self._is_in_rotation = True
 
     def stop(self) -> None:
-        """Let it finish its requests, and return when it has ended."""
+        """Take it out of rotation, wait for its responses, and return when it has ended."""
+        with self._rotation:
+            self._is_in_rotation = False
+            self._rotation.wait_for(lambda: not self._in_flight)
         if self._process is not None:
             processes.terminate(self._process)
             if not processes.wait_until_ended(self._process, READY_TIMEOUT_S):
@@ -172,12 +193,12 @@ class SteadyLoad:
         started_s = time.monotonic()
         for server in random.sample(self.servers, len(self.servers)):
             try:
-                reply = server.http.send(method, path, body, {})
+                reply = server.send(method, path, body)
             except NoAnswerError as error:
-                if not error.was_sent:
-                    continue  # it refuses connections because it is being replaced
                 self.failures.append(f"{method} {path}: {error.code}")
                 return
+            if reply is None:
+                continue
             self.latencies_s.append(time.monotonic() - started_s)
             self.answers[f"{method} {reply.status}"] += 1
             if reply.status >= 500:  # noqa: PLR2004
@@ -248,7 +269,7 @@ def _create_newer_source(directory: Path) -> Path:
     products, models = (target / "store_manager" / "models" / name for name in ("products.py", "__init__.py"))
     _edit(products, NEXT_COLUMN, NEW_COLUMN + NEXT_COLUMN)
     products.write_text(products.read_text(encoding="utf-8") + NEW_TABLE, encoding="utf-8")
-    _edit(models, "    ProductListingDirectory,\n)\n", "    ProductListingDirectory,\n    ProductSku,\n)\n")
+    _edit(models, "\nMODELS: ", "\nfrom store_manager.models.products import ProductSku\n\nMODELS: ")
     _edit(models, ')\n"""Every Model', '    ProductSku,\n)\n"""Every Model')
     (directory / "none").mkdir(exist_ok=True)
     return target

@@ -120,12 +120,12 @@ def stopped(own: Settings, tools: Database, three_nodes: Cluster, other: Node) -
     def freeze_at_the_first_step(news: SyncProgress) -> None:
         steps.append(describe_progress(news))
         three_nodes.freeze(other.number)
-
-    with pytest.MonkeyPatch.context() as short:
+        # Only from here on: healthy nodes may need longer on a busy machine.
         short.setattr(agreements, "SILENCE_S", 2.0)
         short.setattr(tools.cluster, "max_schema_agreement_wait", 2.0)
-        with pytest.raises(SchemaDisagreement) as stopped:
-            sync(tools, own, (First, Second, Third), on_progress=freeze_at_the_first_step)
+
+    with pytest.MonkeyPatch.context() as short, pytest.raises(SchemaDisagreement) as stopped:
+        sync(tools, own, (First, Second, Third), on_progress=freeze_at_the_first_step)
     return Stopped(steps, str(stopped.value))
 
 

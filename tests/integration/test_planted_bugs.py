@@ -6,7 +6,6 @@ Here a script does once what each bug spoils. That shoppers who know of no bug m
 
 from __future__ import annotations
 
-from functools import partial
 from typing import TYPE_CHECKING
 
 import pytest
@@ -15,6 +14,7 @@ from history_checker.checks import Rule, check
 from history_checker.histories import OperationKind, Outcome
 from store_manager.app import create_app
 from tests.support.planted_bugs import BUGS, Plant, act_at_random, act_by_script, record
+from tests.support.waiting import until
 
 if TYPE_CHECKING:
     from pathlib import Path
@@ -37,14 +37,19 @@ def nothing(_: pytest.MonkeyPatch) -> None:
 
 
 def test_the_store_as_it_is_keeps_every_rule_while_many_shop(app: Flask, tmp_path: Path) -> None:
-    history = record(app, tmp_path / "history.jsonl", partial(act_at_random, orders=ORDERS), nothing)
-    assert check(history) == []
-    outcomes = {(one.kind, one.outcome) for one in history.operations}
-    assert {
-        (OperationKind.PLACE, Outcome.OK),
-        (OperationKind.FULFIL, Outcome.OK),
-        (OperationKind.CANCEL, Outcome.OK),
-    } <= outcomes
+    missing = {OperationKind.PLACE, OperationKind.FULFIL, OperationKind.CANCEL}
+
+    def shop_until_each_kind_succeeded(app, shop, tell):
+        """A fixed number of orders may by chance contain no cancellation."""
+
+        def note(attempt):
+            tell(attempt)
+            if attempt.outcome is Outcome.OK:
+                missing.discard(attempt.kind)
+
+        until(lambda: act_at_random(app, shop, note, ORDERS) or not missing, "each kind of operation has succeeded")
+
+    assert check(record(app, tmp_path / "history.jsonl", shop_until_each_kind_succeeded, nothing)) == []
 
 
 def test_the_store_as_it_is_keeps_every_rule_where_each_bug_would_break_one(app: Flask, tmp_path: Path) -> None:

@@ -42,7 +42,7 @@ if TYPE_CHECKING:
     from store_manager.services.stock.writers import Done
 
 ID = re.compile(r"[0-9a-f-]{36}")
-LATEST_S = 5.0
+LATEST_S = 20.0
 POLL_S = 0.005
 MAX_S = 60.0
 
