@@ -250,9 +250,10 @@ class StoreQuerySet(ModelQuerySet, Generic[RowT]):
     def _execute(self, statement: cql.BaseCQLStatement) -> Any:
         if self._has_params():
             raise QueryException("A query with placeholders does not run by itself: pass it to prepare()")
-        if isinstance(statement, _Select) and not statement.distinct_fields:
+        if self.model.__rows_with__ and isinstance(statement, _Select) and not statement.distinct_fields:
+            name, value = self.model.__rows_with__
             filtered = {clause.field for clause in self._where}
-            for name in self.model.__rows_with__.keys() - filtered:
-                statement.add_where(self._column(name), EqualsOperator(), self.model.__rows_with__[name])
+            if name not in filtered:
+                statement.add_where(self._column(name), EqualsOperator(), value)
                 statement.allow_filtering |= not filtered >= self.model._partition_keys.keys()
         return super()._execute(statement)

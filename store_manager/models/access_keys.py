@@ -14,11 +14,14 @@ KEY, SESSION, LINK = "KEY", "SESSION", "LINK"
 class AccessKey(StoreModel):
     """A key that lets a caller in. Serves: every process reads all of them every few seconds. Owned by LWT.
 
-    One partition of short rows, some hundred in a large shop. A KEY stays when it has ended or was revoked: a store
-    that ever had one never opens again by itself. Sessions and links expire.
+    A KEY stays when it has ended or was revoked: a store that ever had one never opens again by itself. Sessions and
+    links expire.
+
+    Partition size: 1 short row for each key, session and link; a few hundred in a large shop.
     """
 
     __table_name__ = "access_keys"
+    __written_by__ = "store_manager.services.access.keys"
 
     scope = hidden(columns.Text(partition_key=True))
     key_id = shown(columns.UUID(primary_key=True), "The key's id, by which it is revoked")

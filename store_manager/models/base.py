@@ -75,8 +75,8 @@ class StoreModel(Model, metaclass=_ModelType):
     __written_by__: ClassVar[str] = ""
     """The module of the service that owns the table by conditional writes. Direct writes are then refused."""
 
-    __rows_with__: ClassVar[dict[str, Any]] = {}
-    """If Models share a table: the key values of this Model's rows. Queries that run at once are filtered by them."""
+    __rows_with__: ClassVar[tuple[str, Any] | None] = None
+    """If Models share a table: the column and value of this Model's rows. Queries that run at once filter by it."""
 
     objects = _Objects()
 

@@ -21,12 +21,14 @@ MAX_LINES = 100
 class BatchLine(StoreModel):
     """A line of a batch; the static columns belong to the whole batch. Serves: read a batch, take it back.
 
-    A partition is one batch of at most `MAX_LINES` lines. Owned by LWT on `change_id`. Expires by itself, as the list
-    of changes does.
+    Owned by LWT on `change_id`. Expires by itself, as the list of changes does.
+
+    Partition size: at most `MAX_LINES` rows.
     """
 
     __table_name__ = "batches"
     __options__ = CHANGE_OPTIONS
+    __written_by__ = "store_manager.services.batches.runs"
 
     batch_id = shown(columns.UUID(partition_key=True), "The batch's id")
     line = shown(columns.Integer(primary_key=True), "The number of the line, from 0", example=0)

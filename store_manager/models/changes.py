@@ -32,8 +32,9 @@ class Change(Listing):
     Scopes: the kind of thing; the kind and the name of who did it; the id of what was changed. Batches have scopes of
     their own: all of them, and those with one reference. The row of a batch, and that of an order's status, hand-over
     or return, has only its key, because the order or the batch tells the rest. `day` is the first one of the month: so
-    few partitions need no directory, and even a name that did little is found by a few statements. A partition has a
-    quarter of a month's changes: 80 MB with a million orders a month.
+    few partitions need no directory, and even a name that did little is found by a few statements.
+
+    Partition size: 1/4 of a month's changes, or 80 MB with a million orders a month.
     """
 
     __table_name__ = "changes"

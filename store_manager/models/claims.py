@@ -14,12 +14,15 @@ DRAFT, REFUSED, ACTIVE = "DRAFT", "REFUSED", "ACTIVE"
 
 
 class Claim(StoreModel):
-    """The holder of a unique value. Serves: find who has a SKU, barcode or e-mail. One row a partition. Owned by LWT.
+    """The holder of a unique value. Serves: find who has a SKU, barcode or e-mail. Owned by LWT.
 
     Each claim has a new `claim_id`, which never comes back, so a late write that is conditioned on an old one fails.
+
+    Partition size: 1 row.
     """
 
     __table_name__ = "claims"
+    __written_by__ = "store_manager.services.unique.claims"
 
     kind = columns.Text(partition_key=True)
     value = columns.Text(partition_key=True)

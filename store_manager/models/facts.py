@@ -11,9 +11,11 @@ CURRENCY = "currency"
 
 
 class StoreFact(StoreModel):
-    """A fact about the store. Serves: do the settings still fit the data? One row a partition.
+    """A fact about the store. Serves: checking that the settings still fit the data.
 
     Plain, idempotent writes.
+
+    Partition size: 1 row.
     """
 
     __table_name__ = "store_facts"

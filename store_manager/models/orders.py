@@ -78,14 +78,17 @@ def number_of(order_id: UUID) -> str:
 
 
 class OrderRow(StoreModel):
-    """A line of an order; the static columns hold the order itself. Serves: read by id. At most 300 rows a partition.
+    """A line of an order; the static columns hold the order itself. Serves: read by id.
 
     All rows are written by one conditional batch, and change by LWT on `version`. No row is ever deleted, so that reads
     stay cheap and every reservation is found: a line that was taken off has no units. `settled` is false until the last
     change was applied to the stock.
+
+    Partition size: at most `MAX_ROWS` rows.
     """
 
     __table_name__ = "orders"
+    __written_by__ = "store_manager.services.orders.lifecycle"
 
     order_id = shown(columns.UUID(partition_key=True), "The order's id")
     line = hidden(columns.SmallInt(primary_key=True))
@@ -348,26 +351,37 @@ class Order:
 class OrderListing(Listing):
     """All orders that were reserved, newest first. Serves: `GET /orders` and `?day=`, the reports.
 
-    Scope `all`; at most a shard's part of a day's orders.
+    Scope `all`.
+
+    Partition size: 1/8 of a day's orders, one row each.
     """
 
     __table_name__ = "order_listing"
 
 
 class OrderListingDirectory(ListingDirectory):
-    """Which buckets `order_listing` has. Serves: pages of it. Scope `all`; at most 8 rows a day with orders."""
+    """Which buckets `order_listing` has. Serves: pages of it. Scope `all`.
+
+    Partition size: at most 8 rows for each day with orders.
+    """
 
     __table_name__ = "order_listing_directory"
 
 
 class UserOrderListing(Listing):
-    """The orders of one user, newest first. Serves: `GET /orders?user_id=`. Scope: the user; one's orders of a day."""
+    """The orders of one user, newest first. Serves: `GET /orders?user_id=`. Scope: the user.
+
+    Partition size: 1 row for each of the user's orders of a day.
+    """
 
     __table_name__ = "user_order_listing"
 
 
 class UserOrderListingDirectory(ListingDirectory):
-    """Which buckets `user_order_listing` has. Serves: pages of it. Scope: the user; one row a day with orders."""
+    """Which buckets `user_order_listing` has. Serves: pages of it. Scope: the user.
+
+    Partition size: 1 row for each day on which the user ordered.
+    """
 
     __table_name__ = "user_order_listing_directory"
 
@@ -375,26 +389,32 @@ class UserOrderListingDirectory(ListingDirectory):
 class OrdersByStatus(Listing):
     """The orders that wait in an open status, the rejected and the cancelled ones. Serves: `GET /orders?status=`.
 
-    Scope: the status; at most a shard's part of a day's orders. An order's row is written before the order takes an
-    open status, and deleted after it has left it. The day is that of the order, so that a partition never has more
-    deleted rows than the day had orders.
+    Scope: the status. An order's row is written before the order takes an open status, and deleted after it has left
+    it. The day is that of the order, so that a partition never has more deleted rows than the day had orders.
+
+    Partition size: 1/8 of a day's orders, one row each.
     """
 
     __table_name__ = "open_order_listing"
 
 
 class OrdersByStatusDirectory(ListingDirectory):
-    """Which buckets `open_order_listing` has. Serves: pages of it. Scope: the status; 8 rows a day with open orders.
+    """Which buckets `open_order_listing` has. Serves: pages of it. Scope: the status.
 
     It forgets days whose orders are all done. So the oldest open order is found at once, though it may be the only one
     of two years; a mark of the first open day would stay at the first order that nobody ever collects.
+
+    Partition size: at most 8 rows for each day with orders in the status.
     """
 
     __table_name__ = "open_order_listing_directory"
 
 
 class OrderNumber(StoreModel):
-    """The orders with a number. Serves: find an order by its number. Plain, idempotent writes. One row a partition."""
+    """The orders with a number. Serves: find an order by its number. Plain, idempotent writes.
+
+    Partition size: 1 row, rarely 2.
+    """
 
     __table_name__ = "order_numbers"
 
@@ -405,7 +425,9 @@ class OrderNumber(StoreModel):
 class OrderIntent(Listing):
     """The orders that calls were going to change, and when. Serves: recovery, oldest first, from a checkpoint on.
 
-    Expires by itself. Scope: placing an order, or ending one; at most a shard's part of a day's calls.
+    Expires by itself. Scope: placing an order, or ending one.
+
+    Partition size: 1/4 of a day's calls, one row each.
     """
 
     __table_name__ = "order_intents"
@@ -413,7 +435,10 @@ class OrderIntent(Listing):
 
 
 class OrderIntentDirectory(ListingDirectory):
-    """Which buckets `order_intents` has. Serves: recovery's walk. Scope: the intents'; 4 rows a day, for 30 days."""
+    """Which buckets `order_intents` has. Serves: recovery's walk. Scope: the intents'.
+
+    Partition size: 4 rows a day, for 30 days.
+    """
 
     __table_name__ = "order_intent_directory"
     __options__ = INTENT_OPTIONS
@@ -422,7 +447,9 @@ class OrderIntentDirectory(ListingDirectory):
 class RecoveryCheckpoint(StoreModel):
     """The position up to which a recovery has finished every intent. Serves: continue from there.
 
-    Plain, idempotent writes. One row a partition. An outdated position only costs time, because recovery is idempotent.
+    Plain, idempotent writes. An outdated position only costs time, because recovery is idempotent.
+
+    Partition size: 1 row.
     """
 
     __table_name__ = "recovery_marks"

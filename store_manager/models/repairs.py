@@ -8,9 +8,11 @@ from store_manager.models.base import StoreModel
 
 
 class Repair(StoreModel):
-    """The last complete repair of a kind. Serves: is the next one overdue? Plain, idempotent writes.
+    """The last complete repair, `full` or `paxos`. Serves: is the next one overdue? Plain, idempotent writes.
 
-    One row a partition, `full` and `paxos`. Everything written before `started_at` was repaired.
+    Everything written before `started_at` was repaired.
+
+    Partition size: 1 row.
     """
 
     __table_name__ = "repairs"

@@ -12,6 +12,8 @@ class SalesSum(StoreModel):
 
     The quarter-hours of a day share a partition, and so do the days of a month; a month has one of its own. A sum of
     many entries is cut into parts. It is valid if its orders were read, from `summed_at` on, after `changed_at`.
+
+    Partition size: at most 96 periods, with 1 row for each dimension and part.
     """
 
     __table_name__ = "sales_sums"

@@ -53,11 +53,13 @@ class StockPartition(StoreModel):
 class Stock(StockPartition):
     """The balance of one product. Serves: read and change a stock. Owned by LWT on `version`.
 
-    The partition has this row, the operations of open and recent orders, and the movements of the versions after
-    `drained`.
+    Partition size: 1 row for the balance, and 1 for each open or recent operation. The movements after `drained` add
+    about 256 rows, or the last minute's if there are more.
     """
 
     __table_name__ = "stocks"
+    __written_by__ = "store_manager.services.stock.balances"
+    __rows_with__ = ("kind", HEAD)
 
     on_hand = shown(columns.BigInt(), "Units on hand", name="quantity", example=56)
     reserved = shown(columns.BigInt(), "Units on hand that are reserved for open orders", example=2)
@@ -78,6 +80,8 @@ class StockOperation(StockPartition):
     """
 
     __table_name__ = "stocks"
+    __written_by__ = "store_manager.services.stock.reservations"
+    __rows_with__ = ("kind", OPERATION)
 
     order_id = columns.UUID()
     held = columns.BigInt()
@@ -94,6 +98,7 @@ class StockRow(Stock, StockOperation):
     """A balance or an operation. Serves: reading both at the same version. Never written."""
 
     __table_name__ = "stocks"
+    __rows_with__ = None
 
 
 class MovementColumns(StoreModel):
@@ -132,12 +137,16 @@ class StockMovement(StockPartition, MovementColumns):
     """What one version changed. Serves: the latest movements, and who wrote a version. Owned by LWT."""
 
     __table_name__ = "stocks"
+    __written_by__ = "store_manager.services.stock.balances"
+    __rows_with__ = ("kind", MOVEMENT)
 
 
 class LedgerMovement(MovementColumns):
     """Movements that were moved out of the stock partition. Serves: the ledger, newest first.
 
-    Plain, idempotent writes. A partition holds at most `LEDGER_SPAN` rows.
+    Plain, idempotent writes.
+
+    Partition size: at most `LEDGER_SPAN` rows.
     """
 
     __table_name__ = "stock_ledger"

@@ -12,14 +12,17 @@ DELETED = "DELETED"
 
 
 class User(StoreModel):
-    """A customer. Serves: read by id. One row a partition. Owned by LWT on `version`.
+    """A customer. Serves: read by id. Owned by LWT on `version`.
 
     A row starts as DRAFT. It becomes ACTIVE once it has the claim of its e-mail address, or REFUSED if another user has
     that. `pending_email` is a new address that is not claimed yet. A REFUSED or DELETED row keeps nothing that callers
     have set.
+
+    Partition size: 1 row.
     """
 
     __table_name__ = "users"
+    __written_by__ = "store_manager.services.customers.users"
 
     user_id = shown(columns.UUID(partition_key=True), "The user's id")
     name = writable(
@@ -61,12 +64,18 @@ class User(StoreModel):
 
 
 class UserListing(Listing):
-    """All users, newest first. Serves: `GET /users`. Scope `all`; at most a shard's part of a day's new users."""
+    """All users, newest first. Serves: `GET /users`. Scope `all`.
+
+    Partition size: 1/4 of a day's new users, one row each.
+    """
 
     __table_name__ = "user_listing"
 
 
 class UserListingDirectory(ListingDirectory):
-    """Which buckets `user_listing` has. Serves: pages of it. Scope `all`; at most 4 rows a day with new users."""
+    """Which buckets `user_listing` has. Serves: pages of it. Scope `all`.
+
+    Partition size: at most 4 rows for each day with new users.
+    """
 
     __table_name__ = "user_listing_directory"

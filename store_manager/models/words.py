@@ -13,7 +13,9 @@ class Word(StoreModel):
     Each word has a row for each of its beginnings, because only rows of one beginning are in order of time: whatever is
     typed, the newest matches are read first, and two words are compared without reading the things themselves. All rows
     of a thing are in one partition, so that one write adds them all; each search asks all shards. Plain, idempotent
-    writes. About 50 short rows a thing: 60 MB a partition with 100,000 products.
+    writes.
+
+    Partition size: about 50 short rows for each thing, or 60 MB with 100,000 products.
     """
 
     __table_name__ = "words"
