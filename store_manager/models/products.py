@@ -12,14 +12,17 @@ RETIRED = "RETIRED"
 
 
 class Product(StoreModel):
-    """A product. Serves: read by id. One row a partition. Owned by LWT on `version`.
+    """A product. Serves: read by id. Owned by LWT on `version`.
 
     A row starts as DRAFT. It becomes ACTIVE once it has the claims of its SKU and barcode, REFUSED if another product
     has one of them, and finally RETIRED. Callers see only ACTIVE products. `pending_barcode` is a new barcode that is
     not claimed yet.
+
+    Partition size: 1 row.
     """
 
     __table_name__ = "products"
+    __written_by__ = "store_manager.services.catalogue.products"
 
     product_id = shown(columns.UUID(partition_key=True), "The product's id")
     sku = on_create(
@@ -79,13 +82,19 @@ class Product(StoreModel):
 
 
 class ProductListing(Listing):
-    """All products, newest first. Serves: `GET /products`. Scope `all`; at most a shard's part of a day's products."""
+    """All products, newest first. Serves: `GET /products`. Scope `all`.
+
+    Partition size: 1/8 of a day's new products, one row each.
+    """
 
     __table_name__ = "product_listing"
 
 
 class ProductListingDirectory(ListingDirectory):
-    """Which buckets `product_listing` has. Serves: pages of it. Scope `all`; at most 8 rows a day with products."""
+    """Which buckets `product_listing` has. Serves: pages of it. Scope `all`.
+
+    Partition size: at most 8 rows for each day with new products.
+    """
 
     __table_name__ = "product_listing_directory"
 
@@ -93,8 +102,10 @@ class ProductListingDirectory(ListingDirectory):
 class LowStock(StoreModel):
     """Products with few available units, newest first. Serves: `GET /stocks/reports/low-stock`.
 
-    Scope: the bound that they are below. A partition has a sixteenth of these products. Plain, idempotent writes. A row
-    may be outdated, so readers read the balance itself.
+    Scope: the bound that they are below. Plain, idempotent writes. A row may be outdated, so readers read the balance
+    itself.
+
+    Partition size: 1/16 of these products, one row each.
     """
 
     __table_name__ = "low_stock"
@@ -110,13 +121,18 @@ class CategoryListing(Listing):
     """The products of one category, newest first. Serves: `GET /products?category=`.
 
     Scope: the identity of the category, and the category as it is written, which is where servers of the previous
-    release look. At most a shard's part of a day's products.
+    release look.
+
+    Partition size: 1/8 of a day's new products in the category, one row each.
     """
 
     __table_name__ = "category_listing"
 
 
 class CategoryListingDirectory(ListingDirectory):
-    """Which buckets `category_listing` has. Serves: pages of it. Scope: as there; at most 8 rows a day."""
+    """Which buckets `category_listing` has. Serves: pages of it. Scope: as there.
+
+    Partition size: at most 8 rows for each day with new products in the category.
+    """
 
     __table_name__ = "category_listing_directory"
