@@ -123,18 +123,24 @@ def _state(key: AccessKey) -> str:
 
 @keys.command()
 @click.argument("key")
-def revoke(key: str) -> None:
+@click.option("--cascade", is_flag=True, help="After a leak: also revoke the keys and sign-ins that were made with it.")
+def revoke(key: str, *, cascade: bool) -> None:
     """Revoke a key by its id, or all of a name.
 
     The name's signed-in browsers are signed out, too.
     """
     with _connected(load()):
-        found = [one for one in access_keys.list_all() if key in (str(one.key_id), one.name) and not one.revoked_at]
-        if not found:
+        found = [one for one in access_keys.list_all() if key in (str(one.key_id), one.name)]
+        valid, made = [one for one in found if not one.revoked_at], access_keys.find_made_with(found)
+        if not valid and not made:
             raise click.ClickException(f"No key has the id or the name {key}; `store-manager keys list` shows all")
-        for one in found:
+        for one in valid + made if cascade else valid:
             access_keys.revoke(one)
             click.echo(f"Revoked {one.key_id} ({one.kind.lower()}) of {one.name}.")
+        if made and not cascade:
+            click.echo("These may have been made with it, and still work. To revoke them, repeat with --cascade:")
+            for one in made:
+                click.echo(f"  {one.key_id} ({one.kind.lower()}, {one.role}) of {one.name}")
 
 
 @keys.command()

@@ -1,4 +1,4 @@
-"""The API as a whole: its namespaces, its Swagger document, the Swagger page and the start page."""
+"""The API as a whole: its namespaces, its Swagger and OpenAPI documents, the Swagger page and the start page."""
 
 from __future__ import annotations
 
@@ -9,6 +9,7 @@ from flask import Flask, Response, render_template, url_for
 from flask_restx import Api
 
 from store_manager import __version__
+from store_manager.http import openapi
 from store_manager.http.access import SCHEME
 from store_manager.http.html import Page
 
@@ -55,13 +56,22 @@ class StoreApi(Api):
     @property
     def __schema__(self) -> dict[str, Any]:
         """The Swagger document, with the path under which a proxy offers the API to this caller."""
-        return {**super().__schema__, "basePath": self.base_path.rstrip("/") or "/"}
+        document = super().__schema__
+        _declare_files(document["paths"])
+        return {**document, "basePath": self.base_path.rstrip("/") or "/"}
 
     def render_root(self) -> Response:
         """Answer `/` with the start page. Programs find the Swagger document by its `Link` header."""
         page = START.answer()
         page.headers["Link"] = f'<{url_for("specs")}>; rel="service-desc", <{url_for("doc")}>; rel="service-doc"'
         return page
+
+
+def _declare_files(paths: dict[str, Any]) -> None:
+    """Give the operations that take a file their media type: Flask-RESTX documents every body as JSON."""
+    for operation in (one for item in paths.values() for method, one in item.items() if method != "parameters"):
+        if any(one.get("schema", {}).get("format") == "binary" for one in operation.get("parameters", ())):
+            operation["consumes"] = ["application/octet-stream"]
 
 
 def register(app: Flask, namespaces: Iterable[Namespace]) -> StoreApi:
@@ -81,6 +91,7 @@ def register(app: Flask, namespaces: Iterable[Namespace]) -> StoreApi:
     api.documentation(_show_page)
     for namespace in namespaces:
         api.add_namespace(namespace)
+    app.add_url_rule("/openapi.json", "openapi", lambda: _write_json(openapi.convert(api.__schema__), 200))
     return api
 
 

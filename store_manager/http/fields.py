@@ -253,6 +253,10 @@ class ObjectField(ColumnField):
     __schema_type__ = "object"
     answered_as: ClassVar[Convert | None] = _write_members
 
+    def schema(self) -> dict[str, Any]:
+        """Return an object with any members; otherwise client generators take it for an empty one."""
+        return {**super().schema(), "additionalProperties": True}
+
 
 class FlagField(ColumnField):
     """True or false."""

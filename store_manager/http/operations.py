@@ -68,8 +68,6 @@ NO_QUERY = Query("NoQuery", {})
 KEY = "store_manager.idempotency_key"
 """The key of the request's idempotency key in the WSGI environment."""
 
-FILE_TYPE = "application/octet-stream"
-
 REPLAYED = "Idempotency-Replayed"
 
 COORDINATOR, ATTEMPTS, STALE = "Coordinator-Node", "Coordinator-Attempts", "Possibly-Stale"
@@ -361,7 +359,6 @@ def _documentation(namespace: Namespace, contract: Contract) -> dict[str, Any]:
         documentation["expect"] = [_registered(namespace, contract.body.model)]
         documentation["params"]["payload"] = {"required": not contract.body_is_optional}
     if contract.max_file_bytes:
-        documentation["consumes"] = [FILE_TYPE]
         documentation["params"]["payload"] = {
             "in": "body",
             "required": True,

@@ -6,6 +6,8 @@ machine reaches.
 Wrong keys, and requests without a key, are counted by address. When there were too many, the answer is 429 instead of
 401, but a valid key is let in all the same: nobody can guess 128 random bits, and everybody in a shop may have the same
 address.
+
+The headers `RateLimit` and `RateLimit-Policy` follow draft-ietf-httpapi-ratelimit-headers-11.
 """
 
 from __future__ import annotations

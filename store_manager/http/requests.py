@@ -46,6 +46,9 @@ _QUOTED = re.compile(r'"((?:[^"\\]|\\["\\])*)"')
 _CURLY_QUOTES = ("\u201c", "\u201d", "\u201e", "\u00ab")
 _ID = IdField()
 
+MAX_LEASE_S = 2.0
+"""How long an unfinished call keeps its key. Then a repeated call takes over, which is safe even if both still run."""
+
 MAX_DIGITS = 40
 """Longer whole numbers of a body are kept as decimals."""
 
@@ -135,7 +138,10 @@ def read_bytes(limit: int) -> bytes:
         return b""
     length = request.content_length
     if length is None:  # sent in chunks: one byte more than allowed tells a body that is too large
-        body: bytes = request.environ["wsgi.input"].read(limit + 1)
+        try:
+            body: bytes = request.environ["wsgi.input"].read(limit + 1)
+        except TimeoutError:
+            raise BodyIncomplete("The end of the body did not arrive in time.") from None
     else:
         body = request.environ["wsgi.input"].read(length) if length <= limit else b""
     if max(length or 0, len(body)) > limit:
@@ -264,7 +270,7 @@ def read_key(body: dict[str, Any] | None, errors: list[FieldError]) -> Idempoten
     if not re.fullmatch(rf"[\x21-\x7e]{{1,{MAX_KEY_LENGTH}}}", key):
         errors.append(FieldError(KEY_HEADER, f"must be 1 to {MAX_KEY_LENGTH} printable characters without spaces"))
         return None
-    lease = timedelta(seconds=store().settings.request_timeout_s)
+    lease = timedelta(seconds=min(store().settings.request_timeout_s, MAX_LEASE_S))
     former_id, owner = _derive_id(given) if quoted else None, owner_of(key, callers.caller_name())
     return IdempotencyKey(_derive_id(key), digest_of(body), lease, former_id=former_id, owner=owner)
 

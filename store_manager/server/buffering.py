@@ -10,6 +10,7 @@ When more is asked than can be done, a part is refused at once, so that the rest
 from __future__ import annotations
 
 import io
+import math
 import os
 import socket
 import stat
@@ -18,7 +19,7 @@ import threading
 import time
 from collections import deque
 from contextlib import closing, suppress
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, BinaryIO
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -27,6 +28,9 @@ if TYPE_CHECKING:
 
 CHECK_S = 2.0
 """The interval at which connections are looked at."""
+
+PIECE_BYTES = 16_384
+"""How much of a chunked body is read at once."""
 
 PROBES = frozenset(("/livez", "/readyz", "/health", "/health-check", "/metrics"))
 PROBE_TURNS = 4
@@ -129,17 +133,54 @@ class Turns:
         self._fewer = min(max(self._fewer + change, MIN_TURNS), self._count)
 
 
-def take_turns(app: App, refuse: App, *, turns: int, max_body_bytes: int) -> App:
+class _StalledBody:
+    """A body whose client stopped sending."""
+
+    def read(self, _size: int) -> bytes:
+        raise TimeoutError
+
+
+def _read_chunked(stream: BinaryIO, limit: int, silence_s: float) -> io.BytesIO | _StalledBody:
+    """Read a body without a length, up to one byte past its limit: that byte makes the application refuse it.
+
+    When a silent client is cut off, granian reports a normal end of the body. Only the wait before it tells them apart.
+    """
+    body = io.BytesIO()
+    while (size := min(PIECE_BYTES, limit + 1 - body.tell())) > 0:
+        asked_s = time.monotonic()
+        received = body.write(stream.read(size))
+        if received < size and time.monotonic() - asked_s > silence_s - CHECK_S:
+            return _StalledBody()
+        if not received:
+            break
+    body.seek(0)
+    return body
+
+
+def take_turns(
+    app: App,
+    refuse: App,
+    *,
+    turns: int,
+    max_body_bytes: int,
+    max_file_bytes: Callable[[dict[str, Any]], int] = lambda _: 0,
+    silence_s: float = math.inf,
+) -> App:
     """Return a WSGI application that reads each body first, then calls `app`, at most `turns` times at once.
 
-    When more is asked, `refuse` answers. Probes have turns of their own.
+    When more is asked, `refuse` answers. Probes have turns of their own. `max_file_bytes` returns the limit of a
+    request that takes a file, else 0. After `silence_s`, a silent client is cut off.
     """
     requests, probes = Turns(turns), Turns(PROBE_TURNS)
 
     def answer(environ: dict[str, Any], start_response: Any) -> list[bytes]:
         is_chunked = "HTTP_TRANSFER_ENCODING" in environ
-        length = max_body_bytes + 1 if is_chunked else int(environ.get("CONTENT_LENGTH") or 0)
-        if 0 < length <= max_body_bytes + is_chunked:  # the application refuses a larger one without reading it
+        length, limit = int(environ.get("CONTENT_LENGTH") or 0), max_body_bytes
+        if is_chunked or length > limit:
+            limit = max_file_bytes(environ) or limit
+        if is_chunked:
+            environ["wsgi.input"] = _read_chunked(environ["wsgi.input"], limit, silence_s)
+        elif 0 < length <= limit:  # the application refuses a larger body without reading it
             environ["wsgi.input"] = io.BytesIO(environ["wsgi.input"].read(length))
         queue = probes if environ.get("PATH_INFO") in PROBES else requests
         if not queue.take():

@@ -162,11 +162,20 @@ def _load_worker(
         os.kill(os.getppid(), signal.SIGTERM)
         signal.pause()
         raise
-    buffering.cut_off_silent_clients(settings.http_port, settings.request_timeout_s + SILENCE_TIMEOUT_S)
+    silence_s = settings.request_timeout_s + SILENCE_TIMEOUT_S
+    buffering.cut_off_silent_clients(settings.http_port, silence_s)
+    from store_manager.http.operations import max_file_bytes  # noqa: PLC0415 - as in _load_app
     from store_manager.http.overload import make_refuser  # noqa: PLC0415 - as in _load_app
 
     refuse = make_refuser(settings)
-    return buffering.take_turns(app, refuse, turns=settings.http_threads, max_body_bytes=settings.max_body_bytes)
+    return buffering.take_turns(
+        app,
+        refuse,
+        turns=settings.http_threads,
+        max_body_bytes=settings.max_body_bytes,
+        max_file_bytes=partial(max_file_bytes, app),
+        silence_s=silence_s,
+    )
 
 
 def _load_app(settings: Settings) -> Flask:

@@ -125,6 +125,19 @@ def test_the_command_line_makes_lists_revokes_and_clears_keys(
     assert key["key_id"] in run("revoke", "till 2").stdout
     assert client.get("/orders", headers=bearer(secret)).status_code == 401
     assert "revoked" in run("list").stdout
+
+    leaked, other = (run("create", name, "--role", "owner").stdout.strip() for name in ("Marie", "Ada"))
+    child = make(client, leaked, name="thief", role="owner").json["secret"]
+    grandchild = make(client, child, name="friend", role="clerk").json["secret"]
+    assert "(key, clerk) of friend" in run("revoke", "Marie").stdout
+    assert client.get("/orders", headers=bearer(grandchild)).status_code == 200
+    assert run("revoke", "Marie", "--cascade").exit_code == 0
+    assert [client.get("/orders", headers=bearer(one)).status_code for one in (child, grandchild, other)] == [
+        401,
+        401,
+        200,
+    ]
+
     assert run("clear", "--yes").exit_code == 0
     assert json.loads(run("list", "--json").stdout) == []
 

@@ -308,13 +308,15 @@ def test_while_the_first_call_is_at_work_the_next_is_told_to_wait_and_later_take
     client: Any, key: dict[str, str], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     body = order_body(3)
+    now = clocks.now()
+    monkeypatch.setattr(clocks, "now", lambda: now)
     with monkeypatch.context() as planted:
         planted.setattr(reservations, "reserve", crash)
         assert client.post("/orders", json=body, headers=key).status_code == 500
     waiting = client.post("/orders", json=body, headers=key)
     assert (waiting.status_code, waiting.json["code"]) == (409, "IDEMPOTENCY_KEY_IN_USE")
     assert int(waiting.headers["Retry-After"]) > 0
-    let_the_lease_run_out(monkeypatch)
+    now += timedelta(seconds=2)
     assert client.post("/orders", json=body, headers=key).status_code == 201
     assert reserved(client, body) == 3
 
@@ -323,6 +325,8 @@ def test_a_product_whose_creation_died_is_finished_under_its_key(
     client: Any, key: dict[str, str], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     body = {"sku": shops.new_key(), "name": "A", "price": 1}
+    now = clocks.now()
+    monkeypatch.setattr(clocks, "now", lambda: now)
     with monkeypatch.context() as planted:
         planted.setattr(claims, "acquire", crash)
         assert client.post("/products", json=body, headers=key).status_code == 500
