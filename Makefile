@@ -93,7 +93,7 @@ DOCS_EXTRA := import tomllib; print(*tomllib.load(open("pyproject.toml", "rb"))[
 
 .PHONY: lock
 lock: $(INSTALLED)  ## Renew requirements*.lock after a change of pyproject.toml
-	@$(LOCK) --all-build-deps --output-file=requirements.lock pyproject.toml
+	@$(LOCK) --all-build-deps --extra=jmx --output-file=requirements.lock pyproject.toml
 	@$(LOCK) --all-build-deps --extra=lab --extra=management --extra=dev --constraint=requirements.lock --output-file=requirements-dev.lock pyproject.toml
 	@$(BIN)/python -c '$(DOCS_EXTRA)' | $(LOCK) --output-file=requirements-docs.lock -
 

@@ -17,6 +17,11 @@ COPY store_manager store_manager
 RUN pip install --no-deps --no-build-isolation . && pip uninstall --yes pip setuptools
 
 FROM ${BASE_IMAGE}
+# compose/machine adds keepalived, and a Java for repairs.
+ARG DEBIAN_PACKAGES=
+RUN [ -z "$DEBIAN_PACKAGES" ] || { apt-get update \
+    && DEBIAN_FRONTEND=noninteractive apt-get install --yes --no-install-recommends $DEBIAN_PACKAGES \
+    && apt-get clean && rm -r /var/lib/apt/lists/*; }
 COPY --from=build /opt/store-manager /opt/store-manager
 ENV PATH=/opt/store-manager/bin:$PATH PYTHONUNBUFFERED=1
 # Settings come from the environment; a file of settings, secrets included, may be mounted here as `.env`.

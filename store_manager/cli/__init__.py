@@ -32,6 +32,7 @@ COMMANDS: Mapping[str, tuple[str, str]] = {
     "audit": ("audit", "Check every invariant of a store while it sells."),
     "cluster": ("cluster", "Show and maintain the nodes of a cluster."),
     "shell": ("shell", "Open Python with the Models imported and connected."),
+    "machines": ("machines", "Set up a shop on three machines."),
     "settings": ("settings", "Print the settings in force."),
     "lab": ("lab", "Run a Cassandra cluster on this machine, to break it."),
 }

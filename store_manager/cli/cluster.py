@@ -49,7 +49,7 @@ def cluster() -> None:
     """Show the status of every node of the cluster, and maintain it.
 
     The settings CASSANDRA_… choose the cluster (see `store-manager settings`). `repair`, `healing`, `handoff`,
-    `cleanup` and `snapshot` need Java, and use the nodes' management interface (JMX, the settings CASSANDRA_JMX_…).
+    `cleanup`, `rebuild` and `snapshot` need Java, and use the nodes' management interface (JMX, CASSANDRA_JMX_…).
     """
 
 
@@ -158,6 +158,21 @@ def cleanup() -> None:
             for keyspace in (settings.cassandra_keyspace, *replication.SYSTEM_KEYSPACES):
                 one.clean_up(keyspace)
             out.print(f"{node.address}: cleaned up")
+
+
+@cluster.command()
+@click.argument("source")
+def rebuild(source: str) -> None:
+    """Let each node of CASSANDRA_DATACENTER, a new data centre, stream its data from the data centre SOURCE."""
+    timeout_s = management.WORK_TIMEOUT_S
+    with _connected() as (database, settings), _managed(database, settings, timeout_s=timeout_s) as nodes:
+        target = settings.cassandra_datacenter
+        if source not in {node.datacenter for node, _ in nodes} - {target}:
+            raise click.BadParameter(f"must be a data centre of the cluster other than {target}", param_hint="SOURCE")
+        for node, one in nodes:
+            if node.datacenter == target:
+                one.rebuild(source)
+                out.print(f"{node.address}: rebuilt from {source}")
 
 
 @cluster.command()

@@ -48,7 +48,10 @@ class _Location:
 @click.option("--name", default=clusters.DEFAULT_NAME, show_default=True, help="Name of the cluster in that directory.")
 @click.pass_context
 def lab(ctx: click.Context, home: Path, name: str) -> None:
-    """Run a real Cassandra cluster on this machine, without Docker."""
+    """Run a real Cassandra cluster on this machine, without Docker.
+
+    A new cluster runs Cassandra 4.1, or 5.0 with LAB_CASSANDRA=5.0 in the environment.
+    """
     ctx.obj = _Location(home, name)
 
 
@@ -83,6 +86,17 @@ def join(location: _Location) -> None:
     _exit_on_signals()
     cluster = location.load()
     cluster.join(console.print)
+    _print_settings(cluster)
+
+
+@lab.command("add-datacenter")
+@click.option("--nodes", type=click.IntRange(1, MAX_NODES - 1), default=2, show_default=True, help="Number of nodes.")
+@click.pass_obj
+def add_datacenter(location: _Location, nodes: int) -> None:
+    """Add a second data centre, dc2, of empty nodes; see docs/how-to/two-data-centres.md."""
+    _exit_on_signals()
+    cluster = location.load()
+    cluster.add_datacenter(nodes, console.print)
     _print_settings(cluster)
 
 

@@ -25,12 +25,10 @@ from store_manager.lab.nodes import CQL_PORT, DATA_CENTER, MAX_NODES
 from store_manager.schema.syncs import describe_progress, sync
 from store_manager.server import main as server
 from store_manager.services.upkeep import samples
-from store_manager.settings import load
+from store_manager.settings import Settings, load
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterator
-
-    from store_manager.settings import Settings
 
 READY_TIMEOUT_S = 60.0
 POLL_S = 0.2
@@ -46,12 +44,13 @@ console = Console(stderr=True, highlight=False)
 def run(nodes: int, *, die_with_parent: bool) -> None:
     """Start the store on real Cassandra nodes of its own; Ctrl-C stops everything.
 
-    If CASSANDRA_HOSTS is set in the environment, the store uses that cluster instead, and leaves it running.
+    If CASSANDRA_HOSTS is set in the environment, the store uses that cluster instead, loads no sample data into it,
+    and leaves it running. LAB_CASSANDRA=5.0 chooses Cassandra 5.0 for new nodes.
     """
     if sys.platform != "linux":
         raise LabError(
             "`store-manager run` needs Linux, whose kernel ends the nodes together with the store; elsewhere, use "
-            "Docker: docker compose -f compose/one-node.yml up --build"
+            "WSL 2, the development container, or Docker: docker compose -f compose/one-node.yml up --build"
         )
     if die_with_parent:
         owners.die_with_parent(os.getppid())
@@ -74,8 +73,11 @@ def _cassandra(settings: Settings, nodes: int) -> Iterator[Settings]:
     if not _uses_own_nodes():
         yield settings
         return
+    if settings.cassandra_hosts != Settings().cassandra_hosts:
+        console.print("`run` starts its own nodes. For the CASSANDRA_HOSTS of .env, use `store-manager serve`.")
     cluster = _cluster(nodes)
-    jars.fetch(_home() / "jars", console=console)  # apart from `up`: its progress bar can't be inside another one
+    # Apart from `up`: its progress bar can't be inside another one.
+    jars.fetch(_home() / "jars", jars.read_lock_file(cluster.release), console)
     with _progress("Cassandra") as report:
         cluster.up(report)
     try:
@@ -122,20 +124,24 @@ def _home() -> Path:
 
 
 def _prepare(settings: Settings) -> None:
-    """Sync the schema with the Models; on the first start, also load the sample data."""
+    """Sync the schema with the Models; on the first start of the store's own nodes, also load the sample data."""
     with closing(connections.connect(settings)) as database:
         with _progress("Schema") as report:
             synced = sync(
                 database, settings, on_progress=lambda progress: report(f"Schema: {describe_progress(progress)}")
             )
-        if synced.was_empty and _uses_own_nodes() and len(settings.cassandra_hosts) > 1:
+        if not synced.was_empty:
+            return
+        if not _uses_own_nodes():
+            console.print("The store is empty. `store-manager sample` loads sample data.")
+            return
+        if len(settings.cassandra_hosts) > 1:
             with _progress("Replication of Cassandra's own keyspaces"):
                 replication.apply(database, replication.plan(database, settings.cassandra_keyspace))
-        if synced.was_empty:
-            database.prepare()
-            with _progress("Sample") as report:
-                for line in samples.load(settings.store_currency):
-                    report(f"Sample: {line}")
+        database.prepare()
+        with _progress("Sample") as report:
+            for line in samples.load(settings.store_currency):
+                report(f"Sample: {line}")
 
 
 def _announce(settings: Settings) -> None:

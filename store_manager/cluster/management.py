@@ -146,6 +146,10 @@ class Management:
         if int(self._call(STORAGE, "forceKeyspaceCleanup", (0, "int"), (keyspace, "String"), ([], "String[]"))) != 0:
             raise ManagementError(f"The cleanup of {keyspace} failed on {self.endpoint}: see the log of that node")
 
+    def rebuild(self, source_datacenter: str) -> None:
+        """Stream all data that the node owns from another data centre."""
+        self._call(STORAGE, "rebuild", (source_datacenter, "String"))
+
     def take_snapshot(self, name: str, keyspaces: Sequence[str]) -> None:
         """Take a snapshot of keyspaces in the node's data directories."""
         self._call(STORAGE, "takeSnapshot", (name, "String"), ({}, "Map"), (list(keyspaces), "String[]"))
@@ -227,10 +231,10 @@ def _disconnect(endpoint: Endpoint, connector: Any) -> None:
 
 def _start_java(timeout_s: int) -> None:
     try:
-        import jpype  # noqa: PLC0415 - only these commands need it, and the service's image has none
+        import jpype  # noqa: PLC0415 - only these commands need it
     except ModuleNotFoundError as error:
         raise ManagementError(
-            "This needs a Java runtime and JPype, which the service's image leaves out: run it from a checkout of the "
+            "This needs a Java runtime and JPype, which this installation lacks: run it from a checkout of the "
             "project, or install store-manager[management]"
         ) from error
     if jpype.isJVMStarted():

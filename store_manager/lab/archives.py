@@ -56,6 +56,7 @@ def _list_classes(home: Path, jar_directory: Path) -> Path:
 
 
 if __name__ == "__main__":
+    os.environ.pop("LAB_CASSANDRA", None)  # only the default release uses the archive
     try:
         create(Path(sys.argv[1]))
     except LabError as error:

@@ -13,12 +13,12 @@ from contextlib import closing, contextmanager, suppress
 from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING, TextIO
 
-from store_manager.lab import cuts, jars, lifecycle, nodes, processes, resources, runtimes
+from store_manager.lab import cuts, jars, lifecycle, nodes, processes, releases, resources, runtimes
 from store_manager.lab.errors import AlreadyRunning, LabError, translate_file_errors
 from store_manager.lab.monitoring import ClusterMonitor
 from store_manager.lab.records import ClusterRecord
 from store_manager.lab.statuses import read_statuses
-from store_manager.tokens import halve_widest_range, shares
+from store_manager.tokens import FIRST_TOKEN, RING_SIZE, halve_widest_range, shares
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterator, Mapping
@@ -84,10 +84,17 @@ class Cluster:
         record, initial = self._record, self._initial_nodes()
         numbered = enumerate(record.joined, start=self.node_count + 1)
         found = [*initial, *(nodes.joining_node(initial[0], number, token) for number, token in numbered)]
+        for number in record.second_datacenter:
+            found[number - 1] = nodes.second_datacenter_node(found[number - 1])
         for number in record.replacing:
             others = tuple(node.address for node in found if node.number != number)
             found[number - 1] = nodes.replacing_node(found[number - 1], others)
-        return found
+        return [replace(node, release=releases.RELEASES[record.cassandra]) for node in found]
+
+    @property
+    def release(self) -> releases.Release:
+        """The release of Cassandra that nodes start with; raises LabError if LAB_CASSANDRA does not fit their data."""
+        return releases.choose(self._record.cassandra if self._record_path.exists() else None)
 
     @property
     def addresses(self) -> list[str]:
@@ -178,6 +185,31 @@ class Cluster:
         on_progress(f"{node.address} took half of the range of {halved_address}: with one token a node, shares differ")
         on_progress("Owned: " + ", ".join(f"{address} {owned[address]:.1%}" for address in self.addresses))
         return node
+
+    def add_datacenter(self, count: int, on_progress: Callable[[str], None] = _ignore_progress) -> list[Node]:
+        """Start a second data centre of `count` empty nodes, and return them when all nodes see each other.
+
+        Raises LabError if there is one already, or if another node is not running. If the new nodes fail to start, they
+        stay in the cluster, and `start` or `up` continues.
+        """
+        with self._exclusive():
+            before, present = self._record, self.nodes
+            if before.second_datacenter:
+                raise LabError("This cluster has a second data centre already.")
+            if len(present) + count > nodes.MAX_NODES:
+                raise LabError(f"A lab cluster has at most {nodes.MAX_NODES} nodes, and this one has {len(present)}.")
+            self._require_others_running("join")
+            # Evenly spaced, and a little beside the tokens of the first data centre: no two nodes may share one.
+            tokens = [FIRST_TOKEN + 100 + index * (RING_SIZE // count) for index in range(count)]
+            added = [
+                nodes.second_datacenter_node(nodes.joining_node(present[0], number, token))
+                for number, token in enumerate(tokens, start=len(present) + 1)
+            ]
+            java, class_path = self._prepare(added)
+            numbers = tuple(node.number for node in added)
+            self._write(replace(before, joined=(*before.joined, *tokens), second_datacenter=numbers))
+            self._launch({node: node.command(java, class_path) for node in added}, on_progress)
+        return added
 
     def replace(self, number: int, on_progress: Callable[[str], None] = _ignore_progress) -> None:
         """Replace a dead node by an empty one, and return when that has streamed its data from the others.
@@ -284,7 +316,7 @@ class Cluster:
             record = ClusterRecord.read(self._record_path)
             if self._is_recorded_in(record):
                 return record
-        return ClusterRecord(self.node_count, self.network, self.heap_mb)
+        return ClusterRecord(self.node_count, self.network, self.heap_mb, cassandra=releases.choose(None).name)
 
     def _is_recorded_in(self, record: ClusterRecord) -> bool:
         return (record.nodes, record.network) == (self.node_count, self.network)
@@ -359,14 +391,14 @@ class Cluster:
 
     def _prepare(self, starting: list[Node]) -> tuple[Path, list[Path]]:
         """Return the path of Java and the jars; raises LabError if this machine lacks anything that the nodes need."""
-        java = runtimes.find_java()
+        java = runtimes.find_java(self.release)
         resources.require_memory(starting)
         resources.require_disk_space(self.directory, starting)
         for node in starting:
             for address, port in node.endpoints:
                 resources.require_free_port(address, port)
         # Resolved, because an archive of their classes is for jars of exactly these paths.
-        return java, jars.fetch((self.jar_directory or self.home / "jars").resolve())
+        return java, jars.fetch((self.jar_directory or self.home / "jars").resolve(), jars.read_lock_file(self.release))
 
     def _launch(self, commands: dict[Node, list[str]], on_progress: Callable[[str], None]) -> None:
         owner_pid = ClusterRecord.read(self._record_path).owner_pid

@@ -1,7 +1,7 @@
 """Downloads Cassandra's jars, as a lock file names them with their checksums.
 
-`jars.lock` holds the Maven coordinates, the SHA-256 and the size of each jar; jgo knows where the registry is. To
-update the lock file after a change of `CASSANDRA`, run `python -m store_manager.lab.jars lock`.
+A lock file holds the Maven coordinates, the SHA-256 and the size of each jar; jgo knows where the registry is. To
+update the lock files after a change in `releases.py`, run `python -m store_manager.lab.jars lock`.
 """
 
 from __future__ import annotations
@@ -23,6 +23,7 @@ from jgo.maven import MavenContext, PythonResolver
 from rich.console import Console
 from rich.progress import BarColumn, DownloadColumn, Progress, TextColumn, TimeRemainingColumn
 
+from store_manager.lab import releases
 from store_manager.lab.errors import LabError, translate_file_errors
 
 if TYPE_CHECKING:
@@ -30,8 +31,6 @@ if TYPE_CHECKING:
 
     from jgo.maven import Artifact
 
-CASSANDRA = "org.apache.cassandra:cassandra-all:4.1.10"
-LOCK_FILE = Path(__file__).with_name("jars.lock")
 MAX_CONCURRENT_DOWNLOADS = 8
 REGISTRY_TIMEOUT_S = 30
 MIN_FREE_BYTES = 64 * 2**20
@@ -72,9 +71,9 @@ class Jar:
         return cls(group, artifact, "".join(classifier), version, checksum.removeprefix("sha256:"), int(size_bytes))
 
 
-def read_lock_file() -> list[Jar]:
-    """Return every jar that the lock file names."""
-    lines = (line.strip() for line in LOCK_FILE.read_text(encoding="utf-8").splitlines())
+def read_lock_file(release: releases.Release = releases.DEFAULT) -> list[Jar]:
+    """Return every jar that the lock file of a release names."""
+    lines = (line.strip() for line in release.lock_file.read_text(encoding="utf-8").splitlines())
     return [Jar.parse(line) for line in lines if line and not line.startswith("#")]
 
 
@@ -194,14 +193,14 @@ def _unreachable_error(jar: Jar) -> LabError:
     )
 
 
-def update_lock_file() -> int:
+def update_lock_file(release: releases.Release) -> int:
     """Resolve Cassandra with its run-time dependencies, write the lock file, and return the number of jars."""
     with tempfile.TemporaryDirectory() as cache:
         context = MavenContext(repo_cache=Path(cache), local_repos=[], timeout=REGISTRY_TIMEOUT_S)
-        inputs, dependencies = context.resolver.resolve([context.create_dependency(CASSANDRA)])
+        inputs, dependencies = context.resolver.resolve([context.create_dependency(release.coordinates)])
         jars = sorted((_lock(one.artifact) for one in inputs + dependencies), key=lambda jar: jar.coordinates)
     header = "# Written by `python -m store_manager.lab.jars lock`: coordinates, checksum, bytes.\n"
-    LOCK_FILE.write_text(header + "".join(f"{jar.line}\n" for jar in jars), encoding="utf-8")
+    release.lock_file.write_text(header + "".join(f"{jar.line}\n" for jar in jars), encoding="utf-8")
     return len(jars)
 
 
@@ -214,4 +213,5 @@ def _lock(artifact: Artifact) -> Jar:
 if __name__ == "__main__":
     if sys.argv[1:] != ["lock"]:
         sys.exit("usage: python -m store_manager.lab.jars lock")
-    Console().print(f"{update_lock_file()} jars locked in {LOCK_FILE.name}")
+    for known in releases.RELEASES.values():
+        Console().print(f"{update_lock_file(known)} jars locked in {known.lock_file.name}")

@@ -3,11 +3,13 @@
 from __future__ import annotations
 
 import json
+import platform
 import re
 from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING
 from xml.sax.saxutils import escape
 
+from store_manager.lab import releases
 from store_manager.lab.errors import LabError
 from store_manager.tokens import FIRST_TOKEN, RING_SIZE
 
@@ -26,7 +28,11 @@ JMX_PORT_BASE = 17190
 GID_BASE = 52000
 MAX_NODES = 9
 DATA_CENTER = "dc1"
+SECOND_DATA_CENTER = "dc2"
 LOG_TAIL_LINES = 8
+
+STACK_SIZE = "-Xss256k" if platform.machine() == "x86_64" else "-Xss512k"
+"""Java refuses the smaller stack on systems with large memory pages, such as some with ARM processors."""
 
 JAVA_EXPORTS = (
     *("java.base/jdk.internal.misc", "java.base/jdk.internal.ref", "java.base/sun.nio.ch"),
@@ -114,6 +120,8 @@ class Node:
     joining: bool = False
     stream_from: tuple[str, ...] = ()
     production_jit: bool = False
+    datacenter: str = DATA_CENTER
+    release: releases.Release = releases.DEFAULT
 
     @property
     def address(self) -> str:
@@ -163,7 +171,7 @@ class Node:
         # JSON is valid YAML, and needs no library.
         conf.joinpath("cassandra.yaml").write_text(json.dumps(self._settings(), indent=2), encoding="utf-8")
         conf.joinpath("logback.xml").write_text(LOGBACK.format(file=escape(str(self.log_path))), encoding="utf-8")
-        rack = f"dc={DATA_CENTER}\nrack=rack1\n"
+        rack = f"dc={self.datacenter}\nrack=rack1\n"
         conf.joinpath("cassandra-rackdc.properties").write_text(rack, encoding="utf-8")
 
     def command(self, java: Path, jars: list[Path]) -> list[str]:
@@ -180,11 +188,13 @@ class Node:
     def _java_flags(self, jars: list[Path]) -> list[str]:
         agent = next(jar for jar in jars if jar.name.startswith(JAVA_AGENT_PREFIX))
         class_archive = agent.with_name(CLASS_ARCHIVE)
+        has_archive = self.release == releases.DEFAULT and class_archive.exists()
         return [
             f"-javaagent:{agent}",
             f"-Xms{self.heap_mb}M",
             f"-Xmx{self.heap_mb}M",
-            "-Xss256k",
+            *self.release.java_flags,
+            STACK_SIZE,
             "-XX:+UseSerialGC",
             "-XX:+ExitOnOutOfMemoryError",
             "-XX:-UsePerfData",
@@ -193,7 +203,7 @@ class Node:
             *(() if self.production_jit else ("-XX:TieredStopAtLevel=1",)),
             # The jars' checksums were just verified, so their bytecode needs no verification.
             "-XX:-BytecodeVerificationRemote",
-            *((f"-XX:SharedArchiveFile={class_archive}",) if class_archive.exists() else ()),
+            *((f"-XX:SharedArchiveFile={class_archive}",) if has_archive else ()),
             f"-XX:ErrorFile={self.directory}/logs/hs_err_%p.log",
             f"-Djava.io.tmpdir={self.directory}/tmp",  # noqa: S108 (the node's own)
             "-Djava.net.preferIPv4Stack=true",
@@ -262,6 +272,7 @@ class Node:
             "auto_snapshot": False,
             **({} if self._is_single else SHARED_MACHINE_SETTINGS),
             **self._memory_settings(),
+            **self.release.settings,
         }
 
     def _memory_settings(self) -> dict[str, object]:
@@ -318,6 +329,11 @@ def joining_node(initial: Node, number: int, token: int) -> Node:
     """Return a node that joins the cluster of an initial node later, with this token; it is no seed."""
     directory = initial.directory.with_name(f"node{number}")
     return replace(initial, number=number, directory=directory, initial_token=token, joining=True)
+
+
+def second_datacenter_node(joining: Node) -> Node:
+    """Return a joining node as one of the second data centre, which starts empty: a rebuild brings its data."""
+    return replace(joining, datacenter=SECOND_DATA_CENTER, joining=False)
 
 
 def replacing_node(node: Node, stream_from: tuple[str, ...]) -> Node:

@@ -18,6 +18,7 @@ class ClusterRecord:
 
     `nodes` counts those that it was created with, `joined` holds the tokens of those that joined later, and `replacing`
     the number of the node that is being replaced, if any. The nodes end with the process `owner_pid`, if there is one.
+    `second_datacenter` holds the numbers of the nodes in the second data centre. `cassandra` names the release.
     """
 
     nodes: int
@@ -26,13 +27,16 @@ class ClusterRecord:
     owner_pid: int | None = None
     joined: tuple[int, ...] = ()
     replacing: tuple[int, ...] = ()
+    second_datacenter: tuple[int, ...] = ()
+    cassandra: str = "4.1"
 
     @classmethod
     def read(cls, path: Path) -> ClusterRecord:
         """Read a record; raises LabError if there is none, or if it is damaged."""
         try:
             values: dict[str, Any] = json.loads(path.read_text(encoding="utf-8"))
-            return cls(**values | {name: tuple(values.get(name, ())) for name in ("joined", "replacing")})
+            lists = ("joined", "replacing", "second_datacenter")
+            return cls(**values | {name: tuple(values.get(name, ())) for name in lists})
         except FileNotFoundError:
             raise LabError(f"There is no cluster in {path.parent}: bring one up first.") from None
         except (ValueError, TypeError, AttributeError) as error:

@@ -26,7 +26,7 @@ NETWORK = "127.0.77"
 
 @pytest.fixture(autouse=True)
 def _nothing_is_downloaded_or_started(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(jars, "fetch", lambda _: pytest.fail("jars were downloaded"))
+    monkeypatch.setattr(jars, "fetch", lambda *_: pytest.fail("jars were downloaded"))
     monkeypatch.setattr(processes, "spawn", lambda *_: pytest.fail("a process was started"))
 
 

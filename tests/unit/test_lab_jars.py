@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING
 import pytest
 from rich.console import Console
 
-from store_manager.lab import jars
+from store_manager.lab import jars, releases
 from store_manager.lab.errors import LabError
 from store_manager.lab.jars import Jar
 
@@ -165,12 +165,13 @@ def test_partial_downloads_of_a_killed_run_are_deleted(registry: Registry, tmp_p
     assert not list(tmp_path.glob(".download-*"))
 
 
-def test_the_lock_file_names_every_jar_once_and_no_address() -> None:
-    locked = jars.read_lock_file()
-    assert len({jar.file_name for jar in locked}) == len(locked) == 65
+@pytest.mark.parametrize(("release", "count"), [(releases.DEFAULT, 65), (releases.CASSANDRA_5, 100)])
+def test_the_lock_file_names_every_jar_once_and_no_address(release, count) -> None:
+    locked = jars.read_lock_file(release)
+    assert len({jar.file_name for jar in locked}) == len(locked) == count
     assert all(len(bytes.fromhex(jar.sha256)) == 32 and jar.size_bytes > 0 for jar in locked)
-    assert any(jar.coordinates == jars.CASSANDRA for jar in locked)
-    assert "//" not in jars.LOCK_FILE.read_text(encoding="utf-8")
+    assert any(jar.coordinates == release.coordinates for jar in locked)
+    assert "//" not in release.lock_file.read_text(encoding="utf-8")
 
 
 def test_a_line_of_the_lock_file_is_read_as_it_was_written() -> None:

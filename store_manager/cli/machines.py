@@ -1,0 +1,120 @@
+"""`store-manager machines`: options and output. `store_manager.machines` does the work."""
+
+from __future__ import annotations
+
+import time
+from contextlib import closing
+from pathlib import Path
+from typing import TextIO
+
+import click
+
+from store_manager import logs
+from store_manager.database import connections
+from store_manager.errors import StoreError
+from store_manager.machines import first_start, folders, repairs, shop_roots
+from store_manager.machines.addresses import Addresses, parse_host
+from store_manager.machines.errors import DeploymentInvalid
+from store_manager.services.upkeep.repair_alarms import FULL
+from store_manager.settings import Settings, load
+
+REPAIR_CHECK_S = 300
+FOLDER = click.Path(path_type=Path, file_okay=False)
+
+
+@click.group()
+def machines() -> None:
+    """Set up a shop on three machines; see docs/how-to/three-machines.md."""
+
+
+@machines.command()
+@click.argument("own", metavar="ADDRESS ADDRESS ADDRESS", nargs=-1, required=True)
+@click.option("--shop-address", required=True, help="What clients use: a free IP address of the network, or a name.")
+@click.option("--floating-address", help="The free IP address to which that name points.")
+@click.option("--load-balancer", is_flag=True, help="A load balancer has the shop's address: run no keepalived.")
+@click.option("--currency", default=Settings.store_currency, show_default=True, help="STORE_CURRENCY.")
+@click.option("--timezone", default=Settings.store_timezone, show_default=True, help="STORE_TIMEZONE.")
+@click.option("--root", type=FOLDER, help="Folder with the root.crt and root.key that the devices trust already.")
+@click.option("--output", type=FOLDER, default="machines", show_default=True, help="The folder to create.")
+def create(
+    *,
+    own: tuple[str, ...],
+    shop_address: str,
+    floating_address: str | None,
+    load_balancer: bool,
+    currency: str,
+    timezone: str,
+    root: Path | None,
+    output: Path,
+) -> None:
+    """Write a folder for each of three machines, with its settings, passwords and certificates."""
+    addresses = Addresses.parse(own, shop_address, floating_address, load_balancer=load_balancer)
+    shop = Settings(store_currency=currency.strip().upper(), store_timezone=timezone.strip())
+    authority = shop_roots.read(root) if root else shop_roots.create(addresses.shop)
+    if not shop_roots.is_limited_to(authority, addresses.shop):
+        raise DeploymentInvalid(f"The root in {root} is not limited to {addresses.shop}: omit --root to get a new one.")
+    settings = {"STORE_CURRENCY": shop.store_currency, "STORE_TIMEZONE": shop.store_timezone}
+    folders.write(output, addresses, authority, settings)
+    click.echo(f"Copy the contents of each folder in {output} into compose/machine/ on the machine of that address.")
+    click.echo("There, run: docker compose up --build --detach")
+    click.echo(f"Keep {output} safe: it has the passwords, and you need it to replace a machine.")
+    click.echo(f"SHA-256 of the shop's root certificate: {authority.fingerprint}")
+
+
+@machines.command("root-certificate")
+@click.argument("shop_address")
+@click.argument("storage", type=FOLDER)
+@click.option("--replace", is_flag=True, help="Create a new root even if there is one.")
+def root_certificate(shop_address: str, storage: Path, *, replace: bool) -> None:
+    """Put a root that vouches only for the shop into Caddy's STORAGE, and print its fingerprint."""
+    shop = parse_host(shop_address)
+    try:
+        root, is_new = shop_roots.provide(storage, shop, replace=replace)
+    except OSError as error:
+        raise DeploymentInvalid(f"{storage} can't be written: {error.strerror}.") from error
+    if is_new:
+        click.echo(f"Created a root certificate for {shop}: install it on each device.")
+    if not shop_roots.is_limited_to(root, shop):
+        click.echo("Warning: this root can vouch for any website. Replace it as docs/how-to/deploy.md says.")
+    click.echo(f"SHA-256 of the shop's root certificate: {root.fingerprint}")
+
+
+@machines.command("set-up")
+@click.argument("superuser_password_file", type=click.File(encoding="utf-8"))
+def set_up(superuser_password_file: TextIO) -> None:
+    """Wait for new nodes, create the keyspace and CASSANDRA_USERNAME, and change the superuser's password."""
+    logs.configure("CRITICAL", "console")
+    settings, password = load(), superuser_password_file.read().strip()
+    if not (password and settings.cassandra_password):
+        raise DeploymentInvalid("Both the superuser and CASSANDRA_USERNAME need a password.")
+    first_start.set_up(settings, password, lambda reason: click.echo(f"Waiting. {reason}"))
+    click.echo("The nodes are set up.")
+
+
+@machines.command()
+@click.option("--survivors", is_flag=True, help="Only the nodes that are up, before a dead one is replaced.")
+def repair(*, survivors: bool) -> None:
+    """Repair the three nodes now, through the one on this machine."""
+    logs.configure("CRITICAL", "console")
+    with closing(connections.connect(load())) as database:
+        if survivors:
+            repairs.repair_survivors(database)
+        else:
+            repairs.repair(database, FULL)
+    click.echo("The repair is complete.")
+
+
+@machines.command("schedule-repairs")
+def schedule_repairs() -> None:
+    """Repair Paxos every hour and all data every five or six days, until stopped."""
+    logs.configure("CRITICAL", "console")
+    settings = load()
+    while True:
+        try:
+            with closing(connections.connect(settings)) as database:
+                if kind := repairs.find_due(settings.timezone):
+                    repairs.repair(database, kind)
+                    click.echo(f"The {kind} repair is complete.")
+        except StoreError as error:
+            click.echo(f"No repair now, next attempt in {REPAIR_CHECK_S} s: {error.message}", err=True)
+        time.sleep(REPAIR_CHECK_S)
