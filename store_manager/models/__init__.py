@@ -35,6 +35,7 @@ from store_manager.models.products import (
 )
 from store_manager.models.repairs import Repair
 from store_manager.models.sales import SalesSum
+from store_manager.models.search import SearchTerm
 from store_manager.models.shop import ShopVersion
 from store_manager.models.stocks import LedgerMovement, Stock, StockMovement, StockOperation
 from store_manager.models.tills import Posting, Shift
@@ -70,6 +71,7 @@ MODELS: tuple[type[StoreModel], ...] = (
     User,
     UserListing,
     UserListingDirectory,
+    SearchTerm,
     Word,
     Change,
     AccessKey,
@@ -115,6 +117,7 @@ __all__ = [
     "RecoveryCheckpoint",
     "Repair",
     "SalesSum",
+    "SearchTerm",
     "Shift",
     "ShopVersion",
     "Stock",
