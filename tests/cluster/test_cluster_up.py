@@ -77,7 +77,7 @@ def trustful(database: Database, monkeypatch: pytest.MonkeyPatch) -> None:
 @pytest.mark.usefixtures("trustful")
 def test_reads_of_one_row_spread_over_its_replicas(asked: list[Any], three_nodes: Cluster) -> None:
     for _ in range(60):
-        FIND.one(KEYS[0])
+        FIND.one(key=KEYS[0])
     shares = Counter(first_asked(asked))
     assert set(shares) == set(three_nodes.addresses)
     assert min(shares.values()) >= 6
@@ -92,9 +92,9 @@ def test_conditional_writes_of_one_row_go_to_one_replica_whatever_is_read_meanwh
         version = version_of(key)
         del asked[:]
         for step in (0, 2):
-            assert CHANGE.run(version + step + 1, key, version + step)
+            assert CHANGE.run(key=key, version=version + step + 1, if_version=version + step)
             assert run_batch([(CHANGE, [version + step + 2, key, version + step + 1])])
-            FIND.one(key)
+            FIND.one(key=key)
         [first[key]] = set(first_asked(asked[0::3] + asked[1::3]))
     assert set(first.values()) == set(three_nodes.addresses), "different rows burden different nodes"
 

@@ -290,7 +290,7 @@ def test_with_two_nodes_of_three_away_products_and_stocks_can_be_read_and_nothin
         assert refused.status_code == 503
         assert {name: refused.json[name] for name in TOO_FEW} == TOO_FEW
     with deadline(10), pytest.raises((DatabaseUnavailable, OutcomeUnknown)):
-        CHANGE.run(0, KEYS[0], -1)
+        CHANGE.run(key=KEYS[0], version=0, if_version=-1)
 
 
 @pytest.mark.usefixtures("two_away")

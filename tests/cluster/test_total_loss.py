@@ -37,7 +37,7 @@ def test_a_read_that_every_node_is_at_work_on_outlives_the_death_of_one(
     for node in three_nodes.nodes:
         three_nodes.freeze(node.number)
     with ThreadPoolExecutor(1) as reader:
-        reading = reader.submit(FIND.one, KEYS[0])
+        reading = reader.submit(FIND.one, key=KEYS[0])
         until(lambda: bool(everywhere()), "it is under way to every node")
         [future] = everywhere()
         killed, *others = (three_nodes.addresses.index(host.address) + 1 for host in future.attempted_hosts)

@@ -19,7 +19,8 @@ import store_manager.app  # noqa: F401 - loads every statement
 from store_manager.dao import orders as order_rows
 from store_manager.dao import stocks as stock_rows
 from store_manager.database.context import deadline
-from store_manager.database.statements import STATEMENTS, Statement, build, run_batch
+from store_manager.database.queries import param, params, prepare, run_batch
+from store_manager.database.statements import STATEMENTS, Statement
 from store_manager.errors import DatabaseUnavailable, SchemaBehind
 from store_manager.models import MODELS
 from store_manager.models.base import StoreModel
@@ -73,22 +74,22 @@ class Note(StoreModel):
 
 STATIC = ("owner", "reached")
 OWN = tuple(name for name in list(Specimen._columns)[3:] if name not in STATIC)
-THERE = 'WHERE specimen_id = ? AND "Shelf" = ?'
-FIND = build(Specimen, f"SELECT {{columns}} FROM {{table}} {THERE} AND place = ?")
-INSERT = build(Specimen, "INSERT INTO {table} ({columns}) VALUES ({markers})")
-INSERT_NEW = build(Specimen, "INSERT INTO {table} ({columns}) VALUES ({markers}) IF NOT EXISTS")
-CHANGE = build(Specimen, f"UPDATE {{table}} SET {{assignments}} {THERE} AND place = ?", columns=STATIC + OWN)
-CHANGE_STATIC = build(Specimen, f"UPDATE {{table}} SET {{assignments}} {THERE}", columns=STATIC)
-CHANGE_OWN = build(Specimen, f'UPDATE {{table}} SET {{assignments}} {THERE} AND place = ? IF "order" = ?', columns=OWN)
+SHELF = Specimen.objects.filter(specimen_id=param(), Shelf=param())
+THERE = SHELF.filter(place=param())
+FIND = prepare(THERE, at_start=False)
+INSERT = prepare(Specimen.objects.insert(), at_start=False)
+INSERT_NEW = prepare(Specimen.objects.if_not_exists().insert(), at_start=False)
+CHANGE = prepare(THERE.update(**params(*STATIC, *OWN)), at_start=False)
+CHANGE_STATIC = prepare(SHELF.update(**params(*STATIC)), at_start=False)
+CHANGE_OWN = prepare(THERE.iff(order=param()).update(**params(*OWN)), at_start=False)
 
-FIND_NOTE = build(Note, "SELECT {columns} FROM {table} WHERE note_id = ? AND place = ?")
-FIND_NOTES = build(Note, "SELECT {columns} FROM {table} WHERE note_id = ?")
-FIND_MANY = build(Note, "SELECT {columns} FROM {table} WHERE note_id IN ?")
-WRITE_NOTE = build(Note, "INSERT INTO {table} ({columns}) VALUES ({markers})")
-WRITE_NEW_NOTE = build(Note, "INSERT INTO {table} ({columns}) VALUES ({markers}) IF NOT EXISTS")
-CHANGE_NOTE = build(
-    Note, "UPDATE {table} SET text = ?, other = ?, version = ? WHERE note_id = ? AND place = ? IF version = ?"
-)
+NOTE = Note.objects.filter(note_id=param(), place=param())
+FIND_NOTE = prepare(NOTE, at_start=False)
+FIND_NOTES = prepare(Note.objects.filter(note_id=param()), at_start=False)
+FIND_MANY = prepare(Note.objects.filter(note_id__in=param("ids")), at_start=False)
+WRITE_NOTE = prepare(Note.objects.insert(), at_start=False)
+WRITE_NEW_NOTE = prepare(Note.objects.if_not_exists().insert(), at_start=False)
+CHANGE_NOTE = prepare(NOTE.iff(version=param()).update(**params("text", "other", "version")), at_start=False)
 
 
 @pytest.fixture(scope="module", autouse=True)
@@ -154,25 +155,24 @@ EXTREMES: list[dict[str, Any]] = [
 @pytest.mark.parametrize("values", EXTREMES)
 @pytest.mark.parametrize("way", ["insert", "update", "conditional insert", "batch", "conditional batch"])
 def test_a_value_of_any_type_arrives_unchanged_in_any_way(way: str, values: dict[str, Any]) -> None:
-    key = [uuid4(), "A", 1]
-    row = Specimen(specimen_id=key[0], Shelf="A", place=1, **values)
-    whole = Specimen(specimen_id=key[0], Shelf="A", place=1, **EVERYTHING)
-    static, own = [values[name] for name in STATIC], [values[name] for name in OWN]
+    key = {"specimen_id": uuid4(), "Shelf": "A", "place": 1}
+    row = Specimen(**key, **values)
+    whole = Specimen(**key, **EVERYTHING)
     if way == "insert":
-        assert INSERT.run(*row.values_to_insert())
+        assert INSERT.run(row)
     elif way == "update":
-        INSERT.run(*whole.values_to_insert())
-        assert CHANGE.run(*static, *own, *key)
+        INSERT.run(whole)
+        assert CHANGE.run(row)
     elif way == "conditional insert":
-        assert INSERT_NEW.run(*row.values_to_insert())
-        assert not INSERT_NEW.run(*whole.values_to_insert())
+        assert INSERT_NEW.run(row)
+        assert not INSERT_NEW.run(whole)
     elif way == "batch":
-        lone = Specimen(specimen_id=key[0], Shelf="A", place=1, **{name: values[name] for name in OWN})
-        assert run_batch([(CHANGE_STATIC, [*static, *key[:2]]), (INSERT, lone.values_to_insert())])
+        lone = Specimen(**key, **{name: values[name] for name in OWN})
+        assert run_batch([CHANGE_STATIC.part(row), INSERT.part(lone)])
     else:
-        INSERT.run(*whole.values_to_insert())
-        assert run_batch([(CHANGE_OWN, [*own, *key, "MiXeD"]), (CHANGE_STATIC, [*static, *key[:2]])])
-    found = FIND.one(*key)
+        INSERT.run(whole)
+        assert run_batch([CHANGE_OWN.part(row, if_order="MiXeD"), CHANGE_STATIC.part(row)])
+    found = FIND.one(**key)
     assert found == row
     if values["price"] is not None:
         assert found.price.as_tuple() == values["price"].as_tuple(), "the scale is kept"
@@ -180,9 +180,9 @@ def test_a_value_of_any_type_arrives_unchanged_in_any_way(way: str, values: dict
 
 def test_an_unset_column_keeps_its_value_and_writes_no_tombstone(database: Database) -> None:
     note_id = uuid4()
-    WRITE_NOTE.run(*Note(note_id=note_id, place=1, text="kept", version=1).values_to_insert())
-    WRITE_NOTE.run(*Note(note_id=note_id, place=1, version=2).values_to_insert())
-    assert FIND_NOTE.one(note_id, 1) == Note(note_id=note_id, place=1, text="kept", version=2)
+    WRITE_NOTE.run(Note(note_id=note_id, place=1, text="kept", version=1))
+    WRITE_NOTE.run(Note(note_id=note_id, place=1, version=2))
+    assert FIND_NOTE.one(note_id=note_id, place=1) == Note(note_id=note_id, place=1, text="kept", version=2)
     times = "SELECT WRITETIME(text) AS text, WRITETIME(other) AS other FROM {keyspace}.notes WHERE note_id = ?"
     row = database.session.execute(Statement(times), [note_id]).one()
     assert row is not None
@@ -205,9 +205,9 @@ def test_each_statement_is_prepared_once_for_any_values(database: Database, reco
     database.session._prepared.clear()
     ids = [uuid4() for _ in range(5)]
     for place, note_id in enumerate(ids):
-        WRITE_NOTE.run(note_id, place, None if place % 2 else "x", None, place)
-        assert FIND_NOTE.one(note_id, place) is not None
-        assert {note.note_id for note in FIND_MANY.all(ids[: place + 1])} == set(ids[: place + 1])
+        WRITE_NOTE.run(Note(note_id=note_id, place=place, text=None if place % 2 else "x", version=place))
+        assert FIND_NOTE.one(note_id=note_id, place=place) is not None
+        assert {note.note_id for note in FIND_MANY.all(ids=ids[: place + 1])} == set(ids[: place + 1])
     assert len(recorder.prepared) == len(set(recorder.prepared)) == 3
     assert len(recorder.sent) == 15
     held = {row["query_string"] for row in database.raw.execute("SELECT query_string FROM system.prepared_statements")}
@@ -220,7 +220,7 @@ def test_threads_that_need_the_same_new_statement_prepare_it_once(database: Data
 
     def read() -> None:
         start.wait()
-        FIND_NOTES.all(note_id)
+        FIND_NOTES.all(note_id=note_id)
 
     threads = [threading.Thread(target=read) for _ in range(8)]
     for thread in threads:
@@ -232,17 +232,17 @@ def test_threads_that_need_the_same_new_statement_prepare_it_once(database: Data
 
 def test_a_plain_batch_goes_to_a_replica_and_may_be_sent_again(recorder: Recorder) -> None:
     note_id = uuid4()
-    assert run_batch((WRITE_NOTE, Note(note_id=note_id, place=place).values_to_insert()) for place in range(3))
+    assert run_batch(WRITE_NOTE.part(Note(note_id=note_id, place=place)) for place in range(3))
     [sent] = recorder.sent
     assert isinstance(sent, BatchStatement)
     assert sent.routing_key == note_id.bytes
     assert sent.is_idempotent
-    assert len(FIND_NOTES.all(note_id)) == 3
+    assert len(FIND_NOTES.all(note_id=note_id)) == 3
 
 
 def test_a_conditional_batch_applies_as_a_whole_or_not_at_all(recorder: Recorder) -> None:
     note_id = uuid4()
-    assert WRITE_NEW_NOTE.run(*Note(note_id=note_id, place=0, version=1).values_to_insert())
+    assert WRITE_NEW_NOTE.run(Note(note_id=note_id, place=0, version=1))
     recorder.sent.clear()
     assert change_guarded(note_id, version=1, others=[1, 2])
     [sent] = recorder.sent
@@ -255,32 +255,32 @@ def test_a_conditional_batch_applies_as_a_whole_or_not_at_all(recorder: Recorder
 
 
 def change_guarded(note_id: UUID, version: int, others: list[int]) -> bool:
-    new = [(WRITE_NEW_NOTE, Note(note_id=note_id, place=place).values_to_insert()) for place in others]
+    new = [WRITE_NEW_NOTE.part(Note(note_id=note_id, place=place)) for place in others]
     return run_batch([(CHANGE_NOTE, [None, None, version + 1, note_id, 0, version]), *new])
 
 
 def places_of(note_id: UUID) -> dict[int, int | None]:
-    return {note.place: note.version for note in FIND_NOTES.all(note_id)}
+    return {note.place: note.version for note in FIND_NOTES.all(note_id=note_id)}
 
 
 @pytest.mark.parametrize("serial", [ConsistencyLevel.SERIAL, ConsistencyLevel.LOCAL_SERIAL])
 def test_a_serial_read_sees_what_a_conditional_write_wrote(recorder: Recorder, serial: int) -> None:
     note_id = uuid4()
-    WRITE_NEW_NOTE.run(*Note(note_id=note_id, place=0, version=5).values_to_insert())
-    assert [note.version for note in FIND_NOTES.all(note_id, level=serial)] == [5]
+    WRITE_NEW_NOTE.run(Note(note_id=note_id, place=0, version=5))
+    assert [note.version for note in FIND_NOTES.all(note_id=note_id, level=serial)] == [5]
     assert recorder.sent[-1].consistency_level == ConsistencyLevel.LOCAL_SERIAL
 
 
 def test_none_in_a_conditional_update_keeps_its_condition() -> None:
     note_id = uuid4()
     kept = Note(note_id=note_id, place=0, version=1, text="kept", other="kept")
-    WRITE_NEW_NOTE.run(*kept.values_to_insert())
+    WRITE_NEW_NOTE.run(kept)
     with counted() as stats:
-        assert not CHANGE_NOTE.run("changed", None, 10, note_id, 0, 9)
+        assert not CHANGE_NOTE.run(kept, text="changed", other=None, version=10, if_version=9)
     assert stats.statements == 1
-    assert FIND_NOTE.one(note_id, 0) == kept
-    assert CHANGE_NOTE.run(None, None, 2, note_id, 0, 1)
-    assert FIND_NOTE.one(note_id, 0) == Note(note_id=note_id, place=0, version=2)
+    assert FIND_NOTE.one(note_id=note_id, place=0) == kept
+    assert CHANGE_NOTE.run(kept, text=None, other=None, version=2, if_version=1)
+    assert FIND_NOTE.one(note_id=note_id, place=0) == Note(note_id=note_id, place=0, version=2)
 
 
 def test_more_rows_than_a_page_holds_all_arrive(database: Database) -> None:
@@ -288,7 +288,7 @@ def test_more_rows_than_a_page_holds_all_arrive(database: Database) -> None:
     for start in range(0, rows, 100):
         run_batch((WRITE_NOTE, [note_id, place, None, None, 1]) for place in range(start, min(start + 100, rows)))
     with counted() as stats:
-        assert [note.place for note in FIND_NOTES.all(note_id)] == list(range(rows))
+        assert [note.place for note in FIND_NOTES.all(note_id=note_id)] == list(range(rows))
     assert (stats.statements, stats.attempts) == (2, 1), "5,000 rows make a page"
     with counted() as stats:
         assert len(list(database.session.execute(FIND_NOTES, [note_id], fetch_size=1000))) == rows
@@ -299,8 +299,8 @@ def test_messages_of_many_threads_arrive_whole_also_when_the_node_takes_them_in_
     note_id, lengths = uuid4(), [3, 400_000] * 12
 
     def write_and_read(place: int) -> str | None:
-        WRITE_NOTE.run(note_id, place, f"{place:02}" * (lengths[place] // 2), None, 1)
-        found = FIND_NOTE.one(note_id, place)
+        WRITE_NOTE.run(Note(note_id=note_id, place=place, text=f"{place:02}" * (lengths[place] // 2), version=1))
+        found = FIND_NOTE.one(note_id=note_id, place=place)
         return found and found.text
 
     with ThreadPoolExecutor(len(lengths)) as pool:
@@ -311,16 +311,16 @@ def test_messages_of_many_threads_arrive_whole_also_when_the_node_takes_them_in_
 def test_after_the_deadline_nothing_reaches_the_server(recorder: Recorder) -> None:
     note_id = uuid4()
     with deadline(0), pytest.raises(DatabaseUnavailable):
-        WRITE_NOTE.run(note_id, 1, None, None, 1)
+        WRITE_NOTE.run(Note(note_id=note_id, place=1, text=None, version=1))
     with deadline(1.5):
-        assert FIND_NOTE.one(note_id, 1) is None
+        assert FIND_NOTE.one(note_id=note_id, place=1) is None
     assert len(recorder.sent) == 1
     assert 0 < recorder.timeouts[0] <= 1.5
 
 
 def test_a_schema_change_under_statements_in_use_does_no_harm(database: Database) -> None:
     note_id = uuid4()
-    WRITE_NOTE.run(note_id, 0, "steady", None, 7)
+    WRITE_NOTE.run(Note(note_id=note_id, place=0, text="steady", version=7))
     with in_use(note_id) as failures:
         for number in range(3):
             database.raw.execute(f"ALTER TABLE {database.keyspace}.notes ADD extra{number} text")
@@ -334,14 +334,14 @@ def test_a_schema_change_under_statements_in_use_does_no_harm(database: Database
 
 
 def test_columns_that_a_prepared_statement_did_not_have_yet_are_read(database: Database) -> None:
-    note_id, whole = uuid4(), build(Note, "SELECT * FROM {table} WHERE note_id = ?")
-    WRITE_NOTE.run(note_id, 0, "steady", None, 7)
-    before = dict(whole.rows(note_id).current_rows[0])
+    note_id, whole = uuid4(), Statement("SELECT * FROM {keyspace}.notes WHERE note_id = ?")
+    WRITE_NOTE.run(Note(note_id=note_id, place=0, text="steady", version=7))
+    before = database.session.execute(whole, [note_id]).one()
     database.raw.execute(f"ALTER TABLE {database.keyspace}.notes ADD added int")
     database.raw.execute(f"UPDATE {database.keyspace}.notes SET added = 5 WHERE note_id = %s AND place = 0", [note_id])
-    assert [dict(whole.rows(note_id).current_rows[0]) for _ in range(2)] == [before | {"added": 5}] * 2
+    assert [database.session.execute(whole, [note_id]).one() for _ in range(2)] == [before | {"added": 5}] * 2
     database.raw.execute(f"ALTER TABLE {database.keyspace}.notes DROP added")
-    assert [dict(whole.rows(note_id).current_rows[0]) for _ in range(2)] == [before] * 2
+    assert [database.session.execute(whole, [note_id]).one() for _ in range(2)] == [before] * 2
 
 
 @contextmanager
@@ -354,8 +354,8 @@ def in_use(note_id: UUID) -> Iterator[list[Any]]:
         while not stop.is_set():
             text = f"text {turns[number]}"
             try:
-                WRITE_NOTE.run(*Note(note_id=note_id, place=number + 1, text=text, version=7).values_to_insert())
-                rows = {row.place: row for row in FIND_NOTES.all(note_id)}
+                WRITE_NOTE.run(Note(note_id=note_id, place=number + 1, text=text, version=7))
+                rows = {row.place: row for row in FIND_NOTES.all(note_id=note_id)}
                 mine = rows[number + 1]
                 if (rows[0].text, mine.text, mine.other, mine.version) != ("steady", text, None, 7):
                     failures.append(mine)

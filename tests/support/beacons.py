@@ -10,7 +10,7 @@ from uuid import UUID, uuid4
 from cassandra.cqlengine import columns
 
 from store_manager.database.context import deadline
-from store_manager.database.statements import build
+from store_manager.database.queries import param, prepare
 from store_manager.errors import OutcomeUnknown
 from store_manager.models.base import StoreModel
 from tests.support.schemas import make_table
@@ -35,22 +35,23 @@ class Beacon(StoreModel):
     version = columns.BigInt()
 
 
-FIND = build(Beacon, "SELECT {columns} FROM {table} WHERE beacon_id = ?")
-INSERT = build(Beacon, "INSERT INTO {table} ({columns}) VALUES ({markers}) IF NOT EXISTS")
-CHANGE = build(Beacon, "UPDATE {table} SET version = ? WHERE beacon_id = ? IF version = ?")
+ONE = Beacon.objects.filter(beacon_id=param("key"))
+FIND = prepare(ONE, at_start=False)
+INSERT = prepare(Beacon.objects.if_not_exists().insert(), at_start=False)
+CHANGE = prepare(ONE.iff(version=param()).update(version=param()), at_start=False)
 
 
 def light(database: Database) -> None:
     """Make the beacons."""
     make_table(database, Beacon)
     for key in KEYS:
-        assert INSERT.run(key, 0)
+        assert INSERT.run(beacon_id=key, version=0)
     assert version_of(KEYS[0]) == 0
 
 
 def version_of(key: UUID) -> int:
     """Read a beacon, which is there."""
-    found = FIND.one(key)
+    found = FIND.one(key=key)
     assert found is not None
     return int(found.version)
 
@@ -88,7 +89,7 @@ def settle(key: UUID) -> None:
     version, unknown = version_of(key), 0
     while True:
         try:
-            is_applied = CHANGE.run(version + 1, key, version)
+            is_applied = CHANGE.run(key=key, version=version + 1, if_version=version)
         except OutcomeUnknown:
             unknown += 1
             assert unknown < 5

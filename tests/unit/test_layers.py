@@ -5,12 +5,14 @@ from __future__ import annotations
 import ast
 import inspect
 import re
+from importlib.util import find_spec
 from pathlib import Path
 from typing import TYPE_CHECKING
 
 import pytest
 
 import store_manager
+from store_manager.database.statements import STATEMENTS, Kind
 from store_manager.models import MODELS
 
 if TYPE_CHECKING:
@@ -20,13 +22,14 @@ if TYPE_CHECKING:
 
 PACKAGE = Path(store_manager.__file__).parent
 DAOS = [*sorted((PACKAGE / "dao").glob("*.py")), PACKAGE / "schema" / "own_tables.py"]
-STATEMENTS = "store_manager.database.statements"
-"""Whoever sends a statement of the store needs something of this module."""
+SENDING_MODULES = tuple(f"store_manager.database.{name}" for name in ("statements", "queries"))
+"""Code that sends a statement imports from one of these modules."""
 SENDERS = {"dao", "database", "schema/own_tables.py", "schema/backfills.py"}
 """Where it may be: the DAOs have the store's statements, the others those on system tables, on the tables of the schema
 tools, and on any table that a migration names."""
-QUERYSETS = {"objects", "if_not_exists", "if_exists", "iff", "save", "batch", "ttl", "allow_filtering"}
-"""By these names cqlengine's Models would write statements that nobody has declared."""
+QUERYSETS = {"objects", "if_not_exists", "if_exists", "iff", "allow_filtering"}
+SHORTCUTS = {"create", "get", "filter", "all", "ttl", "batch"}
+"""Methods of a Model's class that start a queryset."""
 SENDING = {"one", "all", "rows", "run", "execute", "run_batch", "apply"}
 """What sends a statement or is given one to send."""
 SHARED = {"conditional.py"}
@@ -72,16 +75,38 @@ def senders_in(path: Path) -> dict[str, ast.FunctionDef]:
 def test_only_daos_have_the_store_s_statements() -> None:
     offenders = {
         f"{path.relative_to(PACKAGE)}: {name}"
-        for path in files_with(STATEMENTS.rpartition(".")[2])
+        for path in files_with("statements", "queries")
         if not {path.relative_to(PACKAGE).parts[0], str(path.relative_to(PACKAGE))} & SENDERS
         for name in imports_of(path)
-        if name.startswith(STATEMENTS) and name != f"{STATEMENTS}.Kind"
+        if name.startswith(SENDING_MODULES) and not name.endswith((".Kind", ".BatchPart"))
     }
     assert not offenders
 
 
+def test_only_daos_have_querysets() -> None:
+    models = {model.__name__ for model in MODELS}
+    offenders = {
+        f"{path.relative_to(PACKAGE)}:{node.lineno}"
+        for path in files_with(*QUERYSETS, *models)
+        if path not in DAOS and path.parent.name != "database"
+        for node in ast.walk(parse(path))
+        if isinstance(node, ast.Attribute)
+        and (node.attr in QUERYSETS or (node.attr in SHORTCUTS and getattr(node.value, "id", "") in models))
+    }
+    assert not offenders
+
+
+@pytest.mark.usefixtures("store_app")
+@pytest.mark.parametrize("model", MODELS)
+def test_a_model_with_conditional_writes_names_its_service(model: type[StoreModel]) -> None:
+    if any(one.kind is Kind.CONDITIONAL and f" {model.table_name()} " in one.cql for one in STATEMENTS):
+        assert model.__written_by__, "set __written_by__ to the module of the service"
+    assert not model.__written_by__ or find_spec(model.__written_by__)
+
+
 def test_no_statement_filters_or_counts_what_all_nodes_have() -> None:
     for path in DAOS:
+        assert "allow_filtering" not in attributes_in(parse(path)), path.name
         texts = [node.value for node in ast.walk(parse(path)) if isinstance(node, ast.Constant)]
         for text in (text.upper() for text in texts if isinstance(text, str)):
             assert "ALLOW FILTERING" not in text, path.name
@@ -111,5 +136,23 @@ def test_every_model_says_which_query_it_serves(model: type[StoreModel]) -> None
 
 @pytest.mark.parametrize("table", sorted({model.__table_name__ for model in MODELS}))
 def test_every_table_says_how_large_a_partition_grows(table: str) -> None:
-    said = [inspect.getdoc(model) or "" for model in MODELS if model.__table_name__ == table]
-    assert any(size in text for text in said for size in ("partition", "a day"))
+    sharing = [model for model in MODELS if model.__table_name__ == table]
+    assert any(states_size(model.__doc__ or "", vars(inspect.getmodule(model))) for model in sharing), (
+        'the docstring needs a sentence like "Partition size: at most 300 rows."'
+    )
+
+
+def states_size(docstring: str, constants: dict[str, object]) -> bool:
+    """Return whether the sentence on the size has a unit, and a number or a numeric constant of the module."""
+    sentence = " ".join(docstring.split()).partition("Partition size: ")[2].partition(". ")[0]
+    has_constant = any(isinstance(constants.get(name), int) for name in re.findall(r"`(\w+)`", sentence))
+    has_number = has_constant or re.search(r"\b(\d+|one)\b", sentence)
+    return bool(has_number and re.search(r"\b(rows?|[KM]B)\b", sentence))
+
+
+@pytest.mark.parametrize(
+    "vague",
+    ["A partition a day.", "Partition size: few rows. See 3.", "Partition size: `GONE` rows.", "Partition size: 5."],
+)
+def test_a_size_without_a_number_or_a_unit_does_not_count(vague: str) -> None:
+    assert not states_size(vague, {})

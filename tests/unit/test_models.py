@@ -5,11 +5,10 @@ from __future__ import annotations
 import copy
 import pickle
 from datetime import date, datetime
-from uuid import UUID
+from uuid import UUID, uuid4
 
 import pytest
 from cassandra.cqlengine import columns
-from cassandra.query import UNSET_VALUE
 from cassandra.util import Date, OrderedMap
 
 from store_manager.models.base import StoreModel
@@ -75,9 +74,16 @@ def test_a_copy_changes_without_its_original(copied: object) -> None:
     assert shelf.place == 1
 
 
-def test_what_is_null_is_left_out_of_an_insert_without_a_tombstone() -> None:
-    assert Shelf(shelf_id=NIL, place=0, name="").values_to_insert() == [NIL, 0, "", UNSET_VALUE, UNSET_VALUE]
-    assert Shelf(place=1, name=None, tags={"a": NOON}).values_to_insert(["tags", "name"]) == [{"a": NOON}, UNSET_VALUE]
+def test_a_default_fills_only_a_column_that_was_not_given_and_is_never_shared() -> None:
+    class Bin(StoreModel):
+        bin_id = columns.UUID(partition_key=True, default=uuid4)
+        colour = columns.Text(default="grey")
+        labels = columns.List(columns.Text, default=["new"])
+
+    first, second = Bin(), Bin(colour=None)
+    first.labels.append("full")
+    assert first.bin_id != second.bin_id
+    assert (first.colour, second.colour, second.labels) == ("grey", None, ["new"])
 
 
 def test_models_that_share_a_table_have_columns_of_their_own() -> None:
