@@ -136,4 +136,4 @@ def test_the_page_names_functions_where_they_are() -> None:
     assert named
     for name, function in named:
         text = (ROOT / "store_manager" / name).read_text(encoding="utf-8")
-        assert re.search(rf"^(def|class) {function}\b", text, re.MULTILINE), f"{name} has no {function}"
+        assert re.search(rf"^ *(def|class) {function}\b", text, re.MULTILINE), f"{name} has no {function}"
