@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, Any
 from flask_restx import Namespace
 from flask_restx import fields as restx
 
+from store_manager.controllers.money_fields import METHOD_TAKINGS, amount, list_of, summary_fields, text
 from store_manager.errors import ReportNotReady
 from store_manager.http.contexts import store
 from store_manager.http.fields import DayField, IdField, MoneyField, TextField, WholeField
@@ -17,7 +18,7 @@ from store_manager.http.pagination import limit_field
 from store_manager.http.representations import Query, Representation
 from store_manager.services.access.roles import MANAGER
 from store_manager.services.common import clocks
-from store_manager.services.reports import sales, takings
+from store_manager.services.reports import accounting, sales, takings
 from store_manager.services.reports.sales import DayRange
 
 if TYPE_CHECKING:
@@ -68,27 +69,6 @@ SPENDER = Representation(
     },
 )
 
-METHOD_TAKINGS = Representation(
-    "MethodTakings",
-    {
-        "method": TextField(
-            description="How it was paid; null where the payments did not say",
-            example="CASH",
-            required=True,
-            nullable=True,
-        ),
-        "payments": WholeField(description="The number of payments", example=3, required=True),
-        "paid": MoneyField(description="What was paid", example="359.88", required=True),
-        "refunded": MoneyField(
-            description="What was paid back of payments by this method, for returned units and cancelled orders",
-            example="29.99",
-            required=True,
-        ),
-        "total": MoneyField(
-            description="What is left; below zero if more was paid back than paid", example="329.89", required=True
-        ),
-    },
-)
 TAKINGS = Representation(
     "Takings",
     {
@@ -113,7 +93,7 @@ class Report:
     start: date
     end: date
     currency: str
-    entries: list[Any]
+    entries: Any
 
 
 def _report_of(name: str, collection: str, entry: Representation, order: str = "The highest first") -> Representation:
@@ -133,6 +113,33 @@ def _report_of(name: str, collection: str, entry: Representation, order: str = "
 BEST_SELLERS = _report_of("BestSellers", "best_sellers", BEST_SELLER)
 SALES_BY_DAY = _report_of("SalesByDay", "days", DAY_SALES, "Each day with sales, the first one first")
 HIGHEST_SPENDERS = _report_of("HighestSpenders", "highest_spenders", SPENDER)
+TAXES = Representation(
+    "TaxReport",
+    {**{name: SALES_BY_DAY.model[name] for name in ("from", "to", "currency")}, **summary_fields("entries.")},
+    rows=("taxes",),
+)
+JOURNAL_LINE = Representation(
+    "JournalLine",
+    {
+        "date": DayField(attribute="day", description="The local day", required=True),
+        "document": text("An order's entry, a payout, a closing or a day", "order/7KQ4-M2XD/1", required=True),
+        "account": text("The account", "sales", required=True),
+        "account_number": text("Its number in the shop's settings", "4000", required=True, nullable=True),
+        "debit": amount("The debit", example="0.00"),
+        "credit": amount("The credit"),
+    },
+)
+JOURNAL = Representation(
+    "Journal",
+    {"lines": list_of(JOURNAL_LINE, "Oldest first", attribute="entries"), "currency": TAXES.model["currency"]},
+    rows=("lines",),
+)
+_PER = TextField(
+    description=f"Each document (at most {accounting.MAX_DOCUMENTS:,}), or each day (at most {accounting.MAX_DAYS})",
+    limits={"enum": ["document", "day"]},
+    default="document",
+)
+JOURNAL_QUERY = Query("JournalQuery", {**_DAYS, "per": _PER})
 
 
 def _days_of(query: dict[str, Any]) -> DayRange:
@@ -142,7 +149,7 @@ def _days_of(query: dict[str, Any]) -> DayRange:
     return DayRange(first, last, timezone)
 
 
-def _answer_report(representation: Representation, days: DayRange, entries: list[Any]) -> Response:
+def _answer_report(representation: Representation, days: DayRange, entries: Any) -> Response:
     return answer(representation, Report(days.start, days.end, store().settings.store_currency, entries))
 
 
@@ -240,3 +247,52 @@ class TakingsReport(StoreResource):
         timezone = store().settings.timezone
         day = query["day"] or clocks.day_of(clocks.now(), timezone)
         return _answer_report(TAKINGS, DayRange(day, day, timezone), takings.sum_by_method(day, timezone))
+
+
+@ns.route("/taxes")
+class TaxReport(StoreResource):
+    """The taxes of a period."""
+
+    @operation(
+        ns,
+        Contract(
+            "report_taxes",
+            {200: Answer("The taxes", TAXES)},
+            query=DAYS_QUERY,
+            needs=MANAGER,
+            refuses=(ReportNotReady,),
+            reads=READS_REPORT,
+        ),
+    )
+    def get(self, query: dict[str, Any]) -> Response:
+        """Show the taxes that were collected and paid back, by tax and rate.
+
+        A sale counts on the day on which it was fully paid, and a refund on its own day.
+        """
+        days = _days_of(query)
+        return _answer_report(TAXES, days, accounting.summarise(days))
+
+
+@ns.route("/journal")
+class JournalReport(StoreResource):
+    """The double-entry journal."""
+
+    @operation(
+        ns,
+        Contract(
+            "report_journal",
+            {200: Answer("The journal", JOURNAL)},
+            query=JOURNAL_QUERY,
+            needs=MANAGER,
+            refuses=(ReportNotReady,),
+            reads=READS_REPORT,
+        ),
+    )
+    def get(self, query: dict[str, Any]) -> Response:
+        """Show the debits and credits of sales, refunds, payouts and closings.
+
+        Each document balances. A journal is never cut short: a period that is too long is refused.
+        """
+        days = _days_of(query)
+        read = accounting.journal_per_day if query["per"] == "day" else accounting.journal_per_document
+        return _answer_report(JOURNAL, days, read(days))

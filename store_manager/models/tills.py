@@ -55,6 +55,7 @@ class Posting(StoreModel):
     """For a receipt, its position in the journal. For a cash movement, the id of the request."""
     change_id = hidden(columns.UUID())
     figures = hidden(columns.Text())
+    request_digest = hidden(columns.Text())
     number = shown(columns.BigInt(), "The receipt's number at this till; null for a cash movement", example=42)
     kind = shown(columns.Text(), "SALE, DEPOSIT, REFUND, CORRECTION, PAYOUT, FLOAT, IN or OUT", example="SALE")
     amount = shown(columns.Decimal(), "The money that came in; negative if it went out", example="29.99")

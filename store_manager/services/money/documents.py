@@ -17,6 +17,7 @@ from store_manager.models.order_money import CORRECTION, PAYMENT, REFUND, Entry,
 from store_manager.money import ZERO
 
 if TYPE_CHECKING:
+    from collections.abc import Iterable
     from decimal import Decimal
     from uuid import UUID
 
@@ -131,10 +132,15 @@ def _list_refunded(order: Order, transfer: int | None) -> list[Item]:
     return items
 
 
+def tax_base(items: Iterable[Item], code: str) -> Decimal:
+    """Return the amount to which a tax applies, without any tax."""
+    return sum((item.amount - sum(item.taxes.values()) for item in items if code in item.taxes), ZERO)
+
+
 def _add_taxes(figures: Figures, order: Order, kind: Figure, taxes: dict[str, Decimal], items: list[Item]) -> None:
     for code, percent in order.terms.rates.items():
         name = f"{code} {percent.normalize():f}"
-        base = sum(item.amount - sum(item.taxes.values()) for item in items if code in item.taxes)
+        base = tax_base(items, code)
         base_kind = Figure.EXEMPT if code in order.terms.exempt_from else Figure.TAXABLE
         figures.add(kind, taxes.get(code, ZERO), name)
         figures.add(base_kind, base if kind is Figure.TAX else -base, name)

@@ -56,19 +56,15 @@ def list_days(start: datetime, end: datetime) -> list[JournalSum]:
     return journal.find_sums(Length.DAY, first_day.start, min(end, clocks.now() + periods.DAY))
 
 
-def walk(
-    start: datetime, end: datetime, *, after: str = "", rows_per_shard: int = ROWS_PER_SHARD
-) -> Iterator[tuple[Position, Figures]]:
-    """Yield the documents from `start` until before `end` whose positions follow `after`, oldest first."""
+def walk(start: datetime, end: datetime) -> Iterator[tuple[Position, Figures]]:
+    """Yield the documents from `start` until before `end`, oldest first."""
     for day in list_days(start, end):
-        yield from _walk_day(max(start, day.start), end, after, rows_per_shard)
+        yield from _walk_day(max(start, day.start), end)
 
 
-def _walk_day(
-    start: datetime, end: datetime, after: str = "", rows_per_shard: int = ROWS_PER_SHARD
-) -> Iterator[tuple[Position, Figures]]:
+def _walk_day(start: datetime, end: datetime) -> Iterator[tuple[Position, Figures]]:
     first, before = (moment.isoformat(timespec="milliseconds") for moment in (start, end))
-    for row in journal.walk(start.date(), max(first, after), before, rows_per_shard):
+    for row in journal.walk(start.date(), first, before, ROWS_PER_SHARD):
         yield Position.parse(row.position), Figures.decode(row.figures)
 
 

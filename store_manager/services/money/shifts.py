@@ -26,7 +26,6 @@ from store_manager.errors import (
     DatabaseUnavailable,
     FieldError,
     InsufficientBalance,
-    KeyReused,
     OutcomeUnknown,
     RequestInvalid,
     ShiftClosed,
@@ -240,8 +239,7 @@ def move_cash(
     for pause_s in conditional.attempts():
         shift = get(till, number, serial=True)
         if key and (found := shifts.find_posting(till, number, CASH_MOVEMENT, position, serial=True)):
-            if (found.kind, found.amount, found.note) != (kind, signed, note):
-                raise KeyReused("This idempotency key was used for another cash movement; use a new key.")
+            key.require_same_request(found.request_digest)
             key.mark_replayed()
             return found
         if shift.closed_at:
@@ -249,7 +247,7 @@ def move_cash(
         if signed < 0 and amount > (cash := expected_cash(shift)):
             raise InsufficientBalance(f"The drawer should hold only {cash}. Is its float recorded?", balance=str(cash))
         posting = Posting(section=CASH_MOVEMENT, position=position, kind=kind, amount=signed, note=note)
-        posting.at, posting.made_by = clocks.now(), callers.caller_name()
+        posting.at, posting.made_by, posting.request_digest = clocks.now(), callers.caller_name(), key and key.digest
         if _add(shift, posting, Figures().add(MOVEMENTS[kind], amount)):
             return posting
         time.sleep(pause_s)

@@ -1,0 +1,139 @@
+"""Receipts. A receipt uses only what never changes: a document, its posting, and the order's version of the shop."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from typing import TYPE_CHECKING, NamedTuple
+
+from store_manager.errors import NotFound, OrderStateConflict
+from store_manager.models.order_money import REFUND, Discount, Entry, sum_taxes
+from store_manager.money import ZERO
+from store_manager.services.money import documents, shifts, shop
+from store_manager.services.money.documents import DEPOSIT, SALE
+
+if TYPE_CHECKING:
+    from datetime import datetime
+    from decimal import Decimal
+
+    from store_manager.models.orders import Order, OrderRow
+
+
+class ReceiptLine(NamedTuple):
+    """Units of a line. `amount` is before the discounts of a sale, and includes tax only if prices do."""
+
+    row: OrderRow
+    quantity: int
+    amount: Decimal
+    taxes: list[str]
+
+
+class ReceiptTax(NamedTuple):
+    """A tax, and the amount without tax to which it applies."""
+
+    tax: shop.Tax
+    percent: Decimal
+    base: Decimal
+    amount: Decimal
+    exempt: bool
+
+
+@dataclass(frozen=True)
+class Receipt:
+    """What a receipt shows. `payments` of a sale include its earlier deposits."""
+
+    kind: str
+    order: Order
+    shop: shop.Shop
+    entry: int
+    at: datetime
+    till: str | None
+    number: int | None
+    lines: list[ReceiptLine]
+    discounts: tuple[Discount, ...]
+    taxes: list[ReceiptTax]
+    total: Decimal
+    payments: list[Entry]
+    due: Decimal
+
+    @property
+    def net(self) -> Decimal:
+        """The total without taxes."""
+        return self.total - sum(tax.amount for tax in self.taxes)
+
+    @property
+    def tax_taken_off(self) -> Decimal:
+        """The included tax that an exempt customer did not pay."""
+        if self.kind != SALE or not self.order.terms.prices_include_tax:
+            return ZERO
+        return sum(line.amount for line in self.lines) - sum(one.applied for one in self.discounts) - self.total
+
+    @property
+    def rounding(self) -> Decimal:
+        """What cash rounding added to the total."""
+        return sum((entry.rounding for entry in self.payments), ZERO)
+
+    @property
+    def change(self) -> Decimal:
+        """The cash that the customer got back."""
+        return sum((entry.change or ZERO for entry in self.payments), ZERO)
+
+
+def build(order: Order, entry: int | None = None) -> Receipt:
+    """Return the receipt with this entry. By default it is that of the sale or, if there is none, the newest one.
+
+    Raises `OrderStateConflict` if nothing was paid, and `NotFound` for an unknown entry.
+    """
+    document = _choose(order, entry)
+    # A receipt never appears without its number, even if recovery has not posted it yet.
+    posting = shifts.find_posting(document) or shifts.post(document)
+    settings = shop.at_version(order.terms.shop_version)
+    is_payment = document.kind in (SALE, DEPOSIT)
+    payments = list(order.entries[: document.entries[-1].number] if is_payment else document.entries)
+    paid = sum((one.amount for one in payments), ZERO)
+    total = order.head.order_total if is_payment else paid
+    return Receipt(
+        kind=document.kind,
+        order=order,
+        shop=settings,
+        entry=document.entries[0].number,
+        at=document.position.at,
+        till=posting.till if posting else None,
+        number=posting.number if posting else None,
+        lines=[_build_line(order, document.kind, item) for item in document.items if item.quantity or item.amount],
+        discounts=order.terms.discounts if document.kind == SALE else (),
+        taxes=_list_taxes(order, settings, document.items),
+        total=total,
+        payments=payments,
+        due=total - paid,
+    )
+
+
+def _choose(order: Order, entry: int | None) -> documents.Document:
+    found = documents.of_order(order)
+    if not found:
+        raise OrderStateConflict(f"Order {order.number} has no receipt, because nothing was paid.")
+    if entry is None:
+        return next((one for one in found if one.kind == SALE), found[-1])
+    if entry > len(order.entries):
+        raise NotFound(f"Order {order.number} has no entry {entry}.")
+    return next(one for one in found if entry <= one.entries[-1].number)
+
+
+def _build_line(order: Order, kind: str, item: documents.Item) -> ReceiptLine:
+    tax_on_top = ZERO if order.terms.prices_include_tax else sum(item.taxes.values())
+    amount = item.amount - tax_on_top if kind == REFUND else item.row.total
+    return ReceiptLine(item.row, item.quantity, amount, list(item.taxes))
+
+
+def _list_taxes(order: Order, settings: shop.Shop, items: tuple[documents.Item, ...]) -> list[ReceiptTax]:
+    known, terms = {tax.code: tax for tax in settings.taxes}, order.terms
+    return [
+        ReceiptTax(
+            known.get(code, shop.Tax(code, ())),
+            terms.rates[code],
+            documents.tax_base(items, code),
+            amount,
+            code in terms.exempt_from,
+        )
+        for code, amount in sum_taxes(item.taxes for item in items).items()
+    ]

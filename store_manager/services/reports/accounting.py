@@ -1,0 +1,120 @@
+"""Takings, taxes and the double-entry journal.
+
+The sales reports count an order on the day on which it was placed. Here, money counts on the day on which it was paid
+or paid back, and a sale with its taxes counts on the day on which it was fully paid.
+"""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from decimal import Decimal
+from itertools import islice
+from typing import TYPE_CHECKING, NamedTuple
+from uuid import UUID
+
+from store_manager.errors import FieldError, RequestInvalid
+from store_manager.models.journal import Figure, Figures
+from store_manager.models.orders import number_of
+from store_manager.money import ZERO
+from store_manager.services.common import clocks
+from store_manager.services.indexes import periods
+from store_manager.services.money import documents, journal, methods, shop, summaries
+
+if TYPE_CHECKING:
+    from collections.abc import Iterable
+    from datetime import date, datetime
+
+    from store_manager.services.reports.sales import DayRange
+
+MAX_DOCUMENTS = 10_000
+MAX_DAYS = 400
+"""The limits of one journal. A longer one is refused, because nobody would notice that a file was cut short."""
+
+CASH_ACCOUNT = f"payments:{methods.CASH}"
+_LIABILITIES = {methods.GIFT_CARD: "gift_cards", methods.STORE_CREDIT: "store_credit"}
+_CREDITED = {
+    Figure.SALES: "sales",
+    Figure.CARDS_SOLD: "gift_cards",
+    Figure.DEPOSITS: "customer_deposits",
+    Figure.ROUNDING: "cash_rounding",
+    Figure.DIFFERENCE: "cash_differences",
+}
+FIXED_ACCOUNTS = (*_CREDITED.values(), "store_credit", "returns", "cash_transfers", "payments")
+"""The accounts beside `payments:<METHOD>` and `tax:<CODE>`."""
+
+
+class JournalLine(NamedTuple):
+    """A debit or credit of an account."""
+
+    day: date
+    document: str
+    account: str
+    account_number: str | None
+    debit: Decimal
+    credit: Decimal
+
+
+def summarise(days: DayRange) -> summaries.Summary:
+    """Return the sales, takings and taxes of these days. Raises `ReportNotReady`."""
+    return summaries.Summary(journal.total(*_bounds(days)))
+
+
+def journal_per_document(days: DayRange) -> list[JournalLine]:
+    """Return the lines of each sale, refund, payout and closing. Raises `RequestInvalid` if there are too many."""
+    found = list(islice(journal.walk(*_bounds(days)), MAX_DOCUMENTS + 1))
+    if len(found) > MAX_DOCUMENTS:
+        message = f"These days have more than {MAX_DOCUMENTS:,} documents."
+        raise RequestInvalid(message, [FieldError("per", "must be day, or the period must be shorter")])
+    return _list_lines((clocks.day_of(one.at, days.timezone), _name(one), figures) for one, figures in found)
+
+
+def journal_per_day(days: DayRange) -> list[JournalLine]:
+    """Return the lines of one summary document for each day. Raises `ReportNotReady`, `RequestInvalid`."""
+    if (days.end - days.start).days >= MAX_DAYS:
+        raise RequestInvalid("The period is too long.", [FieldError("to", f"must be within {MAX_DAYS} days of `from`")])
+    edges = (
+        row.start + offset for row in journal.list_days(*_bounds(days)) for offset in (0 * periods.DAY, periods.DAY)
+    )
+    local_days = sorted({clocks.day_of(edge, days.timezone) for edge in edges})
+    return _list_lines(
+        (day, f"day/{day}", journal.total(*clocks.bounds_of_day(day, days.timezone)))
+        for day in local_days
+        if days.start <= day <= days.end
+    )
+
+
+def debits_of(figures: Figures) -> dict[str, Decimal]:
+    """Return what figures debit to each account. A credit is negative, and all of them add up to zero."""
+    debits = defaultdict[str, Decimal](Decimal)
+    for takings in summaries.by_method(figures):
+        method = methods.key(takings.method)
+        debits[_LIABILITIES.get(method, f"payments:{method}") if method else "payments"] += takings.total
+    debits[CASH_ACCOUNT] += summaries.cash_moved(figures) + figures.of(Figure.DIFFERENCE)
+    debits["cash_transfers"] -= summaries.cash_moved(figures)
+    debits["returns"] += figures.of(Figure.RETURNS)
+    for kind, account in _CREDITED.items():
+        debits[account] -= figures.of(kind)
+    for tax in summaries.by_tax(figures):
+        debits[f"tax:{tax.code}"] -= tax.total
+    return {account: amount for account, amount in debits.items() if amount}
+
+
+def _list_lines(named: Iterable[tuple[date, str, Figures]]) -> list[JournalLine]:
+    numbers = {one.account: one.number for one in shop.current().accounts}
+    return [
+        JournalLine(day, name, account, numbers.get(account), max(ZERO, debit), max(ZERO, -debit))
+        for day, name, figures in named
+        for account, debit in debits_of(figures).items()
+    ]
+
+
+def _name(position: documents.Position) -> str:
+    if position.source == documents.ORDER:
+        return f"order/{number_of(UUID(position.source_id))}/{position.part}"
+    if position.source == documents.CARD:
+        return f"payout/{number_of(UUID(position.part))}"
+    return f"closing/{position.source_id}/{position.part}"
+
+
+def _bounds(days: DayRange) -> tuple[datetime, datetime]:
+    return clocks.bounds_of_day(days.start, days.timezone)[0], clocks.bounds_of_day(days.end, days.timezone)[1]

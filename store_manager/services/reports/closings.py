@@ -1,0 +1,84 @@
+"""Closing reports, and the lists of tills, shifts and receipts."""
+
+from __future__ import annotations
+
+import re
+from operator import attrgetter
+from typing import NamedTuple
+
+from store_manager.dao import shifts as shift_rows
+from store_manager.models.journal import Figure, Figures
+from store_manager.models.tills import CASH_MOVEMENT, RECEIPT, Posting, Shift
+from store_manager.money import ZERO
+from store_manager.services.common.pages import Page, decode_cursor, encode_cursor
+from store_manager.services.money import shifts, shop, summaries
+
+_SHIFT_CURSOR = re.compile(r"[0-9]{1,9}")
+_RECEIPT_CURSOR = re.compile(r"[0-9-]{10}T[0-9:.]{12}Z(/[\w-]+){3}")
+
+
+class ShiftReport(summaries.Summary):
+    """The closing report of a shift, or the state of an open shift. `following` is the next shift."""
+
+    def __init__(self, shift: Shift, following: Shift | None = None) -> None:
+        figures = Figures.decode(shift.figures)
+        super().__init__(figures)
+        self.row = shift
+        self.version = shift.version + (following.version if following else 0)
+        self.receipts = shift.last_number - shift.receipts_before
+        self.first_receipt = shift.receipts_before + 1 if self.receipts else None
+        self.last_receipt = shift.last_number if self.receipts else None
+        self.float_added = figures.of(Figure.FLOAT)
+        self.cash_taken = summaries.cash_taken(figures)
+        self.cash_in = figures.of(Figure.CASH_IN)
+        self.cash_out = figures.of(Figure.CASH_OUT)
+        self.expected = shifts.expected_cash(shift)
+        self.difference = None if shift.counted is None else shift.counted - self.expected
+        self.late_cash = figures.of(Figure.LATE_CASH)
+        self.late_cash_in_next_shift = Figures.decode(following.figures).of(Figure.LATE_CASH) if following else ZERO
+
+
+class TillState(NamedTuple):
+    """A till, with its open shift."""
+
+    till: str
+    name: str
+    open_shift: ShiftReport
+
+
+def get_till(till: str) -> TillState:
+    """Return a till. Raises `ShiftNotFound`."""
+    report = ShiftReport(shifts.get_open(till))
+    return TillState(till, next((one.name for one in shop.current().tills if one.till == till), None) or till, report)
+
+
+def list_tills() -> list[TillState]:
+    """Return the tills of the shop's settings."""
+    return [get_till(one.till) for one in shop.read().tills]
+
+
+def report_on(shift: Shift) -> ShiftReport:
+    """Return the report of a shift."""
+    return ShiftReport(shift, shift_rows.find(shift.till, shift.shift + 1) if shift.closed_at else None)
+
+
+def list_shifts(till: str, *, limit: int, cursor: str | None) -> Page[ShiftReport]:
+    """Return a page of a till's shifts, the open one first. Raises `ShiftNotFound`."""
+    last = shifts.get_open(till).shift
+    newest = min(int(decode_cursor(cursor, _SHIFT_CURSOR) or last), last)
+    numbers = range(newest, max(newest - limit, 0), -1)
+    found = shift_rows.find_many(till, [newest + 1, *numbers])
+    reports = [ShiftReport(found[number], found.get(number + 1)) for number in numbers if number in found]
+    return Page(reports, encode_cursor(str(numbers.stop)) if numbers.stop else None)
+
+
+def list_receipts(shift: Shift, *, limit: int, cursor: str | None) -> Page[Posting]:
+    """Return a page of a shift's receipts, newest first."""
+    before = decode_cursor(cursor, _RECEIPT_CURSOR)
+    found = shift_rows.list_postings(shift.till, shift.shift, RECEIPT, before=before, limit=limit + 1)
+    return Page(found[:limit], encode_cursor(found[limit - 1].position) if len(found) > limit else None)
+
+
+def list_cash_movements(shift: Shift) -> list[Posting]:
+    """Return the cash movements of a shift, oldest first."""
+    return sorted(shift_rows.list_postings(shift.till, shift.shift, CASH_MOVEMENT), key=attrgetter("at"))
