@@ -297,7 +297,9 @@ class Settings:
         unit="s",
     )
     schema_migrations: str = _declare(
-        "", "Directory of the migrations; empty: `migrations` in the working directory, else the store's own", TEXT
+        "",
+        "Directory of your own migrations; empty: `migrations` in the working directory. The store's always run",
+        TEXT,
     )
     store_currency: str = _declare(
         "CAD",

@@ -16,6 +16,7 @@ Set them in the environment, or in the file `.env` of the working directory; the
 prints the values in force.
 
 An empty value is the default. Commas separate the items of a list. Certificates and keys are PEM files.
+An unknown name that looks like a setting is ignored, with a warning on standard error.
 """
 _GROUPS = {
     "CASSANDRA_HOSTS": "The cluster",
