@@ -69,6 +69,9 @@ OPTIONAL_HEADERS = {
 THE_PRODUCT = {"product_id": "{{product_id}}"}
 THE_ORDER = {"order_id": "{{order_id}}"}
 THE_USER = {"user_id": "{{user_id}}"}
+THE_CARD = {"card_id": "{{card_id}}"}
+NO_SHIFT = {"till": "no-such-till", "shift": "1"}
+"""The collection may run against a shop in use, so it closes no till and changes no setting."""
 TWO_UNITS = {"user_id": "{{user_id}}", "items": [{"product_id": "{{product_id}}", "quantity": 2}]}
 
 FOLDERS: dict[str, tuple[Step, ...]] = {
@@ -348,6 +351,8 @@ FOLDERS: dict[str, tuple[Step, ...]] = {
             path=THE_ORDER,
             checks=("answer.code === 'ORDER_STATE_CONFLICT'",),
         ),
+        Step("get_receipt", 200, path=THE_ORDER, checks=("answer.kind === 'SALE'",)),
+        Step("print_receipt", 200, path=THE_ORDER, query={"paper": "80mm", "lang": "fr"}),
         Step("repeat_order", 201, path=THE_ORDER, saves={"order_id": "answer.order_id"}),
         Step("cancel_order", 200, path=THE_ORDER, checks=("answer.status === 'CANCELLED'",)),
         Step(
@@ -363,6 +368,8 @@ FOLDERS: dict[str, tuple[Step, ...]] = {
         Step("report_low_stock", 200, query={"below": "9"}),
         Step("report_sales_by_day", 200, checks=("answer.days.length > 0",)),
         Step("report_takings", 200, checks=("answer.methods.length > 0",)),
+        Step("report_taxes", 200, checks=("Number(answer.sales) > 0",)),
+        Step("report_journal", 200, query={"per": "day"}, checks=("answer.lines.length > 1",)),
         Step("report_best_sellers", 200, query={"limit": "20"}, checks=("answer.best_sellers.length > 0",)),
         Step("report_highest_spenders", 200, query={"limit": "20"}, checks=("answer.highest_spenders.length > 0",)),
         Step("list_changes", 200, query={"kind": "ORDER"}, checks=("answer.changes.length > 0",)),
@@ -388,7 +395,29 @@ FOLDERS: dict[str, tuple[Step, ...]] = {
         Step("sign_out", 204),
         Step("revoke_key", 404, name="Revoke a key that does not exist", path={"key_id": NOBODY}),
     ),
-    "10 Tidying up": (
+    "10 Shop, tills and gift cards": (
+        Step("get_shop", 200),
+        Step("list_presets", 200, checks=("answer.presets[0].preset === 'quebec'",)),
+        Step("change_shop", 412, name="Change settings that were changed meanwhile", if_match='"999999999"'),
+        Step("list_tills", 200),
+        *(
+            Step(operation, 404, path=NO_SHIFT, checks=("answer.code === 'SHIFT_NOT_FOUND'",))
+            for operation in (
+                "get_till",
+                "list_shifts",
+                "get_shift",
+                "list_receipts",
+                "list_cash_movements",
+                "move_cash",
+                "close_shift",
+            )
+        ),
+        Step("issue_gift_card", 201, saves={"card_id": "answer.card_id", "card_code": "answer.code"}),
+        Step("find_gift_card", 200, body={"code": "{{card_code}}"}, checks=("Number(answer.balance) === 0",)),
+        Step("get_gift_card", 200, path=THE_CARD),
+        Step("pay_out_gift_card", 409, name="Pay out an empty card", path=THE_CARD, body={"method": "CASH"}),
+    ),
+    "11 Tidying up": (
         Step("delete_user", 204, path=THE_USER),
         Step("retire_product", 204, path=THE_PRODUCT),
         Step("get_product", 404, name="Look for the retired product", path=THE_PRODUCT),

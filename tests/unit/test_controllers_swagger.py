@@ -15,6 +15,8 @@ if TYPE_CHECKING:
 
 WHO_ANSWERED = {"Coordinator-Node", "Coordinator-Attempts", "Consistency-Level"}
 METHODS = {"get", "post", "put", "patch", "delete"}
+NOT_JSON = {"GET /metrics": "text/plain", "GET /orders/{order_id}/receipt.html": "text/html"}
+SHIFT = "/tills/{till}/shifts/{shift}"
 WITHOUT_DATABASE = {
     "GET /health": "Health",
     "GET /health-check": "Health",
@@ -22,6 +24,7 @@ WITHOUT_DATABASE = {
     "GET /livez": "",
     "GET /metrics": "",
     "GET /session": "",
+    "GET /shop/presets": "",
     "GET /problems/{code}": "",
 }
 """What answers without the database, and the form of its 503, if it has one."""
@@ -60,6 +63,13 @@ def test_every_call_of_the_table_is_documented(operations: dict[str, Any]) -> No
         "PUT /orders/{order_id}/items",
         *("GET /orders/reports/best-sellers", "GET /orders/reports/highest-spenders"),
         *("GET /orders/reports/sales-by-day", "GET /orders/reports/takings"),
+        *("GET /orders/reports/taxes", "GET /orders/reports/journal"),
+        *("GET /orders/{order_id}/receipt", "GET /orders/{order_id}/receipt.html"),
+        *("GET /shop", "PATCH /shop", "GET /shop/presets"),
+        *("GET /tills", "GET /tills/{till}", "GET /tills/{till}/shifts", f"GET {SHIFT}", f"GET {SHIFT}/receipts"),
+        *(f"GET {SHIFT}/cash-movements", f"POST {SHIFT}/cash-movements", f"POST {SHIFT}/closing"),
+        *("POST /gift-cards", "POST /gift-cards/lookup"),
+        *("GET /gift-cards/{card_id}", "POST /gift-cards/{card_id}/payouts"),
         "GET /changes",
         *(f"POST /batches/{kind}" for kind in KINDS),
         *("GET /batches", "GET /batches/{batch_id}", "DELETE /batches/{batch_id}"),
@@ -79,7 +89,7 @@ def test_every_operation_has_a_name_of_its_own_a_summary_and_answers_that_say_wh
     for name, operation in operations.items():
         assert operation["summary"], name
         assert operation["tags"], name
-        media_type = "text/plain" if name == "GET /metrics" else "application/json"
+        media_type = NOT_JSON.get(name, "application/json")
         assert [one for one in operation["produces"] if one != "text/csv"] == [media_type, "application/problem+json"]
         for status, response in operation["responses"].items():
             assert response["description"], (name, status)
@@ -93,7 +103,7 @@ def test_every_answer_of_an_error_is_the_problem_and_every_answer_of_success_has
         for status, response in operation["responses"].items():
             schema = response.get("schema", {}).get("$ref")
             if status < "400":
-                assert (schema is None) == (status in ("204", "304") or name == "GET /metrics"), (name, status)
+                assert (schema is None) == (status in ("204", "304") or name in NOT_JSON), (name, status)
             elif not (status == "503" and name in WITHOUT_DATABASE):
                 assert schema == "#/definitions/Problem", (name, status)
 
@@ -109,7 +119,7 @@ def test_only_what_asks_the_database_answers_503_unless_it_tells_in_its_own_form
 def test_every_operation_with_a_body_documents_it_and_what_is_refused_of_it(operations: dict[str, Any]) -> None:
     for name, operation in operations.items():
         bodies = [one for one in operation["all_parameters"] if one["in"] == "body"]
-        expected = name.split()[0] in ("POST", "PUT", "PATCH") and not name.endswith("/repeat")
+        expected = name.split()[0] in ("POST", "PUT", "PATCH") and not name.endswith(("/repeat", "/gift-cards"))
         assert len(bodies) == expected, name
         if bodies:
             assert {"413", "415"} <= set(operation["responses"]), name
@@ -139,7 +149,7 @@ def test_the_page_for_people_sends_no_parameter_that_nobody_filled_in_but_defaul
 def test_every_list_bounds_its_limit(operations: dict[str, Any]) -> None:
     limits = [one for operation in operations.values() for one in operation["all_parameters"] if one["name"] == "limit"]
 
-    assert len(limits) == 11
+    assert len(limits) == 13
     assert {(one["minimum"], one["maximum"], one["default"]) for one in limits} == {(1, 100, 20)}
 
 
@@ -151,6 +161,7 @@ def test_every_change_of_a_resource_with_versions_takes_if_match_and_documents_4
     }
 
     assert conditional == {
+        *("PATCH /shop", f"POST {SHIFT}/closing"),
         *(f"{method} /products/{{product_id}}" for method in ("PATCH", "DELETE")),
         *(f"{method} /users/{{user_id}}" for method in ("PATCH", "DELETE")),
         *("POST /stocks", "PUT /stocks/{product_id}", "POST /stocks/{product_id}/adjustments"),
@@ -175,6 +186,8 @@ def test_every_get_of_what_is_stored_takes_a_level_and_says_who_answered(operati
     for name, operation in operations.items():
         if operation["tags"] in (["health"], ["problems"], ["cluster"], ["keys"], ["session"], ["spreadsheets"]):
             continue
+        if name in ("GET /shop/presets", "POST /gift-cards/lookup"):
+            continue
         levels = [one for one in operation["all_parameters"] if one["name"] == "Consistency-Level"]
         assert len(levels) == name.startswith("GET "), name
         for status, response in operation["responses"].items():
@@ -188,6 +201,8 @@ def test_every_post_takes_an_idempotency_key_unless_its_answer_has_a_secret_that
 ) -> None:
     for name, operation in operations.items():
         if operation["tags"] in (["keys"], ["session"], ["spreadsheets"]):
+            continue
+        if name in ("POST /gift-cards", "POST /gift-cards/lookup", f"POST {SHIFT}/closing"):  # safe to repeat
             continue
         headers = {parameter["name"] for parameter in operation.get("parameters", []) if parameter["in"] == "header"}
         assert ("Idempotency-Key" in headers) == name.startswith("POST "), name
