@@ -1,4 +1,4 @@
-"""The DAOs contain every CQL statement, each with its consistency level, idempotence and partition.
+"""The DAOs contain every query, each with its consistency level, idempotence and partition.
 
 They contain no business rule. Nothing outside this package reads or writes the rows of a Model.
 """

@@ -46,7 +46,10 @@ class Query(Statement, Generic[RowT]):
         statement.table = model.table_name()
         text, context = " ".join(str(statement).split()), statement.get_context()
         super().__init__(_QUOTED.sub(lambda found: protect_name(found[1]), _MARKER.sub("?", text)))
-        self.make: Callable[[dict[str, Any]], RowT] = model.from_row
+        # A counter is saved as a difference, so its row has to remember the value that was read.
+        self.make: Callable[[dict[str, Any]], RowT] = (
+            model._construct_instance if model._has_counter else model.from_row
+        )
         self._order: list[str] = []
         # Constants are bound too: the driver finds a replica only by a bound partition key.
         self._constants: dict[str, Any] = {}

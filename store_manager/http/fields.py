@@ -396,5 +396,8 @@ def field_class_of(column: columns.Column) -> type[ColumnField]:
 
 def widest_limits_of(column: columns.Column) -> dict[str, Any]:
     """Return the limits that the column's type sets, so that what is accepted can always be stored."""
+    if isinstance(column, columns.Text):
+        lengths = {"minLength": column.min_length, "maxLength": column.max_length}
+        return {name: length for name, length in lengths.items() if length is not None}
     bits = _BITS_OF.get(type(column))
     return {} if bits is None else {"minimum": -(2 ** (bits - 1)), "maximum": 2 ** (bits - 1) - 1}

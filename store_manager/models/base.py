@@ -95,6 +95,8 @@ class StoreModel(Model, metaclass=_ModelType):
 
     def __init_subclass__(cls, **options: Any) -> None:
         super().__init_subclass__(**options)
+        if cls._is_polymorphic:
+            raise TypeError(f"{cls.__name__} can't have a discriminator column: use __rows_with__ to share a table")
         for name in cls._columns:
             delattr(cls, name)  # cqlengine's descriptor would come before the attribute, and check each access
         cls.pk = property(attrgetter(*cls._partition_keys)) if cls._partition_keys else None

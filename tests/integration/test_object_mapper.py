@@ -18,6 +18,7 @@ from store_manager.database.context import deadline
 from store_manager.database.queries import param, prepare
 from store_manager.database.statements import Statement
 from store_manager.errors import DatabaseUnavailable
+from store_manager.http.representations import given_field
 from store_manager.models import Product, Stock, StockMovement
 from store_manager.models.base import StoreModel, WriteRefused
 from store_manager.settings import to_environment
@@ -201,3 +202,20 @@ def test_on_a_terminal_the_shell_shows_values_and_goes_on_after_an_error(setting
         os.close(terminal)
     assert ran.returncode == 0
     assert repr(product.sku) in ran.stdout
+
+
+def test_a_counter_grows_by_the_difference_however_its_row_was_read(database):
+    class Visit(StoreModel):
+        door = columns.Text(partition_key=True)
+        guests = columns.Counter()
+
+    make_table(database, Visit)
+    Visit(door="front").update(guests=5)
+    for read in (Visit.objects.first, prepare(Visit.objects, at_start=False).one):
+        visit = read()
+        visit.update(guests=visit.guests + 1)
+    assert Visit.get(door="front").guests == 7
+
+
+def test_the_api_has_the_length_limit_of_a_column():
+    assert given_field(GuestNote.column("text")).__schema__["maxLength"] == 60
