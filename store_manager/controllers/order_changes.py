@@ -4,20 +4,35 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Any
 
-from flask_restx import fields as restx
-
-from store_manager.controllers.orders import MAX_LINES, ORDER, ORDER_NEW, ns
-from store_manager.errors import OrderNotFound, OrderStateConflict, ReferenceInvalid, StockShort
-from store_manager.http.fields import FlagField, MoneyField, TextField
+from store_manager.controllers.order_inputs import (
+    BASKET_EXAMPLE,
+    PAYOUT,
+    PRICING,
+    RETURNED_ITEM,
+    SOLD_ITEM,
+    items_field,
+    may_choose_prices,
+    read_basket,
+    read_ways,
+)
+from store_manager.controllers.order_responses import ORDER
+from store_manager.controllers.orders import ns
+from store_manager.errors import (
+    GiftCardNotFound,
+    OrderNotFound,
+    OrderStateConflict,
+    ReferenceInvalid,
+    StockShort,
+    TotalChanged,
+)
+from store_manager.http.fields import MoneyField, TextField
 from store_manager.http.operations import Answer, Contract, StoreResource, answer, operation, path_id
-from store_manager.http.representations import Input, given_field
-from store_manager.models import OrderRow
-from store_manager.models.base import MAX_QUANTITY
+from store_manager.http.representations import Input
 from store_manager.services.access.roles import CLERK, MANAGER
 from store_manager.services.orders import handovers
 from store_manager.services.orders import items as order_items
-from store_manager.services.orders.handovers import ReturnedItem
-from store_manager.services.orders.placing import Item
+from store_manager.services.orders.baskets import field_error
+from store_manager.services.orders.refunds import ReturnedItem
 
 if TYPE_CHECKING:
     from uuid import UUID
@@ -28,28 +43,16 @@ if TYPE_CHECKING:
 
 __all__ = ["ns"]  # the namespace of all calls on orders, these included
 
-ITEMS = Input("OrderItems", {"items": ORDER_NEW.model["items"]})
-RETURNED_ITEM = Input(
-    "OrderReturnItem",
-    {
-        "product_id": given_field(OrderRow.column("product_id")),
-        "quantity": given_field(OrderRow.column("quantity"), minimum=1, maximum=MAX_QUANTITY),
-        "restock": FlagField(
-            description="True puts the units back into the stock, which is the default; false writes them off",
-            example=True,
-        ),
-    },
+ITEMS = Input("OrderItems", {"items": items_field(), **PRICING}, example=BASKET_EXAMPLE)
+CANCELLATION = Input(
+    "OrderCancellation",
+    {"items": items_field(SOLD_ITEM, "What is given up; by default, all that is left", required=False), **PAYOUT},
+    example=BASKET_EXAMPLE,
 )
 RETURN = Input(
     "OrderReturnNew",
     {
-        "items": restx.List(
-            restx.Nested(RETURNED_ITEM.model),
-            required=True,
-            min_items=1,
-            max_items=MAX_LINES,
-            description="What came back",
-        ),
+        "items": items_field(RETURNED_ITEM, "What came back; left out for a refund without units", required=False),
         "refund": MoneyField(
             description="What is paid back, at most the price of the units, which is the default",
             limits={"minimum": 0},
@@ -57,7 +60,9 @@ RETURN = Input(
             example="29.99",
         ),
         "note": TextField(description="Any text", limits={"maxLength": 500}, nullable=True, example="Too small"),
+        **PAYOUT,
     },
+    example={**BASKET_EXAMPLE, "note": "Too small"},
 )
 
 
@@ -74,17 +79,59 @@ class Items(StoreResource):
             body=ITEMS,
             if_match=True,
             needs=CLERK,
-            refuses=(OrderNotFound, OrderStateConflict, ReferenceInvalid, StockShort),
+            refuses=(OrderNotFound, OrderStateConflict, ReferenceInvalid, StockShort, TotalChanged),
             writes=True,
         ),
     )
     def put(self, order_id: UUID, body: dict[str, Any], version: int | None) -> Response:
         """Give a confirmed order exactly these items.
 
-        Units that it has keep their price, additional ones get the present price. If there is not enough stock, the
-        order stays as it was, and the answer names each short item.
+        Without a `unit_price`, units that it has keep their price and additional ones get the present price. The
+        discounts stay unless `discounts` replaces them. If there is not enough stock, the order stays as it was, and
+        the answer names each short item.
         """
-        return answer(ORDER, order_items.change(order_id, [Item(**item) for item in body["items"]], version))
+        basket = read_basket(body)
+        order = order_items.change(
+            order_id,
+            list(basket.items),
+            version,
+            discounts=basket.discounts if "discounts" in body else None,
+            expected_total=basket.expected_total,
+            may_discount=may_choose_prices(),
+            timezone=basket.timezone,
+        )
+        return answer(ORDER, order)
+
+
+@ns.route("/<order_id>/cancellations")
+@ns.doc(params=path_id("order_id", "The order whose units are given up"))
+class Cancellations(StoreResource):
+    """The units of an order that will never be handed over."""
+
+    @operation(
+        ns,
+        Contract(
+            "give_up_items",
+            {201: Answer("The order with the refund", ORDER, located=True)},
+            body=CANCELLATION,
+            body_is_optional=True,
+            if_match=True,
+            needs=MANAGER,
+            refuses=(OrderNotFound, OrderStateConflict, ReferenceInvalid, GiftCardNotFound),
+            writes=True,
+            keyed=True,
+        ),
+    )
+    def post(self, order_id: UUID, body: dict[str, Any], version: int | None, key: IdempotencyKey | None) -> Response:
+        """Release and refund units that were not handed over.
+
+        If no unit is left, the order is FULFILLED, or CANCELLED if none was handed over. The body is optional.
+        """
+        items = [ReturnedItem(**item) for item in body.get("items", ())]
+        order = handovers.give_up(
+            order_id, items, ways=read_ways(body), till=body.get("till"), version=version, key=key
+        )
+        return answer(ORDER, order, status=201, location=f"/orders/{order_id}")
 
 
 @ns.route("/<order_id>/returns")
@@ -100,20 +147,24 @@ class Returns(StoreResource):
             body=RETURN,
             if_match=True,
             needs=MANAGER,
-            refuses=(OrderNotFound, OrderStateConflict, ReferenceInvalid),
+            refuses=(OrderNotFound, OrderStateConflict, ReferenceInvalid, GiftCardNotFound),
             writes=True,
             keyed=True,
         ),
     )
     def post(self, order_id: UUID, body: dict[str, Any], version: int | None, key: IdempotencyKey | None) -> Response:
-        """Take back units that were handed over.
+        """Take back units that were handed over, or pay money back without units.
 
         Never more than were handed over and not returned yet. The store does not pay anybody: it records the refund.
         Sales reports take both off the day of the order.
         """
+        if "items" not in body and not body.get("refund"):
+            raise field_error("items", "is required, unless `refund` is more than 0")
         order = handovers.return_items(
             order_id,
-            [ReturnedItem(**item) for item in body["items"]],
+            [ReturnedItem(**item) for item in body.get("items", ())],
+            ways=read_ways(body),
+            till=body.get("till"),
             refund=body.get("refund"),
             note=body.get("note"),
             version=version,

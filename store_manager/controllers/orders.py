@@ -7,19 +7,37 @@ from typing import TYPE_CHECKING, Any
 from flask_restx import Namespace
 from flask_restx import fields as restx
 
-from store_manager.controllers.order_table import page_of_orders
-from store_manager.errors import OrderGivenUp, OrderNotFound, OrderStateConflict, ReferenceInvalid, StockShort
+from store_manager.controllers.order_inputs import (
+    BASKET_EXAMPLE,
+    CARD_ERRORS,
+    GIFT_CARDS,
+    ITEM,
+    MAX_LINES,
+    PRICING,
+    TENDER,
+    TILL,
+    USER_ID,
+    items_field,
+    read_basket,
+    read_tender,
+    require_plain_method,
+)
+from store_manager.controllers.order_responses import NUMBER, ORDER, ORDER_PAGE, QUOTE
+from store_manager.errors import (
+    GiftCardNotFound,
+    OrderGivenUp,
+    OrderNotFound,
+    OrderStateConflict,
+    ReferenceInvalid,
+    StockShort,
+    TotalChanged,
+)
 from store_manager.http import requests
-from store_manager.http.access import require_price_change
 from store_manager.http.contexts import store
 from store_manager.http.fields import (
     DayField,
-    FlagField,
     IdField,
-    MoneyField,
-    StaffField,
     TextField,
-    TimeField,
     WholeField,
 )
 from store_manager.http.operations import (
@@ -34,18 +52,15 @@ from store_manager.http.operations import (
 from store_manager.http.pagination import page_query
 from store_manager.http.representations import (
     Input,
-    Representation,
     fields_on_change,
     fields_on_create,
     given_field,
-    shown_fields,
 )
-from store_manager.models import OrderRow, Product
-from store_manager.models.base import MAX_QUANTITY
+from store_manager.models import OrderRow
 from store_manager.models.orders import CONFIRMED, STATUSES
 from store_manager.services.access.roles import CLERK, MANAGER
 from store_manager.services.common.clocks import bounds_of_day
-from store_manager.services.orders import handovers, lifecycle, placing
+from store_manager.services.orders import baskets, corrections, handovers, lifecycle, placing
 from store_manager.services.orders.placing import Item
 
 if TYPE_CHECKING:
@@ -55,105 +70,33 @@ if TYPE_CHECKING:
 
     from store_manager.services.common.idempotency_keys import IdempotencyKey
 
-MAX_LINES = 100
-
-NUMBER = "1Y7T-TPYS"
-
 NEWEST, OLDEST = "newest", "oldest"
 """The orders that a list can begin with."""
 
 ns = Namespace("orders", description="Orders, from reservation to hand-over")
 
-ORDER_LINE = Representation(
-    "OrderLine",
-    {
-        **shown_fields(OrderRow, static=False, leave=("order_id",), under="row"),
-        "handed_over": WholeField(description="Units that were handed over", required=True, example=2),
-        "returned": WholeField(description="Units of these that came back", required=True, example=0),
-    },
-)
-RETURNED_ITEM = Representation(
-    "ReturnedItem",
-    {
-        **shown_fields(OrderRow, only=("product_id", "quantity")),
-        "restock": FlagField(description="Whether they went back into the stock, or were written off", required=True),
-    },
-)
-ORDER_RETURN = Representation(
-    "OrderReturn",
-    {
-        "at": TimeField(description="When the units came back, UTC", required=True),
-        "by": StaffField(description="Who booked it; null if unknown"),
-        "refund": MoneyField(description="What was paid back for them", required=True, example="29.99"),
-        "note": TextField(description="Any text", required=True, nullable=True, example="Too small"),
-        "items": restx.List(restx.Nested(RETURNED_ITEM.model), required=True, description="What came back"),
-    },
-)
-STATUS_CHANGE = Representation(
-    "StatusChange",
-    {
-        "status": TextField(description="The status", required=True, limits={"enum": list(STATUSES)}),
-        "at": TimeField(description="When the order reached it, UTC", required=True),
-        "by": StaffField(description="Who did it: `store-manager` for the service itself; null if unknown"),
-    },
-)
-ORDER = Representation(
-    "Order",
-    {
-        **shown_fields(OrderRow, only=("order_id",), under="head"),
-        "number": TextField(description="Its short number, to be said on the phone", required=True, example=NUMBER),
-        **shown_fields(OrderRow, static=True, under="head"),
-        "refunded": MoneyField(description="What was paid back for returned units", required=True, example="0.00"),
-        "lines": restx.List(
-            restx.Nested(ORDER_LINE.model),
-            attribute="present_lines",
-            required=True,
-            description="The ordered products",
-        ),
-        "returns": restx.List(restx.Nested(ORDER_RETURN.model), required=True, description="What came back, in order"),
-        "history": restx.List(
-            restx.Nested(STATUS_CHANGE.model), required=True, description="Every status so far, oldest first"
-        ),
-    },
-    version="head.version",
-)
-ORDER_PAGE = page_of_orders(ORDER)
-
-ITEM = Input(
-    "OrderItem",
-    {
-        "product_id": given_field(OrderRow.column("product_id")),
-        "quantity": given_field(OrderRow.column("quantity"), minimum=1, maximum=MAX_QUANTITY),
-    },
-)
-NEW_ITEM = Input(
-    "NewOrderItem",
-    {
-        **ITEM.model,
-        "unit_price": given_field(Product.column("price"), required=False),
-    },
-    example={"product_id": IdField.__schema_example__, "quantity": 2},
-)
 ORDER_NEW = Input(
     "OrderNew",
+    {"user_id": USER_ID, **fields_on_create(OrderRow), "items": items_field(), **PRICING},
+    example={"user_id": IdField.__schema_example__, "note": "Ring twice", **BASKET_EXAMPLE},
+)
+QUOTE_NEW = Input(
+    "QuoteNew",
     {
-        "user_id": given_field(OrderRow.column("user_id"), required=False),
-        **fields_on_create(OrderRow),
-        "items": restx.List(
-            restx.Nested(NEW_ITEM.model),
-            required=True,
-            min_items=1,
-            max_items=MAX_LINES,
-            description="The products to order",
-        ),
+        "user_id": USER_ID,
+        "items": items_field(required=False),
+        "gift_cards": GIFT_CARDS,
+        "discounts": PRICING["discounts"],
     },
+    example=BASKET_EXAMPLE,
 )
 ORDER_CHANGE = Input("OrderChange", fields_on_change(OrderRow), min_fields=1)
-PAYMENT = Input(
-    "Payment",
+PAYMENT = Input("Payment", {**TENDER.model, "till": TILL}, example={"method": "CARD"})
+CORRECTION = Input(
+    "PaymentCorrection",
     {
-        "method": given_field(OrderRow.column("payment_method"), required=False, minLength=1, maxLength=64),
-        "reference": given_field(OrderRow.column("payment_reference"), required=False, minLength=1, maxLength=200),
+        "method": given_field(OrderRow.column("payment_method"), minLength=1, maxLength=64),
+        "entry": WholeField(description="The `number` of the payment, if the order has several", example=1),
     },
 )
 HAND_OVER = Input(
@@ -200,7 +143,7 @@ class Orders(StoreResource):
             {201: Answer("The confirmed order", ORDER, located=True)},
             body=ORDER_NEW,
             needs=CLERK,
-            refuses=(ReferenceInvalid, StockShort, OrderGivenUp),
+            refuses=(ReferenceInvalid, StockShort, TotalChanged, OrderGivenUp),
             writes=True,
             keyed=True,
         ),
@@ -209,13 +152,11 @@ class Orders(StoreResource):
         """Place an order: every product is reserved, or none is.
 
         Without `user_id` it is a sale without a customer. Items without a `unit_price` get the present prices; only a
-        role with `batch_prices` may choose another one, such as a discount. If there is not enough stock, the answer
+        role with `batch_prices` may choose another one, or give discounts. If there is not enough stock, the answer
         names each short line.
         """
-        user_id, items = body.pop("user_id", None), [Item(**item) for item in body.pop("items")]
-        if any(item.price is not None for item in items):
-            require_price_change()
-        order = placing.place(user_id, items, store().settings.store_currency, key, **body)
+        details = vars(read_basket(body))
+        order = placing.place(details.pop("user_id"), details.pop("items"), key=key, **details)
         return answer(ORDER, order, status=201, location=f"/orders/{order.head.order_id}")
 
     @operation(
@@ -236,6 +177,28 @@ class Orders(StoreResource):
         day, sort = query.pop("day"), query.pop("sort")
         placed = bounds_of_day(day, store().settings.timezone) if day else None
         return answer(ORDER_PAGE, lifecycle.find_page(placed=placed, oldest_first=sort == OLDEST, **query))
+
+
+@ns.route("/quote")
+class Quote(StoreResource):
+    """The price of a basket."""
+
+    @operation(
+        ns,
+        Contract(
+            "quote_order",
+            {200: Answer("What an order or a sale of this basket would cost now", QUOTE)},
+            body=QUOTE_NEW,
+            needs=CLERK,
+            refuses=(ReferenceInvalid, GiftCardNotFound),
+        ),
+    )
+    def post(self, body: dict[str, Any]) -> Response:
+        """Price a basket, with its discounts and taxes.
+
+        This writes nothing and does not check the stock. Send the `total` as `expected_total` with the order or sale.
+        """
+        return answer(QUOTE, baskets.quote(read_basket(body)))
 
 
 @ns.route("/<order_id>")
@@ -268,7 +231,7 @@ class OneOrder(StoreResource):
     def patch(self, order_id: UUID, body: dict[str, Any], version: int | None) -> Response:
         """Change the note or the pick-up time of an order that is not handed over yet.
 
-        Fields that are left out do not change; null clears one.
+        Fields that are left out do not change; null clears one. The note can be cleared in any status.
         """
         return answer(ORDER, lifecycle.change(order_id, body, version))
 
@@ -284,7 +247,7 @@ class OneOrder(StoreResource):
         ),
     )
     def delete(self, order_id: UUID, version: int | None) -> Response:
-        """Cancel an order, and release its stock.
+        """Cancel an order, release its stock, and refund its payments the way they were made.
 
         An order that is already cancelled is returned as it is. A fulfilled order can't be cancelled.
         """
@@ -312,7 +275,7 @@ class Repetition(StoreResource):
 
         It gets the present prices, and neither the note nor the pick-up time.
         """
-        order = placing.repeat(order_id, store().settings.store_currency, key)
+        order = placing.repeat(order_id, store().settings.store_currency, key, store().settings.timezone)
         return answer(ORDER, order, status=201, location=f"/orders/{order.head.order_id}")
 
 
@@ -325,23 +288,47 @@ class Payment(StoreResource):
         ns,
         Contract(
             "pay_order",
-            {200: Answer("The paid order", ORDER)},
+            {200: Answer("The order, PAID unless something is still due", ORDER)},
             body=PAYMENT,
             body_is_optional=True,
             if_match=True,
             needs=CLERK,
-            refuses=_STEP_REFUSES,
+            refuses=(*_STEP_REFUSES, *CARD_ERRORS),
             writes=True,
             keyed=True,
         ),
     )
     def post(self, order_id: UUID, body: dict[str, Any], version: int | None, key: IdempotencyKey | None) -> Response:
-        """Record the payment of an order.
+        """Record a payment of an order.
 
-        The store does not contact any bank. The body is optional.
+        The store does not contact any bank. The body is optional. Without `amount` it pays what is due, as far as the
+        tendered cash or the balance of the card goes. Send partial payments with an `Idempotency-Key`.
         """
-        method, reference = body.get("payment_method"), body.get("payment_reference")
-        return answer(ORDER, lifecycle.pay(order_id, method, reference, version, key))
+        if body.keys() <= {"payment_method", "payment_reference"}:  # any method is only a name, as it always was
+            method, reference = body.get("payment_method"), body.get("payment_reference")
+            return answer(ORDER, lifecycle.pay(order_id, method, reference, version, key))
+        tender = vars(read_tender(body))
+        return answer(ORDER, lifecycle.pay(order_id, version=version, key=key, till=body.get("till"), **tender))
+
+    @operation(
+        ns,
+        Contract(
+            "correct_payment",
+            {200: Answer("The order with the correction", ORDER)},
+            body=CORRECTION,
+            if_match=True,
+            needs=MANAGER,
+            refuses=_STEP_REFUSES,
+            writes=True,
+        ),
+    )
+    def patch(self, order_id: UUID, body: dict[str, Any], version: int | None) -> Response:
+        """Correct the method of a payment.
+
+        The payment's entry stays. Two new entries move its amount to the right method, in today's takings.
+        """
+        require_plain_method(body["payment_method"], "method", "a correction can't debit a card")
+        return answer(ORDER, corrections.correct_method(order_id, body["payment_method"], body.get("entry"), version))
 
 
 @ns.route("/<order_id>/fulfilment")

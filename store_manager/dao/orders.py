@@ -2,21 +2,23 @@
 
 from __future__ import annotations
 
-from decimal import Decimal
 from itertools import groupby, zip_longest
+from operator import attrgetter
 from typing import TYPE_CHECKING, Any
 
 from store_manager.dao import chunks, conditional
 from store_manager.dao.versioned import VersionedRows
 from store_manager.database.queries import param, prepare
-from store_manager.models.orders import Order, OrderRow
+from store_manager.models.orders import CONFIRMED, FULFILLED, PAID, PENDING, Order, OrderRow
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Sequence
     from datetime import datetime
     from uuid import UUID
 
+    from store_manager.database.queries import BatchPart
     from store_manager.models.handovers import Handover
+    from store_manager.models.order_money import Entry, Terms
 
 MAX_KEYS = 20
 """How many orders one statement reads."""
@@ -24,16 +26,26 @@ MAX_KEYS = 20
 LINE_COLUMNS = tuple(name for name, column in OrderRow._columns.items() if not column.static)  # noqa: SLF001 - no public way
 """The columns of a single line; the others are static and belong to the whole order."""
 
-ROWS = VersionedRows(OrderRow, unlisted=("change_id", "request_digest", "short_lines", "step_keys"))
+line_values = attrgetter(*LINE_COLUMNS)
+
+ROWS = VersionedRows(OrderRow, unlisted=("change_id", "request_digest", "short_lines", "step_keys", "card_debits"))
 
 _INSERT_LINE = prepare(OrderRow.objects.insert(*LINE_COLUMNS))
 _CHANGE_STATUS = ROWS.prepare_change(
-    *("status", "updated_at", "payment_method", "payment_reference", "short_lines", "settled"),
+    *("status", "updated_at", "short_lines", "settled"),
     maps=("reached", "reached_by", "step_keys"),
 )
 _FENCE = ROWS.prepare_change()
-_ADD_TRANSFER = ROWS.prepare_change("updated_at", "settled", maps=("transfers",))
-_CHANGE_LINES = ROWS.prepare_change("order_total", "updated_at", "settled")
+_CHANGE_MONEY = ROWS.prepare_change(
+    "status", "order_total", "terms", "payment_method", "payment_reference", "updated_at", "settled"
+)
+_PUT = {
+    name: prepare(
+        OrderRow.objects.filter(order_id=param()).update(**{f"{name}__update": {param("key"): param("value")}})
+    )
+    for name in ("reached", "reached_by", "step_keys", "transfers", "entries", "card_debits")
+}
+"""For each map, the write of one item. It is only sent in a batch with a condition on `version`."""
 _SETTLE = prepare(OrderRow.objects.filter(order_id=param()).iff(version=param()).update(settled=True))
 
 
@@ -75,30 +87,56 @@ def change_status(
     at: datetime,
     by: str | None = None,
     settled: bool,
-    method: str | None = None,
-    reference: str | None = None,
+    entries: Sequence[Entry] = (),
     short_lines: str | None = None,
     step_key: str = "",
 ) -> Order | None:
     """Move an order to a status if it still has the version that was read; return the new order, else None.
 
     `at` is naive UTC, `by` the name of the caller. `settled` is false if the status has yet to be applied to the stock.
-    `method` and `reference` of a payment stay once they are set. `short_lines` says why the order was rejected.
+    `entries` are the payment or the refunds that go with it. `short_lines` says why the order was rejected.
     `step_key` identifies the request.
 
     Consistency: LWT on `version`. Safe to send again. Partition: (order_id).
     """
-    head = order.head
-    changed = {
-        "status": status,
-        "updated_at": at,
-        "payment_method": method or head.payment_method,
-        "payment_reference": reference or head.payment_reference,
-        "short_lines": short_lines,
-        "settled": settled,
-    }
-    entries = {"reached": (status, at), "reached_by": (status, by), "step_keys": (status, step_key)}
-    return _with_head(order, ROWS.apply(_CHANGE_STATUS, head, changed, entries=entries))
+    changed = {"status": status, "updated_at": at, "short_lines": short_lines, "settled": settled}
+    if entries:
+        return _advance(order, changed, _reach([status], at, by) | {"step_keys": {status: step_key}}, entries)
+    items = {"reached": (status, at), "reached_by": (status, by), "step_keys": (status, step_key)}
+    return _with_head(order, ROWS.apply(_CHANGE_STATUS, order.head, changed, entries=items))
+
+
+def complete_sale(order: Order, payments: Sequence[Entry], terms: Terms, *, at: datetime) -> Order | None:
+    """Make a PENDING sale paid and FULFILLED; return the new, unsettled order, or None if the order has changed.
+
+    Consistency: LWT, one batch on `version`. Safe to send again. Partition: (order_id).
+    """
+    reached = _reach([CONFIRMED, PAID, FULFILLED], order.head.created_at, order.name_for(PENDING))
+    return _advance(order, {"status": FULFILLED, "terms": terms.encode(), "updated_at": at}, reached, payments)
+
+
+def add_entries(order: Order, entries: Sequence[Entry], **values: Any) -> Order | None:
+    """Add entries that leave the status as it is; return the new, unsettled order, or None if the order has changed.
+
+    Consistency: LWT, one batch on `version`. Safe to send again. Partition: (order_id).
+    """
+    return _advance(order, {"updated_at": entries[0].at, **values}, {}, entries)
+
+
+def note_debit(order: Order, payment: Entry) -> Order | None:
+    """Note that a card is about to be debited; return the new, unsettled order, or None if the order has changed.
+
+    Consistency: LWT, one batch on `version`. Safe to send again. Partition: (order_id).
+    """
+    return _advance(order, {"updated_at": payment.at}, {"card_debits": {payment.operation: payment.card_id}})
+
+
+def change_terms(order: Order, terms: Terms) -> Order | None:
+    """Store other terms with the same prices; return the new, unsettled order, or None if the order has changed.
+
+    Consistency: LWT on `version`. Safe to send again. Partition: (order_id).
+    """
+    return _advance(order, {"terms": terms.encode()}, {})
 
 
 def change(order: Order, values: dict[str, Any]) -> Order | None:
@@ -121,31 +159,70 @@ def fence(order: Order) -> bool:
     return ROWS.apply(_FENCE, order.head, {}) is not None
 
 
-def add_transfer(order: Order, transfer: Handover) -> Order | None:
+def add_transfer(
+    order: Order, transfer: Handover, refunds: Sequence[Entry] = (), *, fulfils: bool = False
+) -> Order | None:
     """Note a transfer that makes the next version of an order, if the order still has the version that was read.
 
-    Returns the new order, else None. It is not settled: the stock has yet to follow.
+    Returns the new order, else None. It is not settled: the stock has yet to follow. With `fulfils` the transfer
+    leaves nothing to hand over.
 
     Consistency: LWT on `version`. Safe to send again. Partition: (order_id).
     """
-    changed = {"updated_at": transfer.at, "settled": False}
-    entries = {"transfers": (transfer.number, transfer.encode())}
-    return _with_head(order, ROWS.apply(_ADD_TRANSFER, order.head, changed, entries=entries))
+    changed = {"updated_at": transfer.at, "status": FULFILLED if fulfils else order.head.status}
+    added = _reach([FULFILLED] if fulfils else [], transfer.at, transfer.by)
+    return _advance(order, changed, added | {"transfers": {transfer.number: transfer.encode()}}, refunds)
 
 
 def change_lines(order: Order, lines: Sequence[OrderRow], *, at: datetime) -> Order | None:
     """Give an order these lines if it still has the version that was read; return the new order, else None.
 
-    There are at least as many as before. `at` is naive UTC. The new order is not settled.
+    There are at least as many as before, and the first has the new total and terms. `at` is naive UTC. The new order is
+    not settled.
 
     Consistency: LWT, one batch on `version`. Safe to send again. Partition: (order_id).
     """
-    changed = {"order_total": sum((line.total for line in lines), Decimal(0)), "updated_at": at, "settled": False}
-    others = [_INSERT_LINE.part(line) for line, before in zip_longest(lines, order.lines) if line is not before]
-    head = ROWS.apply(_CHANGE_LINES, order.head, changed, others=others)
-    if head is None:
-        return None
-    return Order((head.replace(**{name: getattr(lines[0], name) for name in LINE_COLUMNS}), *lines[1:]))
+    others = [
+        _INSERT_LINE.part(line, pricing=line.pricing)  # named, so that a null is written too
+        for line, before in zip_longest(lines, order.lines)
+        if before is None or line_values(line) != line_values(before)
+    ]
+    first = order.head.replace(**{name: getattr(lines[0], name) for name in LINE_COLUMNS})
+    changed = {"order_total": lines[0].order_total, "terms": lines[0].terms, "updated_at": at}
+    return _advance(Order((first, *lines[1:])), changed, {}, others=others)
+
+
+def _reach(statuses: Sequence[str], at: datetime, by: str | None) -> dict[str, dict[Any, Any]]:
+    return {"reached": dict.fromkeys(statuses, at), "reached_by": dict.fromkeys(statuses, by) if by else {}}
+
+
+def _advance(
+    order: Order,
+    changed: dict[str, Any],
+    added: dict[str, dict[Any, Any]],
+    entries: Sequence[Entry] = (),
+    *,
+    others: Sequence[BatchPart] = (),
+) -> Order | None:
+    """Write the next, unsettled version with these columns, these additional items of maps, and these entries.
+
+    Entries are stored only once the other columns no longer imply them. So an order that uses no till, card or partial
+    payment keeps the form that earlier releases read and write.
+    """
+    head = order.head
+    if entries and entries[-1].completes:
+        changed = changed | {"payment_method": entries[-1].method, "payment_reference": entries[-1].reference}
+    after = order.replace(**changed, **{name: getattr(head, name) | items for name, items in added.items()})
+    unstored = tuple(entries) if head.entries else (*order.entries, *entries)
+    if head.entries or unstored != after.entries:
+        added = added | {"entries": {entry.number: entry.encode() for entry in unstored}}
+        after = after.replace(entries=head.entries | added["entries"])
+    puts = [
+        _PUT[name].part(order_id=head.order_id, key=key, value=value)
+        for name, items in added.items()
+        for key, value in items.items()
+    ]
+    return _with_head(order, ROWS.apply(_CHANGE_MONEY, after.head, {"settled": False}, others=[*puts, *others]))
 
 
 def settle(order: Order) -> bool:

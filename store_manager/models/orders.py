@@ -34,6 +34,9 @@ REJECTED, CANCELLED = "REJECTED", "CANCELLED"
 VOID = "VOID"
 """Takes the place of an order that must never be written; callers don't see it."""
 
+FLAGGED = "FLAGGED"
+"""Not a status, but listed like one: the offline sales whose flags no manager has cleared."""
+
 INTENT_TTL_S = 30 * 24 * 3600
 """How long recovery may be off. Later, only an audit finds what a crash left unfinished."""
 
@@ -114,7 +117,7 @@ class OrderRow(StoreModel):
     settled = hidden(columns.Boolean(static=True))
     request_digest = hidden(columns.Text(static=True))
     short_lines = hidden(columns.Text(static=True))
-    """The lines of a rejected order that were short, as JSON, to answer a repeated call."""
+    """The lines of a rejected order that were short, as JSON, to answer a repeated call. `[]`: a card was short."""
     step_keys = hidden(columns.Map(columns.Text(), columns.Text(), static=True))
     """For each status, the idempotency key and digest of the request that set it."""
     transfers = hidden(columns.Map(columns.SmallInt(), columns.Text(), static=True))
@@ -176,6 +179,10 @@ class Order:
     def head(self) -> Any:
         """The row from which to read the static columns, which are the same in every row."""
         return self.lines[0]
+
+    def replace(self, **values: Any) -> Order:
+        """Return a copy with these values in its static columns. Nothing is written."""
+        return Order((self.head.replace(**values), *self.lines[1:]))
 
     @property
     def was_refused(self) -> bool:

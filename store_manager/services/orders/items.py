@@ -11,51 +11,77 @@ reserved at least these.
 
 from __future__ import annotations
 
-import copy
 import time
-from datetime import timedelta
+from collections import Counter
+from dataclasses import replace
+from datetime import UTC
 from functools import partial
 from typing import TYPE_CHECKING
 
-from store_manager.dao import conditional, products
+from store_manager.dao import conditional, products, users
 from store_manager.dao import orders as order_rows
-from store_manager.errors import Contended, FieldError, OrderStateConflict, ReferenceInvalid, StockShort
+from store_manager.errors import (
+    Contended,
+    FieldError,
+    OperationNotAllowed,
+    OrderStateConflict,
+    ReferenceInvalid,
+    StockShort,
+)
+from store_manager.models.order_money import read_pricing
 from store_manager.models.orders import CONFIRMED, MAX_ROWS, Order, OrderRow
-from store_manager.money import line_total
+from store_manager.money import ZERO
 from store_manager.services.access import callers
 from store_manager.services.catalogue.products import is_on_sale
 from store_manager.services.common import clocks, outcomes, parallel
 from store_manager.services.common.versions import check_version
 from store_manager.services.indexes import changes, sales_sums
-from store_manager.services.orders import lifecycle
+from store_manager.services.orders import baskets, lifecycle
+from store_manager.services.orders.baskets import Item
 from store_manager.services.orders.intents import CHANGING, Intent
+from store_manager.services.orders.lifecycle import POLITENESS
 from store_manager.services.stock import reservations
 
 if TYPE_CHECKING:
+    from collections.abc import Sequence
+    from datetime import tzinfo
+    from decimal import Decimal
     from uuid import UUID
 
+    from store_manager.models.order_money import Discount, Terms
     from store_manager.models.products import Product
-    from store_manager.services.orders.placing import Item
-
-POLITENESS = timedelta(seconds=1)
-"""How long one change of an order's items leaves another one alone. It only spares both a repetition."""
 
 
-def change(order_id: UUID, items: list[Item], version: int | None = None) -> Order:
-    """Give a confirmed order exactly these items, and return it. Additional units have the present prices.
+def change(
+    order_id: UUID,
+    items: list[Item],
+    version: int | None = None,
+    *,
+    discounts: Sequence[Discount] | None = None,
+    expected_total: Decimal | None = None,
+    may_discount: bool = True,
+    timezone: tzinfo = UTC,
+) -> Order:
+    """Give a confirmed order exactly these items, and return it. Additional units without a price get the present one.
 
-    Raises `OrderNotFound`, `OrderStateConflict`, `ReferenceInvalid`, `VersionStale`, and `StockShort` with each short
-    item: then nothing was changed.
+    `discounts` replace those of the order; their `line` is an index of `items`. The order keeps its tax rates.
+    Raises `OrderNotFound`, `OrderStateConflict`, `ReferenceInvalid`, `VersionStale`, `TotalChanged`, `StockShort` with
+    each short item, and without `may_discount` `OperationNotAllowed` if the discount would grow.
     """
     for pause_s in conditional.attempts():
         order = lifecycle.get(order_id, serial=True)
         check_version(order.head.version, version)
         _require_confirmed(order)
         if order.head.settled:
-            lines = _plan_lines(order, items)
-            if lines == list(order.lines):
+            planned = _plan(order, items, discounts, timezone)
+            baskets.check_total(planned, expected_total)
+            if planned.discount > order.discount and not may_discount:
+                raise OperationNotAllowed(
+                    "This change would increase the order's discount, which your role may not do."
+                )
+            if _content_of(planned) == _content_of(order):
                 return order
-            changed = _change_lines(order, lines, items)
+            changed = _change_lines(order, list(planned.lines), items)
             if changed is not None:
                 return changed
         elif clocks.now() - order.head.updated_at > POLITENESS:
@@ -67,7 +93,7 @@ def change(order_id: UUID, items: list[Item], version: int | None = None) -> Ord
 def _change_lines(order: Order, lines: list[OrderRow], items: list[Item]) -> Order | None:
     """Change the lines and what is reserved for them; return the new order, None if another call has changed it."""
     head, made_by, at = order.head, callers.caller_name(), clocks.now()
-    before, after = order.demand, Order(tuple(lines)).demand
+    before, after = order.stock_demand, Order(tuple(lines)).stock_demand
     more = {product_id: quantity for product_id, quantity in after.items() if quantity > before.get(product_id, 0)}
     fewer = {product_id: after[product_id] for product_id, quantity in before.items() if after[product_id] < quantity}
     # 1. Write the intent, so that recovery finds the order.
@@ -77,7 +103,7 @@ def _change_lines(order: Order, lines: list[OrderRow], items: list[Item]) -> Ord
         if more:
             # 2. Begin the change: the order is not settled from now on. New lines have no units yet, but tell which
             # products may be reserved.
-            new_lines = [_with_quantity(line, 0) for line in lines[len(order.lines) :]]
+            new_lines = [_without_units(line) for line in lines[len(order.lines) :]]
             begun = order_rows.change_lines(order, [*order.lines, *new_lines], at=at)
             if begun is None:
                 parallel.run_in_background(intent.withdraw)
@@ -107,64 +133,114 @@ def _require_confirmed(order: Order) -> None:
         present = order.head.status
         message = f"The order is {present}; its items can only be changed while it is {CONFIRMED}."
         raise OrderStateConflict(message, order_status=present)
+    if order.paid:
+        raise OrderStateConflict("The order is partly paid, so its items can't be changed.", order_status=CONFIRMED)
 
 
-def _plan_lines(order: Order, items: list[Item]) -> list[OrderRow]:
-    """Return all lines of the order with the wanted units; those that don't change are the same objects.
+def _content_of(order: Order) -> tuple[object, ...]:
+    return order.terms, *map(order_rows.line_values, order.lines)
 
-    Raises `ReferenceInvalid` for products that are not on sale, unless the order keeps them or has fewer.
+
+def _plan(order: Order, items: list[Item], discounts: Sequence[Discount] | None, timezone: tzinfo) -> Order:
+    """Return the order with the wanted units and discounts, priced again."""
+    head, terms = order.head, order.terms
+    lines, additions = _keep_units(order, items)
+    if additions:
+        found = _find_products(order, items, additions)
+        customer = users.find(head.user_id) if head.user_id and not terms.rates else None
+        rates, present = baskets.find_terms(found.values(), customer, head.created_at, timezone)
+        terms = _merge_terms(terms, present)
+        for item in additions:
+            key = item.product_id
+            _add(lines, baskets.build_line(head.order_id, len(lines), found[key], item, rates[key]))
+    if len(lines) > MAX_ROWS:
+        message = "The items of this order were changed too often. Cancel it, and place another one."
+        raise OrderStateConflict(message, order_status=head.status)
+    if discounts is None:
+        kept = tuple(one for one in order.terms.discounts if one.line is None or lines[one.line].quantity)
+        return baskets.price(lines, replace(terms, discounts=kept), head.currency)
+    given = tuple(_on_line(one, number, items, lines) for number, one in enumerate(discounts))
+    planned = baskets.price(lines, replace(terms, discounts=given), head.currency)
+    baskets.check_discounts(planned)
+    return planned
+
+
+def _keep_units(order: Order, items: list[Item]) -> tuple[list[OrderRow], list[Item]]:
+    """Return the lines with those of their units that the items want, and the units that have to be added.
+
+    Items with a price choose first. The others keep the units of the first lines, whatever their price.
     """
-    wanted: dict[UUID, int] = {}
-    for item in items:
-        wanted[item.product_id] = wanted.get(item.product_id, 0) + item.quantity
-    present = order.demand
-    found = products.find_many(key for key, quantity in wanted.items() if quantity > present.get(key, 0))
-    lines = list(order.lines)
-    for product_id, quantity in present.items():
-        _take_off(lines, product_id, quantity - wanted.get(product_id, 0))
-    invalid = []
-    for product_id, quantity in wanted.items():
-        more, product = quantity - present.get(product_id, 0), found.get(product_id)
-        if more > 0 and product is not None and is_on_sale(product):
-            _add(lines, product, more)
-        elif more > 0:
-            number = [item.product_id for item in items].index(product_id)
-            message = f"no such product, or it is retired: {product_id}"
+    kept, additions = [0] * len(order.lines), []
+    by_product: dict[UUID, list[OrderRow]] = {}
+    for line in order.lines:
+        by_product.setdefault(line.product_id, []).append(line)
+    for number, item in sorted(enumerate(items), key=lambda pair: pair[1].price is None):
+        missing = item.quantity
+        for line in by_product.get(item.product_id, ()):
+            if item.price in (None, line.unit_price):
+                units = min(missing, line.quantity - kept[line.line])
+                kept[line.line] += units
+                missing -= units
+        if missing:
+            additions.append((number, replace(item, quantity=missing)))
+    return [line.replace(quantity=kept[line.line]) for line in order.lines], [item for _, item in sorted(additions)]
+
+
+def _find_products(order: Order, items: list[Item], additions: list[Item]) -> dict[UUID, Product]:
+    """Return the products to add. Raises `ReferenceInvalid` if the order would get more of one that is not on sale."""
+    found = products.find_many(item.product_id for item in additions)
+    spare, invalid = Counter(order.demand), []
+    for number, item in enumerate(items):
+        spare[item.product_id] -= item.quantity
+        if spare[item.product_id] < 0 and not is_on_sale(found.get(item.product_id)):
+            message = f"no such product, or it is retired: {item.product_id}"
             invalid.append(FieldError(f"items[{number}].product_id", message))
     if invalid:
         raise ReferenceInvalid("The order names products that don't exist.", invalid)
-    if len(lines) > MAX_ROWS:
-        message = "The items of this order were changed too often. Cancel it, and place another one."
-        raise OrderStateConflict(message, order_status=order.head.status)
-    return lines
+    return found
 
 
-def _take_off(lines: list[OrderRow], product_id: UUID, quantity: int) -> None:
-    """Take this many units of a product off the lines, the last ones first; nothing if there are to be more."""
-    for number, line in reversed(list(enumerate(lines))):
-        if line.product_id == product_id and quantity > 0 and line.quantity:
-            units = min(quantity, line.quantity)
-            lines[number] = _with_quantity(line, line.quantity - units)
-            quantity -= units
+def _merge_terms(terms: Terms, present: Terms) -> Terms:
+    """Return the terms for an order that gets more lines: its own, with the rates of the taxes that are new to it."""
+    if present.rates.keys() <= terms.rates.keys():
+        return terms
+    if not terms.rates:
+        return present
+    return replace(terms, rates=present.rates | terms.rates, shop_version=present.shop_version)
 
 
-def _add(lines: list[OrderRow], product: Product, quantity: int) -> None:
-    """Add units at the present price: to a line that has this price or no units, else as a new line."""
-    of_product = [line for line in lines if line.product_id == product.product_id]
-    fitting = [line for line in of_product if line.unit_price == product.price or not line.quantity]
+def _add(lines: list[OrderRow], new: OrderRow) -> None:
+    """Add the units of a new line to a line with the same product and price, or to an empty one, or as they are."""
+    of_product = [line for line in lines if line.product_id == new.product_id]
+    if same := next((line for line in of_product if line.quantity and line.unit_price == new.unit_price), None):
+        lines[same.line] = same.replace(sku=new.sku, name=new.name, quantity=same.quantity + new.quantity)
+    elif empty := next((line for line in of_product if not line.quantity), None):
+        lines[empty.line] = new.replace(line=empty.line)
+    else:
+        lines.append(new)
+
+
+def _on_line(discount: Discount, number: int, items: list[Item], lines: list[OrderRow]) -> Discount:
+    """Return a discount that names the line of its item in the order."""
+    if discount.line is None:
+        return discount
+    item = items[discount.line]
+    fitting = [
+        line
+        for line in lines
+        if (line.product_id, line.quantity) == (item.product_id, item.quantity)
+        and item.price in (None, line.unit_price)
+    ]
     if not fitting:
-        line = OrderRow(order_id=lines[0].order_id, line=len(lines), product_id=product.product_id, quantity=0)
-        lines.append(line)
-        fitting.append(line)
-    line = copy.copy(fitting[0])
-    line.sku, line.name, line.unit_price = product.sku, product.name, product.price
-    lines[line.line] = _with_quantity(line, line.quantity + quantity)
+        message = "must name an item whose units make one line; list the product once for each `unit_price`"
+        raise baskets.field_error(f"discounts[{number}].line", message)
+    twins_before = items[: discount.line].count(item)
+    return replace(discount, line=fitting[min(twins_before, len(fitting) - 1)].line)
 
 
-def _with_quantity(line: OrderRow, quantity: int) -> OrderRow:
-    changed = copy.copy(line)
-    changed.quantity, changed.total = quantity, line_total(line.unit_price, quantity)
-    return changed
+def _without_units(line: OrderRow) -> OrderRow:
+    pricing = replace(read_pricing(line.pricing), discount=ZERO, taxes={}, payable=None)
+    return line.replace(quantity=0, total=0 * line.total, pricing=pricing.encode())
 
 
 def _stock_short_error(short: list[reservations.ShortProduct], items: list[Item], held: dict[UUID, int]) -> StockShort:

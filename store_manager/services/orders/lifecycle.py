@@ -1,25 +1,36 @@
 """Orders after they were placed: read, change, pay, fulfil, cancel.
 
 A conditional write of the new status decides. Then the order is *settled*: the status is applied to the stock of its
-products, each reservation exactly once. Settling is idempotent, so any process can finish it after a crash. Each call
-settles an order before it changes it, so that only the last change can be missing in the stock.
+products, and its payments and refunds to the gift cards, the till and the journal, each exactly once. Settling is
+idempotent, so any process can finish it after a crash. Each call settles an order before it changes it, so that only
+the last change can be missing anywhere.
 """
 
 from __future__ import annotations
 
-from dataclasses import dataclass
-from datetime import datetime
+import time
+from contextlib import contextmanager
+from dataclasses import dataclass, replace
+from datetime import datetime, timedelta
 from functools import partial
 from typing import TYPE_CHECKING, Any
 
 from store_manager.dao import conditional, listings, order_numbers, orders
 from store_manager.dao import recovery as checkpoints
 from store_manager.dao.listings import MAX_USERS
-from store_manager.errors import Contended, FieldError, OrderNotFound, OrderStateConflict, RequestInvalid
-from store_manager.models.handovers import HANDED_OVER
+from store_manager.errors import (
+    Contended,
+    FieldError,
+    InsufficientBalance,
+    OrderNotFound,
+    OrderStateConflict,
+    RequestInvalid,
+)
+from store_manager.models.handovers import GIVEN_UP, HANDED_OVER, Handover
 from store_manager.models.orders import (
     CANCELLED,
     CONFIRMED,
+    FLAGGED,
     FULFILLED,
     OPEN_STATUSES,
     PAID,
@@ -29,7 +40,6 @@ from store_manager.models.orders import (
     TRANSITIONS,
     VOID,
     Order,
-    OrderRow,
 )
 from store_manager.services.access import callers
 from store_manager.services.common import clocks, outcomes, parallel
@@ -37,16 +47,28 @@ from store_manager.services.common.pages import Page, read_page
 from store_manager.services.common.versions import check_version
 from store_manager.services.indexes import changes, order_listings, sales_sums
 from store_manager.services.indexes.search import find_users
-from store_manager.services.orders.intents import ADVANCING, Intent
+from store_manager.services.orders import entries
+from store_manager.services.orders.baskets import FIRST_VERSION
+from store_manager.services.orders.entries import Tender
+from store_manager.services.orders.intents import ADVANCING, CHANGING, Intent
 from store_manager.services.orders.numbers import read_id, read_number
 from store_manager.services.stock import reservations
 
 if TYPE_CHECKING:
-    from collections.abc import Iterable
+    from collections.abc import Callable, Iterable, Iterator, Sequence
     from uuid import UUID
 
     from store_manager.dao.listings import ListingTable
+    from store_manager.database.queries import BatchPart
+    from store_manager.models.order_money import Entry
+    from store_manager.models.tills import Posting
     from store_manager.services.common.idempotency_keys import IdempotencyKey
+
+POLITENESS = timedelta(seconds=1)
+"""How long a change of a confirmed order waits for another one that is under way. It only spares both a repetition."""
+
+MAX_CARD_DEBITS = 100
+"""How many debits of cards an order can attempt, including those that failed."""
 
 
 def get(order_id: UUID, *, serial: bool = False) -> Order:
@@ -58,14 +80,15 @@ def get(order_id: UUID, *, serial: bool = False) -> Order:
 
 
 def change(order_id: UUID, values: dict[str, Any], version: int | None = None) -> Order:
-    """Change the note or the pick-up time of an open order.
+    """Change the note or the pick-up time of an open order. A note may hold personal data, so it can always be cleared.
 
     Raises `OrderNotFound`, `OrderStateConflict`, `VersionStale`.
     """
     for _ in conditional.attempts():
         order = get(order_id, serial=True)
         check_version(order.head.version, version)
-        if order.head.status not in OPEN_STATUSES:
+        clears_note = values == {"note": None} and order.head.status != PENDING
+        if order.head.status not in OPEN_STATUSES and not clears_note:
             present = order.head.status
             message = f"The order is {present}; it can only be changed while it is {' or '.join(OPEN_STATUSES)}."
             raise OrderStateConflict(message, order_status=present)
@@ -78,18 +101,97 @@ def change(order_id: UUID, values: dict[str, Any], version: int | None = None) -
     raise Contended("Other requests keep changing this order; nothing was changed.")
 
 
+def advance(
+    order_id: UUID, version: int | None, key: IdempotencyKey | None, step: Callable[[Order], Order | None]
+) -> Order:
+    """Apply a step to the settled order, once for each key, and return the order.
+
+    The step returns None if another call has changed the order first. It is then tried on the new version.
+    Raises `OrderNotFound`, `OrderStateConflict`, `VersionStale`, `KeyReused`, and what the step raises.
+    """
+    for pause_s in conditional.attempts():
+        order = get(order_id, serial=True)
+        head = order.head
+        made = [
+            *head.step_keys.values(),
+            *(one.step_key for one in order.transfers),
+            *(one.step_key for one in order.entries),
+        ]
+        if any(is_repeated(key, step_key) for step_key in made):
+            return finish(order)
+        check_version(head.version, version)
+        if head.status == PENDING:
+            raise OrderStateConflict("The order is PENDING; it is still being placed.", order_status=PENDING)
+        if head.settled:
+            if changed := step(order):
+                return changed
+        elif head.status != CONFIRMED or not head.card_debits or clocks.now() - head.updated_at > POLITENESS:
+            finish(order)
+            continue
+        time.sleep(pause_s)
+    raise Contended("Other requests keep changing this order; nothing was changed.")
+
+
+@contextmanager
+def changing(order: Order, at: datetime, others: Iterable[BatchPart] = ()) -> Iterator[None]:
+    """Surround writes that leave an order unsettled: if the block does not end normally, recovery settles the order."""
+    intent = Intent(CHANGING, order.head.order_id, at)
+    intent.write(others=others)
+    with outcomes.unknown_at(f"/orders/{order.head.order_id}"):
+        yield
+    parallel.run_in_background(intent.withdraw)
+
+
 def pay(
     order_id: UUID,
     method: str | None,
     reference: str | None,
     version: int | None = None,
     key: IdempotencyKey | None = None,
+    *,
+    till: str | None = None,
+    **details: Any,
 ) -> Order:
-    """Record the payment of a confirmed order.
+    """Record a payment of a confirmed order, which is PAID once nothing is due. `details` are fields of a `Tender`.
 
-    Raises `OrderNotFound`, `OrderStateConflict`, `VersionStale`; with an idempotency key also `KeyReused`.
+    Raises as `advance` and `entries.plan_payment`.
     """
-    return _change_status(_Transition(order_id, PAID, version, key, method, reference))
+    tender = Tender(method, reference, **details)
+
+    def step(order: Order) -> Order | None:
+        check_allowed(order, PAID)
+        stamp = entries.make_stamp(clocks.now(), till, step_key_of(key))
+        payment = entries.plan_payment(order, (), tender, stamp)
+        if payment.card_id and len(order.head.card_debits) >= MAX_CARD_DEBITS:
+            raise OrderStateConflict("Cards were tried too often; pay in another way.", order_status=CONFIRMED)
+        with changing(order, stamp.at, changes.additions_of_order(order_id, stamp.at, stamp.by)):
+            ready = _debit_card(order, payment) if payment.card_id else order
+            return ready and _add_payment(ready, replace(payment, version=ready.head.version + 1))
+
+    return advance(order_id, version, key, step)
+
+
+def _debit_card(order: Order, payment: Entry) -> Order | None:
+    """Note the attempt in the order, then debit the card. Settling undoes the debit unless a payment follows."""
+    noted = orders.note_debit(order, payment)
+    if noted is not None:
+        try:
+            entries.debit(noted, payment)
+        except InsufficientBalance:  # the next attempt reads the balance again, and refuses if it is too low
+            finish(noted)
+            return None
+    return noted
+
+
+def _add_payment(order: Order, payment: Entry) -> Order | None:
+    if not payment.completes:
+        changed = orders.add_entries(order, [payment])
+        return changed and finish(changed)
+    order_listings.add_to_status(order, PAID)
+    changed = orders.change_status(
+        order, PAID, at=payment.at, by=payment.by, settled=False, entries=[payment], step_key=payment.step_key
+    )
+    return changed and finish(changed)
 
 
 def fulfil(order_id: UUID, version: int | None = None, key: IdempotencyKey | None = None) -> Order:
@@ -97,24 +199,31 @@ def fulfil(order_id: UUID, version: int | None = None, key: IdempotencyKey | Non
     return _change_status(_Transition(order_id, FULFILLED, version, key))
 
 
-def cancel(order_id: UUID, version: int | None = None) -> Order:
-    """Cancel an order that is not fulfilled, and release its reservations. Raises as `pay`.
+def cancel(
+    order_id: UUID,
+    version: int | None = None,
+    key: IdempotencyKey | None = None,
+    *,
+    ways: Sequence[Tender] = (),
+    till: str | None = None,
+) -> Order:
+    """Cancel an order that is not fulfilled: release its reservations and refund its payments. Raises as `pay`.
 
-    An order that is already cancelled is returned as it is.
+    An order that is already cancelled is returned as it is. `ways` are those of `entries.plan_refunds`.
     """
-    return _change_status(_Transition(order_id, CANCELLED, version))
+    return _change_status(_Transition(order_id, CANCELLED, version, key, ways, till))
 
 
 @dataclass(frozen=True)
 class _Transition:
-    """A request to move an order to a status."""
+    """A request to end an order."""
 
     order_id: UUID
     status: str
     version: int | None
     key: IdempotencyKey | None = None
-    method: str | None = None
-    reference: str | None = None
+    ways: Sequence[Tender] = ()
+    till: str | None = None
 
 
 def _change_status(transition: _Transition) -> Order:
@@ -127,26 +236,21 @@ def _change_status(transition: _Transition) -> Order:
         if not order.head.settled:
             finish(order)
             continue
-        at, made_by = clocks.now(), callers.caller_name()
-        change = changes.additions_of_order(transition.order_id, at, made_by)
-        if transition.status == PAID:  # it does not change the stock, so a crash leaves nothing to finish
-            order_listings.add_to_status(order, PAID, others=change)
-        else:
-            Intent(ADVANCING, transition.order_id, at).write(others=change)
+        stamp = entries.make_stamp(clocks.now(), transition.till, step_key_of(transition.key))
+        refunds = entries.plan_cancellation(order, transition.ways, stamp) if transition.status == CANCELLED else []
+        change = changes.additions_of_order(transition.order_id, stamp.at, stamp.by)
+        Intent(ADVANCING, transition.order_id, stamp.at).write(others=change)
         with outcomes.unknown_at(f"/orders/{transition.order_id}"):
             changed = orders.change_status(
                 order,
                 transition.status,
-                at=at,
-                by=made_by,
-                settled=transition.status == PAID,
-                method=transition.method,
-                reference=transition.reference,
-                step_key=step_key_of(transition.key),
+                at=stamp.at,
+                by=stamp.by,
+                settled=False,
+                entries=refunds,
+                step_key=stamp.step_key,
             )
         if changed is not None:
-            if transition.status == PAID:
-                parallel.run_in_background(partial(order_listings.remove_from_statuses, changed, CONFIRMED))
             return finish(changed)
     raise Contended("Other requests keep changing this order; nothing was changed.")
 
@@ -188,8 +292,8 @@ def check_allowed(order: Order, status: str) -> None:
         allowed = " or ".join(sorted(TRANSITIONS[present]))
         rest = f"it can only become {allowed}" if allowed else "this status is final"
         raise OrderStateConflict(f"The order is {present}; {rest}.", order_status=present)
-    if status == CANCELLED and order.remaining != order.demand:
-        message = "A part of the order was handed over. Hand over the rest, then take back what the customer returns."
+    if status == CANCELLED and any(line.handed_over for line in order.present_lines):
+        message = "A part of the order was handed over. Give up the rest with POST /orders/{order_id}/cancellations."
         raise OrderStateConflict(message, order_status=present)
 
 
@@ -202,51 +306,87 @@ def finish(order: Order) -> Order:
 
 
 def settle(order: Order, product_ids: Iterable[UUID]) -> bool:
-    """Apply the order's status to the stock of these products and to the listings by status. Idempotent.
+    """Apply the order's last change to the stock of these products, to its money and to the listings. Idempotent.
 
-    If its last change was a transfer, apply that instead. Then the order is marked as settled. Returns whether it was,
-    and not changed meanwhile.
+    Then the order is marked as settled. Returns whether it was, and not changed meanwhile.
     """
-    head, made_by = order.head, order.name_for(order.head.status)
-    transfer = order.unsettled_transfer
-    if transfer is not None and transfer.kind == HANDED_OVER:
-        reservations.hand_over(head.order_id, transfer, order.remaining)
-    elif transfer is not None:
-        parallel.run(
-            partial(reservations.return_items, head.order_id, transfer),
-            partial(sales_sums.note_change, head.created_at),
-        )
-    elif order.was_refused:
-        reservations.release(head.order_id, product_ids, made_by)
-    elif head.status == REJECTED:
-        parallel.run(
-            partial(reservations.release, head.order_id, product_ids, made_by),
-            partial(order_listings.add_interrupted, order),
-        )
-    elif head.status == CANCELLED:
-        parallel.run(
-            partial(reservations.release, head.order_id, product_ids, made_by),
-            partial(order_listings.remove_from_statuses, order, *OPEN_STATUSES),
-            partial(order_listings.add_to_status, order, CANCELLED),
-            partial(sales_sums.note_change, head.created_at),
-        )
-    elif head.status == FULFILLED:
-        parallel.run(
-            partial(reservations.fulfil, head.order_id, product_ids, made_by),
-            partial(order_listings.remove_from_statuses, order, *OPEN_STATUSES),
-        )
-    elif head.status == CONFIRMED:
-        # A call was changing the items, and may still be. Once the version has moved on, it can't change the lines any
-        # more. Then the order holds what its lines say, whatever that call still asks for.
+    head, tracked = order.head, order.stock_demand
+    demand = {product_id: tracked[product_id] for product_id in product_ids if product_id in tracked}
+    money = [partial(entries.apply, order)] if order.latest_entries else []
+    if transfer := order.unsettled_transfer:
+        parallel.run(partial(_apply_transfer, order, transfer), *money)
+    elif is_just_sold(order):
+        apply_sale(order)
+    elif head.status == CONFIRMED and not money:
+        # A call was changing the items or debiting a card, and may still be. Once the version has moved on, that call
+        # can't change the order any more. Only then is it safe to undo what the call has done so far.
         if not orders.fence(order):
             return False
-        order = Order((OrderRow(**vars(head) | {"version": head.version + 1}), *order.lines[1:]))
-        demand = {product_id: order.demand[product_id] for product_id in product_ids}
+        order = order.replace(version=head.version + 1)
         parallel.run(
             partial(reservations.change, order, demand, callers.caller_name()),
             partial(sales_sums.note_change, head.created_at),
+            partial(entries.undo_unused_debits, order),
         )
+    elif work := [*_work_of_status(order, demand), *money]:
+        parallel.run(*work)
     return orders.settle(order)
+
+
+def _work_of_status(order: Order, product_ids: Iterable[UUID]) -> Iterator[Callable[[], object]]:
+    """Yield what has to follow the status of an order; the parts can run in parallel."""
+    head, made_by = order.head, order.name_for(order.head.status)
+    if head.status == REJECTED:
+        yield partial(reservations.release, head.order_id, product_ids, made_by)
+        yield partial(entries.undo_unused_debits, order)
+        if not order.was_refused:
+            yield partial(order_listings.add_interrupted, order)
+    elif head.status == CANCELLED:
+        yield partial(reservations.release, head.order_id, product_ids, made_by)
+        yield partial(order_listings.remove_from_statuses, order, *OPEN_STATUSES)
+        yield partial(order_listings.add_to_status, order, CANCELLED)
+        yield partial(sales_sums.note_change, head.created_at)
+    elif head.status == PAID:
+        yield partial(order_listings.remove_from_statuses, order, CONFIRMED)
+    elif order.terms.review:
+        yield partial(order_listings.remove_from_statuses, order, FLAGGED)
+    elif head.status == FULFILLED:
+        yield partial(reservations.fulfil, head.order_id, product_ids, made_by)
+        yield partial(order_listings.remove_from_statuses, order, *OPEN_STATUSES)
+
+
+def _apply_transfer(order: Order, transfer: Handover) -> None:
+    head, tracked, remaining = order.head, order.stock_demand, order.remaining
+    transfer = replace(transfer, items=tuple(item for item in transfer.items if item.product_id in tracked))
+    if transfer.kind == HANDED_OVER:
+        reservations.hand_over(head.order_id, transfer, remaining)
+        return
+    if transfer.kind == GIVEN_UP:
+        reservations.change(
+            order, {item.product_id: remaining[item.product_id] for item in transfer.items}, transfer.by
+        )
+        if head.status == FULFILLED:
+            parallel.run(*_work_of_status(order, tracked))
+    else:
+        reservations.return_items(head.order_id, transfer)
+    if transfer.version == FIRST_VERSION:  # a return without an order: it was never placed, so it is not listed yet
+        order_listings.add(order)
+    sales_sums.note_change(head.created_at)
+
+
+def is_just_sold(order: Order) -> bool:
+    """Tell whether an order is a sale in one call that was decided and is not settled yet."""
+    return order.terms.is_sale and not order.head.settled and any(entry.completes for entry in order.latest_entries)
+
+
+def apply_sale(order: Order) -> Posting | None:
+    """Take the units of a sale and book its money; return its posting at the till. Idempotent."""
+    take = partial(reservations.take_sold, order.head.order_id, order.stock_demand, order.name_for(FULFILLED))
+    posting: Posting | None = parallel.run(partial(entries.apply, order), take)[0]
+    if order.terms.flags:
+        entries.undo_unused_debits(order)
+        order_listings.add_to_status(order, FLAGGED)
+    return posting
 
 
 def find_page(

@@ -25,7 +25,8 @@ from store_manager.models.orders import PENDING as PENDING_ORDER
 from store_manager.services.access import callers
 from store_manager.services.common import clocks
 from store_manager.services.indexes import order_listings
-from store_manager.services.orders import lifecycle
+from store_manager.services.money import payouts
+from store_manager.services.orders import lifecycle, placing
 from store_manager.services.orders.intents import ADVANCING, CHANGING, PLACING
 
 if TYPE_CHECKING:
@@ -109,7 +110,8 @@ def _plan_tasks(limits: Limits) -> list[tuple[_Task, str]]:
     placing = _Task(PENDING, PLACING, find_unfinished, lambda key: finish_placing(key, pending_before=pending_before))
     ending = _Task(ENDING, ADVANCING, find_unended, finish_ending)
     changing = _Task(CHANGED, CHANGING, find_existing, finish_change)
-    tasks = [(task, listings.time_of(pending_before)) for task in (placing, ending, changing)]
+    paying_out = _Task("payouts", payouts.PAYING_OUT, set, payouts.finish)
+    tasks = [(task, listings.time_of(pending_before)) for task in (placing, ending, changing, paying_out)]
     if limits.unpaid is not None:
         placed_before = now - limits.unpaid
         unpaid = _Task(UNPAID, PLACING, find_unpaid, lambda key: expire(key, placed_before=placed_before))
@@ -197,7 +199,8 @@ def finish_placing(order_id: UUID, *, pending_before: datetime) -> bool:
     """Finish an order that a call began to place; return whether it is finished.
 
     If the order was never written, a VOID in its place keeps a late write out. If it is PENDING and older than
-    `pending_before` (naive UTC), it is rejected. The call itself may still run: the first conditional write wins.
+    `pending_before` (naive UTC), it is rejected, unless it is an offline sale: that is completed. The call itself may
+    still run: the first conditional write wins.
     """
     order = order_rows.find(order_id, serial=True)
     if order is None:
@@ -206,6 +209,9 @@ def finish_placing(order_id: UUID, *, pending_before: datetime) -> bool:
             return finish_placing(order_id, pending_before=pending_before)
     head = order.head
     if head.status == PENDING_ORDER:
+        if order.terms.received_at:
+            lifecycle.finish(placing.resume(order))
+            return True
         if head.created_at >= pending_before:
             return False
         rejected = order_rows.change_status(order, REJECTED, at=clocks.now(), by=callers.caller_name(), settled=False)
@@ -258,7 +264,7 @@ def finish_change(order_id: UUID) -> bool:
 def expire(order_id: UUID, *, placed_before: datetime) -> bool:
     """Cancel an unpaid order that was placed before this time (naive UTC); return whether it is finished."""
     order = order_rows.find(order_id, serial=True)
-    if order is None or order.head.status not in (PENDING_ORDER, CONFIRMED):
+    if order is None or order.head.status not in (PENDING_ORDER, CONFIRMED) or order.paid:
         return True
     if order.head.status == PENDING_ORDER or order.head.created_at >= placed_before:
         return False

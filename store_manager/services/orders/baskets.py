@@ -1,0 +1,249 @@
+"""From a basket to a priced order. Quotes, orders, sales and changes of items all get their lines and prices here.
+
+Invariant: the `payable` amounts of an order's lines add up to its total. `price` computes both, and one write stores
+both.
+"""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, replace
+from datetime import UTC
+from functools import partial
+from typing import TYPE_CHECKING, NamedTuple
+from uuid import UUID, uuid4
+
+from store_manager.dao import products, users
+from store_manager.errors import FieldError, ReferenceInvalid, RequestInvalid, TotalChanged
+from store_manager.models.base import MAX_QUANTITY
+from store_manager.models.claims import ACTIVE
+from store_manager.models.order_money import LinePricing, Terms, read_pricing
+from store_manager.models.orders import PENDING, Order, OrderRow
+from store_manager.models.products import RETIRED
+from store_manager.money import ZERO, line_total
+from store_manager.services.access import callers
+from store_manager.services.catalogue.products import is_on_sale
+from store_manager.services.common import clocks, parallel
+from store_manager.services.money import gift_cards, pricing, shop
+
+if TYPE_CHECKING:
+    from collections.abc import Iterable, Mapping, Sequence
+    from datetime import datetime, tzinfo
+    from decimal import Decimal
+
+    from store_manager.models.order_money import Discount
+    from store_manager.models.products import Product
+    from store_manager.models.users import User
+
+FIRST_VERSION = 1
+"""An order with this version was changed by no other call than the one that wrote it."""
+
+NO_PRODUCT = UUID(int=0)
+"""The `product_id` of a line that loads a gift card."""
+
+
+@dataclass(frozen=True)
+class Item:
+    """A product to order, and how many units: 1 to `MAX_QUANTITY`. Without a `price` it has that of the product."""
+
+    product_id: UUID
+    quantity: int
+    price: Decimal | None = None
+
+    def __post_init__(self) -> None:
+        """Refuse any other quantity before something is written."""
+        if not 1 <= self.quantity <= MAX_QUANTITY:
+            raise ValueError(f"an order of {self.quantity} units")
+
+
+class CardLoad(NamedTuple):
+    """An amount to load onto the gift card with this code."""
+
+    code: str
+    amount: Decimal
+
+
+@dataclass
+class Basket:
+    """What a customer wants to buy. The `line` of a discount is an index of `items`; `pickup_at` is naive UTC."""
+
+    items: Sequence[Item]
+    currency: str
+    timezone: tzinfo = UTC
+    user_id: UUID | None = None
+    discounts: Sequence[Discount] = ()
+    gift_cards: Sequence[CardLoad] = ()
+    expected_total: Decimal | None = None
+    note: str | None = None
+    pickup_at: datetime | None = None
+
+
+class Draft(NamedTuple):
+    """An order that is not written yet, and the products that were read for it."""
+
+    order: Order
+    products: dict[UUID, Product]
+
+
+def quote(basket: Basket) -> Order:
+    """Return the order that this basket would make now. It writes nothing, and raises as `draft`."""
+    return draft(basket, uuid4(), clocks.now()).order
+
+
+def draft(basket: Basket, order_id: UUID, at: datetime, *, allows_retired: bool = False) -> Draft:
+    """Return the PENDING order of a basket.
+
+    Raises `ReferenceInvalid` that names the user and each product that can't be ordered, `GiftCardNotFound`,
+    `RequestInvalid` for a discount that does not fit, and `TotalChanged`.
+    """
+    found, user = read_references(basket)
+    invalid = [
+        FieldError(f"items[{number}].product_id", f"no such product, or it is retired: {item.product_id}")
+        for number, item in enumerate(basket.items)
+        if not is_on_sale(product := found.get(item.product_id))
+        if not (allows_retired and product and product.state == RETIRED)
+    ]
+    if basket.user_id and user is None:
+        invalid.insert(0, FieldError("user_id", f"no such user, or the user was deleted: {basket.user_id}"))
+    if invalid:
+        raise ReferenceInvalid("The order names a user or products that don't exist.", invalid)
+    order = build_order(basket, order_id, at, found, user)
+    check_discounts(order)
+    check_total(order, basket.expected_total)
+    return Draft(order, found)
+
+
+def read_references(basket: Basket) -> tuple[dict[UUID, Product], User | None]:
+    """Return those products of a basket that exist, and its customer if that is an active user."""
+    find_products = partial(products.find_many, [item.product_id for item in basket.items])
+    if basket.user_id is None:
+        return find_products(), None
+    found, user = parallel.run(find_products, partial(users.find, basket.user_id))
+    return found, user if user is not None and user.state == ACTIVE else None
+
+
+def build_order(
+    basket: Basket, order_id: UUID, at: datetime, found: Mapping[UUID, Product], user: User | None
+) -> Order:
+    """Return a PENDING order, priced with the tax rates of `at` (naive UTC). `found` has every product of the basket."""
+    rates, terms = find_terms(found.values(), user, at, basket.timezone)
+    lines = [
+        build_line(order_id, number, found[item.product_id], item, rates[item.product_id])
+        for number, item in enumerate(basket.items)
+    ]
+    lines += [_build_card_line(order_id, number, load) for number, load in enumerate(basket.gift_cards, len(lines))]
+    made_by = callers.caller_name()
+    lines[0] = lines[0].replace(
+        user_id=user.user_id if user else None,
+        status=PENDING,
+        currency=basket.currency,
+        created_at=at,
+        updated_at=at,
+        note=basket.note,
+        pickup_at=basket.pickup_at,
+        reached={PENDING: at},
+        reached_by={PENDING: made_by} if made_by else {},
+        version=FIRST_VERSION,
+        change_id=uuid4(),
+        settled=False,
+    )
+    terms.discounts = tuple(basket.discounts)
+    return price(lines, terms, basket.currency)
+
+
+def find_terms(
+    sold: Iterable[Product], user: User | None, at: datetime, timezone: tzinfo
+) -> tuple[dict[UUID, dict[str, Decimal]], Terms]:
+    """Return the tax rates of each product at this time (naive UTC), and the terms of an order of these products."""
+    classes = {product.product_id: product.tax_class for product in sold}
+    settings = shop.current(tax_classes={name for name in classes.values() if name})
+    day = clocks.day_of(at, timezone)
+    rates = {product_id: settings.rates(name, day) for product_id, name in classes.items()}
+    exempt_from = settings.exemptions(user)
+    return rates, Terms(
+        shop_version=settings.version,
+        prices_include_tax=settings.prices_include_tax,
+        rates={code: percent for of_product in rates.values() for code, percent in of_product.items()},
+        exempt_from=exempt_from,
+        exemption=user.tax_exemption if user and exempt_from else None,
+    )
+
+
+def build_line(order_id: UUID, number: int, product: Product, item: Item, taxes: Iterable[str]) -> OrderRow:
+    """Return the line for an item. This is the only place that copies from a product; `price` adds the amounts.
+
+    A product without a state is one that the store does not know, in an offline sale. It has no stock.
+    """
+    return OrderRow(
+        order_id=order_id,
+        line=number,
+        product_id=product.product_id,
+        sku=product.sku,
+        name=product.name,
+        quantity=item.quantity,
+        unit_price=product.price if item.price is None else item.price,
+        pricing=LinePricing(taxes=dict.fromkeys(taxes, ZERO), tracked=product.state is not None).encode(),
+    )
+
+
+def _build_card_line(order_id: UUID, number: int, load: CardLoad) -> OrderRow:
+    card = gift_cards.get_by_code(load.code)
+    return OrderRow(
+        order_id=order_id,
+        line=number,
+        product_id=NO_PRODUCT,
+        sku="GIFT_CARD",
+        name=f"Gift card {card.last4}",
+        quantity=1,
+        unit_price=load.amount,
+        pricing=LinePricing(card_id=card.card_id, tracked=False).encode(),
+    )
+
+
+def price(lines: Sequence[OrderRow], terms: Terms, currency: str) -> Order:
+    """Return the order of these lines on these terms, with every amount computed again."""
+    if not terms.discounts and not any(row.pricing for row in lines):  # spares a shop without taxes the fractions
+        rows = [row.replace(total=line_total(row.unit_price, row.quantity)) for row in lines]
+        total = sum((row.total for row in rows), ZERO)
+    else:
+        priced = pricing.price(
+            [_to_price(row, terms) for row in lines],
+            [pricing.Discount(one.percent, one.amount, one.line) for one in terms.discounts],
+            currency=currency,
+            prices_include_tax=terms.prices_include_tax,
+            exempt_from=terms.exempt_from,
+        )
+        rows, total = list(map(_with_amounts, lines, priced.lines)), priced.total
+        taken = zip(terms.discounts, priced.discounts, strict=True)
+        terms = replace(terms, discounts=tuple(replace(one, applied=amount) for one, amount in taken))
+    rows[0].order_total, rows[0].terms = total, terms.encode()
+    return Order(tuple(rows))
+
+
+def _to_price(row: OrderRow, terms: Terms) -> pricing.Line:
+    stored = read_pricing(row.pricing)
+    rates = {code: terms.rates[code] for code in stored.taxes}
+    return pricing.Line(row.quantity, row.unit_price, rates, discountable=stored.card_id is None)
+
+
+def _with_amounts(row: OrderRow, line: pricing.PricedLine) -> OrderRow:
+    amounts = replace(read_pricing(row.pricing), discount=line.discount, taxes=line.taxes, payable=line.payable)
+    return row.replace(total=line.total, pricing=amounts.encode())
+
+
+def check_discounts(order: Order) -> None:
+    """Raise `RequestInvalid` for a discount by amount that is more than the earlier discounts have left."""
+    for number, discount in enumerate(order.terms.discounts):
+        if discount.amount is not None and discount.amount > discount.applied:
+            raise field_error(f"discounts[{number}].amount", f"must be at most {discount.applied}")
+
+
+def check_total(order: Order, expected: Decimal | None) -> None:
+    """Raise `TotalChanged` if the caller expects another total."""
+    total = order.head.order_total
+    if expected is not None and expected != total:
+        raise TotalChanged(f"The total is {total}, not {expected}; nothing was changed.", total=str(total))
+
+
+def field_error(param: str, message: str) -> RequestInvalid:
+    """Return the error for one field of a request."""
+    return RequestInvalid("1 field is not valid", [FieldError(param, message)])

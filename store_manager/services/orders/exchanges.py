@@ -1,0 +1,145 @@
+"""Returns that involve a new order: an exchange, and a return of goods whose sale the store does not have."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from typing import TYPE_CHECKING, NamedTuple
+from uuid import uuid5
+
+from store_manager.dao import stocks
+from store_manager.errors import ReferenceInvalid, StockShort, StoreError
+from store_manager.models.handovers import RETURNED, Handover, HandoverItem
+from store_manager.models.orders import FULFILLED, PENDING, Order
+from store_manager.money import ZERO
+from store_manager.services.money import methods, pricing
+from store_manager.services.orders import baskets, entries, handovers, lifecycle, placing, refunds, sales
+from store_manager.services.orders.entries import Tender
+from store_manager.services.stock.reservations import ShortProduct
+
+if TYPE_CHECKING:
+    from collections.abc import Sequence
+    from datetime import datetime
+    from decimal import Decimal
+    from uuid import UUID
+
+    from store_manager.services.common.idempotency_keys import IdempotencyKey
+    from store_manager.services.orders.baskets import Basket, Draft
+    from store_manager.services.orders.refunds import ReturnedItem
+
+EXCHANGE = "Exchange"
+"""The reference of the refund that pays for the new goods of an exchange."""
+
+
+class Exchange(NamedTuple):
+    """The order from which units came back, and the sale of the new ones."""
+
+    returned: Order
+    sale: sales.Sale
+
+
+def exchange(
+    order_id: UUID,
+    returned: Sequence[ReturnedItem],
+    basket: Basket,
+    tenders: Sequence[Tender],
+    *,
+    ways: Sequence[Tender] = (),
+    till: str | None = None,
+    key: IdempotencyKey | None = None,
+) -> Exchange:
+    """Take back units and sell a basket to the same customer. `tenders` pay a higher price, `ways` pay back a lower one.
+
+    The return becomes store credit, which pays for the sale. If the process dies or the sale is refused in between,
+    the customer keeps the credit, and a request with the same key continues. Raises as `return_items` and `sell`.
+    """
+    customer = lifecycle.get(order_id, serial=True).head.user_id
+    owner = customer or order_id
+    _, user = baskets.read_references(replace(basket, items=(), user_id=customer))
+    basket = replace(basket, user_id=customer if user else None)
+
+    def take_back(order: Order) -> Order | None:
+        items, stamp = _choose_returned(order, returned), handovers.make_stamp(till, key)
+        amount = _check_sale(basket, items, tenders, stamp)
+        credit = Tender(methods.STORE_CREDIT, EXCHANGE, amount)
+        return handovers.add_transfer(order, RETURNED, items, stamp, ways=[credit, *ways])
+
+    order = lifecycle.advance(order_id, None, key, take_back)
+    own = [one for one in order.transfers if key is None or one.step_key.startswith(key.ids)][-1]
+    credit = sum((one.amount for one in order.entries if (one.transfer, one.reference) == (own.number, EXCHANGE)), ZERO)
+    from_credit = [Tender(amount=credit, store_credit=owner)] if credit else []
+    sale_key = key and replace(key, resource_id=uuid5(key.resource_id, "sale"), former_id=None)
+    try:
+        if sale_key:
+            sales.skip_failed_attempts(sale_key)
+        return Exchange(order, sales.sell(basket, [*from_credit, *tenders], till, sale_key))
+    except StoreError as error:
+        error.message += f" The return was booked, with {credit} as store credit of {owner}."
+        raise
+
+
+def _choose_returned(order: Order, returned: Sequence[ReturnedItem]) -> list[HandoverItem]:
+    try:
+        return refunds.for_return(order, returned, None)
+    except ReferenceInvalid as error:  # in this request, `items` are the new goods
+        named = [replace(one, param=one.param.replace("items", "returned")) for one in error.fields]
+        raise ReferenceInvalid(error.message, named) from error
+
+
+def _check_sale(
+    basket: Basket, returned: list[HandoverItem], tenders: Sequence[Tender], stamp: entries.Stamp
+) -> Decimal:
+    """Raise what the sale would raise now, before anything is written. Return how much of it the return pays."""
+    order = baskets.quote(basket)
+    credit = min(order.due, sum((item.refund for item in returned), ZERO))
+    if tenders and credit == order.due:
+        raise baskets.field_error("payments", "must be left out: the returned units cover the total")
+    sales.plan_payments(order.replace(order_total=order.due - credit), tenders, stamp)
+    heads, short = stocks.find_many(order.stock_demand), []
+    for product_id, wanted in order.stock_demand.items():
+        available = heads[product_id].available if product_id in heads else 0
+        available += sum(item.quantity for item in returned if item.restock and item.product_id == product_id)
+        if available < wanted:
+            short.append(ShortProduct(product_id, wanted, available))
+    if short:
+        message = "There is not enough stock for this exchange; nothing was changed."
+        raise StockShort(message, lines=placing.describe_short_lines(short, order))
+    return credit
+
+
+def return_without_order(
+    basket: Basket, restock: Sequence[bool], way: Tender, till: str | None = None, key: IdempotencyKey | None = None
+) -> Order:
+    """Take back goods whose sale is not in the store, and refund what the basket would cost today.
+
+    The result is an order that has sold nothing and has one return, so reports count it like any other. Its first
+    write decides it. `restock` has a value for each item. Raises `ReferenceInvalid`, and as `placing.submit`.
+    """
+
+    def make_draft(order_id: UUID, at: datetime) -> Draft:
+        priced, found = baskets.draft(basket, order_id, at, allows_retired=True)
+        stamp = entries.make_stamp(at, till)
+        items = tuple(
+            HandoverItem(
+                line.row.line,
+                line.row.product_id,
+                line.row.quantity,
+                is_restocked and line.pricing.tracked,
+                line.payable,
+                line.pricing.taxes,
+            )
+            for line, is_restocked in zip(priced.present_lines, restock, strict=True)
+        )
+        transfer = Handover(1, RETURNED, baskets.FIRST_VERSION, at, stamp.by, items)
+        refund = pricing.Refund(transfer.refund, transfer.taxes)
+        paid_back = entries.plan_refunds(priced.replace(version=0), refund, [way], stamp, transfer.number)
+        empty = [row.replace(quantity=0) for row in priced.lines]
+        order = baskets.price(empty, replace(priced.terms, is_sale=True), basket.currency).replace(
+            status=FULFILLED,
+            reached={PENDING: at, FULFILLED: at},
+            reached_by=dict.fromkeys((PENDING, FULFILLED), stamp.by) if stamp.by else {},
+            transfers={transfer.number: transfer.encode()},
+            entries={entry.number: entry.encode() for entry in paid_back},
+        )
+        return baskets.Draft(order, found)
+
+    return lifecycle.finish(placing.submit(make_draft, key))

@@ -1,0 +1,196 @@
+"""Sales that a till made without a connection. The goods and the money have changed hands, so nothing refuses them.
+
+Invariant: whatever would have refused the sale online becomes a flag, and the write that decides the sale stores its
+flags. So a price that the seller chose is never booked without one.
+"""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, replace
+from datetime import timedelta
+from enum import StrEnum
+from typing import TYPE_CHECKING
+
+from store_manager.dao import orders as order_rows
+from store_manager.errors import GiftCardNotFound, InsufficientBalance, RequestInvalid
+from store_manager.models.order_money import PAYMENT, Flag
+from store_manager.models.orders import PENDING
+from store_manager.models.products import Product
+from store_manager.money import ZERO, round_to_step
+from store_manager.services.catalogue.products import is_on_sale
+from store_manager.services.common import clocks
+from store_manager.services.indexes import order_listings, sales_sums
+from store_manager.services.money import gift_cards, methods, shop
+from store_manager.services.orders import baskets, entries
+from store_manager.services.stock import reservations
+
+if TYPE_CHECKING:
+    from collections.abc import Iterator, Sequence
+    from datetime import datetime
+    from uuid import UUID
+
+    from store_manager.models.order_money import Entry
+    from store_manager.models.orders import Order
+
+MAX_AGE = timedelta(days=30)
+MAX_AHEAD = timedelta(minutes=5)
+"""A time beyond these limits comes from a wrong clock. The sale is then booked at the time of its arrival."""
+
+
+class Difference(StrEnum):
+    """The kinds of flags."""
+
+    PRICE = "PRICE"
+    DISCOUNT = "DISCOUNT"
+    TOTAL = "TOTAL"
+    STOCK = "STOCK"
+    PRODUCT = "PRODUCT"
+    CUSTOMER = "CUSTOMER"
+    CARD = "CARD"
+    TILL = "TILL"
+    TIME = "TIME"
+
+
+@dataclass(frozen=True)
+class OfflineSale:
+    """What a till reports. `sold_at` is naive UTC; the basket's `expected_total` is the total that the till charged."""
+
+    basket: baskets.Basket
+    tenders: Sequence[entries.Tender]
+    sold_at: datetime
+    till: str | None = None
+    may_discount: bool = False
+
+
+def draft(sale: OfflineSale, order_id: UUID, now: datetime) -> baskets.Draft:
+    """Return the PENDING order of an offline sale, with its planned payments and the flags that are known so far."""
+    flags: list[Flag] = []
+    stamp = _make_stamp(sale, now, flags)
+    basket = _without_unknown_cards(sale.basket, flags)
+    found, user = baskets.read_references(basket)
+    if basket.user_id and user is None:
+        flags.append(Flag(Difference.CUSTOMER, actual=str(basket.user_id)))
+    flags += _compare_items(basket.items, found)
+    for item in basket.items:
+        if not is_on_sale(product := found.get(item.product_id)):
+            found[item.product_id] = _stand_in(item.product_id, product)
+    order = baskets.build_order(basket, order_id, stamp.at, found, user)
+    flags += [
+        Flag(Difference.DISCOUNT, one.line, actual=str(one.amount or one.applied))
+        for one in order.terms.discounts
+        if not sale.may_discount or one.amount not in (None, one.applied)
+    ]
+    payments = _plan_payments(order, sale, stamp, flags)
+    return baskets.Draft(entries.as_sale(order, payments, received_at=now, flags=tuple(flags)), found)
+
+
+def _make_stamp(sale: OfflineSale, now: datetime, flags: list[Flag]) -> entries.Stamp:
+    at = min(sale.sold_at, now)
+    if not now - MAX_AGE <= sale.sold_at <= now + MAX_AHEAD:
+        flags.append(Flag(Difference.TIME, actual=f"{sale.sold_at.isoformat(timespec='milliseconds')}Z"))
+        at = now
+    try:
+        return entries.make_stamp(at, sale.till, allows_removed=True)
+    except RequestInvalid:
+        flags.append(Flag(Difference.TILL, actual=sale.till))
+        return entries.make_stamp(at, None)
+
+
+def _without_unknown_cards(basket: baskets.Basket, flags: list[Flag]) -> baskets.Basket:
+    known = []
+    for load in basket.gift_cards:
+        try:
+            gift_cards.get_by_code(load.code)
+            known.append(load)
+        except GiftCardNotFound:
+            flags.append(Flag(Difference.CARD, actual=str(load.amount)))
+    # An order needs a line. One of an unknown product keeps the money of a sale that has nothing else.
+    items = basket.items if basket.items or known else [baskets.Item(baskets.NO_PRODUCT, 1)]
+    return replace(basket, items=items, gift_cards=known)
+
+
+def _compare_items(items: Sequence[baskets.Item], found: dict[UUID, Product]) -> Iterator[Flag]:
+    for line, item in enumerate(items):
+        product = found.get(item.product_id)
+        if not is_on_sale(product):
+            yield Flag(Difference.PRODUCT, line, actual=str(item.product_id))
+        if product is not None and item.price not in (None, product.price):
+            yield Flag(Difference.PRICE, line, str(product.price), str(item.price))
+
+
+def _stand_in(product_id: UUID, retired: Product | None) -> Product:
+    """Return what to sell for a product that is unknown, or retired: the shop may have removed its tax class since."""
+    if retired is None or retired.price is None:
+        return Product(product_id=product_id, sku="UNKNOWN", name="Unknown product", price=ZERO)
+    return retired if shop.current().find_class(retired.tax_class or "") else retired.replace(tax_class=None)
+
+
+def _plan_payments(order: Order, sale: OfflineSale, stamp: entries.Stamp, flags: list[Flag]) -> list[Entry]:
+    """Return payments whose amounts add up to the total, and which have collected exactly what the till did.
+
+    The difference between the two is their rounding.
+    """
+    total, step = order.head.order_total, shop.current().cash_step
+    charged = total if sale.basket.expected_total is None else sale.basket.expected_total
+    tenders, covered = sale.tenders or [entries.Tender(amount=ZERO)], 0 * total
+    payments: list[Entry] = []
+    for number, tender in enumerate(tenders, 1):
+        is_last = number == len(tenders)
+        collected = amount = max(charged - covered, ZERO) if tender.amount is None else tender.amount
+        if tender.tendered is not None:
+            collected = round_to_step(amount, step) if step and is_last else amount
+            if tender.tendered < collected:
+                collected = amount = tender.tendered
+        covered += amount
+        due = total - sum(payment.amount for payment in payments)
+        entry = stamp.entry(order, payments, PAYMENT, due if is_last else min(amount, due))
+        entry.rounding, entry.completes = collected - entry.amount, is_last
+        try:
+            payments.append(entries.with_tender(entry, tender))
+        except GiftCardNotFound:
+            flags.append(Flag(Difference.CARD, actual=str(collected)))
+            payments.append(replace(entry, method=methods.GIFT_CARD))
+    if total != covered or total != charged:
+        flags.append(Flag(Difference.TOTAL, None, str(total), str(charged if covered == total else covered)))
+    return payments
+
+
+def complete(order: Order) -> Order | None:
+    """Reserve the units of a PENDING offline sale and decide it. Return None if another call has changed it first."""
+    head, terms = order.head, order.terms
+    since = terms.received_at or head.created_at
+    found = reservations.reserve_sold(head.order_id, order.stock_demand, order.name_for(PENDING), since)
+    flags, payments, demand = list(terms.flags), [], order.demand
+    for row in order.lines:
+        if missing := found.pop(row.product_id, 0):
+            sold = demand[row.product_id]
+            flags.append(Flag(Difference.STOCK, row.line, str(sold - missing), str(sold)))
+    for planned in order.stored_entries:
+        payment = replace(planned, version=head.version + 1)
+        try:
+            entries.debit(order, payment)
+        except InsufficientBalance:
+            flags.append(Flag(Difference.CARD, actual=str(payment.collected)))
+            payment.card_id = payment.operation = None
+        payments.append(payment)
+    order_listings.add(order)
+    sales_sums.note_change(head.created_at)
+    return order_rows.complete_sale(order, payments, replace(terms, flags=tuple(flags)), at=clocks.now())
+
+
+def has_same_content(sale: OfflineSale, order: Order) -> bool:
+    """Tell whether an order has the customer, the units, the prices and the total that an offline sale names."""
+    basket = sale.basket
+    return (
+        basket.user_id == order.head.user_id
+        and basket.expected_total in (None, order.head.order_total)
+        and len(basket.items) + len(basket.gift_cards) == len(order.lines)
+        and all(
+            (item.product_id, item.quantity) == (row.product_id, row.quantity) and item.price in (None, row.unit_price)
+            for item, row in zip(basket.items, order.lines, strict=False)
+        )
+        and all(
+            not tender.method or methods.key(tender.method) == methods.key(entry.method)
+            for tender, entry in zip(sale.tenders, order.stored_entries, strict=False)
+        )
+    )
