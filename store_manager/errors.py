@@ -8,7 +8,7 @@ StoreError
 ├── NotFound: ProductNotFound, StockNotFound, OrderNotFound, UserNotFound, AccessKeyNotFound,
 │             BatchNotFound, GiftCardNotFound, ShiftNotFound
 ├── Conflict: SkuTaken, BarcodeTaken, EmailTaken, StockShort, StockFull, CountBelowReserved, OrderStateConflict,
-│             KeyInUse, KeySpent, AccessKeyLimit, ReferenceTaken, InsufficientBalance, ShiftClosed
+│             KeyInUse, KeySpent, AccessKeyLimit, ReferenceTaken, TotalChanged, InsufficientBalance, ShiftClosed
 ├── DatabaseUnavailable (nothing was changed): Contended, OrderGivenUp
 └── OutcomeUnknown (a change may have been made)
 ```
@@ -196,6 +196,12 @@ class CountBelowReserved(Conflict):
     """Fewer units would be on hand than open orders have reserved."""
 
     code = "COUNT_BELOW_RESERVED"
+
+
+class TotalChanged(Conflict):
+    """The total is not the one that the caller expects; `details["total"]` is the present one."""
+
+    code = "TOTAL_CHANGED"
 
 
 class OrderStateConflict(Conflict):

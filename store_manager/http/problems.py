@@ -95,6 +95,7 @@ PROBLEM_TYPES: dict[str, ProblemType] = {
     "COUNT_BELOW_RESERVED": ProblemType(
         409, "Open orders have reserved more units than that", "Fulfil or cancel orders first."
     ),
+    "TOTAL_CHANGED": ProblemType(409, "The total is not the expected one", "Tell the customer the present `total`."),
     "ORDER_STATE_CONFLICT": ProblemType(
         409,
         "The order does not allow this now",
@@ -214,6 +215,7 @@ PROBLEM = Representation(
         "lines": restx.List(restx.Nested(SHORT_LINE.model), description="Every short line of an order"),
         "product_id": IdField(description="With `SKU_TAKEN` and `BARCODE_TAKEN`: the product that has it"),
         "user_id": IdField(description="With `EMAIL_TAKEN`: the user who has it"),
+        "total": TextField(description="With `TOTAL_CHANGED`: the present total", example="34.48"),
         "replicas_required": WholeField(
             description="With 503 while nodes are down: how many replicas must answer", example=2
         ),

@@ -43,8 +43,8 @@ class Change(Listing):
     kind = shown(columns.Text(), f"What was changed: {', '.join(KINDS)}", example=PRODUCT)
     action = shown(
         columns.Text(),
-        "What was done: the new status of an order, or HANDED_OVER (in part) or RETURNED; the `reason` of a movement; "
-        "CREATED, CHANGED, RETIRED, DELETED or REVOKED",
+        "What was done: the new status of an order, or HANDED_OVER (in part), GIVEN_UP or RETURNED; the `reason` of a "
+        "movement; CREATED, CHANGED, RETIRED, DELETED or REVOKED",
         example=CHANGED,
     )
     made_by = shown(

@@ -28,6 +28,8 @@ from store_manager.models.products import Product
 from store_manager.models.stocks import HELD
 from store_manager.services.common import clocks, parallel
 from store_manager.services.indexes import changes, order_listings, sales_sums, tallies
+from store_manager.services.money import books
+from store_manager.services.money import shop as shop_settings
 from store_manager.services.orders import handovers, lifecycle, recovery
 from store_manager.services.orders import items as order_items
 from store_manager.services.orders.handovers import ReturnedItem
@@ -131,6 +133,7 @@ class Shop:
         head = OrderRow(order_id=UUID(int=100 + len(self.orders)), line=0, status=CONFIRMED, version=2, settled=True)
         head.product_id, head.quantity, head.unit_price = self.products[0], 3, Decimal(2)
         head.total = head.order_total = Decimal(6)
+        head.currency = "CAD"
         head.updated_at = head.created_at = clocks.now()
         assert reservations.reserve(head.order_id, {head.product_id: 3}) == []
         self.orders[head.order_id] = Order((head,))
@@ -203,6 +206,8 @@ def _quick() -> Iterator[None]:
         for name in ("add_to_status", "remove_from_statuses"):
             planted.setattr(order_listings, name, lambda *_, **__: None)
         planted.setattr(sales_sums, "note_change", lambda _: None)
+        planted.setattr(books, "record", lambda _: None)
+        planted.setattr(shop_settings, "current", lambda **_: shop_settings.Shop())
         planted.setattr(changes, "add", lambda *_: None)
         planted.setattr(order_items, "POLITENESS", timedelta(-1))
         planted.setattr(order_items, "time", SimpleNamespace(sleep=lambda _: None))

@@ -27,6 +27,7 @@ from store_manager.dao import changes as change_rows
 from store_manager.dao import listings, orders
 from store_manager.errors import DatabaseUnavailable, OutcomeUnknown
 from store_manager.models.changes import CHANGED, KEPT_DAYS, KINDS, ORDER, Change
+from store_manager.models.order_money import CORRECTION, PAYMENT
 from store_manager.models.orders import CANCELLED, CONFIRMED, FULFILLED, PAID
 from store_manager.services.common import clocks
 from store_manager.services.common.pages import Page, decode_cursor, encode_cursor
@@ -159,4 +160,18 @@ def _changes_of(order: Order) -> list[Change]:
         if one.status in LISTED_STATUSES
     ]
     made += [(transfer.at, transfer.kind, transfer.by) for transfer in order.transfers]
-    return [_change_of(order, at, action, made_by) for at, action, made_by in made]
+    return [_change_of(order, at, action, made_by) for at, action, made_by in made] + [
+        _change_of(order, at, CHANGED, made_by, details=details) for at, made_by, details in _money_changes_of(order)
+    ]
+
+
+def _money_changes_of(order: Order) -> Iterator[tuple[datetime, str | None, str]]:
+    """Yield the time, the caller and a description of each change of money that made no status and no transfer."""
+    corrections = [entry for entry in order.entries if entry.kind == CORRECTION]
+    for wrong, right in zip(corrections[::2], corrections[1::2], strict=True):
+        yield right.at, right.by, f"payment_method: {wrong.method or 'none'} → {right.method}"
+    for entry in order.entries:
+        if entry.kind == PAYMENT and not entry.completes and not order.terms.is_sale:
+            yield entry.at, entry.by, f"paid: {entry.amount}"
+    if review := order.terms.review:
+        yield review.at, review.by, "flags"

@@ -124,7 +124,7 @@ def read_references(basket: Basket) -> tuple[dict[UUID, Product], User | None]:
 def build_order(
     basket: Basket, order_id: UUID, at: datetime, found: Mapping[UUID, Product], user: User | None
 ) -> Order:
-    """Return a PENDING order, priced with the tax rates of `at` (naive UTC). `found` has every product of the basket."""
+    """Return a PENDING order, priced with the tax rates of `at` (naive UTC). `found` has all its products."""
     rates, terms = find_terms(found.values(), user, at, basket.timezone)
     lines = [
         build_line(order_id, number, found[item.product_id], item, rates[item.product_id])

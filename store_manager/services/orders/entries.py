@@ -117,7 +117,7 @@ def plan_payment(order: Order, earlier: Sequence[Entry], tender: Tender, stamp: 
 
 
 def as_sale(order: Order, payments: Sequence[Entry], **terms: Any) -> Order:
-    """Return a PENDING order as a sale in one call. Its row holds the planned payments, so any process can finish it."""
+    """Return a PENDING order as a sale in one call. Its row holds the planned payments, for any process to finish."""
     return order.replace(
         terms=replace(order.terms, is_sale=True, **terms).encode(),
         entries={entry.number: entry.encode() for entry in payments},
@@ -150,8 +150,8 @@ def plan_refunds(
     for way in (*ways, None):
         wanted = refund.amount - sum(one.amount for one in planned)
         wanted = wanted if way is None or way.amount is None else min(wanted, way.amount)
-        for source in left:
-            if amount := min(wanted, left[source]):
+        for source, unrefunded in left.items():
+            if amount := min(wanted, unrefunded):
                 entry = replace(stamp.entry(order, planned, REFUND, amount), transfer=transfer, payment=source)
                 paid = payments.get(source or 0)
                 entry = _with_way(entry, way, paid, order.head.user_id or order.head.order_id)

@@ -47,7 +47,7 @@ def exchange(
     till: str | None = None,
     key: IdempotencyKey | None = None,
 ) -> Exchange:
-    """Take back units and sell a basket to the same customer. `tenders` pay a higher price, `ways` pay back a lower one.
+    """Take back units and sell a basket to the same customer. `tenders` pay a higher price, `ways` refund a lower one.
 
     The return becomes store credit, which pays for the sale. If the process dies or the sale is refused in between,
     the customer keeps the credit, and a request with the same key continues. Raises as `return_items` and `sell`.

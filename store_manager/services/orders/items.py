@@ -37,7 +37,6 @@ from store_manager.services.common import clocks, outcomes, parallel
 from store_manager.services.common.versions import check_version
 from store_manager.services.indexes import changes, sales_sums
 from store_manager.services.orders import baskets, lifecycle
-from store_manager.services.orders.baskets import Item
 from store_manager.services.orders.intents import CHANGING, Intent
 from store_manager.services.orders.lifecycle import POLITENESS
 from store_manager.services.stock import reservations
@@ -50,6 +49,7 @@ if TYPE_CHECKING:
 
     from store_manager.models.order_money import Discount, Terms
     from store_manager.models.products import Product
+    from store_manager.services.orders.baskets import Item
 
 
 def change(

@@ -101,7 +101,7 @@ def _match(items: Sequence[ReturnedItem], lines: list[OrderLine]) -> list[tuple[
 def for_return(order: Order, items: Sequence[ReturnedItem], refund: Decimal | None) -> list[HandoverItem]:
     """Return the items of a return. A given `refund` takes the cheapest units that cover it.
 
-    Without units, the refund is shared among all lines. Raises as `choose`, and `RequestInvalid` for too large a refund.
+    Without units, the refund is shared among all lines. Raises as `choose`, and `RequestInvalid` if it is too large.
     """
     if refund is None:
         return for_units(order, choose(order, items, RETURNED))
