@@ -1,0 +1,125 @@
+"""No request field or query parameter is accepted and ignored.
+
+A call is sent as its case gives it, and again with one field added or changed. The two results must differ. The
+unchanged call is also sent a second time, and must give the same result: otherwise chance would pass for an effect.
+The cases are in `tests/support/effects`; docs/contributing.md says how to add one.
+"""
+
+import re
+from copy import deepcopy
+from importlib import import_module
+from pkgutil import iter_modules
+from urllib.parse import parse_qsl
+
+import pytest
+from flask import Flask
+
+from store_manager.app import NAMESPACES, create_app
+from store_manager.http import apis
+from store_manager.services.customers import users
+from tests.support import effects
+from tests.support.effects import CASES, Call, Refused
+from tests.support.effects.shop import Shop
+
+for module in iter_modules(effects.__path__):
+    import_module(f"{effects.__name__}.{module.name}")
+
+
+def list_fields(schema, schemas, path=()):
+    schema = schema.get("items", schema)
+    schema = schema.get("allOf", [schema])[0]
+    if "$ref" in schema:
+        for name, inner in schemas[schema["$ref"].rpartition("/")[2]]["properties"].items():
+            yield from list_fields(inner, schemas, (*path, name))
+    elif path:
+        yield ".".join(path)
+
+
+def list_operations():
+    """Yield the name of each operation that takes any field, with its method, its path and these fields."""
+    apis.register(app := Flask("documented"), NAMESPACES)
+    document = app.test_client().get("/openapi.json").json
+    for path, item in document["paths"].items():
+        for method, operation in item.items():
+            fields = {f"?{one['name']}" for one in operation["parameters"] if one["in"] == "query"}
+            for content in operation.get("requestBody", {}).get("content", {}).values():
+                fields.update(list_fields(content["schema"], document["components"]["schemas"]))
+            if fields:
+                yield operation["operationId"], (method.upper(), path, fields)
+
+
+OPERATIONS = dict(list_operations())
+
+
+@pytest.fixture(scope="module")
+def app(settings, database):
+    return create_app(settings, database)
+
+
+def prepare(case, shop):
+    calls = case(shop)
+    return [calls] if isinstance(calls, Call) else calls
+
+
+def set_field(body, field, value):
+    *path, last = field.split(".")
+    for step in path:
+        body = body.setdefault(step, {})
+        body = body[0] if isinstance(body, list) else body
+    body[last] = value
+
+
+def send(shop, operation, call, field=None):
+    """Return the result of a call, with the other value of one field if that is named."""
+    method, route, _ = OPERATIONS[operation]
+    path, _, query_text = call.url.partition("?")
+    assert re.fullmatch(re.sub(r"\{\w+\}", "[^/]+", route), path), f"{path} is not {operation}"
+    query, body, other = dict(parse_qsl(query_text)), deepcopy(call.body), call.vary.get(field)
+    if field is not None:
+        value = other.value if isinstance(other, Refused) else other
+        set_field(query if field.startswith("?") else body, field.removeprefix("?"), value)
+    content = {"data": body} if isinstance(body, bytes) else {"json": body}
+    response = shop.client.open(path, method=method, query_string=query, headers=call.headers, **content)
+    if isinstance(other, Refused):
+        assert response.json.get("code") == other.code, (field, response.text)
+        return other.code
+    assert response.status_code < 300, (field, response.text)
+    if read := call.read or response.headers.get("Location"):
+        response = shop.client.get(read, headers=call.headers)
+        assert response.status_code == 200, (field, response.text)
+    return shop.normalise(response.text, call.ignore)
+
+
+def check(app, operation, case):
+    """Assert that each varied field of a case has an effect, and return these fields."""
+
+    def send_to_new_shop(number, field):
+        with Shop(app.test_client()) as shop:
+            return send(shop, operation, prepare(case, shop)[number], field)
+
+    with Shop(app.test_client()) as shop:
+        calls = prepare(case, shop)
+        plan = [(None, None, *call.vary) for call in calls]
+        if is_read := OPERATIONS[operation][0] == "GET":
+            results = [[send(shop, operation, calls[n], field) for field in fields] for n, fields in enumerate(plan)]
+    if not is_read:
+        results = [[send_to_new_shop(n, field) for field in fields] for n, fields in enumerate(plan)]
+    for call, (plain, again, *varied) in zip(calls, results, strict=True):
+        assert plain == again, "the result differs by chance: name those fields in `ignore`"
+        ignored = [field for field, result in zip(call.vary, varied, strict=True) if result == plain]
+        assert not ignored, f"{operation} accepts and ignores {ignored}"
+    return {field for call in calls for field in call.vary}
+
+
+@pytest.mark.parametrize("operation", sorted({*OPERATIONS, *CASES}))
+def test_every_field_has_an_effect(app, operation):
+    shown = {field for case in CASES[operation] for field in check(app, operation, case)}
+    missing = sorted(OPERATIONS[operation][2] - shown)
+    assert not missing, f"{operation} needs a case in tests/support/effects for {missing}"
+
+
+def test_a_field_that_is_dropped_is_found(app, monkeypatch):
+    create = users.create
+    monkeypatch.setattr(users, "create", lambda values, *more: create(values | {"phone": None}, *more))
+    with pytest.raises(AssertionError, match=r"ignores \['phone'\]"):
+        test_every_field_has_an_effect(app, "create_user")

@@ -1,0 +1,139 @@
+"""Batches and spreadsheets."""
+
+from io import BytesIO
+
+from openpyxl import Workbook
+
+from store_manager.services.common import clocks
+from tests.support.effects import Call, case
+from tests.support.effects.catalogue import product_values, user_values
+from tests.support.waiting import until
+
+
+def in_lines(values):
+    return {f"lines.{name}": value for name, value in values.items()}
+
+
+def batch(kind, line, vary, read):
+    """The calls of any batch. `read` shows what its line changes."""
+    url, body = f"/batches/{kind}", {"lines": [line]}
+    return [
+        Call(url, body, {"reference": "Delivery 7", "note": "By van"}),
+        Call(url, body, in_lines(vary) | {"?preview": "true"}, read=read),
+    ]
+
+
+def by_each_name(shop, kind, line):
+    """The calls that name one of two products by its id, its SKU and its barcode."""
+    barcodes = [f"{shop.digits}1", f"{shop.digits}2"]
+    names = {
+        "product_id": [shop.product(barcode=barcode) for barcode in barcodes],
+        "sku": [f"{shop.word}-1", f"{shop.word}-2"],
+        "barcode": barcodes,
+    }
+    return [
+        Call(f"/batches/{kind}", {"lines": [line | {name: first}]}, {f"lines.{name}": second})
+        for name, (first, second) in names.items()
+    ]
+
+
+case("batch_prices")(lambda shop: by_each_name(shop, "prices", {"price": 7}))
+case("batch_counts")(lambda shop: by_each_name(shop, "counts", {"quantity": 7}))
+case("batch_adjustments")(lambda shop: by_each_name(shop, "adjustments", {"delta": 7, "reason": "FOUND"}))
+
+
+def counted_before_a_delivery(shop):
+    """Return the URL of a stock, and a time between its first count and a delivery."""
+    url = f"/stocks/{shop.product(5)}"
+    counted = clocks.now()
+    until(lambda: clocks.now() > counted)
+    shop.send("POST", f"{url}/adjustments", {"delta": 2, "reason": "RECEIVED"})
+    return url, f"{counted.isoformat()}Z"
+
+
+@case("batch_products")
+def products(shop):
+    line, vary = {"sku": shop.word, "name": "Lamp", "price": 10}, product_values(shop) | {"sku": f"{shop.word}-b"}
+    return batch("products", line, vary, f"/products?sku={shop.word}")
+
+
+@case("batch_products")
+def products_with_stock(shop):
+    url, body = f"/stocks/{shop.product()}", {"lines": [{"sku": f"{shop.word}-1", "initial_quantity": 1}]}
+    return Call("/batches/products", body, {"lines.initial_quantity": 2}, read=url)
+
+
+@case("batch_products")
+def products_with_a_count(shop):
+    url, counted_at = counted_before_a_delivery(shop)
+    body = {"lines": [{"sku": f"{shop.word}-1", "quantity": 1}]}
+    return Call("/batches/products", body, in_lines({"quantity": 2, "counted_at": counted_at}), read=url)
+
+
+@case("batch_customers")
+def customers(shop):
+    email = f"ada@{shop.word}.example"
+    return batch("customers", {"name": "Ada", "email": email}, user_values(shop), f"/users?email={email}")
+
+
+@case("batch_prices")
+def prices(shop):
+    product_id = shop.product()
+    return batch("prices", {"product_id": product_id, "price": 7}, {"price": 8}, f"/products/{product_id}")
+
+
+@case("batch_prices")
+def prices_of_a_category(shop):
+    for category in (shop.word, shop.word, f"{shop.word}b"):
+        shop.product(category=category)
+    url = f"/products?category={shop.word}"
+    vary = {"category": f"{shop.word}b", "percent": -10, "cursor": shop.send("GET", f"{url}&limit=1")["next"]}
+    return Call("/batches/prices", {"category": shop.word, "percent": -20}, vary, read=url)
+
+
+@case("batch_counts")
+def counts(shop):
+    url, counted_at = counted_before_a_delivery(shop)
+    vary = {"quantity": 2, "counted_at": counted_at, "note": "Top shelf"}
+    return batch("counts", {"sku": f"{shop.word}-1", "quantity": 1}, vary, f"{url}/movements")
+
+
+@case("batch_adjustments")
+def adjustments(shop):
+    line = {"product_id": shop.product(5), "delta": 1, "reason": "RECEIVED"}
+    vary = {"delta": 2, "reason": "FOUND", "note": "Top shelf"}
+    return batch("adjustments", line, vary, f"/stocks/{line['product_id']}/movements")
+
+
+@case("list_batches")
+def list_batches(shop):
+    for reference in (shop.word, f"{shop.word}b"):
+        shop.send(
+            "POST", "/batches/prices", {"reference": reference, "lines": [{"product_id": shop.product(), "price": 7}]}
+        )
+    return shop.pages("/batches", {"?reference": shop.word})
+
+
+@case("read_spreadsheet")
+def csv_file(_shop):
+    file = "sku;name;price\nA;Café;1,230\nB;Tea;free\n".encode("windows-1252")
+    vary = {
+        "?kind": "prices",
+        "?name": "a.csv",
+        "?reference": "May",
+        "?decimal": ".",
+        "?encoding": "macintosh",
+        "?language": "fr",
+    }
+    return Call("/spreadsheets?decimal=,&encoding=windows-1252", file, vary, ignore=("encoding", "key"))
+
+
+@case("read_spreadsheet")
+def workbook(_shop):
+    book, file = Workbook(), BytesIO()
+    for name in ("May", "June"):
+        sheet = book.create_sheet(name)
+        sheet.append(["sku", "name", "price"])
+        sheet.append(["A", name, 1])
+    book.save(file)
+    return Call("/spreadsheets?sheet=May", file.getvalue(), {"?sheet": "June"}, ignore=("key", "reference"))

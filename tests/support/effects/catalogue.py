@@ -1,0 +1,56 @@
+"""Products and customers."""
+
+from tests.support.effects import Call, case
+
+
+def product_values(shop):
+    return {
+        "barcode": shop.digits,
+        "name": "Desk",
+        "price": 7,
+        "category": shop.word,
+        "low_stock_at": 3,
+        "description": "Oak",
+    }
+
+
+def user_values(shop):
+    return {"name": "Grace", "email": f"grace@{shop.word}.example", "phone": "+1 514 555 0142"}
+
+
+@case("create_product")
+def create_product(shop):
+    body = {"sku": shop.word, "name": "Lamp", "price": 10}
+    return Call("/products", body, product_values(shop) | {"sku": f"{shop.word}-b"})
+
+
+@case("change_product")
+def change_product(shop):
+    url = f"/products/{shop.product()}"
+    return Call(url, {"name": "Chair"}, product_values(shop), read=url)
+
+
+@case("list_products")
+def list_products(shop):
+    shop.product(barcode=shop.digits, category=shop.word)
+    shop.product(sku=f"other-{shop.digits}")
+    filters = {"?search": shop.word, "?sku": f"{shop.word}-1", "?barcode": shop.digits, "?category": shop.word}
+    return shop.pages("/products", filters)
+
+
+@case("create_user")
+def create_user(shop):
+    return Call("/users", {"name": "Ada", "email": f"ada@{shop.word}.example"}, user_values(shop))
+
+
+@case("change_user")
+def change_user(shop):
+    url = f"/users/{shop.user()}"
+    return Call(url, {"name": "Marie"}, user_values(shop), read=url)
+
+
+@case("list_users")
+def list_users(shop):
+    shop.user("ada")
+    shop.user("grace")
+    return shop.pages("/users", {"?search": f"ada {shop.word}", "?email": f"ada@{shop.word}.example"})

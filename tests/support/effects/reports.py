@@ -1,0 +1,49 @@
+"""Sales reports, the list of changes, and traces."""
+
+from datetime import UTC, datetime, timedelta
+
+from tests.support.effects import FAR_AHEAD, Call, case
+
+
+def day(offset):
+    return str(datetime.now(UTC).date() + timedelta(days=offset))
+
+
+def report(shop, name, more):
+    for buyer in ("ada", "grace"):
+        shop.order(shop.product(9), user_id=shop.user(buyer))
+    url = f"/orders/reports/{name}?from={day(-3)}&to={day(3)}"
+    return Call(url, vary={"?from": day(3), "?to": day(-3)} | more, ignore=("from", "to"))
+
+
+@case("report_best_sellers")
+def best_sellers(shop):
+    return report(shop, "best-sellers", {"?limit": 1})
+
+
+@case("report_highest_spenders")
+def highest_spenders(shop):
+    return report(shop, "highest-spenders", {"?limit": 1})
+
+
+@case("report_sales_by_day")
+def sales_by_day(shop):
+    return report(shop, "sales-by-day", {})
+
+
+@case("report_takings")
+def takings(shop):
+    shop.order(shop.product(9), steps=["payment"])
+    return Call("/orders/reports/takings", vary={"?day": day(-3)}, ignore=("day",))
+
+
+@case("list_changes")
+def list_changes(shop):
+    shop.user()
+    return shop.pages("/changes", {"?id": shop.product(), "?by": shop.word, "?kind": "USER", "?since": FAR_AHEAD})
+
+
+@case("trace_product")
+def trace_product(shop):
+    vary = {"?operation": "WRITE", "?level": "ALL"}
+    return Call(f"/cluster/trace/{shop.product()}", vary=vary, headers={"X-Fields": "operation,level"})
