@@ -9,7 +9,7 @@ cqlengine checks the columns and writes the CQL on import. A call only binds its
 from __future__ import annotations
 
 import re
-from typing import TYPE_CHECKING, Any, Generic, TypeVar, cast
+from typing import TYPE_CHECKING, Any, Generic, TypeVar, cast, overload
 
 from cassandra.cqlengine import columns
 from cassandra.cqlengine import statements as cql
@@ -124,6 +124,10 @@ def _has_rules(column: columns.Column) -> bool:
     return bool(column.required or has_length or type(column).validate.__module__ != columns.__name__)
 
 
+@overload
+def prepare(query: StoreQuerySet[RowT], *, at_start: bool = True) -> Query[RowT]: ...
+@overload
+def prepare(query: Write[RowT], *, at_start: bool = True) -> Query[RowT]: ...
 def prepare(query: StoreQuerySet[RowT] | Write[RowT], *, at_start: bool = True) -> Query[RowT]:
     """Compile a query. Cassandra prepares it when the server starts or, without `at_start`, when it is first sent."""
     source = query.source if isinstance(query, Write) else query

@@ -28,7 +28,7 @@ from store_manager.audit.findings import (
 from store_manager.dao import scans
 from store_manager.dao import stocks as stock_rows
 from store_manager.dao.scans import ScannedMovement, StockPage
-from store_manager.database.sessions import Rows
+from store_manager.database.statements import Rows
 from store_manager.errors import DatabaseUnavailable
 from store_manager.models.stocks import HEAD, HELD, NO_OPERATION, OPERATION, Stock, StockRow
 from store_manager.services.common import clocks
