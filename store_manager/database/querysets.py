@@ -193,7 +193,7 @@ class StoreQuerySet(ModelQuerySet, Generic[RowT]):
 
     def _with(self, **attributes: Any) -> Self:
         query = self.all()
-        vars(query).update(attributes)
+        query.__dict__.update(attributes)
         return query
 
     def __deepcopy__(self, memo: dict[int, Any]) -> Self:
@@ -243,7 +243,7 @@ class StoreQuerySet(ModelQuerySet, Generic[RowT]):
 
     def _select_query(self) -> _Select:
         select = _Select(self.column_family_name)
-        vars(select).update(vars(super()._select_query()))
+        select.__dict__.update(vars(super()._select_query()))
         select.group_by, select.per_partition_limit = self._group_by, self._per_partition_limit
         return select
 

@@ -67,7 +67,8 @@ class _WriteState:
 class StoreModel(Model, metaclass=_ModelType):
     """A cqlengine Model with plain attributes. A column that was not given has its default, or None."""
 
-    __slots__ = ("write_state",)
+    if not TYPE_CHECKING:  # mypy does not know that the untyped base has a `__dict__`
+        __slots__ = ("write_state",)
     __abstract__ = True
     __options__ = TABLE_OPTIONS
     __queryset__ = StoreQuerySet

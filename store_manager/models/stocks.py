@@ -98,7 +98,7 @@ class StockRow(Stock, StockOperation):
     """A balance or an operation. Serves: reading both at the same version. Never written."""
 
     __table_name__ = "stocks"
-    __rows_with__ = None
+    __rows_with__ = None  # type: ignore[assignment]
 
 
 class MovementColumns(StoreModel):

@@ -92,7 +92,7 @@ class Table:
 
     def owner_of(self, column: str) -> str:
         """Return the name of the first Model that declares the column."""
-        return next(owner.__name__ for owner in self.owners if column in shape_of_model(owner))
+        return next(str(owner.__name__) for owner in self.owners if column in shape_of_model(owner))
 
 
 @lru_cache(maxsize=8)
