@@ -17,7 +17,7 @@ from store_manager.models import Product, Stock, User
 from store_manager.models.claims import ACTIVE
 from store_manager.models.orders import CONFIRMED, OrderRow
 from store_manager.models.stocks import HEAD, NO_OPERATION
-from store_manager.services.indexes.search import PRODUCT_INDEX, beginnings_of
+from store_manager.services.catalogue.products import SOURCE
 
 if TYPE_CHECKING:
     from collections.abc import Collection, Iterable, Iterator
@@ -89,7 +89,7 @@ def write(database: Database, *, number: int, a_day: int, findable_by: Collectio
     writer.write(stocks._INSERT, (stocks._INSERT.bind(row) for row in heads))  # noqa: SLF001
     writer.add(listings.PRODUCTS, [(listings.ALL, row.product_id, row.created_at) for row in made])
     if findable_by:
-        writer.write(words._ADD, _list_words(made, tuple(findable_by)))  # noqa: SLF001
+        writer.write(words.TABLE.add, _list_words(made, tuple(findable_by)))
     days_apart = (timedelta(0), timedelta(days=1), timedelta(0))
     return Catalogue(
         [row.product_id for row in made], *(_write_user(writer, made[0], today, apart) for apart in days_apart)
@@ -98,8 +98,10 @@ def write(database: Database, *, number: int, a_day: int, findable_by: Collectio
 
 def _list_words(made: list[Product], findable_by: tuple[str, ...]) -> Iterator[Any]:
     for row in made:
-        found = {beginnings_of(word)[-1] for word in PRODUCT_INDEX.words_of(row) if word.startswith(findable_by)}
-        yield from words.build_rows(PRODUCT_INDEX.place_of(row), found, as_of=row.updated_at)
+        terms = {one.primary_key["term"]: one for one in SOURCE.rows_of(row, words.TABLE)}
+        for term, one in terms.items():
+            if term.startswith(findable_by) and f"{term.strip()} " in terms:
+                yield one.addition(row.updated_at)[1]
 
 
 def _write_user(writer: Writer, product: Product, today: datetime, apart: timedelta) -> UUID:

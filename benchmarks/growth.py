@@ -28,7 +28,7 @@ from benchmarks import catalogues, harness
 from benchmarks.http_cost import FLOOR, PROGRAMS, STORE, Request, Server, start_server
 from benchmarks.sales_reports import DAYS, make_orders, write_orders, write_sums
 from benchmarks.thresholds import quantile
-from store_manager.dao import listings, order_numbers, recovery
+from store_manager.dao import indexes, listings, order_numbers, recovery
 from store_manager.database.connections import connect
 from store_manager.models.orders import CONFIRMED, number_of
 from store_manager.services.common import clocks
@@ -105,7 +105,7 @@ def write_shop(settings: Settings, products: int, orders: int) -> Shop:
         last = list(made)
         write_orders(writer, iter(last))
         writer.add(listings.OPEN_ORDERS, [(CONFIRMED, one.head.order_id, one.head.created_at) for one in last])
-        order_numbers.add(first)
+        indexes.add([order_numbers.row_of(first)])
         write_sums(now, orders=orders, customers=CUSTOMERS, products=SOLD)
         sales_sums.make_missing()  # those of today
         for shard in range(listings.INTENTS.shards):

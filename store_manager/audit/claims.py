@@ -1,6 +1,6 @@
 """Audit of the unique values: products and users against the claims of their SKUs, barcodes and e-mail addresses.
 
-It also checks the claims against their holders, and that each product and user is in its listings.
+It also checks the claims against their holders.
 """
 
 from __future__ import annotations
@@ -11,16 +11,9 @@ from typing import TYPE_CHECKING, Any
 from uuid import UUID
 
 from store_manager.audit.findings import Check, Code, Finding, GracePeriod, inspect_unchanged
-from store_manager.audit.listings import (
-    expect_in_category,
-    expect_in_category_as_written,
-    expect_product,
-    expect_user,
-    find_missing,
-)
 from store_manager.dao import claims as claim_rows
-from store_manager.dao import listing_checks, scans, write_times
 from store_manager.dao import products as product_rows
+from store_manager.dao import scans, write_times
 from store_manager.dao import users as user_rows
 from store_manager.models.claims import ACTIVE, DRAFT, REFUSED, SKU, Claim
 from store_manager.models.products import RETIRED
@@ -32,9 +25,7 @@ from store_manager.services.unique.resources import ClaimKey
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterable, Iterator
-    from datetime import datetime
 
-    from store_manager.dao.listing_checks import ExpectedRow
     from store_manager.dao.scans import ScanPage
     from store_manager.services.unique.resources import UniqueResource
 
@@ -43,16 +34,13 @@ if TYPE_CHECKING:
 class Holders:
     """The rows of one table that hold claims, and how the audit reads them.
 
-    `expected_listings` return the listing rows that a row needs. `required` are the columns that every row must have.
-    Rows in an `ended` state need neither.
+    `required` are the columns that every row must have, unless it is in an `ended` state.
     """
 
     resource: UniqueResource[Any]
     table: str
     scan: Callable[[], Iterator[ScanPage[Any]]]
     find_many: Callable[[Iterable[UUID]], dict[UUID, Any]]
-    expected_listings: tuple[Callable[[Any], ExpectedRow | None], ...]
-    changed_at: Callable[[UUID], datetime | None]
     required: tuple[str, ...]
     ended: tuple[str, ...]
 
@@ -79,8 +67,6 @@ PRODUCTS = Holders(
     table="products",
     scan=scans.scan_products,
     find_many=product_rows.find_many,
-    expected_listings=(expect_product, expect_in_category, expect_in_category_as_written),
-    changed_at=write_times.find_product_time,
     required=("sku", "name", "price", "created_at", "version"),
     ended=(REFUSED, RETIRED),
 )
@@ -89,8 +75,6 @@ USERS = Holders(
     table="users",
     scan=scans.scan_users,
     find_many=user_rows.find_many,
-    expected_listings=(expect_user,),
-    changed_at=write_times.find_user_time,
     required=("name", "email", "created_at", "version"),
     ended=(REFUSED, DELETED),
 )
@@ -111,7 +95,7 @@ class HolderCheck(Check[Any, UUID]):
         return self._holders.scan()
 
     def select_suspects(self, items: list[Any]) -> Iterator[UUID]:
-        """Return the rows that are incomplete or unfinished, lack a claim or a listing row, or should be erased."""
+        """Return the rows that are incomplete or unfinished, lack a claim, or should be erased."""
         holders = self._holders
         active = [row for row in items if row.state == ACTIVE and not self._find_missing_columns(row)]
         finished = {holders.id_of(row) for row in active if holders.resource.pending_claim_of(row) is None}
@@ -119,7 +103,6 @@ class HolderCheck(Check[Any, UUID]):
         yield from map(holders.id_of, unfinished)
         yield from (holders.id_of(row) for row in items if self._find_left(row))
         yield from self._select_unclaimed(active)
-        yield from (expected.key for expected in listing_checks.find_unlisted(self._expected_listings(active)))
 
     def _select_unclaimed(self, rows: list[Any]) -> Iterator[UUID]:
         holders = self._holders
@@ -130,10 +113,6 @@ class HolderCheck(Check[Any, UUID]):
             for value, holder_id in of_kind:
                 if value not in found or found[value].holder_id != holder_id:
                     yield holder_id
-
-    def _expected_listings(self, rows: Iterable[Any]) -> list[ExpectedRow]:
-        expected = [expect(row) for row in rows for expect in self._holders.expected_listings]
-        return [row for row in expected if row is not None]
 
     def inspect(self, key: UUID) -> list[Finding]:
         """Return what is wrong with a product or user."""
@@ -170,13 +149,11 @@ class HolderCheck(Check[Any, UUID]):
             pending = self._holders.resource.pending_claim_of(row)
             if pending is not None:
                 yield self._judge_pending(row, pending)
-            found = [find_missing(expected) for expected in self._expected_listings([row])]
-            yield from (finding for finding in found if finding is not None)
 
     def _judge_draft(self, row: Any) -> Finding:
         holders, resource = self._holders, self._holders.resource
         value = list(resource.claims_of(row))[-1].value
-        severity = self.grace.judge_severity(holders.changed_at(holders.id_of(row)))
+        severity = self.grace.judge_severity(holders.resource.source.find_change_time(holders.id_of(row)))
         if resource.has_claims(row):
             text = f"It has the claim of {value}, but its creation was not finished"
             finish = partial(resource.find, holders.id_of(row))
@@ -226,7 +203,7 @@ class HolderCheck(Check[Any, UUID]):
             Code(f"{column.kind.upper()}_PENDING"),
             f"{text}, was not finished",
             holders.name(row),
-            self.grace.judge_severity(holders.changed_at(holder_id)),
+            self.grace.judge_severity(holders.resource.source.find_change_time(holder_id)),
             repair=partial(resource.finish_change, row)
             if is_claimed
             else partial(resource.rows.change, row, {column.pending: None}),
@@ -261,7 +238,7 @@ class ClaimCheck(Check[Claim, tuple[str, str]]):
         holder = holders.find(claim.holder_id)
         if holder is not None and holders.resource.wants(holder, ClaimKey(claim.kind, claim.value)):
             return []
-        changed_at = None if holder is None else holders.changed_at(claim.holder_id)
+        changed_at = None if holder is None else holders.resource.source.find_change_time(claim.holder_id)
         return [
             Finding(
                 Code.CLAIM_DEAD,

@@ -1,4 +1,4 @@
-"""Audit of the orders: each against its lines, its reservations and its listings.
+"""Audit of the orders: each against its lines and its reservations.
 
 Reservations without an order are found by the check of the stocks (`store_manager.audit.stocks`).
 """
@@ -13,9 +13,7 @@ from typing import TYPE_CHECKING, NamedTuple, TypeAlias
 from uuid import UUID
 
 from store_manager.audit.findings import Check, Code, Finding, GracePeriod, inspect_unchanged
-from store_manager.audit.listings import expect_order, expect_order_of_status, expect_order_of_user, find_missing
-from store_manager.audit.order_numbers import find_unnumbered, missing_number
-from store_manager.dao import conditional, listing_checks, listings, scans
+from store_manager.dao import conditional, listings, scans
 from store_manager.dao import orders as order_rows
 from store_manager.dao import stocks as stock_rows
 from store_manager.models.handovers import RETURNED
@@ -31,12 +29,8 @@ from store_manager.services.stock import reservations
 if TYPE_CHECKING:
     from collections.abc import Iterable, Iterator
 
-    from store_manager.dao.listing_checks import ExpectedRow
     from store_manager.dao.scans import ScanPage
     from store_manager.models.stocks import StockOperation
-
-EXPECTED = (expect_order, expect_order_of_user, expect_order_of_status)
-"""What tells the row of an order in each listing."""
 
 MAX_UNPROVEN = 100_000
 """How many fulfilments and returns are collected in memory before their movements are looked up in the ledger."""
@@ -86,9 +80,6 @@ class OrderCheck(Check[Order, UUID]):
         correct = {order.head.order_id for order in settled if not any(_find_wrong_totals(order))}
         yield from (order.head.order_id for order in written if order.head.order_id not in correct)
         yield from self._select_by_reservations([order for order in settled if order.head.status in SALE_STATUSES])
-        listed = [order for order in settled if not order.was_refused]
-        yield from (expected.key for expected in listing_checks.find_unlisted(_expected_listings(listed)))
-        yield from find_unnumbered(order.head.order_id for order in listed)
 
     def _select_by_reservations(self, sold: list[Order]) -> Iterator[UUID]:
         by_product: dict[UUID, list[Expected]] = {}
@@ -137,11 +128,6 @@ class OrderCheck(Check[Order, UUID]):
             yield self._judge_unsettled(order)
         elif head.status in SALE_STATUSES:
             yield from self._judge_operations(order)
-        if head.settled and not order.was_refused:
-            found = [find_missing(expected) for expected in _expected_listings([order])]
-            yield from (finding for finding in found if finding is not None)
-            if find_unnumbered([head.order_id]):
-                yield missing_number(head.order_id)
 
     def _judge_unsettled(self, order: Order) -> Finding:
         head, grace = order.head, self.grace.with_recovery()
@@ -258,8 +244,3 @@ def _finding(code: Code, order: Order, text: str) -> Finding:
 
 def _describe(operation: StockOperation | None) -> str:
     return "there is no reservation" if operation is None else f"{operation.held} are {operation.operation_state}"
-
-
-def _expected_listings(found: Iterable[Order]) -> list[ExpectedRow]:
-    expected = [expect(order) for order in found for expect in EXPECTED]
-    return [row for row in expected if row is not None]

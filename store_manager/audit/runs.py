@@ -14,23 +14,19 @@ from typing import TYPE_CHECKING, Any
 
 import structlog
 
+from store_manager.audit import indexes
 from store_manager.audit.changes import ChangeCheck
 from store_manager.audit.claims import PRODUCTS, USERS, ClaimCheck, HolderCheck
 from store_manager.audit.findings import Check, Finding, GracePeriod, Severity
-from store_manager.audit.listings import LISTINGS, BucketCheck, ListingCheck
-from store_manager.audit.low_stock import LowStockCheck
-from store_manager.audit.order_numbers import NumberCheck
 from store_manager.audit.orders import OrderCheck
 from store_manager.audit.sales import SalesSumCheck
 from store_manager.audit.stocks import StockCheck
-from store_manager.audit.words import MissingWordCheck, WordCheck
 from store_manager.dao.conditional import retry_until_answered
 from store_manager.database import context
 from store_manager.errors import StoreError
 from store_manager.services.access import callers
 from store_manager.services.catalogue import products
 from store_manager.services.customers import users
-from store_manager.services.indexes.search import INDEXES
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
@@ -62,14 +58,9 @@ def plan(grace: GracePeriod) -> list[Check[Any, Any]]:
         ClaimCheck(grace),
         OrderCheck(grace),
         StockCheck(grace),
-        *(ListingCheck(grace, spec) for spec in LISTINGS),
-        *(BucketCheck(grace, spec) for spec in LISTINGS),
-        LowStockCheck(grace),
-        *(MissingWordCheck(grace, index) for index in INDEXES),
-        WordCheck(grace),
+        *indexes.plan(grace),
         *(ChangeCheck(grace, resource) for resource in (products.PRODUCTS, users.USERS)),
         SalesSumCheck(grace),
-        NumberCheck(grace),
     ]
 
 

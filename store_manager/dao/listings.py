@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import threading
 import time
 from contextlib import suppress
 from datetime import UTC, date, datetime, timedelta
@@ -16,8 +15,11 @@ from cassandra.cqlengine.connection import get_session
 from cassandra.query import UNSET_VALUE
 from cassandra.util import Date
 
+from store_manager.dao import indexes
+from store_manager.dao.indexes import SETTLED_S, IndexRow, IndexTable, microseconds_of
 from store_manager.database import context
-from store_manager.database.statements import build, declare, run_batch
+from store_manager.database.queries import BatchPart, Query, param, params, prepare
+from store_manager.database.statements import STATEMENTS, Statement
 from store_manager.errors import DatabaseUnavailable
 from store_manager.models import (
     CategoryListing,
@@ -39,7 +41,6 @@ from store_manager.models import (
 if TYPE_CHECKING:
     from collections.abc import Iterable
 
-    from store_manager.database.statements import Statement
     from store_manager.models.listings import Listing, ListingDirectory
 
 ALL = "all"
@@ -56,18 +57,20 @@ They are 18 days with eight shards each: two statements list 100 products of a s
 MERGE_EVERY = 512
 """After about how many removals the deletions of a bucket are merged."""
 
-SETTLED_S = 120
-"""After how long a write has arrived or failed: longer than any request, and than clocks may differ."""
 MAX_USERS = 50
 """Of how many users the orders are read together."""
 
 BEFORE_ALL, AFTER_ALL = date.min.isoformat(), f"{date.max.isoformat()}~"
 """Sort before and after every position, so that a first page has the same statements as the others."""
 
-ORDERS_OF_TIME = NEWEST_FIRST, OLDEST_FIRST = "DESC", "ASC"
+ORDERS_OF_TIME = NEWEST_FIRST, OLDEST_FIRST = "-", ""
+"""What `order_by` takes before the name of a column."""
 
 Bucket = tuple[date, int]
 """A day and a shard."""
+
+Partition = tuple[str, date, int]
+"""A scope and one of its buckets."""
 
 
 FORGOTTEN_AFTER = timedelta(days=2)
@@ -84,7 +87,7 @@ LISTED_WITHIN = timedelta(minutes=1)
 """How far from the present a key's creation may be when it is listed: a request takes time, and clocks differ."""
 
 
-class ListingTable:
+class ListingTable(IndexTable):
     """A listing, its directory, and their statements; `shards` is over how many partitions a day's rows are spread.
 
     With `forgets_days` the directory forgets past days that have no rows any more (`forget_done_days`). `is_popular`
@@ -99,37 +102,62 @@ class ListingTable:
         shards: int,
         forgets_days: bool = False,
         is_popular: bool = False,
+        is_dated: bool = False,
     ) -> None:
-        self.rows, self.directory, self.shards, self.forgets_days = rows, directory, shards, forgets_days
-        self.is_popular = is_popular
+        super().__init__(rows, is_dated=is_dated)
+        self.shards, self.forgets_days, self.is_popular = shards, forgets_days, is_popular
         self.remembered: dict[tuple[Any, ...], tuple[float, list[dict[str, Any]]]] = {}
         self.announced: set[tuple[str, str, date, int]] = set()
         """The keyspaces, scopes and buckets that this process has put into the directory."""
-        self.lock = threading.Lock()
-
-        self.add = declare(
-            rows, "INSERT INTO {table} (scope, day, shard, position, key) VALUES (?, ?, ?, ?, ?) USING TIMESTAMP ?"
-        )
-        self.remove = declare(
-            rows, "DELETE FROM {table} USING TIMESTAMP ? WHERE scope = ? AND day = ? AND shard = ? AND position = ?"
-        )
-        self.announce = declare(directory, "INSERT INTO {table} (scope, day, shard) VALUES (?, ?, ?)")
-        days = (
-            "SELECT day, count(shard) AS shards FROM {table} WHERE scope = ? AND day >= ? AND day <= ? "
-            "GROUP BY day ORDER BY day"
-        )
-        entries = (
-            "SELECT position, key FROM {table} WHERE scope = ? AND day IN ? AND shard IN ? AND position > ? "
-            "AND position < ? ORDER BY position"
-        )
-        self.days = {order: declare(directory, f"{days} {order} LIMIT ?") for order in ORDERS_OF_TIME}
-        self.entries = {
-            order: declare(rows, f"{entries} {order} PER PARTITION LIMIT ? LIMIT ?") for order in ORDERS_OF_TIME
+        self.announce = prepare(directory.objects.insert())
+        self.announcement = prepare(directory.objects.filter(**params("scope", "day", "shard")), at_start=False)
+        self.entries = _prepare_walks(rows, scope=param(), shard__in=param("shards"))
+        self.days = {
+            order: Statement(  # cqlengine can't count in groups
+                f"SELECT day, count(shard) AS shards FROM {directory.table_name()} WHERE scope = ? AND day >= ? "
+                f"AND day <= ? GROUP BY day ORDER BY day {keyword} LIMIT ?"
+            )
+            for order, keyword in ((NEWEST_FIRST, "DESC"), (OLDEST_FIRST, "ASC"))
         }
+        STATEMENTS.extend(self.days.values())
+
+    def row(self, scope: str, key: UUID, created_at: datetime) -> IndexRow:
+        """Return the row that lists a key in a scope."""
+        return IndexRow(self, (scope, *bucket_of(self, key, created_at), position_of(key, created_at), key))
+
+    def find_announcement(self, row: IndexRow, /) -> BatchPart | None:
+        """Return the write that puts the bucket of a row into the directory, unless it is known to be there."""
+        scope, day, shard = row.values[:3]
+        may_be_forgotten = self.forgets_days and day < datetime.now(UTC).date() - timedelta(days=1)
+        if (get_session().keyspace, scope, day, shard) in self.announced and not may_be_forgotten:
+            return None
+        return self.announce.part(scope=scope, day=day, shard=shard)
+
+    def note_announced(self, row: IndexRow, /) -> None:
+        """Remember that the directory has the bucket of a row."""
+        self.remembered.clear()
+        if len(self.announced) >= MAX_ANNOUNCED:
+            self.announced.clear()
+        self.announced.add((get_session().keyspace, *row.values[:3]))
+
+    def note_removed(self, row: IndexRow, /) -> None:
+        """Merge the deletions of a bucket now and then; in a dated table, that could hide a row that comes back."""
+        if not self.is_dated and row.key.int // self.shards % MERGE_EVERY == 0:
+            with suppress(DatabaseUnavailable):  # a later removal does it
+                merge_deletions(row)
+
+
+def _prepare_walks(rows: type[Listing], **where: Any) -> dict[str, Query[Listing]]:
+    """Return the reads of the entries of several days, by order of time."""
+    query = rows.objects.filter(
+        **where, day__in=param("days"), position__gt=param("after"), position__lt=param("before")
+    )
+    query = query.only(["position", "key"]).per_partition_limit(param("each")).limit(param())
+    return {order: prepare(query.order_by(f"{order}position")) for order in ORDERS_OF_TIME}
 
 
 PRODUCTS = ListingTable(ProductListing, ProductListingDirectory, shards=8, is_popular=True)
-CATEGORIES = ListingTable(CategoryListing, CategoryListingDirectory, shards=8)
+CATEGORIES = ListingTable(CategoryListing, CategoryListingDirectory, shards=8, is_dated=True)
 USERS = ListingTable(UserListing, UserListingDirectory, shards=4)
 ORDERS = ListingTable(OrderListing, OrderListingDirectory, shards=8, is_popular=True)
 USER_ORDERS = ListingTable(UserOrderListing, UserOrderListingDirectory, shards=1)
@@ -137,38 +165,30 @@ OPEN_ORDERS = ListingTable(OrdersByStatus, OrdersByStatusDirectory, shards=8, fo
 INTENTS = ListingTable(OrderIntent, OrderIntentDirectory, shards=4)
 
 _DAYS_OF_USERS = {
-    order: declare(
-        UserOrderListingDirectory,
-        "SELECT day FROM {table} WHERE scope IN ? AND day >= ? AND day <= ? "
-        f"ORDER BY day {order} PER PARTITION LIMIT ? LIMIT ?",
+    order: prepare(
+        UserOrderListingDirectory.objects.filter(
+            scope__in=param("users"), day__gte=param("first"), day__lte=param("last")
+        )
+        .only(["day"])
+        .order_by(f"{order}day")
+        .per_partition_limit(param("limit"))
+        .limit(param())
     )
     for order in ORDERS_OF_TIME
 }
-_ORDERS_OF_USERS = {
-    order: declare(
-        UserOrderListing,
-        "SELECT position, key FROM {table} WHERE scope IN ? AND day IN ? AND shard = 0 AND position > ? "
-        f"AND position < ? ORDER BY position {order} PER PARTITION LIMIT ? LIMIT ?",
-    )
-    for order in ORDERS_OF_TIME
-}
-_OPEN_BUCKETS = declare(OrdersByStatusDirectory, "SELECT day, shard FROM {table} WHERE scope = ? AND day <= ?")
-_FORGET_OPEN_BUCKET = declare(
-    OrdersByStatusDirectory, "DELETE FROM {table} USING TIMESTAMP ? WHERE scope = ? AND day = ? AND shard = ?"
+_ORDERS_OF_USERS = _prepare_walks(UserOrderListing, scope__in=param("users"), shard=0)
+_OPEN_BUCKETS = prepare(OrdersByStatusDirectory.objects.filter(scope=param(), day__lte=param("last")))
+_FORGET_OPEN_BUCKET = prepare(
+    OrdersByStatusDirectory.objects.filter(**params("scope", "day", "shard")).timestamp(param()).delete()
 )
-_INTENT_DAYS = declare(OrderIntentDirectory, "SELECT day, shard FROM {table} WHERE scope = ? AND day >= ?")
-_INTENTS_UPWARDS = declare(
-    OrderIntent,
-    "SELECT position, key FROM {table} WHERE scope = ? AND day = ? AND shard = ? AND position > ? AND position <= ? "
-    "ORDER BY position ASC LIMIT ?",
+_INTENT_DAYS = prepare(OrderIntentDirectory.objects.filter(scope=param(), day__gte=param("first")))
+_INTENTS_UPWARDS = prepare(
+    OrderIntent.objects.filter(**params("scope", "day", "shard"))
+    .filter(position__gt=param("after"), position__lte=param("until"))
+    .only(["position", "key"])
+    .order_by("position")
+    .limit(param())
 )
-
-
-Place = tuple[ListingTable, str]
-"""A listing and a scope of it."""
-
-BatchPart = tuple["Statement", "list[Any]"]
-"""A statement of a batch, with its values."""
 
 
 class Entry(NamedTuple):
@@ -198,37 +218,6 @@ def bucket_of(table: ListingTable, key: UUID, created_at: datetime) -> Bucket:
     return created_at.date(), key.int % table.shards
 
 
-def add(table: ListingTable, scope: str, key: UUID, created_at: datetime) -> None:
-    """List a key in one listing, as `add_to_all` does.
-
-    Consistency: the write level. Idempotent. Partitions: as there.
-    """
-    add_to_all([(table, scope)], key, created_at)
-
-
-def add_to_all(
-    places: Iterable[Place],
-    key: UUID,
-    created_at: datetime,
-    *,
-    as_of: datetime | None = None,
-    others: Iterable[BatchPart] = (),
-) -> None:
-    """List a key in several listings by one statement, which makes `others` as well; all times are naive UTC.
-
-    What may come back after it was taken off is listed and taken off `as_of` the times of its changes: then the later
-    change counts, whichever write comes last.
-    Consistency: the write level. Idempotent: plain writes of values that never change. Partitions: the directory's
-    (scope) once a process, then (scope, day, shard) of each listing; one may be written without another. Whether enough
-    replicas are up is looked up for the first listing only.
-    """
-    position, written_at = position_of(key, created_at), _timestamp(as_of)
-    buckets = [(table, scope, *bucket_of(table, key, created_at)) for table, scope in places]
-    _announce(buckets)
-    rows = [(table.add, [scope, day, shard, position, key, written_at]) for table, scope, day, shard in buckets]
-    run_batch([*rows, *others])
-
-
 NOTHING = UUID(int=0)
 """What an intent names whose call did nothing."""
 
@@ -236,15 +225,13 @@ NOTHING = UUID(int=0)
 def note_intent(scope: str, order_id: UUID, at: datetime, call_id: UUID, *, others: Iterable[BatchPart] = ()) -> None:
     """Note that a call may work on an order from now on (naive UTC), by one statement, which makes `others` as well.
 
-    Consistency: the write level. Idempotent: each call has its own row. Partitions: as `add_to_all`.
+    Consistency: the write level. Idempotent: each call has its own row. Partitions: as `indexes.add`.
     """
-    day, shard = bucket_of(INTENTS, order_id, at)
-    _announce([(INTENTS, scope, day, shard)])
-    intent = [scope, day, shard, position_of(call_id, at), order_id, UNSET_VALUE]
-    if others:
-        run_batch([(INTENTS.add, intent), *others])
-    else:
-        INTENTS.add.run(*intent)
+    indexes.add([_intent_row(scope, order_id, at, call_id)], others=others)
+
+
+def _intent_row(scope: str, order_id: UUID, at: datetime, call_id: UUID) -> IndexRow:
+    return IndexRow(INTENTS, (scope, *bucket_of(INTENTS, order_id, at), position_of(call_id, at), order_id))
 
 
 def forget_intent(scope: str, order_id: UUID, at: datetime, call_id: UUID) -> None:
@@ -254,28 +241,8 @@ def forget_intent(scope: str, order_id: UUID, at: datetime, call_id: UUID) -> No
     Consistency: any one replica, for an intent that was refused may be on one, too; the others get a hint. Idempotent.
     Partition: the intent's.
     """
-    day, shard = bucket_of(INTENTS, order_id, at)
-    position = position_of(call_id, at)
-    INTENTS.add.run(scope, day, shard, position, NOTHING, UNSET_VALUE, level=ConsistencyLevel.LOCAL_ONE)
-
-
-def _announce(buckets: Iterable[tuple[ListingTable, str, date, int]]) -> None:
-    """Have these buckets in their directories from now on."""
-    keyspace, yesterday = get_session().keyspace, datetime.now(UTC).date() - timedelta(days=1)
-    new = [
-        (table, scope, day, shard)
-        for table, scope, day, shard in buckets
-        if (keyspace, scope, day, shard) not in table.announced or (table.forgets_days and day < yesterday)
-    ]
-    if not new:
-        return
-    run_batch((table.announce, [scope, day, shard]) for table, scope, day, shard in new)
-    for table, *bucket in new:
-        table.remembered.clear()
-        with table.lock:
-            if len(table.announced) >= MAX_ANNOUNCED:
-                table.announced.clear()
-            table.announced.add((keyspace, *bucket))
+    where = _intent_row(scope, order_id, at, call_id).primary_key
+    INTENTS.add.run(**where, key=NOTHING, timestamp=UNSET_VALUE, level=ConsistencyLevel.LOCAL_ONE)
 
 
 def forget_done_days(scope: str) -> None:
@@ -287,79 +254,35 @@ def forget_done_days(scope: str) -> None:
     """
     now = datetime.now(UTC).replace(tzinfo=None)
     announced_before = microseconds_of(now - ANNOUNCED_BEFORE)
-    known = _OPEN_BUCKETS.all(scope, now.date() - FORGOTTEN_AFTER)
+    known = _OPEN_BUCKETS.all(scope=scope, last=now.date() - FORGOTTEN_AFTER)
     for day, of_one_day in groupby(known, key=attrgetter("day")):
         shards = {bucket.shard for bucket in of_one_day}
-        first = OPEN_ORDERS.entries[NEWEST_FIRST].rows(scope, [day], shards, BEFORE_ALL, AFTER_ALL, 1, len(shards))
+        first = OPEN_ORDERS.entries[NEWEST_FIRST].rows(
+            scope=scope, days=[day], shards=shards, after=BEFORE_ALL, before=AFTER_ALL, each=1, limit=len(shards)
+        )
         for shard in shards - {row["key"].int % OPEN_ORDERS.shards for row in first}:
-            _FORGET_OPEN_BUCKET.run(announced_before, scope, day, shard)
+            _FORGET_OPEN_BUCKET.run(scope=scope, day=day, shard=shard, timestamp=announced_before)
 
 
-def _timestamp(as_of: datetime | None) -> Any:
-    """Return the time (UTC) by which Cassandra shall order a write: without one, that of the sending."""
-    return UNSET_VALUE if as_of is None else microseconds_of(as_of)
-
-
-def microseconds_of(moment: datetime) -> int:
-    """Return a time (UTC) as Cassandra orders writes by it."""
-    return int(moment.replace(tzinfo=UTC).timestamp() * 1_000_000)
-
-
-def remove(table: ListingTable, scope: str, key: UUID, created_at: datetime) -> None:
-    """Take a key off one listing, as `remove_from_all` does.
-
-    Consistency: the write level. Idempotent. Partitions: as there.
-    """
-    remove_from_all([(table, scope)], key, created_at)
-
-
-def remove_from_all(
-    places: Iterable[Place],
-    key: UUID,
-    created_at: datetime,
-    *,
-    as_of: datetime | None = None,
-    for_good: bool = False,
-    others: Iterable[BatchPart] = (),
-) -> None:
-    """Take a key off several listings, unless it was listed as of a later time; their buckets stay in the directory.
-
-    `for_good` is for a key that never comes back: for `SETTLED_S`, no late write can list it again. The same statement
-    makes `others` as well.
-    Consistency: the write level. Idempotent. Partitions: (scope, day, shard) of each listing.
-    """
-    position = position_of(key, created_at)
-    written_at = _timestamp(datetime.now(UTC) + timedelta(seconds=SETTLED_S) if for_good else as_of)
-    partitions = [(table, (scope, *bucket_of(table, key, created_at))) for table, scope in places]
-    rows = [(table.remove, [written_at, *partition, position]) for table, partition in partitions]
-    run_batch([*rows, *others])
-    if as_of is None:
-        for table, partition in partitions:
-            _merge_now_and_then(table, partition, position, key)
-
-
-def _merge_now_and_then(table: ListingTable, partition: tuple[str, date, int], position: str, key: UUID) -> None:
-    if key.int // table.shards % MERGE_EVERY == 0:
-        with suppress(DatabaseUnavailable):  # a later removal does it
-            merge_deletions(table, partition, position)
-
-
-def merge_deletions(table: ListingTable, partition: tuple[str, date, int], position: str) -> None:
-    """Put one deletion in the place of all those around a position, as far as the next entries on both sides.
+def merge_deletions(row: IndexRow) -> None:
+    """Put one deletion in the place of all those around a row, as far as the next entries on both sides.
 
     Cassandra reads over each deletion for ten days, and refuses a read that meets 100,000 of them. What was written
     within the last `SETTLED_S` is left alone, because entries may be on their way that no read finds yet.
-    Consistency: reads every replica, then the write level. Idempotent. Partition: the given one.
+    Consistency: reads every replica, then the write level. Idempotent. Partition: that of the row.
     """
     until = microseconds_of(datetime.now(UTC)) - SETTLED_S * 1_000_000
-    where = "{table} WHERE scope = ? AND day = ? AND shard = ? AND position"
-    ends = []
-    for side, order, none in (("<", "DESC", BEFORE_ALL), (">", "ASC", AFTER_ALL)):
-        nearest = build(table.rows, f"SELECT position FROM {where} {side} ? ORDER BY position {order} LIMIT 1")
-        rows = list(nearest.rows(*partition, position, level=ConsistencyLevel.ALL))
-        ends.append(rows[0]["position"] if rows else none)
-    merge = build(table.rows, f"DELETE FROM {where.replace('WHERE', 'USING TIMESTAMP ? WHERE')} > ? AND position < ?")
-    merge.run(until, *partition, *ends)
+    partition = row.primary_key
+    position = partition.pop("position")
+    bucket = row.table.model.objects.filter(**params(*partition))
+    older, newer = (
+        prepare(side.limit(1), at_start=False).one(**partition, level=ConsistencyLevel.ALL)
+        for side in (bucket.filter(position__lt=position), bucket.filter(position__gt=position).order_by("position"))
+    )
+    between = bucket.filter(
+        position__gt=older.position if older else BEFORE_ALL, position__lt=newer.position if newer else AFTER_ALL
+    )
+    prepare(between.timestamp(param()).delete(), at_start=False).run(**partition, timestamp=until)
 
 
 class Walk(NamedTuple):
@@ -393,7 +316,7 @@ def walk(
     if table.is_popular and (order, after, before) == (NEWEST_FIRST, BEFORE_ALL, AFTER_ALL):
         days = _recall_days(table, scope, max_days)
     else:
-        days = list(table.days[order].rows(scope, first, last, max_days))
+        days = list(get_session().execute(table.days[order], [scope, first, last, max_days]))
     cut_at = days.pop()["day"] if len(days) == max_days else None
     # A day has at least as many entries as shards with rows. If every shard has some, it may have any number: at first
     # it is taken to have enough, later to have as many as the days that were read.
@@ -404,13 +327,11 @@ def walk(
         missing = limit - len(entries)
         expected = (a_full_day if day["shards"] == table.shards else day["shards"] for day in days[done:])
         needed = 1 + sum(total < missing for total in accumulate(expected))
-        some = days[done : done + min(needed, MAX_PARTITIONS // table.shards)]
-        entries += (
-            Entry(row["position"], row["key"])
-            for row in table.entries[order].rows(
-                scope, [day["day"] for day in some], range(table.shards), after, before, missing, missing
-            )
+        some = [day["day"] for day in days[done : done + min(needed, MAX_PARTITIONS // table.shards)]]
+        found = table.entries[order].rows(
+            scope=scope, days=some, shards=range(table.shards), after=after, before=before, each=missing, limit=missing
         )
+        entries += (Entry(**row) for row in found)
         done += len(some)
         a_full_day = max(1, len(entries) // done)
     if len(entries) == limit:
@@ -428,7 +349,7 @@ def _recall_days(table: ListingTable, scope: str, limit: int) -> list[dict[str, 
     asked = get_session().keyspace, scope, limit, terms.read_level
     read_s, days = table.remembered.get(asked, (0.0, []))
     if not read_s or now_s > read_s + REMEMBERED_S:
-        days = list(table.days[NEWEST_FIRST].rows(scope, date.min, date.max, limit))
+        days = list(get_session().execute(table.days[NEWEST_FIRST], [scope, date.min, date.max, limit]))
         if terms.stats is not None and not terms.stats.may_miss:
             table.remembered[asked] = now_s, days
     else:
@@ -441,13 +362,15 @@ def _recall_days(table: ListingTable, scope: str, limit: int) -> list[dict[str, 
 def _walk_users(users: list[str], after: str, before: str, limit: int, order: str) -> Walk:
     """Walk the orders of several users."""
     first, last = (date.fromisoformat(position[:10]) for position in (after, before))
-    rows = list(_DAYS_OF_USERS[order].rows(users, first, last, MAX_PARTITIONS, MAX_PARTITIONS))
+    rows = list(_DAYS_OF_USERS[order].rows(users=users, first=first, last=last, limit=MAX_PARTITIONS))
     days = list(dict.fromkeys(row["day"] for row in rows))
     complete = len(days) - (len(rows) == MAX_PARTITIONS)  # of the last day, some users may be missing
     done = min(complete, MAX_PARTITIONS // len(users))
     if not done:
         return Walk([], None)
-    found = _ORDERS_OF_USERS[order].rows(users, days[:done], after, before, limit, limit)
+    found = _ORDERS_OF_USERS[order].rows(
+        users=users, days=days[:done], after=after, before=before, each=limit, limit=limit
+    )
     entries = [Entry(row["position"], row["key"]) for row in found]
     if len(entries) == limit:
         return Walk(entries, entries[-1].position)
@@ -459,7 +382,7 @@ def list_intent_days(scope: str, shard: int, *, since: date) -> list[date]:
 
     Consistency: the read level. Idempotent. Partition: the directory's (scope).
     """
-    return sorted(row.day for row in _INTENT_DAYS.all(scope, since) if row.shard == shard)
+    return sorted(row.day for row in _INTENT_DAYS.all(scope=scope, first=since) if row.shard == shard)
 
 
 def list_intents(scope: str, bucket: Bucket, *, after: str, until: str, limit: int) -> list[Entry]:
@@ -467,4 +390,5 @@ def list_intents(scope: str, bucket: Bucket, *, after: str, until: str, limit: i
 
     Consistency: the read level. Idempotent. Partition: (scope, day, shard).
     """
-    return [Entry(row.position, row.key) for row in _INTENTS_UPWARDS.all(scope, *bucket, after, until, limit)]
+    found = _INTENTS_UPWARDS.rows(scope=scope, day=bucket[0], shard=bucket[1], after=after, until=until, limit=limit)
+    return [Entry(**row) for row in found]

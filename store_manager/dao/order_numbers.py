@@ -1,23 +1,35 @@
-"""The numbers of orders: which orders have one, and the rows that say so."""
+"""The index of order numbers."""
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING
 
 from store_manager.dao import chunks
-from store_manager.database.statements import Statement, declare
+from store_manager.dao.indexes import IndexRow, IndexTable
+from store_manager.database.queries import param, prepare
 from store_manager.models.orders import OrderNumber, number_of
 
 if TYPE_CHECKING:
-    from collections.abc import Iterable
+    from collections.abc import Iterable, Iterator, Sequence
     from uuid import UUID
 
 MAX_KEYS = 50
 """How many numbers one statement reads."""
 
-_FIND = declare(OrderNumber, "SELECT number, order_id FROM {table} WHERE number IN ?")
-_ADD = declare(OrderNumber, "INSERT INTO {table} (number, order_id) VALUES (?, ?)")
-_REMOVE = declare(OrderNumber, "DELETE FROM {table} WHERE number = ? AND order_id = ?")
+
+class _NumberTable(IndexTable):
+    def find_stored(self, rows: Sequence[IndexRow]) -> Iterator[IndexRow]:
+        """Read many partitions a statement, because each has one row."""
+        return map(self.row_from, find(row.values[0] for row in rows))
+
+
+TABLE = _NumberTable(OrderNumber)
+_FIND = prepare(OrderNumber.objects.filter(number__in=param("numbers")))
+
+
+def row_of(order_id: UUID) -> IndexRow:
+    """Return the row by which an order is found."""
+    return IndexRow(TABLE, (number_of(order_id), order_id))
 
 
 def find(numbers: Iterable[str]) -> list[OrderNumber]:
@@ -25,30 +37,4 @@ def find(numbers: Iterable[str]) -> list[OrderNumber]:
 
     Consistency: the read level. Idempotent. Partitions: each (number), `MAX_KEYS` a statement.
     """
-    return [row for some in chunks.split(numbers, MAX_KEYS) for row in _FIND.all(some)]
-
-
-def addition_of(order_id: UUID) -> tuple[Statement, list[Any]]:
-    """Return the statement that lets an order be found by its number, for a batch."""
-    return _ADD, [number_of(order_id), order_id]
-
-
-def removal_of(order_id: UUID) -> tuple[Statement, list[Any]]:
-    """Return the statement that undoes `addition_of`, for a batch."""
-    return _REMOVE, [number_of(order_id), order_id]
-
-
-def add(order_id: UUID) -> None:
-    """Let an order be found by its number.
-
-    Consistency: the write level. Idempotent. Partition: (number).
-    """
-    _ADD.run(number_of(order_id), order_id)
-
-
-def remove(number: str, order_id: UUID) -> None:
-    """Delete the row that gives an order this number.
-
-    Consistency: the write level. Idempotent. Partition: (number).
-    """
-    _REMOVE.run(number, order_id)
+    return [row for some in chunks.split(numbers, MAX_KEYS) for row in _FIND.all(numbers=some)]

@@ -10,18 +10,16 @@ from dataclasses import dataclass
 from functools import partial
 from itertools import groupby, pairwise
 from operator import attrgetter
-from typing import TYPE_CHECKING, Any, Generic, NamedTuple, TypeAlias, TypeVar
+from typing import TYPE_CHECKING, Any, Generic, NamedTuple, TypeVar
 from uuid import UUID
 
 from cassandra.cqlengine.connection import get_session
 from cassandra.metadata import protect_names
 
-from store_manager.dao import chunks, conditional, listings
-from store_manager.dao.listing_checks import ListingRow
-from store_manager.dao.words import WordRow
+from store_manager.dao import chunks, conditional
 from store_manager.database.queries import Query, param, prepare
 from store_manager.database.statements import Rows, Statement
-from store_manager.models import Claim, OrderNumber, OrderRow, Product, SalesSum, User, Word
+from store_manager.models import Claim, OrderRow, Product, SalesSum, User
 from store_manager.models.orders import Order
 from store_manager.models.stocks import (
     HEAD,
@@ -41,13 +39,11 @@ if TYPE_CHECKING:
     from collections.abc import Callable, Iterable, Iterator
     from datetime import date, datetime
 
-    from store_manager.dao.listings import ListingTable
     from store_manager.models.base import StoreModel
 
 T = TypeVar("T")
 
 ROWS_PER_PAGE = 2_000
-WORDS_PER_PAGE = 5_000
 STOCKS_PER_PAGE = 25
 """Few, because the audit reads a whole partition for each of them."""
 SUMS_PER_PAGE = 10
@@ -64,7 +60,7 @@ MAX_KEYS = 50
 
 ORDER_COLUMNS = (
     *("order_id", "line", "user_id", "status", "order_total", "created_at", "updated_at", "settled"),
-    *("product_id", "quantity", "unit_price", "total", "version", "transfers", "short_lines"),
+    *("product_id", "quantity", "unit_price", "total", "version", "transfers", "short_lines", "terms"),
 )
 """The columns of an order that the audit checks."""
 
@@ -115,13 +111,6 @@ class StockPage(NamedTuple):
     until: UUID
 
 
-class NumberRow(NamedTuple):
-    """A number and an order that has it."""
-
-    number: str
-    order_id: UUID
-
-
 class ScannedMovement(NamedTuple):
     """What one version changed in a stock; `drained` says that it was read from the ledger."""
 
@@ -132,10 +121,6 @@ class ScannedMovement(NamedTuple):
     reserved_delta: int | None
     reason: str | None
     created_at: datetime | None = None
-
-
-ScopedBucket: TypeAlias = tuple[str, listings.Bucket]
-"""A scope of a listing and one of its buckets."""
 
 
 def _read_pages(query: Query[T], size: int, **values: Any) -> Iterator[tuple[list[T], Rows]]:
@@ -152,10 +137,13 @@ def _turn_pages(read_first: Callable[[], Rows]) -> Iterator[Rows]:
         page = conditional.retry_until_answered(page.read_next)
 
 
-def _scan_table(
+def scan_table(
     model: type[StoreModel], columns: Iterable[str] = (), *, select: str = "SELECT", size: int = ROWS_PER_PAGE
 ) -> Iterator[ScanPage[Any]]:
-    """Yield these columns of all rows of a table, in the order of their tokens."""
+    """Yield these columns of all rows of a table, in the order of their tokens.
+
+    Consistency: the read level. Idempotent. Partitions: all of the table.
+    """
     names, key = (
         ", ".join(protect_names(some)) for some in (columns or model.columns_except(), model.partition_key_names())
     )
@@ -166,8 +154,12 @@ def _scan_table(
             yield ScanPage(items, items[-1].ring_token / RING_SIZE + 0.5)
 
 
-def _scan_keys(model: type[StoreModel], *, size: int = ROWS_PER_PAGE) -> Iterator[ScanPage[Any]]:
-    return _scan_table(model, model.partition_key_names(), select="SELECT DISTINCT", size=size)
+def scan_keys(model: type[StoreModel], *, size: int = ROWS_PER_PAGE) -> Iterator[ScanPage[Any]]:
+    """Yield the partition keys of a table.
+
+    Consistency: the read level. Idempotent. Partitions: all of the table.
+    """
+    return scan_table(model, model.partition_key_names(), select="SELECT DISTINCT", size=size)
 
 
 def scan_products() -> Iterator[ScanPage[Product]]:
@@ -175,7 +167,7 @@ def scan_products() -> Iterator[ScanPage[Product]]:
 
     Consistency: the read level. Idempotent. Partitions: all of the table.
     """
-    return _scan_table(Product)
+    return scan_table(Product)
 
 
 def scan_users() -> Iterator[ScanPage[User]]:
@@ -183,7 +175,7 @@ def scan_users() -> Iterator[ScanPage[User]]:
 
     Consistency: the read level. Idempotent. Partitions: all of the table.
     """
-    return _scan_table(User)
+    return scan_table(User)
 
 
 def scan_claims() -> Iterator[ScanPage[Claim]]:
@@ -191,36 +183,7 @@ def scan_claims() -> Iterator[ScanPage[Claim]]:
 
     Consistency: the read level. Idempotent. Partitions: all of the table.
     """
-    return _scan_table(Claim)
-
-
-def scan_words() -> Iterator[ScanPage[WordRow]]:
-    """Yield every row of the index of words.
-
-    Consistency: the read level. Idempotent. Partitions: all of the table.
-    """
-    for page in _scan_table(Word, size=WORDS_PER_PAGE):
-        items = [WordRow(row.kind, row.shard, row.beginning, row.position, row.key) for row in page.items]
-        yield ScanPage(items, page.reached)
-
-
-def scan_listing(table: ListingTable) -> Iterator[ScanPage[ListingRow]]:
-    """Yield every row of a listing, including rows of buckets that the directory lacks.
-
-    Consistency: the read level. Idempotent. Partitions: all of the table.
-    """
-    for page in _scan_table(table.rows):
-        items = [ListingRow(row.scope, row.day, row.shard, row.position, row.key) for row in page.items]
-        yield ScanPage(items, page.reached)
-
-
-def scan_buckets(table: ListingTable) -> Iterator[ScanPage[ScopedBucket]]:
-    """Yield every bucket of a listing that has rows, with its scope.
-
-    Consistency: the read level. Idempotent. Partitions: all of the table, the keys only.
-    """
-    for page in _scan_keys(table.rows):
-        yield ScanPage([(row.scope, (row.day, row.shard)) for row in page.items], page.reached)
+    return scan_table(Claim)
 
 
 def scan_sales_sums() -> Iterator[ScanPage[tuple[str, date]]]:
@@ -228,17 +191,8 @@ def scan_sales_sums() -> Iterator[ScanPage[tuple[str, date]]]:
 
     Consistency: the read level. Idempotent. Partitions: all of the table, the keys only.
     """
-    for page in _scan_keys(SalesSum, size=SUMS_PER_PAGE):
+    for page in scan_keys(SalesSum, size=SUMS_PER_PAGE):
         yield ScanPage([(row.length, row.span) for row in page.items], page.reached)
-
-
-def scan_order_numbers() -> Iterator[ScanPage[NumberRow]]:
-    """Yield the number of every order.
-
-    Consistency: the read level. Idempotent. Partitions: all of the table.
-    """
-    for page in _scan_table(OrderNumber):
-        yield ScanPage([NumberRow(row.number, row.order_id) for row in page.items], page.reached)
 
 
 def scan_orders() -> Iterator[ScanPage[Order]]:
@@ -247,7 +201,7 @@ def scan_orders() -> Iterator[ScanPage[Order]]:
     Consistency: the read level. Idempotent. Partitions: all of the table.
     """
     cut: list[OrderRow] = []
-    for page in _scan_table(OrderRow, ORDER_COLUMNS):
+    for page in scan_table(OrderRow, ORDER_COLUMNS):
         found = [tuple(lines) for _, lines in groupby([*cut, *page.items], key=attrgetter("order_id"))]
         cut = list(found.pop())  # its other lines may be on the next page
         yield ScanPage([Order(lines) for lines in found], page.reached)
@@ -272,7 +226,7 @@ def scan_stocked_products() -> Iterator[ScanPage[UUID]]:
 
     Consistency: the read level. Idempotent. Partitions: all of the table, the keys only.
     """
-    for page in _scan_keys(Stock, size=STOCKS_PER_PAGE):
+    for page in scan_keys(Stock, size=STOCKS_PER_PAGE):
         yield ScanPage([row.product_id for row in page.items], page.reached)
 
 

@@ -8,11 +8,9 @@ from typing import TYPE_CHECKING, Any
 from cassandra.cqlengine.connection import get_session
 
 from store_manager.database.statements import Statement
-from store_manager.models import Claim, OrderRow, Product, User
+from store_manager.models import Claim
 
 if TYPE_CHECKING:
-    from uuid import UUID
-
     from store_manager.models.base import StoreModel
 
 NEVER = datetime(1, 1, 1)  # noqa: DTZ001 - Cassandra's times are naive UTC here
@@ -40,27 +38,3 @@ def find_claim_time(claim: Claim) -> datetime | None:
     Consistency: the read level. Idempotent. Partition: (kind, value).
     """
     return read_write_time(Claim, "claim_id", {"kind": claim.kind, "value": claim.value})
-
-
-def find_product_time(product_id: UUID) -> datetime | None:
-    """Return when a product's row was last changed (naive UTC), or None if there is none.
-
-    Consistency: the read level. Idempotent. Partition: (product_id).
-    """
-    return read_write_time(Product, "version", {"product_id": product_id})
-
-
-def find_user_time(user_id: UUID) -> datetime | None:
-    """Return when a user's row was last changed (naive UTC), or None if there is none.
-
-    Consistency: the read level. Idempotent. Partition: (user_id).
-    """
-    return read_write_time(User, "version", {"user_id": user_id})
-
-
-def find_order_time(order_id: UUID) -> datetime | None:
-    """Return when an order's status was last changed (naive UTC), or None if there is no order.
-
-    Consistency: the read level. Idempotent. Partition: (order_id).
-    """
-    return read_write_time(OrderRow, "status", {"order_id": order_id})

@@ -33,6 +33,7 @@ if TYPE_CHECKING:
     from store_manager.schema.runner import StepRunner
 
 PAGE_ROWS = 500
+MAX_BATCH_ROWS = 60
 
 PARTS = 1024
 """Into how many equal parts the ring is cut."""
@@ -248,7 +249,7 @@ class Backfill:
         return execute_until_answered(self._database, cql, key, level=conditional.SERIAL).one()
 
     def _put(self, writes: list[Put]) -> None:
-        """Write plain rows by one statement, each with the time of its source.
+        """Write plain rows in batches, each with the time of its source.
 
         Consistency: the write level. Idempotent. Partitions: those of the rows.
         """
@@ -261,8 +262,8 @@ class Backfill:
                 "USING TIMESTAMP ?"
             )
             parts.append((Statement(cql), [*values.values(), write.written_at]))
-        if parts:
-            send = partial(self._database.session.execute_batch, parts)
+        for start in range(0, len(parts), MAX_BATCH_ROWS):
+            send = partial(self._database.session.execute_batch, parts[start : start + MAX_BATCH_ROWS])
             conditional.retry_until_answered(send, TRANSIENT_ERRORS)
 
     def _create(self, write: Create) -> None:

@@ -9,10 +9,11 @@ from __future__ import annotations
 
 import re
 from dataclasses import dataclass
+from functools import partial
 from typing import TYPE_CHECKING, Any
 
-from store_manager.dao import conditional
-from store_manager.dao.listings import microseconds_of
+from store_manager.dao import conditional, facts, words
+from store_manager.dao.indexes import IndexTable, microseconds_of
 from store_manager.models.claims import ACTIVE
 from store_manager.schema import own_tables
 from store_manager.schema.backfills import Backfill, Change, Create, Put, change, create, execute, put
@@ -20,7 +21,7 @@ from store_manager.schema.errors import TRANSIENT_ERRORS, ConfirmationMissing, M
 from store_manager.schema.steps import Step
 from store_manager.schema.tables import add_table_id
 from store_manager.services.common.texts import identity_of, identity_of_category, identity_of_email
-from store_manager.services.indexes.search import INDEXES
+from store_manager.services.indexes.sources import Source, list_sources
 
 if TYPE_CHECKING:
     from collections.abc import Mapping, Sequence
@@ -64,13 +65,18 @@ def put_words(table: str, row: Mapping[str, Any]) -> list[Put]:
 
     The row needs `state`, `created_at`, `updated_at` and the columns that are searched.
     """
-    index = next(index for index in INDEXES if index.model.__table_name__ == table)
-    source = index.model(**row)
-    if source.state != ACTIVE or None in (source.created_at, source.updated_at):
+    source = next(source for source in list_sources() if source.name == table)
+    one = source.model(**row)
+    if one.state != ACTIVE or None in (one.created_at, one.updated_at):
         return []  # a draft gets its words when it is finished, and the audit names a row that lacks a column
-    place, written_at = index.place_of(source), microseconds_of(source.updated_at)
-    key = {"kind": place.kind, "shard": place.shard, "position": place.position, "key": place.key}
-    return [put("words", key | {"beginning": one}, written_at=written_at) for one in index.entries_of(source)]
+    return [
+        put(words.TABLE.name, term.primary_key | {"key": term.key}, written_at=microseconds_of(one.updated_at))
+        for term in source.rows_of(one, words.TABLE)
+    ]
+
+
+def _rebuild_one(source: Source[Any], table: IndexTable, row: Mapping[str, Any]) -> None:
+    conditional.retry_until_answered(partial(source.rebuild, row[source.id_column], table), TRANSIENT_ERRORS)
 
 
 @dataclass
@@ -116,6 +122,23 @@ class Migrating:
         a checkpoint; 0: as many as suit the size of the table.
         """
         Backfill(self.runner, self.checkpoints, name, table, columns, write, parts).run()
+
+    def rebuild(self, table: str) -> None:
+        """Write every row that the services declare for an index table. The audit removes surplus rows."""
+        found = {
+            source: index.table for source in list_sources() for index in source.indexes if index.table.name == table
+        }
+        if not found:
+            raise MigrationInvalid(f"Migration {self.name} rebuilds {table}, but no service declares an index there")
+        for source, index_table in found.items():
+            write = partial(_rebuild_one, source, index_table)
+            self.backfill(f"{table} of {source.name}", table=source.model.__table_name__, columns=(), write=write)
+
+    def record_fact(self, name: str, value: str) -> None:
+        """Record a fact for the servers to read. A migration that is resumed keeps the first value."""
+        if not self.checkpoints.is_done(step := f"fact {name}"):
+            conditional.retry_until_answered(partial(facts.record, name, value), TRANSIENT_ERRORS)
+            self.checkpoints.add(step)
 
     def confirm(self, name: str, sentence: str) -> None:
         """Continue only if an operator has confirmed the sentence: by `--confirm NAME` or on a terminal, now or before.

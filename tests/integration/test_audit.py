@@ -16,22 +16,19 @@ from unittest.mock import Mock
 from uuid import UUID, uuid4
 
 import pytest
-from cassandra.query import UNSET_VALUE
 from click.testing import CliRunner
 
 from store_manager.audit import orders as order_audits
 from store_manager.audit import runs as audit
 from store_manager.audit.claims import ClaimCheck, HolderCheck
 from store_manager.audit.findings import Check, Code, Finding, GracePeriod, Severity
-from store_manager.audit.listings import BucketCheck, ListingCheck
-from store_manager.audit.order_numbers import NumberCheck
+from store_manager.audit.indexes import BucketCheck, DeadRowCheck, MissingRowCheck
 from store_manager.audit.orders import OrderCheck
 from store_manager.audit.sales import SalesSumCheck
 from store_manager.audit.stocks import StockCheck
-from store_manager.audit.words import MissingWordCheck, WordCheck
 from store_manager.cli import main
 from store_manager.dao import claims as claim_rows
-from store_manager.dao import listing_checks, listings, order_numbers, scans, words
+from store_manager.dao import indexes, listings, order_numbers, scans
 from store_manager.dao import orders as order_rows
 from store_manager.database import connections
 from store_manager.errors import (
@@ -44,12 +41,16 @@ from store_manager.errors import (
     StockShort,
 )
 from store_manager.models.stocks import LEDGER_SPAN
+from store_manager.schema.errors import MigrationInvalid
+from store_manager.schema.moves import Migrating
+from store_manager.schema.runner import SyncOptions
 from store_manager.schema.syncs import sync
 from store_manager.services.catalogue import products
 from store_manager.services.common import clocks
 from store_manager.services.common.idempotency_keys import IdempotencyKey
 from store_manager.services.customers import users
 from store_manager.services.indexes import order_listings
+from store_manager.services.indexes.sources import list_sources
 from store_manager.services.orders import handovers, lifecycle, placing, recovery
 from store_manager.services.orders.handovers import ReturnedItem
 from store_manager.services.orders.placing import Item
@@ -80,19 +81,17 @@ AUDIT_S = 60.0
 FOUND_BY: dict[type[Check[Any, Any]], tuple[str, ...]] = {
     HolderCheck: (
         *("CLAIM_MISSING", "CLAIM_FOREIGN", "SKU_ALIKE", "DRAFT_", "EMAIL_", "BARCODE_"),
-        *("PERSONAL_DATA_LEFT", "LISTING_MISSING"),
+        "PERSONAL_DATA_LEFT",
     ),
     ClaimCheck: ("CLAIM_DEAD",),
     OrderCheck: (
         *("RESERVATION_WRONG", "RESERVATION_LEFT", "FULFILMENT_WRONG", "RETURN_WRONG"),
-        *("ROW_INCOMPLETE", "ORDER_", "LISTING_MISSING"),
+        *("ROW_INCOMPLETE", "ORDER_"),
     ),
     StockCheck: ("STOCK_", "BALANCE_", "RESERVED_", "MOVEMENT_", "RESERVATION_DEAD"),
-    ListingCheck: ("LISTING_DEAD",),
-    NumberCheck: ("LISTING_DEAD",),
+    MissingRowCheck: ("LISTING_MISSING", "WORD_MISSING"),
+    DeadRowCheck: ("LISTING_DEAD", "WORD_DEAD"),
     BucketCheck: ("BUCKET_",),
-    MissingWordCheck: ("WORD_MISSING",),
-    WordCheck: ("WORD_DEAD",),
     SalesSumCheck: ("SALES_",),
 }
 """How the codes begin that each check finds. Most tests run only the checks that matter, which takes much less time."""
@@ -592,8 +591,8 @@ def test_an_order_whose_stock_has_not_followed_is_finished(
 def test_an_order_that_is_not_listed_is_listed_again(plants: Plants) -> None:
     order_id, _ = place_one()
     order = lifecycle.get(order_id)
-    head, places = order.head, order_listings._places_of(order)
-    listings.remove_from_all(places, order_id, head.created_at, others=[order_numbers.removal_of(order_id)])
+    head = order.head
+    indexes.remove(order_listings.SOURCE.rows_of(order))
     for filters in ({}, {"user_id": head.user_id}, {"status": "CONFIRMED"}):
         assert lifecycle.find_page(**filters, limit=9, cursor=None).items == []
     assert len(find_about(order_id, by=[Code.LISTING_MISSING])) == 4
@@ -617,8 +616,7 @@ def test_an_order_that_has_left_a_status_is_taken_off_its_list(monkeypatch: pyte
 @pytest.mark.usefixtures("plants")
 def test_a_number_of_no_order_or_of_another_one_is_removed() -> None:
     (order_id, _), lost = place_one(), uuid4()
-    order_numbers.add(lost)
-    order_numbers._ADD.run("0000-0000", order_id)
+    indexes.add([order_numbers.row_of(lost), indexes.IndexRow(order_numbers.TABLE, ("0000-0000", order_id))])
     assert len(find_about(order_id, lost, by=[Code.LISTING_DEAD])) == 2
     is_mended(order_id, lost, code=Code.LISTING_DEAD)
 
@@ -664,7 +662,7 @@ def test_interrupted_orders_are_found_among_the_rejected_ones_and_refused_ones_i
     migrate(database, plants.settings, "0004")
     assert listed() == [[interrupted]] * 3
     assert find() == []
-    listings.remove(listings.OPEN_ORDERS, "REJECTED", interrupted, head.created_at)
+    indexes.remove([listings.OPEN_ORDERS.row("REJECTED", interrupted, head.created_at)])
     is_mended(interrupted, code=Code.LISTING_MISSING)
 
 
@@ -672,7 +670,7 @@ def test_a_refused_order_that_is_still_listed_is_taken_off(monkeypatch: pytest.M
     product = shops.new_product(1)
     monkeypatch.setattr(reservations, "prefetch_stocks", lambda _: True)
     with monkeypatch.context() as planted:
-        planted.setattr(listings, "remove_from_all", lambda *_, **__: None)
+        planted.setattr(indexes, "remove", lambda *_, **__: None)
         with pytest.raises(StockShort):
             place((product.product_id, 2))
     [left] = lifecycle.find_page(limit=9, cursor=None).items
@@ -690,9 +688,9 @@ def product_in(category: str | None = None) -> Product:
 @pytest.mark.usefixtures("plants")
 def test_products_and_users_that_are_not_listed_are_listed_again() -> None:
     product, user = product_in(), shops.new_user()
-    listings.remove(listings.PRODUCTS, listings.ALL, product.product_id, product.created_at)
-    listings.remove(listings.CATEGORIES, product.category, product.product_id, product.created_at)
-    listings.remove(listings.USERS, listings.ALL, user.user_id, user.created_at)
+    indexes.remove([listings.PRODUCTS.row(listings.ALL, product.product_id, product.created_at)])
+    indexes.remove([listings.CATEGORIES.row(product.category, product.product_id, product.created_at)])
+    indexes.remove([listings.USERS.row(listings.ALL, user.user_id, user.created_at)])
     assert len(find_about(product.product_id, user.user_id, by=[Code.LISTING_MISSING])) == 3
     is_mended(product.product_id, user.user_id, code=Code.LISTING_MISSING)
     assert len(products.find_page(limit=9, cursor=None, category=product.category).items) == 1
@@ -710,12 +708,12 @@ def test_a_bucket_that_the_directory_does_not_name_is_announced_again(plants: Pl
 def test_listing_rows_of_what_is_gone_are_removed_once_they_are_old(monkeypatch: pytest.MonkeyPatch) -> None:
     product, user = product_in(), shops.new_user()
     with monkeypatch.context() as planted:
-        planted.setattr(listings, "remove_from_all", lambda *_, **__: None)
+        planted.setattr(indexes, "remove", lambda *_, **__: None)
         products.retire(product.product_id, None)
         users.delete(user.user_id, None)
     found = find_about(product.product_id, user.user_id, by=[Code.LISTING_DEAD], limit=LONG, repair=True)
     assert {one.severity for one in found} == {Severity.IN_FLIGHT}
-    assert len(found) == 3
+    assert [one.code for one in found].count(Code.LISTING_DEAD) == 3
     is_mended(product.product_id, user.user_id, code=Code.LISTING_DEAD)
 
 
@@ -729,28 +727,22 @@ def test_a_listing_row_in_a_wrong_bucket_is_removed(shard: int, day: int, scope:
         listings.PRODUCTS,
         listings.bucket_of(listings.PRODUCTS, product.product_id, product.created_at),
     )
-    listed = listing_checks.ListingRow(
+    listed = (
         scope,
         today + timedelta(days=day),
         (own_shard + shard) % table.shards,
         listings.position_of(product.product_id, product.created_at),
         product.product_id,
     )
-    listing_checks.announce(table, scope, (listed.day, listed.shard))
-    table.add.run(*listed, UNSET_VALUE)
+    indexes.add([indexes.IndexRow(table, listed)])
     is_mended(product.product_id, code=Code.LISTING_DEAD)
 
 
 @pytest.mark.usefixtures("plants")
 def test_a_listing_row_that_was_written_anew_meanwhile_stays() -> None:
     product = product_in()
-    listed = listing_checks.ListingRow(
-        product.category,
-        *listings.bucket_of(listings.CATEGORIES, product.product_id, product.created_at),
-        listings.position_of(product.product_id, product.created_at),
-        product.product_id,
-    )
-    listing_checks.delete_row(listings.CATEGORIES, listed, written_before=clocks.now() - LONG)
+    listed = listings.CATEGORIES.row(product.category, product.product_id, product.created_at)
+    indexes.remove_old(listed, written_before=clocks.now() - LONG)
     assert codes(product.product_id, by=[Code.LISTING_MISSING]) == set()
 
 
@@ -762,14 +754,31 @@ def test_a_listing_row_of_what_never_was_is_removed() -> None:
     )
     keys = {uuid4(): table for table in tables}
     for key, table in keys.items():
-        listings.add(table, listings.ALL, key, clocks.now())
+        indexes.add([table.row(listings.ALL, key, clocks.now())])
     assert len(find_about(*keys, by=[Code.LISTING_DEAD])) == len(keys)
     is_mended(*keys, code=Code.LISTING_DEAD)
 
 
+def test_a_migration_rebuilds_each_index_from_its_declaration(database: Database, plants: Plants) -> None:
+    place((shops.new_product(5, category="mice").product_id, 1))
+    tables = {index.table.name for source in list_sources() for index in source.indexes}
+    emptied = {"search_terms", "category_listing", "open_order_listing", "order_numbers", "low_stock"}
+    assert emptied < tables
+    for table in emptied:
+        plants.run(f"TRUNCATE @{table}")
+    assert len({one.where.split()[0] for one in find(Code.LISTING_MISSING)}) == len(emptied)
+    runner = Mock(database=database, settings=plants.settings, options=SyncOptions())
+    step = Migrating("0001_rebuild", runner, Mock(find_parts=lambda *_: {}))
+    for table in emptied:
+        step.rebuild(table)
+    assert find() == []
+    with pytest.raises(MigrationInvalid, match="no service declares an index"):
+        step.rebuild("products")
+
+
 def test_a_product_and_a_user_that_lack_words_are_found_again(plants: Plants) -> None:
     product, user = product_in(), shops.new_user()
-    plants.run("TRUNCATE @words")
+    plants.run("TRUNCATE @search_terms")
     assert products.find_page(search=product.sku, cursor=None, limit=1).items == []
     is_mended(product.product_id, user.user_id, code=Code.WORD_MISSING)
     [found] = products.find_page(search=product.sku, cursor=None, limit=2).items
@@ -782,7 +791,7 @@ def test_a_product_and_a_user_that_lack_words_are_found_again(plants: Plants) ->
 def test_words_that_a_crash_left_are_removed_once_they_are_old(monkeypatch: pytest.MonkeyPatch) -> None:
     product, user = product_in(), shops.new_user()
     with monkeypatch.context() as planted:
-        planted.setattr(words, "remove", lambda *_, **__: None)
+        planted.setattr(indexes, "remove", lambda *_, **__: None)
         products.change(product.product_id, {"name": "Keyboard"}, None)
         users.delete(user.user_id, None)
     assert {one.severity for one in find(Code.WORD_DEAD, limit=LONG, repair=True)} == {Severity.IN_FLIGHT}
@@ -804,7 +813,7 @@ def test_what_an_older_release_wrote_is_found_after_the_migration_though_the_sto
             shops.new_user(email=user.email)
     products.retire(made.pop().product_id, None)
     users.delete(deleted.user_id, None)
-    plants.run("TRUNCATE @words")
+    plants.run("TRUNCATE @search_terms")
     plants.run("DELETE FROM @schema_migrations WHERE book = 'store'")
     with ThreadPoolExecutor(1) as pool:
         selling = pool.submit(change_and_create, made, name, new_name)
@@ -897,7 +906,7 @@ def test_what_was_left_half_made_is_finished_if_it_has_its_claim_and_refused_if_
     unclaimed, claimed = (f"{shops.new_key()}@example.ca" for _ in range(2))
     name = "email" if create is shops.new_user else "sku"
     die_in(monkeypatch, claim_rows, "acquire", lambda: create(**{name: unclaimed}))
-    die_in(monkeypatch, listings, "add_to_all", lambda: create(**{name: claimed}))
+    die_in(monkeypatch, indexes, "add", lambda: create(**{name: claimed}))
     found = find_about(unclaimed, claimed, by=[Code.DRAFT_ORPHANED], limit=LONG, repair=True)
     assert [(one.severity, one.repaired) for one in found] == [(Severity.IN_FLIGHT, False)] * 2
     is_mended(unclaimed, claimed, code=Code.DRAFT_ORPHANED, also=Code.DRAFT_UNFINISHED)
@@ -948,7 +957,7 @@ def test_the_claim_of_a_key_belongs_to_no_row_and_stays() -> None:
 def test_a_sum_of_sales_that_its_orders_do_not_give_is_made_again(
     plants: Plants, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    plants.run("TRUNCATE @words")  # a deletion of today would outlive what is written as of 2020
+    plants.run("TRUNCATE @search_terms")  # a deletion of today would outlive what is written as of 2020
     with monkeypatch.context() as past:
         past.setattr(clocks, "now", lambda: datetime(2020, 2, 3, 12))  # noqa: DTZ001 - naive UTC
         order_id, product_id = place_one()

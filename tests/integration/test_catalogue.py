@@ -11,7 +11,7 @@ from uuid import UUID, uuid4
 import pytest
 
 from store_manager.dao import claims as claim_rows
-from store_manager.dao import listings
+from store_manager.dao import indexes, listings
 from store_manager.dao import products as product_rows
 from store_manager.dao import users as user_rows
 from store_manager.errors import (
@@ -102,7 +102,7 @@ def test_a_crash_after_the_claim_is_finished_by_whoever_meets_it(monkeypatch: py
     for meet in ("read", "claim"):
         sku = shops.new_key()
         with monkeypatch.context() as planted:
-            planted.setattr(listings, "add_to_all", crash)
+            planted.setattr(indexes, "add", crash)
             with pytest.raises(CrashError):
                 shops.new_product(sku=sku)
         claim = claim_rows.find(SKU, sku)
@@ -122,7 +122,7 @@ def test_a_retired_product_is_hidden_and_its_sku_may_be_claimed_again(monkeypatc
             if clean:
                 products.retire(product.product_id, None)
             else:
-                planted.setattr(products.PRODUCTS, "_release_and_unlist", crash)
+                planted.setattr(indexes, "remove", crash)
                 with pytest.raises(CrashError):
                     products.retire(product.product_id, None)
         with pytest.raises(ProductNotFound):
@@ -165,7 +165,7 @@ def full_days(database: Database) -> tuple[str, list[UUID]]:
     table, scope = listings.CATEGORIES, shops.new_key()
     keys = [UUID(int=number) for number in range(3 * table.shards)]
     for key in keys:
-        listings.add(table, scope, key, FIRST_DAY + timedelta(days=key.int // table.shards, hours=key.int))
+        indexes.add([table.row(scope, key, FIRST_DAY + timedelta(days=key.int // table.shards, hours=key.int))])
     return scope, keys
 
 
@@ -201,14 +201,15 @@ def test_a_product_that_came_back_to_its_category_is_listed_however_late_it_was_
 ) -> None:
     old, new = shops.new_key(), shops.new_key()
     product = shops.new_product(category=old)
-    remove = listings.remove_from_all
+    remove = indexes.remove
 
     def come_back_first(*args: Any, **options: Any) -> None:
-        monkeypatch.setattr(listings, "remove_from_all", remove)
-        products.change(product.product_id, {"category": old}, None)
+        if args[0][0].table is listings.CATEGORIES:
+            monkeypatch.setattr(indexes, "remove", remove)
+            products.change(product.product_id, {"category": old}, None)
         remove(*args, **options)
 
-    monkeypatch.setattr(listings, "remove_from_all", come_back_first)
+    monkeypatch.setattr(indexes, "remove", come_back_first)
     products.change(product.product_id, {"category": new}, None)
     assert [one.product_id for one in products.find_page(limit=5, cursor=None, category=old).items] == [
         product.product_id
@@ -489,7 +490,7 @@ def test_a_claim_is_held_by_whoever_it_names() -> None:
 def test_a_listing_whose_rows_are_all_gone_is_read_to_its_end_by_few_statements() -> None:
     scope, first = shops.new_key().upper(), datetime(2020, 1, 1, tzinfo=UTC)
     for number in range(700):
-        listings.CATEGORIES.announce.run(scope, (first + timedelta(days=number)).date(), 0)
+        listings.CATEGORIES.announce.run(scope=scope, day=(first + timedelta(days=number)).date(), shard=0)
     with counted() as used:
         page = products.find_page(limit=5, cursor=None, category=scope)
     assert (page.items, page.next) == ([], None)
@@ -500,7 +501,7 @@ def test_a_page_is_empty_only_when_nothing_is_left() -> None:
     """However few match, and however short the page is."""
     table, scope = listings.CATEGORIES, shops.new_key()
     keys = [UUID(int=number) for number in range(120)]
-    shops.at_once(4, lambda part: [listings.add(table, scope, key, FIRST_DAY) for key in keys[part::4]])
+    shops.at_once(4, lambda part: [indexes.add([table.row(scope, key, FIRST_DAY)]) for key in keys[part::4]])
     for wanted in ({keys[0]}, set()):
         with counted() as used:
             page = pages.read_page(
@@ -518,7 +519,7 @@ def test_days_without_products_are_not_asked() -> None:
     """A sparse listing is read through its directory: years without rows cost nothing."""
     scope = shops.new_key()
     for year in (2001, 2013, 2026):
-        listings.add(listings.CATEGORIES, scope, uuid4(), datetime(year, 5, 5, tzinfo=UTC).replace(tzinfo=None))
+        indexes.add([listings.CATEGORIES.row(scope, uuid4(), datetime(year, 5, 5, tzinfo=UTC).replace(tzinfo=None))])
     with counted() as stats:
         found = listings.walk(listings.CATEGORIES, scope, limit=10)
     assert len(found.entries) == 3
@@ -529,11 +530,11 @@ def test_a_bucket_is_announced_in_each_keyspace_that_this_process_uses(
     database: Database, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """What one keyspace's directory knows, another's does not."""
-    bucket = (listings.CATEGORIES, shops.new_key(), clocks.now().date(), 0)
-    announced: list[object] = []
-    monkeypatch.setattr(listings, "run_batch", announced.extend)
+    row = listings.CATEGORIES.row(shops.new_key(), uuid4(), clocks.now())
+    sent: list[Any] = []
+    monkeypatch.setattr(indexes, "run_batch", sent.extend)
     for keyspace in (database.session.keyspace, "another"):
         monkeypatch.setattr(database.session, "keyspace", keyspace)
         for _ in range(2):
-            listings._announce([bucket])
-    assert len(announced) == 2
+            indexes.add([row])
+    assert [query for query, _ in sent].count(listings.CATEGORIES.announce) == 2

@@ -7,9 +7,8 @@ import uuid
 from datetime import datetime, timedelta
 from typing import TYPE_CHECKING
 
-from cassandra.query import UNSET_VALUE
-
-from store_manager.dao import listings
+from store_manager.dao import indexes, listings
+from store_manager.database.queries import run_batch
 from store_manager.services.common import clocks
 from tests.support.statements import counted
 
@@ -39,26 +38,25 @@ def test_entries_that_were_removed_in_masses_are_passed_over_by_a_read(
     keys = [uuid.UUID(int=uuid.uuid4().int // 8 * 8) for _ in range(200)]  # all in one shard
     moments = [CREATED_AT + timedelta(seconds=number) for number in range(len(keys))]
     for key, at in zip(keys, moments, strict=True):
-        listings.add(listings.PRODUCTS, scope, key, at)
+        indexes.add([listings.PRODUCTS.row(scope, key, at)])
     kept = keys[50]
     for key, at in zip(keys, moments, strict=True):
         if key != kept:
-            listings.remove(listings.PRODUCTS, scope, key, at)
+            indexes.remove([listings.PRODUCTS.row(scope, key, at)])
     assert count_tombstones(database, scope) > 100
     monkeypatch.setattr(listings, "MERGE_EVERY", 1)
-    listings.remove(listings.PRODUCTS, scope, keys[10], moments[10])
-    listings.remove_from_all([(listings.PRODUCTS, scope)], keys[190], moments[190])
+    indexes.remove([listings.PRODUCTS.row(scope, keys[10], moments[10])])
+    indexes.remove([listings.PRODUCTS.row(scope, keys[190], moments[190])])
     assert count_tombstones(database, scope) <= 4
     assert [entry.key for entry in listings.walk(listings.PRODUCTS, scope, limit=10).entries] == [kept]
-    listings.add(listings.PRODUCTS, scope, keys[0], moments[0])
+    indexes.add([listings.PRODUCTS.row(scope, keys[0], moments[0])])
     assert len(listings.walk(listings.PRODUCTS, scope, limit=10).entries) == 2, "what is listed again later is there"
 
 
 def list_by_another_process(scope: str, at: datetime) -> uuid.UUID:
     table, key = listings.PRODUCTS, uuid.uuid4()
-    bucket = listings.bucket_of(table, key, at)
-    table.announce.run(scope, *bucket)
-    table.add.run(scope, *bucket, listings.position_of(key, at), key, UNSET_VALUE)
+    day, shard = listings.bucket_of(table, key, at)
+    run_batch([table.announce.part(scope=scope, day=day, shard=shard), table.row(scope, key, at).addition()])
     return key
 
 
@@ -81,5 +79,5 @@ def test_a_first_page_has_what_is_new_though_the_days_of_the_listing_are_remembe
     assert read_first_page() == ([new, repaired, old], 2)
     monkeypatch.undo()
     mine = uuid.uuid4()
-    listings.add(listings.PRODUCTS, scope, mine, now - timedelta(days=7))
+    indexes.add([listings.PRODUCTS.row(scope, mine, now - timedelta(days=7))])
     assert read_first_page() == ([new, repaired, mine, old], 2)

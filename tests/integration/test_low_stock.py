@@ -7,6 +7,7 @@ from uuid import uuid4
 
 import pytest
 
+from store_manager.dao import indexes
 from store_manager.dao import low_stock as rows
 from store_manager.database import context
 from store_manager.services.catalogue import products
@@ -36,7 +37,7 @@ def _foreground(monkeypatch: pytest.MonkeyPatch) -> None:
 
 def lists_of(product: Product) -> set[str]:
     scopes = (low_stock.OWN, *low_stock.STEPS)
-    return {scope for scope in scopes if rows.find_listed([low_stock._entry_of(product)], scope)}
+    return {scope for scope in scopes if not indexes.find_missing(rows.rows_of(product, [scope]))}
 
 
 def sell(product: Product, quantity: int) -> Order:

@@ -9,13 +9,14 @@ from uuid import UUID, uuid4
 
 import pytest
 
-from store_manager.dao import listings, users
+from store_manager.dao import indexes, listings, users
 from store_manager.dao import orders as order_rows
 from store_manager.dao import recovery as marks
 from store_manager.dao import stocks as stock_rows
 from store_manager.errors import DatabaseUnavailable, OrderGivenUp, OrderNotFound, OutcomeUnknown, ReferenceInvalid
 from store_manager.services.common import clocks, parallel
 from store_manager.services.common.idempotency_keys import IdempotencyKey
+from store_manager.services.indexes import order_listings
 from store_manager.services.orders import lifecycle, placing, recovery
 from store_manager.services.orders.intents import ADVANCING, PLACING, Intent
 from store_manager.services.orders.placing import Item
@@ -70,7 +71,7 @@ def balance(product_id: UUID) -> tuple[int, int]:
     [
         (order_rows, "insert"),
         (reservations, "reserve"),
-        (listings, "add_to_all"),
+        (order_listings, "add"),
         (order_rows, "change_status"),
     ],
 )
@@ -121,17 +122,16 @@ def test_an_order_that_is_listed_after_it_was_given_up_stays_off_the_list_of_ope
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     product, user = shops.new_product(5), shops.new_user()
-    add_to_all = listings.add_to_all
+    add = order_listings.add
     seen: list[UUID] = []
 
-    def sleep_first(places: list[listings.Place], order_id: UUID, *values: object, **others: object) -> None:
-        if order_id not in seen:  # recovery lists it as well
-            seen.append(order_id)
-            assert order_id in recover()
-        add_to_all(places, order_id, *values, **others)  # type: ignore[arg-type]
+    def sleep_first(order) -> None:
+        seen.append(order.head.order_id)
+        assert seen[0] in recover()
+        add(order)
 
     with monkeypatch.context() as planted:
-        planted.setattr(listings, "add_to_all", sleep_first)
+        planted.setattr(order_listings, "add", sleep_first)
         with pytest.raises(OrderGivenUp):
             placing.place(user.user_id, [Item(product.product_id, 3)], shops.CURRENCY)
     listed = listings.walk(listings.OPEN_ORDERS, "CONFIRMED", limit=100)
@@ -211,7 +211,7 @@ def test_a_cancellation_still_on_its_way_is_put_out_of_reach(monkeypatch: pytest
 def test_an_order_that_a_restored_snapshot_lacks_is_in_no_list() -> None:
     order_id, now = uuid4(), clocks.now()
     Intent(PLACING, order_id, now).write()
-    listings.add(listings.ORDERS, listings.ALL, order_id, now)
+    indexes.add([listings.ORDERS.row(listings.ALL, order_id, now)])
     assert order_id in recover()
     assert order_id not in {order.head.order_id for order in lifecycle.find_page(limit=20, cursor=None).items}
 

@@ -7,7 +7,7 @@ from uuid import UUID
 
 import pytest
 
-from store_manager.dao import words
+from store_manager.dao import indexes
 from store_manager.errors import RequestInvalid
 from store_manager.services.catalogue import products
 from store_manager.services.customers import users
@@ -133,7 +133,7 @@ def test_a_scanned_barcode_finds_its_product_with_and_without_leading_zeros() ->
     for typed in (barcode, f"0{barcode}\r\n", f"{barcode[:1]} {barcode[1:6]} {barcode[6:]}", barcode[:10]):
         with counted() as used:
             assert search_products(typed) == [product.product_id], typed
-        assert used.statements <= 8
+        assert used.statements <= 4
 
 
 def test_a_search_within_a_category_finds_only_its_products() -> None:
@@ -154,7 +154,7 @@ def test_a_search_takes_a_few_statements(cable: tuple[str, UUID]) -> None:
     ):
         with counted() as used:
             search_products(typed.format(cable[0]))
-        assert used.statements <= 8, typed
+        assert used.statements <= 5, typed
 
 
 def test_words_follow_what_changes() -> None:
@@ -173,25 +173,19 @@ def test_a_user_is_found_by_name_address_and_phone_number_and_forgotten_when_del
     user = shops.new_user(name=f"Zoé {own}", email=f"{own}.doe@example.ca", phone=f"+1 (514) {digits[:3]}-{digits[3:]}")
     numbers = (f"514-{digits[:3]}-{digits[3:]}", digits, f"011 1 514 {digits}")
     for typed in (f"{own} zoe", f"{own}.doe@EXAMPLE.ca", f"doe {own}", *numbers):
-        assert [one.user_id for one in search.find_users(typed, 5)] == [user.user_id], typed
+        assert [one.user_id for one in users.find_users(typed, 5)] == [user.user_id], typed
     users.delete(user.user_id, None)
-    assert search.find_users(own, 5) == []
-    place, beginnings = search.USER_INDEX.place_of(user), search.USER_INDEX.entries_of(user)
-    assert set(words.find_missing({place: beginnings})[place]) == beginnings
+    assert users.find_users(own, 5) == []
+    rows = users.SOURCE.rows_of(user)
+    assert indexes.find_missing(rows) == rows
 
 
 def test_all_users_are_found_though_a_page_of_them_is_short(monkeypatch: pytest.MonkeyPatch) -> None:
     """The index has only the first 13 letters of a word, so that some of what it finds does not fit."""
-    own, walk = letters(), words.walk
-    oldest, _, _, newest = (shops.new_user(name=f"{own}abcde{end}").user_id for end in "fxxf")
-
-    def walk_two(kind: str, beginning: str, **options: Any) -> words.Walk:
-        found = walk(kind, beginning, **options)
-        return found if len(found.positions) <= 2 else words.Walk(found.positions[:2], found.positions[1])
-
-    monkeypatch.setattr(words, "walk", walk_two)
+    own = letters()
+    oldest, _, _, newest = (shops.new_user(name=f"{own}abcde{end}z").user_id for end in "fxxf")
     monkeypatch.setattr(search, "MAX_EXAMINED", 1)
-    assert [one.user_id for one in search.find_users(f"{own}abcdef", 9)] == [newest, oldest]
+    assert [one.user_id for one in users.find_users(f"{own}abcdef", 9)] == [newest, oldest]
 
 
 def test_a_page_is_empty_only_when_nothing_is_left(monkeypatch: pytest.MonkeyPatch) -> None:

@@ -8,9 +8,9 @@ from uuid import UUID
 import pytest
 from cassandra import ConsistencyLevel
 
+from store_manager.dao import indexes, products, stocks
 from store_manager.dao import low_stock as rows
-from store_manager.dao import products, stocks
-from store_manager.dao.listings import Walk
+from store_manager.dao.listings import Entry, Walk
 from store_manager.errors import DatabaseUnavailable, OutcomeUnknown
 from store_manager.models.claims import ACTIVE, DRAFT
 from store_manager.models.products import RETIRED, Product
@@ -36,8 +36,8 @@ def test_a_sale_goes_on_where_only_one_replica_of_a_list_answers(
     def fail(_: Any) -> None:
         raise error("too few replicas")
 
-    monkeypatch.setattr(rows, "run_batch", fail)
-    monkeypatch.setattr(rows._ADD, "run", lambda scope, *_, level: written.append((scope, level)))
+    monkeypatch.setattr(indexes, "run_batch", fail)
+    monkeypatch.setattr(rows.TABLE.add, "run", lambda scope, level, **_: written.append((scope, level)))
     product = make_product(1, ACTIVE)
     low_stock.add_before_fall(product.product_id, product, 12, 9)
     assert written == [("own", ConsistencyLevel.LOCAL_ONE), ("10", ConsistencyLevel.LOCAL_ONE)]
@@ -58,7 +58,7 @@ def test_the_report_removes_a_retired_product_but_none_that_is_being_created(mon
     def remove(entries: Iterable[Any], *_: Any, **__: Any) -> None:
         removed.extend(entry.key for entry in entries)
 
-    monkeypatch.setattr(rows, "walk", lambda *_, **__: Walk([low_stock._entry_of(one) for one in found.values()], None))
+    monkeypatch.setattr(rows, "walk", lambda *_, **__: Walk([Entry(str(key), key) for key in found], None))
     monkeypatch.setattr(rows, "remove", remove)
     monkeypatch.setattr(products, "find_many", lambda _: found)
     monkeypatch.setattr(stocks, "find_many", lambda _: {})

@@ -6,6 +6,7 @@ import pytest
 from hypothesis import example, given, settings
 from hypothesis import strategies as st
 
+from store_manager.services.common.phones import readings_of_person, words_of_phone
 from store_manager.services.common.texts import (
     clean_barcode,
     clean_email,
@@ -13,13 +14,9 @@ from store_manager.services.common.texts import (
     identity_of_barcode,
     identity_of_category,
     identity_of_email,
-    readings_of,
-    readings_of_person,
-    readings_of_product,
     trim,
-    words_of,
-    words_of_phone,
 )
+from store_manager.services.common.words import END, Words, drop_signs, readings_of, readings_of_product, words_of
 
 repeatable = settings(derandomize=True, max_examples=100)
 
@@ -36,7 +33,7 @@ repeatable = settings(derandomize=True, max_examples=100)
         ("ＭＯＵＳＥ", ["mouse"]),  # noqa: RUF001 - typed with full-width letters
         ("mo\N{SOFT HYPHEN}use\N{ZERO WIDTH SPACE}", ["mouse"]),
         ("SKU-MOUSE7\r\n", ["sku", "mouse", "7", "mouse7", "skumouse7"]),
-        ("3.5 mm", ["3", "5", "35", "mm"]),
+        ("3.5 mm", ["3.5", "mm"]),
         ("10\N{MULTIPLICATION SIGN}15", ["10", "x", "15", "10x15"]),
         ("N\N{DEGREE SIGN} 5", ["no", "5"]),
         ("無線鼠標", ["無", "線", "鼠", "標", "無線鼠標"]),
@@ -105,7 +102,7 @@ def test_letter_case_and_surplus_spaces_change_no_identity(text):
 def test_words_are_plain_and_each_text_adds_its_own(one, other):
     words = words_of(f"{one} {other}")
     assert set(words) == {*words_of(one), *words_of(other)}
-    assert all(word.isalnum() for word in words)
+    assert all(drop_signs(word).isalnum() for word in words)
     assert all(word in words_of(word) for word in words)
 
 
@@ -122,7 +119,7 @@ def test_words_are_plain_and_each_text_adds_its_own(one, other):
     ],
 )
 def test_what_somebody_types_is_understood_literally_first(typed, readings):
-    assert readings_of(typed) == readings
+    assert [list(reading.words) for reading in readings_of(typed)[1:]] == readings
 
 
 @repeatable
@@ -130,7 +127,7 @@ def test_what_somebody_types_is_understood_literally_first(typed, readings):
 def test_whatever_has_words_is_found_by_its_own_text(text):
     words, readings = words_of(text), readings_of(text)
     assert bool(words) == bool(readings)
-    assert all(any(word.startswith(typed) for word in words) for typed in (readings or [[]])[0])
+    assert all(reading.fits(Words([word + END for word in words], [])) for reading in readings[:2])
 
 
 @pytest.mark.parametrize(
@@ -143,6 +140,15 @@ def test_whatever_has_words_is_found_by_its_own_text(text):
         ("5145550199", "514 555 0199"),
         ("+33 6 12 34 56 78", "06 12 34 56 78"),
         ("+33612345678", "5678"),
+        ("514-555-0177 poste 12", "555 0177"),
+        ("514-555-0177x12", "+15145550177"),
+        ("5145550177", "514-555-0177 ext. 3"),
+        ("514 555-0177 / 438 555-0100", "5550177"),
+        ("cell 514 555-0177, home 438 555-0100", "+1 438 555 0100"),
+        ("20 12 34 56", "+4520123456"),
+        ("+44 20 7946 0958", "020 7946 0958"),
+        ("030/1234567", "+49 30 1234567"),
+        ("0045 20123456", "20 12 34 56"),
         ("06 12 34 56 78", "+33 6 12 34 56 78"),  # as a phone shows who calls
         ("+33 (0)6 12 34 56 78", "0033612345678"),
         ("438 555-0199", "+1 438 555-0199"),
@@ -153,7 +159,7 @@ def test_whatever_has_words_is_found_by_its_own_text(text):
 def test_a_phone_number_is_found_however_it_is_written(number, typed):
     words = words_of_phone(number)
     readings = readings_of_person(typed)
-    assert any(all(any(word.startswith(one) for word in words) for one in reading) for reading in readings)
+    assert any(reading.fits(Words([], [word + END for word in words])) for reading in readings)
 
 
 @pytest.mark.parametrize(
@@ -164,7 +170,7 @@ def test_a_phone_number_is_found_however_it_is_written(number, typed):
     ],
 )
 def test_a_product_is_found_by_the_plural_of_its_name(typed, name):
-    assert all(any(word.startswith(one) for word in words_of(name)) for one in readings_of_product(typed)[-1])
+    assert all(any(word.startswith(one) for word in words_of(name)) for one in readings_of_product(typed)[-1].words)
 
 
 @pytest.mark.parametrize("typed", ["gas", "MOUSE-7S", "xxl", "-"])
@@ -172,8 +178,8 @@ def test_short_words_and_codes_have_no_singular(typed):
     assert readings_of_product(typed) == readings_of(typed)
 
 
-@pytest.mark.parametrize("typed", ["Jane Doe", "514 555-0199", "jd1234567890@example.ca"])
-def test_what_is_no_phone_number_with_more_than_an_area_code_has_the_usual_readings(typed):
+@pytest.mark.parametrize("typed", ["Jane Doe", "jd1234567890@example.ca"])
+def test_what_is_no_phone_number_has_the_usual_readings(typed):
     assert readings_of_person(typed) == readings_of(typed)
 
 

@@ -2,32 +2,36 @@
 
 from __future__ import annotations
 
-from contextlib import suppress
 from functools import partial
 from typing import TYPE_CHECKING, Any
 
 from store_manager.dao import listings, products
 from store_manager.errors import (
     BarcodeTaken,
-    DatabaseUnavailable,
     FieldError,
-    OutcomeUnknown,
     ProductNotFound,
     RequestInvalid,
     SkuTaken,
 )
 from store_manager.models.claims import ACTIVE, BARCODE, SKU
 from store_manager.models.products import RETIRED, Product
-from store_manager.services.common import texts
+from store_manager.services.common import barcodes, texts, words
 from store_manager.services.common.pages import Page, read_page
-from store_manager.services.indexes import changes, low_stock
-from store_manager.services.indexes.search import PRODUCT_INDEX
-from store_manager.services.unique.resources import NOBODY, ClaimKey, UniqueColumn, UniqueResource, time_next_change
+from store_manager.services.indexes import former_words, low_stock
+from store_manager.services.indexes.search import Search
+from store_manager.services.unique.resources import (
+    NOBODY,
+    ClaimKey,
+    UniqueColumn,
+    UniqueResource,
+    source_of,
+)
 
 if TYPE_CHECKING:
-    from datetime import datetime
+    from collections.abc import Iterable
     from uuid import UUID
 
+    from store_manager.database.queries import BatchPart
     from store_manager.services.common.idempotency_keys import IdempotencyKey
 
 _BARCODE = UniqueColumn(
@@ -38,11 +42,29 @@ _SKU_AS_WRITTEN = UniqueColumn("sku", SKU, str, "SKU", SkuTaken)
 """How the previous release compares SKUs: with this claim, too, its servers may sell beside those of this one."""
 
 
+SOURCE = source_of(Product, products)
+SOURCE.listing(listings.PRODUCTS, lambda _: [listings.ALL])
+SOURCE.listing(listings.CATEGORIES, lambda product: category_scopes(product.category))
+SEARCH = Search(
+    "product",
+    SOURCE,
+    names=("name", "category"),
+    codes={"sku": words.words_of_code, "barcode": words.words_of_code},
+    exact={
+        "sku": lambda text: [texts.identity_of(text)],
+        "name": lambda text: [texts.identity_of(text)],
+        "barcode": lambda text: _read_scan(text) or [texts.identity_of(text)],
+    },
+    read=words.readings_of_product,
+)
+former_words.keep_for(SEARCH)
+
+
 class _Products(UniqueResource[Product]):
     """Products, each with a SKU of its own, and with a barcode of its own if it has one."""
 
     noun, path, model, rows = "product", "/products", Product, products
-    index = PRODUCT_INDEX
+    source = SOURCE
     unique, changeable = (_BARCODE, _SKU, _SKU_AS_WRITTEN), _BARCODE
     label = "sku"
     ended = RETIRED
@@ -51,31 +73,18 @@ class _Products(UniqueResource[Product]):
         """Return the error for an id without a product on sale."""
         return ProductNotFound(f"There is no product {resource_id}.", product_id=str(resource_id))
 
-    def add_to_listings(self, row: Product) -> None:
-        """Add a product to the listing of all products, to that of its category, and to those of low stock."""
-        place, creation = (listings.PRODUCTS, listings.ALL), changes.additions_of(self.last_change_of(row))
-        others = [*creation, *low_stock.additions_of_new(row)]
-        listings.add_to_all([place], row.product_id, row.created_at, others=others)
-        _add_to_categories(category_scopes(row.category), row, row.updated_at)
-        PRODUCT_INDEX.add(row)
+    def writes_on_creation(self, row: Product) -> Iterable[BatchPart]:
+        """Also put a new product, which has no units, into the lists of low stock."""
+        return [*super().writes_on_creation(row), *low_stock.additions_of_new(row)]
 
-    def remove_from_listings(self, row: Product, at: datetime) -> None:
-        """Remove a retired product from the listing of all products, from that of its category, and the others."""
-        place, others = (listings.PRODUCTS, listings.ALL), low_stock.removals_of_retired(row, at)
-        listings.remove_from_all([place], row.product_id, row.created_at, others=others)
-        _remove_from_categories(category_scopes(row.category), row, at)
+    def writes_on_end(self, row: Product, /) -> Iterable[BatchPart]:
+        """Remove a retired product from the lists of low stock."""
+        return low_stock.removals_of_retired(row, row.updated_at)
 
-    def update(self, row: Product, changes: dict[str, Any]) -> bool:
-        """Change a product and the listing of its category if it still has the version that was read."""
-        at = time_next_change(row)
-        before, after = category_scopes(row.category), category_scopes(changes.get("category", row.category))
-        # Listed first: readers skip a listing row that is wrong, but a missing one hides the product.
-        _add_to_categories([scope for scope in after if scope not in before], row, at)
-        low_stock.add_before_raise(row, changes.get("low_stock_at", row.low_stock_at))
-        is_changed = self.change_row(row, changes, at)
-        if is_changed:
-            _remove_from_categories([scope for scope in before if scope not in after], row, at)
-        return is_changed
+    def update(self, row: Product, values: dict[str, Any]) -> bool:
+        """Change a product if it still has the version that was read; a higher minimum may make its stock low."""
+        low_stock.add_before_raise(row, values.get("low_stock_at", row.low_stock_at))
+        return super().update(row, values)
 
 
 PRODUCTS = _Products()
@@ -87,19 +96,6 @@ def category_scopes(category: str | None) -> list[str]:
     They are also listed under the text itself, where servers of the previous release look.
     """
     return [] if category is None else list(dict.fromkeys([texts.identity_of_category(category) or category, category]))
-
-
-def _add_to_categories(scopes: list[str], product: Product, at: datetime) -> None:
-    if scopes:
-        places = [(listings.CATEGORIES, scope) for scope in scopes]
-        listings.add_to_all(places, product.product_id, product.created_at, as_of=at)
-
-
-def _remove_from_categories(scopes: list[str], product: Product, at: datetime) -> None:
-    if scopes:
-        places = [(listings.CATEGORIES, scope) for scope in scopes]
-        with suppress(DatabaseUnavailable, OutcomeUnknown):  # readers skip the row that is left
-            listings.remove_from_all(places, product.product_id, product.created_at, as_of=at)
 
 
 def create(values: dict[str, Any], currency: str, key: IdempotencyKey | None = None) -> Product:
@@ -138,7 +134,10 @@ def find_page(
         if len(unique) > 1 or search is not None or category is not None:
             message = "can't be combined with other filters: use it alone, or `category` and `search`"
             raise RequestInvalid("These filters can't be combined.", [FieldError(name, message) for name in unique])
-        keys = _claims_of_sku(sku) if sku is not None else [_BARCODE.key_of(unique["barcode"])]
+        keys = _claims_of_sku(sku) if sku is not None else _claims_of_scan(unique["barcode"])
+        if not keys:
+            message = "must be the digits of a barcode, such as 4006381333931, or a GS1 label"
+            raise RequestInvalid("This is not a barcode.", [FieldError("barcode", message)])
         return Page(PRODUCTS.find_by(*keys), None)
     scopes = category_scopes(category)
 
@@ -146,7 +145,7 @@ def find_page(
         return is_on_sale(product) and (not scopes or scopes[0] in category_scopes(product.category))
 
     if search is not None:
-        return PRODUCT_INDEX.find_page(search, cursor=cursor, limit=limit, keep=keep, narrowed_by=category or "")
+        return SEARCH.find_page(search, cursor=cursor, limit=limit, keep=keep, narrowed_by=category or "")
     table, scope = (listings.CATEGORIES, scopes[0]) if scopes else (listings.PRODUCTS, listings.ALL)
     return read_page(partial(listings.walk, table, scope), products.find_many, cursor=cursor, limit=limit, keep=keep)
 
@@ -158,13 +157,21 @@ def find_named(names: list[dict[str, Any]]) -> list[list[Product]]:
     """
     by_id = PRODUCTS.find_many(name["product_id"] for name in names if name.get("product_id"))
     by_sku = PRODUCTS.find_each([_claims_of_sku(name["sku"]) if name.get("sku") else [] for name in names])
-    barcodes = [name.get("barcode") for name in names]
-    by_barcode = PRODUCTS.find_each([[_BARCODE.key_of(barcode)] if barcode else [] for barcode in barcodes])
+    by_barcode = PRODUCTS.find_each([_claims_of_scan(name.get("barcode") or "") for name in names])
     found = [
         (by_id.get(name.get("product_id") or NOBODY), *others)
         for name, *others in zip(names, by_sku, by_barcode, strict=True)
     ]
     return [list({row.product_id: row for row in of_name if row is not None}.values()) for of_name in found]
+
+
+def _read_scan(text: str) -> list[str]:
+    """Return the meanings of a scan that a product can have as its barcode."""
+    return [identity for identity in barcodes.identities_of_scan(text) if identity.isascii() and identity.isdecimal()]
+
+
+def _claims_of_scan(text: str) -> list[ClaimKey]:
+    return [ClaimKey(BARCODE, identity) for identity in _read_scan(text)]
 
 
 def _claims_of_sku(sku: str) -> list[ClaimKey]:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
 from contextvars import copy_context
-from functools import lru_cache
+from functools import cache
 from typing import TYPE_CHECKING, Any
 
 if TYPE_CHECKING:
@@ -15,13 +15,14 @@ THREADS = 192
 """Enough for 64 `HTTP_THREADS`: each request runs at most three parts beside the one in its own thread."""
 
 
-def run(first: Callable[[], Any], *others: Callable[[], Any]) -> tuple[Any, ...]:
+def run(first: Callable[[], Any], *others: Callable[[], Any], pool: str = "parallel") -> tuple[Any, ...]:
     """Run these functions in parallel and return their results; raise the error of the first one that failed.
 
     All have ended when it returns. Each runs with the caller's deadline and consistency levels, and counts its
-    statements into the caller's statistics.
+    statements into the caller's statistics. Code that may itself run in a pool names another `pool`, so that it never
+    waits for its own thread.
     """
-    futures = [_pool().submit(copy_context().run, other) for other in others]
+    futures = [_pool(pool).submit(copy_context().run, other) for other in others]
     try:
         return (first(), *(future.result() for future in futures))
     finally:
@@ -32,9 +33,9 @@ def run(first: Callable[[], Any], *others: Callable[[], Any]) -> tuple[Any, ...]
 def run_in_background(function: Callable[[], Any]) -> None:
     """Run a function that may fail or be left out, without the caller's deadline and statistics."""
     with suppress(RuntimeError):  # no thread can be started; what the caller has done still counts
-        _pool().submit(function)
+        _pool("parallel").submit(function)
 
 
-@lru_cache(maxsize=1)
-def _pool() -> ThreadPoolExecutor:
-    return ThreadPoolExecutor(THREADS, thread_name_prefix="parallel")
+@cache
+def _pool(name: str) -> ThreadPoolExecutor:
+    return ThreadPoolExecutor(THREADS, thread_name_prefix=name)

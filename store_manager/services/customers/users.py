@@ -10,14 +10,13 @@ from store_manager.errors import EmailTaken, FieldError, RequestInvalid, UserNot
 from store_manager.models.claims import ACTIVE, EMAIL
 from store_manager.models.exposure import changeable_columns
 from store_manager.models.users import DELETED, User
-from store_manager.services.common import texts
+from store_manager.services.common import phones, texts, words
 from store_manager.services.common.pages import Page, read_page
-from store_manager.services.indexes import changes
-from store_manager.services.indexes.search import USER_INDEX
-from store_manager.services.unique.resources import UniqueColumn, UniqueResource
+from store_manager.services.indexes import former_words
+from store_manager.services.indexes.search import Search
+from store_manager.services.unique.resources import UniqueColumn, UniqueResource, source_of
 
 if TYPE_CHECKING:
-    from datetime import datetime
     from uuid import UUID
 
     from store_manager.services.common.idempotency_keys import IdempotencyKey
@@ -25,11 +24,24 @@ if TYPE_CHECKING:
 _EMAIL = UniqueColumn("email", EMAIL, texts.identity_of_email, "e-mail address", EmailTaken, pending="pending_email")
 
 
+SOURCE = source_of(User, users)
+SOURCE.listing(listings.USERS, lambda _: [listings.ALL])
+SEARCH = Search(
+    "user",
+    SOURCE,
+    names=("name",),
+    codes={"email": words.words_of_code, "phone": phones.words_of_phone},
+    exact={"email": lambda text: [texts.identity_of_email(text)]},
+    read=phones.readings_of_person,
+)
+former_words.keep_for(SEARCH)
+
+
 class _Users(UniqueResource[User]):
     """Users, each with an e-mail address of their own."""
 
     noun, path, model, rows = "user", "/users", User, users
-    index = USER_INDEX
+    source = SOURCE
     unique, changeable = (_EMAIL,), _EMAIL
     ended = DELETED
     erased = (*changeable_columns(User), "pending_email")
@@ -37,16 +49,6 @@ class _Users(UniqueResource[User]):
     def not_found_error(self, resource_id: UUID) -> UserNotFound:
         """Return the error for an id without a user."""
         return UserNotFound(f"There is no user {resource_id}.", user_id=str(resource_id))
-
-    def add_to_listings(self, row: User) -> None:
-        """Add a user to the listing of all users."""
-        place, creation = (listings.USERS, listings.ALL), changes.additions_of(self.last_change_of(row))
-        listings.add_to_all([place], row.user_id, row.created_at, others=creation)
-        USER_INDEX.add(row)
-
-    def remove_from_listings(self, row: User, at: datetime) -> None:  # noqa: ARG002 - a user is never listed again
-        """Remove a deleted user from the listing of all users."""
-        listings.remove(listings.USERS, listings.ALL, row.user_id, row.created_at)
 
 
 USERS = _Users()
@@ -77,9 +79,20 @@ def find_page(*, limit: int, cursor: str | None, search: str | None = None, emai
             raise RequestInvalid("These filters can't be combined.", [FieldError("email", message)])
         return Page(USERS.find_by(_EMAIL.key_of(email)), None)
     if search is not None:
-        return USER_INDEX.find_page(search, cursor=cursor, limit=limit, keep=keep)
+        return SEARCH.find_page(search, cursor=cursor, limit=limit, keep=keep)
     walk = partial(listings.walk, listings.USERS, listings.ALL)
     return read_page(walk, users.find_many, cursor=cursor, limit=limit, keep=keep)
+
+
+def find_users(typed: str, limit: int) -> list[User]:
+    """Return up to `limit` users that a text finds; for an e-mail address, only its owner. Raises `RequestInvalid`."""
+    found, cursor = list[User](), None
+    while True:  # a page may be short although more follow
+        page = find_page(search=typed, cursor=cursor, limit=limit - len(found))
+        found += page.items
+        cursor = page.next
+        if cursor is None or len(found) == limit:
+            return [user for user in found if _EMAIL.key_in(user) == _EMAIL.key_of(typed)] or found
 
 
 def change(user_id: UUID, changes: dict[str, Any], version: int | None) -> User:

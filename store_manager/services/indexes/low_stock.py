@@ -16,22 +16,23 @@ from __future__ import annotations
 
 from datetime import timedelta
 from functools import partial
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, NamedTuple
 
 from store_manager.dao import low_stock as rows
-from store_manager.dao import products
-from store_manager.dao.listings import SETTLED_S, Entry, position_of
+from store_manager.dao import products, stocks
+from store_manager.dao.indexes import SETTLED_S, IndexRow
 from store_manager.database import context
 from store_manager.models.claims import ACTIVE, DRAFT
+from store_manager.models.products import Product
 from store_manager.services.common import outcomes, parallel
+from store_manager.services.indexes.sources import Source
 
 if TYPE_CHECKING:
-    from collections.abc import Iterable, Iterator, Mapping
+    from collections.abc import Iterable
     from datetime import datetime
     from uuid import UUID
 
-    from store_manager.dao.listings import BatchPart
-    from store_manager.models.products import Product
+    from store_manager.database.queries import BatchPart
     from store_manager.models.stocks import Stock
 
 DEFAULT_LOW = 10
@@ -60,15 +61,48 @@ def belongs(product: Product, scope: str, available: int) -> bool:
     return product.state in (DRAFT, ACTIVE) and available < STEPS.get(scope, minimum_of(product.low_stock_at))
 
 
-def _lists_between(product: Product, fewer: int, more: int) -> list[str]:
-    """Return the lists that have a product with `fewer` available units, but not with `more`."""
-    if product.created_at is None:
-        return []  # the audit names such a row
-    return [scope for scope in (OWN, *STEPS) if belongs(product, scope, fewer) and not belongs(product, scope, more)]
+def _rows_of(product: Product, available: int) -> list[IndexRow]:
+    return rows.rows_of(product, [scope for scope in (OWN, *STEPS) if belongs(product, scope, available)])
 
 
-def _entry_of(product: Product) -> Entry:
-    return Entry(position_of(product.product_id, product.created_at), product.product_id)
+def _rows_between(product: Product, fewer: int, more: int) -> list[IndexRow]:
+    """Return the rows that a product needs with `fewer` available units, but not with `more`."""
+    needed = [scope for scope in (OWN, *STEPS) if belongs(product, scope, fewer) and not belongs(product, scope, more)]
+    return rows.rows_of(product, needed)
+
+
+class _Stocked(NamedTuple):
+    """A product and its available units. The product's `updated_at` is the last change of either."""
+
+    product: Product
+    available: int
+
+
+def _join(product: Product, stock: Stock | None) -> _Stocked:
+    changed_at = max(filter(None, [product.updated_at, stock and stock.updated_at]), default=None)
+    return _Stocked(product.replace(updated_at=changed_at), stock.available if stock else 0)
+
+
+def _find(key: UUID, *, serial: bool = False) -> _Stocked | None:
+    product = products.find(key, serial=serial)
+    return None if product is None else _join(product, stocks.find(key, serial=serial))
+
+
+def _find_many(keys: Iterable[UUID]) -> dict[UUID, _Stocked]:
+    found = products.find_many(keys)
+    counted = stocks.find_many(found)
+    return {key: _join(product, counted.get(key)) for key, product in found.items()}
+
+
+SOURCE = Source[_Stocked](
+    "stocks",
+    Product,
+    _find,
+    _find_many,
+    is_settled=lambda one: one.product.state == ACTIVE,
+    head_of=lambda one: one.product,
+)
+SOURCE.index(rows.TABLE, lambda one: _rows_of(*one), is_exact=False)
 
 
 def additions_of_new(product: Product) -> Iterable[BatchPart]:
@@ -77,19 +111,12 @@ def additions_of_new(product: Product) -> Iterable[BatchPart]:
     They are dated back, so that its first count can remove it at once.
     """
     listed_at = product.created_at - timedelta(seconds=2 * SETTLED_S)
-    scopes = [scope for scope in (OWN, *STEPS) if belongs(product, scope, 0)]
-    return rows.additions_of(_entry_of(product), scopes, as_of=listed_at)
+    return [row.addition(listed_at) for row in _rows_of(product, 0)]
 
 
 def removals_of_retired(product: Product, at: datetime) -> Iterable[BatchPart]:
     """Return the statements that remove a product from all lists for good, for a batch."""
-    return rows.removals_of(_entry_of(product), (OWN, *STEPS), as_of=at + timedelta(seconds=SETTLED_S))
-
-
-def add(product: Product, scopes: Iterable[str]) -> None:
-    """Put a product into these lists. Raises `DatabaseUnavailable`: then nothing must be done that needs it there."""
-    with outcomes.nothing_follows():
-        rows.add(_entry_of(product), scopes)
+    return [row.removal(at + timedelta(seconds=SETTLED_S)) for row in rows.rows_of(product, (OWN, *STEPS))]
 
 
 def add_before_fall(product_id: UUID, product: Product | None, before: int, after: int) -> None:
@@ -99,24 +126,22 @@ def add_before_fall(product_id: UUID, product: Product | None, before: int, afte
     """
     if product is None:
         product = products.find(product_id)
-    if product is None:
-        return
-    scopes = _lists_between(product, after, before)
-    if scopes:
-        add(product, scopes)
+    if product is not None and (needed := _rows_between(product, after, before)):
+        with outcomes.nothing_follows():
+            rows.add(needed)
 
 
 def add_before_raise(product: Product, low_stock_at: int | None) -> None:
     """List a product if its minimum is about to be raised, however many units it has. Raises `DatabaseUnavailable`."""
     if minimum_of(low_stock_at) > minimum_of(product.low_stock_at):
-        add(product, [OWN])
+        with outcomes.nothing_follows():
+            rows.add(rows.rows_of(product, [OWN]))
 
 
 def remove_after_rise(product: Product, before: int, after: int, at: datetime) -> None:
     """Remove a product, in the background, from the lists in which it belonged until its available units rose."""
-    scopes = _lists_between(product, before, after)
-    if scopes:
-        parallel.run_in_background(partial(rows.remove, [_entry_of(product)], scopes, known_at=at))
+    if outdated := _rows_between(product, before, after):
+        parallel.run_in_background(partial(rows.remove, outdated, known_at=at))
 
 
 def remove_outdated(found: list[Product], scope: str, at: datetime) -> None:
@@ -125,15 +150,6 @@ def remove_outdated(found: list[Product], scope: str, at: datetime) -> None:
     Nothing is done if the read may have missed a change.
     """
     stats = context.current().stats
-    entries = [_entry_of(product) for product in found if product.created_at is not None]
-    if entries and stats is not None and not stats.may_miss:
-        parallel.run_in_background(partial(rows.remove, entries, [scope], known_at=at))
-
-
-def find_missing(found: Iterable[Product], counted: Mapping[UUID, Stock]) -> Iterator[tuple[str, UUID]]:
-    """Yield each list that lacks one of these products, and the product; `counted` are the stocks that there are."""
-    available = {product.product_id: 0 for product in found} | {key: one.available for key, one in counted.items()}
-    for scope in (OWN, *STEPS):
-        low = [_entry_of(one) for one in found if belongs(one, scope, available[one.product_id])]
-        listed = rows.find_listed(low, scope)
-        yield from ((scope, entry.key) for entry in low if entry.key not in listed)
+    outdated = [row for product in found for row in rows.rows_of(product, [scope])]
+    if outdated and stats is not None and not stats.may_miss:
+        parallel.run_in_background(partial(rows.remove, outdated, known_at=at))

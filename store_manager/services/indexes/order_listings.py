@@ -12,52 +12,83 @@ from __future__ import annotations
 from contextlib import suppress
 from typing import TYPE_CHECKING
 
-from store_manager.dao import listings, order_numbers
+from store_manager.dao import indexes, listings, order_numbers, orders, scans
 from store_manager.database import context
 from store_manager.errors import DatabaseUnavailable, OutcomeUnknown
-from store_manager.models.orders import CONFIRMED, OPEN_STATUSES, PENDING, REJECTED
+from store_manager.models.orders import (
+    CONFIRMED,
+    FULFILLED,
+    OPEN_STATUSES,
+    PENDING,
+    STATUSES_LISTED_APART,
+    VOID,
+    Order,
+    OrderRow,
+)
 from store_manager.services.common import outcomes
 from store_manager.services.indexes import changes
+from store_manager.services.indexes.sources import Source
 
 if TYPE_CHECKING:
     from collections.abc import Iterable
 
-    from store_manager.dao.listings import BatchPart, Place
-    from store_manager.models.orders import Order
+    from store_manager.dao.indexes import IndexRow
+    from store_manager.database.queries import BatchPart
 
 REMOVAL_TIMEOUT_S = 10.0
 """A removal that takes longer is left to the audit."""
 
 
-def _places_of(order: Order, status: str = CONFIRMED) -> tuple[Place, ...]:
-    """Return each listing that contains an order with this status, with the scope."""
-    buyer = order.head.user_id
-    mine = ((listings.USER_ORDERS, str(buyer)),) if buyer else ()
-    of_status = () if status == CONFIRMED and order.terms.is_sale else ((listings.OPEN_ORDERS, status),)
-    return (listings.ORDERS, listings.ALL), *mine, *of_status
+FLAGGED = "FLAGGED"
+"""The list of the orders with flags that nobody has reviewed."""
+
+
+def _lists_of(order: Order) -> list[str]:
+    """Return the lists by status that have an order. A sale in one call never waits in an open status."""
+    status, terms = order.head.status, order.terms
+    is_apart = status in STATUSES_LISTED_APART and not (terms.is_sale and status in OPEN_STATUSES)
+    is_flagged = status == FULFILLED and terms.flags and not terms.review
+    return [*([status] if is_apart else []), *([FLAGGED] if is_flagged else [])]
+
+
+SOURCE = Source[Order](
+    "orders",
+    OrderRow,
+    orders.find,
+    scans.find_orders,
+    is_listed=lambda order: order.head.status != VOID and not order.was_refused,
+    is_settled=lambda order: order.head.status == VOID or bool(order.head.settled),
+    head_of=lambda order: order.head,
+)
+SOURCE.listing(listings.ORDERS, lambda _: [listings.ALL])
+SOURCE.listing(listings.USER_ORDERS, lambda order: [str(order.head.user_id)] if order.head.user_id else [])
+SOURCE.listing(listings.OPEN_ORDERS, _lists_of)
+SOURCE.index(order_numbers.TABLE, lambda order: [order_numbers.row_of(order.head.order_id)])
+
+
+def _as_confirmed(order: Order) -> Order:
+    return Order((order.head.replace(status=CONFIRMED), *order.lines[1:]))
+
+
+def _status_row(order: Order, status: str) -> IndexRow:
+    return listings.OPEN_ORDERS.row(status, *SOURCE.place_of(order))
 
 
 def add(order: Order) -> None:
     """List an order that is about to be CONFIRMED, and this change, by one statement."""
-    head = order.head
-    number = order_numbers.addition_of(head.order_id)
-    change = changes.additions_of_order(head.order_id, head.created_at, order.name_for(PENDING))
-    listings.add_to_all(_places_of(order), head.order_id, head.created_at, others=[number, *change])
+    change = changes.additions_of_order(order.head.order_id, order.head.created_at, order.name_for(PENDING))
+    SOURCE.add(_as_confirmed(order), others=change)
 
 
 def add_interrupted(order: Order) -> None:
     """List an order that a crash interrupted and recovery has rejected, wherever the crash was. Idempotent."""
-    head = order.head
-    number = order_numbers.addition_of(head.order_id)
-    listings.add_to_all(_places_of(order, REJECTED), head.order_id, head.created_at, others=[number])
+    SOURCE.add(order)
 
 
 def remove(order: Order) -> None:
     """Take a refused order off its listings; without an answer of the database, they show it as REJECTED."""
-    head = order.head
-    number = order_numbers.removal_of(head.order_id)
     with suppress(DatabaseUnavailable, OutcomeUnknown):
-        listings.remove_from_all(_places_of(order), head.order_id, head.created_at, for_good=True, others=[number])
+        indexes.remove(SOURCE.rows_of(_as_confirmed(order)), for_good=True)
 
 
 def add_to_status(order: Order, status: str, *, others: Iterable[BatchPart] = ()) -> None:
@@ -66,15 +97,13 @@ def add_to_status(order: Order, status: str, *, others: Iterable[BatchPart] = ()
     Raises `DatabaseUnavailable`.
     """
     with outcomes.nothing_follows():
-        places = [(listings.OPEN_ORDERS, status)]
-        listings.add_to_all(places, order.head.order_id, order.head.created_at, others=others)
+        indexes.add([_status_row(order, status)], others=others)
 
 
 def remove_from_statuses(order: Order, *statuses: str) -> None:
     """Take an order off the lists of open statuses that it has left, if the database answers."""
-    places = [(listings.OPEN_ORDERS, status) for status in statuses]
     with suppress(DatabaseUnavailable, OutcomeUnknown), context.deadline(REMOVAL_TIMEOUT_S):
-        listings.remove_from_all(places, order.head.order_id, order.head.created_at, for_good=True)
+        indexes.remove([_status_row(order, status) for status in statuses], for_good=True)
 
 
 def forget_past_days() -> None:

@@ -1,312 +1,203 @@
-"""Search: finds products and users by the beginnings of their words, newest first.
+"""Search: finds resources by their words. Exact values come first, then each reading of the text, newest first.
 
-The index names the things for each beginning of a word. A row is written before the change that makes it true, and
-removed after the change that makes it false. So nothing is ever missing, and a reader checks each thing itself.
+The index has a term for each word, each of its beginnings, and each exact value. It only names candidates: a search
+reads each of them and compares the words itself.
 """
 
 from __future__ import annotations
 
+import hashlib
 import re
-from contextlib import suppress
-from dataclasses import dataclass
-from datetime import date
-from functools import cache, partial
-from typing import TYPE_CHECKING, Any, Generic, Protocol, TypeAlias, TypeVar
+from dataclasses import dataclass, field
+from typing import TYPE_CHECKING, Any, Generic, TypeVar
 
-from store_manager.dao import products, users, words
-from store_manager.errors import DatabaseUnavailable, FieldError, OutcomeUnknown, RequestInvalid
-from store_manager.models import Product, User
-from store_manager.models.base import StoreModel
-from store_manager.models.claims import ACTIVE, DRAFT
-from store_manager.services.common import parallel
-from store_manager.services.common.pages import POSITION, Page, decode_cursor, encode_cursor
-from store_manager.services.common.texts import (
-    identity_of,
-    identity_of_barcode,
-    identity_of_email,
-    readings_of,
-    readings_of_person,
-    readings_of_product,
-    words_of,
-    words_of_phone,
-)
+from store_manager.dao import words
+from store_manager.database import context
+from store_manager.errors import FieldError, RequestInvalid
+from store_manager.services.common.pages import MAX_EXAMINED, Page, decode_cursor, encode_cursor
+from store_manager.services.common.words import END, Reading, Words, drop_signs, readings_of, words_of
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterable, Iterator, Mapping
-    from datetime import datetime
     from uuid import UUID
 
-RowT = TypeVar("RowT", bound=StoreModel)
-_Walk: TypeAlias = "Callable[..., words.Walk]"
-"""`words.walk` for one kind of things, which remembers what it has read."""
+    from store_manager.dao.indexes import IndexRow
+    from store_manager.services.indexes.sources import Source
+
+T = TypeVar("T")
 
 LENGTHS = (*range(1, 14), *range(16, 65, 4))
 """How many letters the beginnings in the index have: any number up to that of a barcode, then every fourth."""
 
-WHOLE = "\n"
-"""Ends a SKU or e-mail address that is in the index as a whole; no word and no identity contains it."""
+EXACT = "#"
+"""Begins the term of an exact value. It sorts before all words, so a frequent word never delays it."""
 
 MAX_COMPARED = 3
-"""How many words of a search are looked up, the longest first; the others are looked for in the things themselves."""
+"""How many words of a reading are looked up, the longest first. The others are compared in the resources."""
 
 FIRST_COMPARED = 500
 MAX_READ = 4_000
-"""How many things of each word are read at first, and at most, by one statement to find those that have them all."""
+"""How many resources of each frequent term one statement reads at first, and at most."""
 
 MAX_CHECKED = 100
-"""Up to how many things are read themselves, where comparing them with a frequent word would take longer."""
+"""Up to how many candidates are read themselves, where comparing them with a frequent term would take longer."""
 
 READ_TOGETHER = 50
-"""How many things are read by one statement where some may not fit."""
+"""How many resources one statement reads where some may not fit."""
 
-MAX_EXAMINED = 500
-"""About how many things one page reads once it has any."""
-
-NEWEST = date.max.isoformat()
-"""A position before all others."""
-
-_CURSOR = re.compile(rf"{POSITION.pattern}/\d")
-"""A position, and by which reading of the typed text it was found."""
-
-
-class Rows(Protocol[RowT]):
-    """The functions that the DAO of products, or of users, offers."""
-
-    def find(self, key: UUID, /, *, serial: bool = False) -> RowT | None:
-        """Return a row in any state, or None."""
-
-    def find_many(self, keys: Iterable[UUID], /) -> dict[UUID, RowT]:
-        """Return those that exist, in any state, by id."""
-
-    def insert(self, row: RowT, /) -> bool:
-        """Write a new row; return whether the row under this id is the new one."""
-
-    def change(self, row: RowT, values: dict[str, Any], /) -> bool:
-        """Change a row if it still has the version that was read; return whether it had."""
-
-
-class Index(Generic[RowT]):
-    """The words of the rows of one table.
-
-    `fields` are the columns that are searched, each with the function that returns its words. `codes` are those whose
-    whole value finds its owner first, each with the function by which two values are compared: `Vase 1` finds that
-    product before `Vase 12` and the many others that begin so. `read` returns the ways to understand what somebody
-    types.
-    """
-
-    def __init__(
-        self,
-        kind: str,
-        model: type[RowT],
-        rows: Rows[RowT],
-        *,
-        fields: Mapping[str, Callable[[str], list[str]]],
-        codes: Mapping[str, Callable[[str], str]],
-        read: Callable[[str], list[list[str]]] = readings_of,
-    ) -> None:
-        self.kind, self.model, self.rows = kind, model, rows
-        self._fields, self._codes, self._read_typed = fields, codes, read
-        self._id_column = str(model._pk_name)  # noqa: SLF001 - cqlengine has no public way
-
-    def entries_of(self, row: RowT) -> set[str]:
-        """Return the beginnings by which the index has to name a row."""
-        return {beginning for word in self.words_of(row) for beginning in beginnings_of(word)}
-
-    def words_of(self, row: RowT) -> list[str]:
-        """Return the words by which a row is found, and its codes: none, once it has ended."""
-        if row.state not in (DRAFT, ACTIVE):  # a draft is listed before it becomes active
-            return []
-        given = {name: value for name in self._fields if (value := getattr(row, name, None))}
-        found = [word for name, value in given.items() for word in self._fields[name](value)]
-        return found + [compared(given[name]) + WHOLE for name, compared in self._codes.items() if name in given]
-
-    def place_of(self, row: RowT) -> words.Indexed:
-        """Return where the index has the words of a row."""
-        return words.Indexed(self.kind, getattr(row, self._id_column), row.created_at)
-
-    def add(self, row: RowT, *, as_of: datetime | None = None) -> None:
-        """Add all words of a row, as of its last change or of a later time. Idempotent."""
-        words.add(self.place_of(row), self.entries_of(row), as_of=as_of or row.updated_at)
-
-    def change(self, row: RowT, values: dict[str, Any]) -> bool:
-        """Change a row, and its words, if it still has the version that was read; return whether it had.
-
-        `values` must have a new `updated_at`: what is added and removed here counts as of that time.
-        """
-        at = values["updated_at"]
-        changed = type(row)(**(vars(row) | values))
-        before, after = self.entries_of(row), self.entries_of(changed)
-        words.add(self.place_of(row), after - before, as_of=at)
-        if not self.rows.change(row, values):
-            return False
-        with suppress(DatabaseUnavailable, OutcomeUnknown):  # readers skip what is left, and the audit removes it
-            words.remove(self.place_of(row), before - after, as_of=at)
-        return True
-
-    def find_page(
-        self, typed: str, *, cursor: str | None, limit: int, keep: Callable[[RowT], bool], narrowed_by: str = ""
-    ) -> Page[RowT]:
-        """Return a page of the rows with all typed words that `keep` accepts: whole codes first, then the newest.
-
-        `narrowed_by` is a text whose words every row has that `keep` accepts. Raises `RequestInvalid` if nothing typed
-        is a letter or a digit.
-        """
-        codes = [[code] for code in dict.fromkeys(compared(typed) + WHOLE for compared in self._codes.values())]
-        readings = codes + self._read_typed(typed)
-        if readings == codes:
-            message = "must contain a letter or a digit"
-            raise RequestInvalid("There is nothing to search for.", [FieldError("search", message)])
-        position, _, number_text = (decode_cursor(cursor, _CURSOR) or f"{NEWEST}/0").rpartition("/")
-        number, rows = min(int(number_text), len(readings) - 1), list[RowT]()
-        walk = cache(partial(words.walk, self.kind))  # readings have words in common
-        while True:
-            found, until = self._find(
-                readings[number],
-                walk,
-                before=position,
-                limit=limit - len(rows),
-                keep=keep,
-                shown=codes[:number],
-                narrowed_by=narrowed_by,
-            )
-            rows += found
-            if until is not None:
-                return Page(rows, encode_cursor(f"{until}/{number}"))
-            # A looser reading counts only where no page of a stricter one has anything.
-            if number >= len(codes) and (rows or cursor or number == len(readings) - 1):
-                return Page(rows, None)
-            position, number = NEWEST, number + 1
-            if len(rows) == limit:
-                return Page(rows, encode_cursor(f"{position}/{number}"))
-
-    def _find(
-        self,
-        reading: list[str],
-        walk: _Walk,
-        *,
-        before: str,
-        limit: int,
-        keep: Callable[[RowT], bool],
-        shown: list[list[str]],
-        narrowed_by: str,
-    ) -> tuple[list[RowT], str | None]:
-        """Return up to `limit` rows that fit a reading, and the position to go on from, None at the end.
-
-        Rows that fit a reading of `shown` are left out: they stand on an earlier page, or earlier on this one.
-        """
-        typed = sorted([*reading, *words_of(narrowed_by)[-1:]], key=len, reverse=True)
-        beginnings = list(dict.fromkeys(beginnings_of(word)[-1] for word in typed))[:MAX_COMPARED]
-        rows, examined = list[RowT](), 0
-        while True:
-            common = _find_common(walk, beginnings, before=before, wanted=limit - len(rows) + 1)
-            for position, row in self._read(common.positions, limit - len(rows)):
-                if row is not None and keep(row):
-                    of_row = self.words_of(row)
-                    if _has_all(of_row, reading) and not any(_has_all(of_row, other) for other in shown):
-                        rows.append(row)
-                if len(rows) == limit:
-                    is_end = common.until is None and position == common.positions[-1]
-                    return rows, None if is_end else position
-            examined += len(common.positions)
-            if common.until is None or (rows and examined >= MAX_EXAMINED):
-                return rows, common.until
-            before = common.until
-
-    def _read(self, positions: list[str], wanted: int) -> Iterator[tuple[str, RowT | None]]:
-        """Yield each position with its row, if that exists; at first, only as many are read as are wanted."""
-        start, size = 0, wanted
-        while start < len(positions):
-            some = positions[start : start + size]
-            found = self.rows.find_many(map(words.key_at, some))
-            yield from ((position, found.get(words.key_at(position))) for position in some)
-            start, size = start + size, max(wanted, READ_TOGETHER)
-
-
-def _has_all(of_row: list[str], typed: list[str]) -> bool:
-    return all(any(word.startswith(one) for word in of_row) for one in typed)
-
-
-def beginnings_of(word: str) -> list[str]:
-    """Return the beginnings of a word that the index has, the longest last."""
-    return [word] if word.endswith(WHOLE) else [word[:length] for length in LENGTHS if length <= len(word)]
+_CURSOR = re.compile(r"[0-9a-f]{24}/\d{1,2}")
+"""A position, and the number of the reading by which it was found."""
 
 
 @dataclass
-class _Read:
-    """What is read of one beginning: all of its positions down to `until`, or all of them."""
+class Search(Generic[T]):
+    """Declares that the resources of a source are searched. A column may hold one text or several."""
 
-    positions: set[str]
-    until: str | None
+    kind: str
+    source: Source[T]
+    names: tuple[str, ...]
+    """The columns in which a sign between digits is part of the number."""
+    codes: Mapping[str, Callable[[str], list[str]]] = field(default_factory=dict)
+    """The columns in which it is not, each with the function that returns its words."""
+    exact: Mapping[str, Callable[[str], list[str]]] = field(default_factory=dict)
+    """The columns whose whole value is found first. Each function returns a text's identity, then other meanings."""
+    read: Callable[[str], list[Reading]] = readings_of
 
-    def may_have(self, position: str) -> bool:
-        """Tell whether a position is among them, or may be among those that are not read yet."""
-        return position in self.positions or (self.until is not None and position < self.until)
+    def __post_init__(self) -> None:
+        self.source.index(words.TABLE, self._rows_of)
+
+    def _texts(self, resource: T, column: str) -> Iterable[str]:
+        value = getattr(self.source.head_of(resource), column) or ()
+        return [value] if isinstance(value, str) else value
+
+    def _words_of(self, one: T) -> Words:
+        names = [word + END for name in self.names for text in self._texts(one, name) for word in words_of(text)]
+        exact = [_exact(read(text)[0]) for name, read in self.exact.items() for text in self._texts(one, name)]
+        codes = [word for name, split in self.codes.items() for text in self._texts(one, name) for word in split(text)]
+        return Words(names + exact, [word + END for word in codes])
+
+    def _rows_of(self, resource: T) -> list[IndexRow]:
+        terms = {term for some in self._words_of(resource) for word in some for term in _terms_of(word)}
+        return words.rows_of(self.kind, *self.source.place_of(resource), terms)
+
+    def find_page(
+        self,
+        typed: str,
+        *,
+        cursor: str | None,
+        limit: int,
+        keep: Callable[[T], bool] = lambda _: True,
+        narrowed_by: str = "",
+    ) -> Page[T]:
+        """Return a page of the matches that `keep` accepts. Raises `RequestInvalid` without a letter or a digit.
+
+        `narrowed_by` is a text whose words all resources have that `keep` accepts.
+        """
+        readings = self.read(typed)
+        if not readings:
+            message = "must contain a letter or a digit"
+            raise RequestInvalid("There is nothing to search for.", [FieldError("search", message)])
+        exact = dict.fromkeys(Reading((_exact(value),)) for read in self.exact.values() for value in read(typed))
+        readings = [*exact, *readings]
+        lookups = [_choose_terms([*reading.words, *words_of(narrowed_by)[-1:]]) for reading in readings]
+        items, allowed_s = list[T](), context.require_time()
+        first_fit: dict[bytes, int | None] = {}
+        for number, position, one in self._walk(lookups, cursor, limit + 1):
+            if position not in first_fit:
+                is_shown = one is not None and self.source.is_listed(one) and keep(one)
+                found = self._words_of(one) if one is not None and is_shown else Words([], [])
+                first_fit[position] = next((n for n, reading in enumerate(readings) if reading.fits(found)), None)
+            if one is not None and first_fit[position] == number:
+                if len(items) == limit:
+                    return Page(items, cursor)
+                items.append(one)
+            cursor = encode_cursor(f"{position.hex()}/{number}")
+            if (items and len(first_fit) - len(items) >= MAX_EXAMINED) or context.require_time() < allowed_s / 4:
+                return Page(items, cursor)
+        return Page(items, None)
+
+    def _walk(self, lookups: list[list[str]], cursor: str | None, wanted: int) -> Iterator[tuple[int, bytes, T | None]]:
+        """Yield the candidates after a cursor, each with the number of its reading and its position."""
+        numbered = list(enumerate(lookups))
+        stages = [(numbered, words.NEWEST)]
+        if place := decode_cursor(cursor, _CURSOR):
+            start, first = bytes.fromhex(place.partition("/")[0]), int(place.partition("/")[2])
+            stages = [(numbered[first : first + 1], start), (numbered[first + 1 :], words.NEWEST)]
+        read: dict[UUID, T | None] = {}
+
+        def fetch(keys: Iterable[UUID], count: int) -> None:
+            new = [key for key in dict.fromkeys(keys) if key not in read][:count]
+            read.update({**dict.fromkeys(new), **self.source.find_many(new)})
+
+        for stage, start in stages:
+            if not stage:
+                return
+            # Most searches end after these two statements: the terms of all readings, then their first candidates.
+            postings = words.read(
+                self.kind, {term for _, terms in stage for term in terms}, before=start, wanted=wanted
+            )
+            fetch((key for _, terms in stage for key in _intersect(postings, terms, start).keys.values()), wanted)
+            for number, terms in stage:
+                for candidates in _read_common(self.kind, postings, terms, start, wanted):
+                    for position, key in candidates.items():
+                        if key not in read:
+                            fetch(candidates.values(), max(wanted, READ_TOGETHER))
+                        yield number, position, read[key]
 
 
-def _find_common(walk: _Walk, beginnings: list[str], *, before: str, wanted: int) -> words.Walk:
-    """Return the newest positions that all beginnings have, at least `wanted` unless there are fewer.
-
-    Where one beginning has few, it returns all of them that the others may have.
-    """
-    size = wanted if len(beginnings) == 1 else max(wanted, FIRST_COMPARED)
-    newest: tuple[words.Walk, ...] = parallel.run(
-        *(partial(walk, one, before=before, wanted=size) for one in beginnings)
-    )
-    if len(newest) == 1:
-        return newest[0]
-    read = {name: _Read(set(one.positions), one.until) for name, one in zip(beginnings, newest, strict=True)}
-    while True:
-        known_until = max((one.until for one in read.values() if one.until is not None), default=None)
-        common = set.intersection(*(one.positions for one in read.values()))
-        known = [position for position in common if known_until is None or position >= known_until]
-        if known_until is None or len(known) >= wanted:
-            return words.Walk(sorted(known, reverse=True), known_until)
-        rarest = min((one.positions for one in read.values() if one.until is None), key=len, default=None)
-        if rarest is not None and len(rarest) <= MAX_CHECKED:
-            possible = [position for position in rarest if all(one.may_have(position) for one in read.values())]
-            return words.Walk(sorted(possible, reverse=True), None)
-        size = min(4 * size, MAX_READ)
-        for beginning, one in read.items():
-            if one.until == known_until:
-                more = walk(beginning, before=known_until, wanted=size)
-                one.positions.update(more.positions)
-                one.until = more.until
+def _exact(identity: str) -> str:
+    """Return the term of an exact value: a digest, so that a long name takes no more room than a short one."""
+    return EXACT + hashlib.blake2s(identity.encode(), digest_size=8).hexdigest()
 
 
-def _compared_as_barcode(typed: str) -> str:
-    """Return the identity of a barcode, and that of a SKU for what can't be one: it needs no search of its own."""
-    barcode = identity_of_barcode(typed)
-    return barcode if barcode.isdecimal() else identity_of(typed)
+def _terms_of(word: str) -> list[str]:
+    """Return the terms of a word, the most selective last."""
+    if word.startswith(EXACT):
+        return [word]
+    plain = drop_signs(word.removesuffix(END))
+    whole = [plain[: LENGTHS[-1]] + END] if word.endswith(END) else []
+    return [plain[:length] for length in LENGTHS if length <= len(plain)] + whole
 
 
-PRODUCT_INDEX = Index(
-    "product",
-    Product,
-    products,
-    fields={"sku": words_of, "name": words_of, "category": words_of, "barcode": words_of},
-    codes={"sku": identity_of, "name": identity_of, "barcode": _compared_as_barcode},
-    read=readings_of_product,
-)
-USER_INDEX = Index(
-    "user",
-    User,
-    users,
-    fields={"name": words_of, "email": words_of, "phone": words_of_phone},
-    codes={"email": identity_of_email},
-    read=readings_of_person,
-)
-
-INDEXES: tuple[Index[Any], ...] = (PRODUCT_INDEX, USER_INDEX)
+def _choose_terms(typed: list[str]) -> list[str]:
+    return list(dict.fromkeys(_terms_of(word)[-1] for word in sorted(typed, key=len, reverse=True)))[:MAX_COMPARED]
 
 
-def find_users(typed: str, limit: int) -> list[User]:
-    """Return the users that this text finds, at most `limit`, newest first. Raises `RequestInvalid` as `find_page`."""
-    found, cursor = list[User](), None
-    while True:  # a page may be short although more follow
-        page = USER_INDEX.find_page(
-            typed, cursor=cursor, limit=limit - len(found), keep=lambda user: bool(user.state == ACTIVE)
-        )
-        found += page.items
-        cursor = page.next
-        if cursor is None or len(found) == limit:
-            return found
+def _intersect(postings: dict[str, words.Postings], terms: list[str], before: bytes) -> words.Postings:
+    """Return the candidates for all these terms that are older than a position, newest first, from what was read."""
+    lists = [postings[term] for term in terms]
+    rarest = min(lists, key=lambda one: (one.until is not None, len(one.keys)))
+    possible = [
+        position for position in rarest.keys if position < before and all(one.may_have(position) for one in lists)
+    ]
+    until = max((one.until for one in lists if one.until is not None), default=None)
+    if rarest.until is None and len(possible) <= MAX_CHECKED:
+        until = None
+    known = sorted((position for position in possible if until is None or position >= until), reverse=True)
+    return words.Postings({position: rarest.keys[position] for position in known}, until)
+
+
+def _read_common(
+    kind: str, postings: dict[str, words.Postings], terms: list[str], before: bytes, wanted: int
+) -> Iterator[dict[bytes, UUID]]:
+    """Yield the candidates for all these terms in portions, newest first, and read more into `postings` as needed."""
+    size = FIRST_COMPARED if len(terms) > 1 else wanted
+    behind = [term for term in terms if postings[term].until is not None]
+    common = _intersect(postings, terms, before)
+    while common.until is not None:
+        if len(common.keys) >= wanted:
+            yield common.keys
+            before = common.until
+        for term, more in words.read(kind, behind, before=common.until, wanted=size).items():
+            postings[term].keys |= more.keys
+            postings[term].until = more.until
+        common = _intersect(postings, terms, before)
+        behind, size = [term for term in terms if postings[term].until == common.until], min(4 * size, MAX_READ)
+    yield common.keys
+
+
+def find_users(typed: str, limit: int) -> list[Any]:
+    """Return `users.find_users`, for the search of orders."""
+    from store_manager.services.customers import users  # noqa: PLC0415
+
+    return users.find_users(typed, limit)

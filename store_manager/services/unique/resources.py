@@ -23,7 +23,7 @@ from abc import ABC, abstractmethod
 from dataclasses import dataclass
 from itertools import chain
 from textwrap import shorten
-from typing import TYPE_CHECKING, Any, ClassVar, Generic, NamedTuple, TypeVar, cast
+from typing import TYPE_CHECKING, Any, ClassVar, Generic, NamedTuple, Protocol, TypeVar, cast
 from uuid import UUID, uuid4
 
 from store_manager.dao import claims as claim_rows
@@ -38,15 +38,16 @@ from store_manager.services.common import clocks, outcomes
 from store_manager.services.common.idempotency_keys import IdempotencyKey, key_spent_error
 from store_manager.services.common.versions import check_version
 from store_manager.services.indexes import changes
+from store_manager.services.indexes.sources import Source
 from store_manager.services.unique import claims
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterable
     from datetime import datetime
 
+    from store_manager.database.queries import BatchPart
     from store_manager.errors import Conflict, NotFound
     from store_manager.models.claims import Claim
-    from store_manager.services.indexes.search import Index, Rows
 
 RowT = TypeVar("RowT", bound=StoreModel)
 
@@ -54,6 +55,34 @@ NOBODY = UUID(int=0)
 
 MAX_SHOWN = 80
 """How many characters of a value the list of changes shows."""
+
+
+class Rows(Protocol[RowT]):
+    """The functions that the DAO of products, or of users, offers."""
+
+    def find(self, key: UUID, /, *, serial: bool = False) -> RowT | None:
+        """Return a row in any state, or None."""
+
+    def find_many(self, keys: Iterable[UUID], /) -> dict[UUID, RowT]:
+        """Return those that exist, in any state, by id."""
+
+    def insert(self, row: RowT, /) -> bool:
+        """Write a new row; return whether the row under this id is the new one."""
+
+    def change(self, row: RowT, values: dict[str, Any], /) -> bool:
+        """Change a row if it still has the version that was read; return whether it had."""
+
+
+def source_of(model: type[RowT], rows: Rows[RowT]) -> Source[RowT]:
+    """Return the source on which a resource declares its indexes. A draft is listed before it becomes active."""
+    return Source(
+        model.__table_name__,
+        model,
+        rows.find,
+        rows.find_many,
+        is_listed=lambda row: row.state in (DRAFT, ACTIVE),
+        is_settled=lambda row: row.state != DRAFT,
+    )
 
 
 class ClaimKey(NamedTuple):
@@ -97,7 +126,7 @@ class UniqueResource(ABC, Generic[RowT]):
     """The path of the collection in the API."""
     model: type[RowT]
     rows: Rows[RowT]
-    index: Index[RowT]
+    source: Source[RowT]
     unique: tuple[UniqueColumn, ...]
     """In the order in which a draft claims them. Servers of the previous release know only the last one."""
     changeable: UniqueColumn
@@ -113,26 +142,23 @@ class UniqueResource(ABC, Generic[RowT]):
     def not_found_error(self, resource_id: UUID) -> NotFound:
         """Return the error for an id without an active row."""
 
-    @abstractmethod
-    def add_to_listings(self, row: RowT) -> None:
-        """Add a row to every listing that must contain it. Idempotent."""
+    def writes_on_creation(self, row: RowT) -> Iterable[BatchPart]:
+        """Return the idempotent writes that are sent with the index rows of a new resource."""
+        return changes.additions_of(self.last_change_of(row))
 
-    @abstractmethod
-    def remove_from_listings(self, row: RowT, at: datetime) -> None:
-        """Remove a row, which ended at this time, from every listing. Idempotent."""
+    def writes_on_end(self, _row: RowT, /) -> Iterable[BatchPart]:
+        """Return the idempotent writes that are sent when the index rows of an ended resource are removed."""
+        return ()
 
-    def update(self, row: RowT, changes: dict[str, Any]) -> bool:
-        """Change a row, its words and its listings if it still has the version that was read; return whether it had."""
-        return self.change_row(row, changes, time_next_change(row))
-
-    def change_row(self, row: RowT, values: dict[str, Any], at: datetime) -> bool:
-        """Change a row and its words, with the time and the caller's name, and list the change; return as `update`."""
-        values = values | {"updated_at": at, "updated_by": callers.caller_name()}
-        if not self.index.change(row, values):
+    def update(self, row: RowT, values: dict[str, Any]) -> bool:
+        """Change a row and its indexes if it still has the version that was read; return whether it had."""
+        values = values | {"updated_at": time_next_change(row), "updated_by": callers.caller_name()}
+        changed = row.replace(**values)
+        afterwards = self.writes_on_end(changed) if changed.state == self.ended else ()
+        if not self.source.change(row, changed, lambda: self.rows.change(row, values), afterwards=afterwards):
             return False
         # The former change, too: the process that made it may have died before it was listed.
         former = [self.last_change_of(row)] if row.updated_by else []
-        changed = self.model(**vars(row) | values)
         changes.add(*former, self.last_change_of(changed, details=self._compare(row, changed)))
         return True
 
@@ -189,7 +215,7 @@ class UniqueResource(ABC, Generic[RowT]):
             version=1,
             change_id=uuid4(),
             request_digest=key.digest if key else None,
-            **{self._id_column: key.resource_id if key else uuid4()},
+            **{self.source.id_column: key.resource_id if key else uuid4()},
             **values,
         )
 
@@ -247,7 +273,7 @@ class UniqueResource(ABC, Generic[RowT]):
 
     def finish(self, draft: RowT) -> RowT:
         """Add a draft that has its claims to the listings and make it active. Idempotent."""
-        self.add_to_listings(draft)
+        self.source.add(draft, others=self.writes_on_creation(draft))
         self.rows.change(draft, {"state": ACTIVE})
         return self.read(self.id_of(draft))
 
@@ -408,20 +434,12 @@ class UniqueResource(ABC, Generic[RowT]):
             row = self.get(resource_id)
             check_version(row.version, version)
             held = self._find_held(row, [*self.claims_of(row), self.pending_claim_of(row)])
-            at = time_next_change(row)
             with outcomes.unknown_at(self._address_of(row), may_have_written=False):
-                is_ended = self.change_row(row, dict.fromkeys(self.erased) | {"state": self.ended}, at)
+                is_ended = self.update(row, dict.fromkeys(self.erased) | {"state": self.ended})
             if is_ended:
-                self._release_and_unlist(row, held, at)
+                _release(held)
                 return
         raise Contended(f"Other requests keep changing this {self.noun}; nothing was changed.")
-
-    def _release_and_unlist(self, row: RowT, held: list[Claim], at: datetime) -> None:
-        _release(held)
-        try:
-            self.remove_from_listings(row, at)
-        except (DatabaseUnavailable, OutcomeUnknown):
-            return  # readers skip a dead listing row
 
     # Claims
 
@@ -476,15 +494,11 @@ class UniqueResource(ABC, Generic[RowT]):
 
     def _taken_error(self, column: UniqueColumn, text: str, holder_id: UUID) -> Conflict:
         message = f"The {column.title} {text} belongs to another {self.noun}."
-        return column.error(message, param=column.name, **{self._id_column: str(holder_id)})
-
-    @property
-    def _id_column(self) -> str:
-        return str(self.model._pk_name)  # noqa: SLF001 - cqlengine has no public way
+        return column.error(message, param=column.name, **{self.source.id_column: str(holder_id)})
 
     def id_of(self, row: RowT) -> UUID:
         """Return the id of a row."""
-        return cast("UUID", getattr(row, self._id_column))
+        return cast("UUID", getattr(row, self.source.id_column))
 
     def _address_of(self, row: RowT) -> str:
         return f"{self.path}/{self.id_of(row)}"

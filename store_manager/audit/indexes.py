@@ -1,0 +1,147 @@
+"""Audit of the declared indexes: each resource against its rows, each row against its resource, and the directories."""
+
+from __future__ import annotations
+
+from functools import partial
+from typing import TYPE_CHECKING, Any
+from uuid import UUID
+
+from store_manager.audit.findings import Check, Code, Finding, GracePeriod, Severity, inspect_unchanged
+from store_manager.dao import indexes, listings, scans, words, write_times
+from store_manager.dao.indexes import IndexRow, IndexTable
+from store_manager.services.indexes import sources
+
+if TYPE_CHECKING:
+    from collections.abc import Iterable, Iterator
+
+    from store_manager.dao.scans import ScanPage
+    from store_manager.services.indexes.sources import Source
+
+MAX_REMEMBERED = 50_000
+"""Of how many resources the expected rows are kept in memory: a resource has many search terms, far from each other."""
+
+
+def plan(grace: GracePeriod) -> Iterator[Check[Any, Any]]:
+    """Yield the checks of all indexes."""
+    tables: dict[IndexTable, list[Source[Any]]] = {}
+    for source in sources.list_sources():
+        yield MissingRowCheck(grace, source)
+        for index in source.indexes:
+            if index.is_exact:
+                tables.setdefault(index.table, []).append(source)
+    yield from (DeadRowCheck(grace, table, of_table) for table, of_table in tables.items())
+    yield from (BucketCheck(grace, table) for table in tables if isinstance(table, listings.ListingTable))
+
+
+class MissingRowCheck(Check[Any, UUID]):
+    """Checks that every resource of one kind has its rows in all indexes."""
+
+    def __init__(self, grace: GracePeriod, source: Source[Any]) -> None:
+        super().__init__(grace)
+        self.name, self._source = f"indexes of {source.name}", source
+
+    def pages(self) -> Iterator[ScanPage[Any]]:
+        """Yield the ids of the resources."""
+        return scans.scan_keys(self._source.model)
+
+    def select_suspects(self, items: list[Any]) -> list[UUID]:
+        """Return the resources that lack a row."""
+        found = self._source.find_many([getattr(item, self._source.id_column) for item in items])
+        return [row.key for row in self._find_missing(found.values())]
+
+    def _find_missing(self, found: Iterable[Any]) -> list[IndexRow]:
+        settled = [one for one in found if one is not None and self._source.can_check(one)]
+        return indexes.find_missing(row for one in settled for row in self._source.rows_of(one))
+
+    def inspect(self, key: UUID) -> list[Finding]:
+        """Return a finding for each missing row; one for all missing search terms."""
+        changed_at = partial(self._source.find_change_time, key)
+        return inspect_unchanged(changed_at, lambda at: at, lambda _: list(self._judge(key)))
+
+    def _judge(self, key: UUID) -> Iterator[Finding]:
+        source, missing = self._source, dict[str, list[IndexRow]]()
+        resource = source.find(key, serial=True)
+        for row in self._find_missing([resource]):
+            missing.setdefault(row.table.describe(row), []).append(row)
+        for where, rows in missing.items():
+            table = rows[0].table
+            is_exact = any(index.is_exact for index in source.indexes if index.table is table)
+            yield Finding(
+                Code.WORD_MISSING if table is words.TABLE else Code.LISTING_MISSING,
+                "The index lacks a row, so readers miss the resource",
+                where,
+                Severity.WRONG if is_exact else self.grace.judge_severity(source.head_of(resource).updated_at),
+                repair=partial(sources.restore, rows),
+            )
+
+
+class DeadRowCheck(Check[Any, IndexRow]):
+    """Checks every row of one index table, which several kinds of resources may share."""
+
+    def __init__(self, grace: GracePeriod, table: IndexTable, of_table: list[Source[Any]]) -> None:
+        super().__init__(grace)
+        self.name, self._table, self._sources = table.name, table, of_table
+        self._expected: dict[UUID, tuple[int, ...]] = {}
+
+    def pages(self) -> Iterator[ScanPage[Any]]:
+        """Yield the rows."""
+        return scans.scan_table(self._table.model)
+
+    def select_suspects(self, items: list[Any]) -> list[IndexRow]:
+        """Return the rows that no settled resource needs."""
+        if len(self._expected) > MAX_REMEMBERED:
+            self._expected = {}
+        expected, rows = self._expected, [self._table.row_from(item) for item in items]  # other threads may replace it
+        for source in self._sources:
+            for key, one in source.find_many({row.key for row in rows if row.key and row.key not in expected}).items():
+                expected[key] = tuple(map(hash, source.rows_of(one, self._table))) if source.can_check(one) else ()
+        return [row for row in rows if hash(row) not in expected.get(row.key, ())]
+
+    def inspect(self, key: IndexRow) -> list[Finding]:
+        """Return a finding if a row does not belong in the index."""
+        row, written_at, changed_at = key, indexes.find_write_time(key), None
+        if written_at is None:
+            return []
+        for source in self._sources if row.key else ():
+            resource = source.find(row.key, serial=True)
+            if resource is not None:
+                if not source.can_check(resource) or row in source.rows_of(resource, self._table):
+                    return []
+                changed_at = source.find_change_time(row.key)
+        written_before = None if written_at == write_times.NEVER else self.grace.start()
+        return [
+            Finding(
+                Code.WORD_DEAD if self._table is words.TABLE else Code.LISTING_DEAD,
+                f"The row names {row.key}, which does not exist, has ended, or belongs elsewhere",
+                self._table.describe(row),
+                self.grace.judge_severity(written_at, changed_at),
+                repair=partial(indexes.remove_old, row, written_before=written_before),
+            )
+        ]
+
+
+class BucketCheck(Check[Any, listings.Partition]):
+    """Checks that the directory of a listing has every bucket with rows."""
+
+    def __init__(self, grace: GracePeriod, table: listings.ListingTable) -> None:
+        super().__init__(grace)
+        self.name, self._table = f"{table.name} buckets", table
+
+    def pages(self) -> Iterator[ScanPage[Any]]:
+        """Yield the buckets."""
+        return scans.scan_keys(self._table.model)
+
+    def select_suspects(self, items: list[Any]) -> list[listings.Partition]:
+        """Return every bucket, because an inspection is only one read."""
+        return [(item.scope, item.day, item.shard) for item in items]
+
+    def inspect(self, key: listings.Partition) -> list[Finding]:
+        """Return a finding if the directory lacks a bucket, which is always announced before its first row."""
+        scope, day, shard = key
+        if self._table.announcement.one(scope=scope, day=day, shard=shard):
+            return []
+        text = "The bucket has rows, but is not in the directory, so readers skip it"
+        repair = partial(self._table.announce.run, scope=scope, day=day, shard=shard)
+        return [
+            Finding(Code.BUCKET_UNANNOUNCED, text, f"{self._table.name} {scope}, {day}, shard {shard}", repair=repair)
+        ]

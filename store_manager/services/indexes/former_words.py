@@ -1,0 +1,111 @@
+"""Keeps search working while servers of the previous release, which know only the table `words`, run beside this one.
+
+From the migration until the operator finishes the upgrade, this release also writes `words`. A background job follows
+the list of changes, and adds to the new index what the old servers wrote. A new store does neither.
+"""
+
+from __future__ import annotations
+
+import re
+import threading
+from datetime import datetime, timedelta
+from typing import TYPE_CHECKING, Any
+
+from store_manager.dao import facts, indexes, words
+from store_manager.services.common import clocks, texts
+from store_manager.services.common.words import UNSPACED
+from store_manager.services.indexes import changes
+from store_manager.services.indexes.search import LENGTHS
+
+if TYPE_CHECKING:
+    from collections.abc import Iterator
+
+    from store_manager.dao.indexes import IndexRow
+    from store_manager.services.indexes.search import Search
+
+COPIED_UNTIL, FINISHED = "words_copied_until", "words_finished"
+"""The names of two facts. They are separate, so that a late write of the first can't reopen the upgrade."""
+
+INTERVAL_S = 5.0
+PAGE_SIZE = 200
+
+_RUN = re.compile(r"[^\W_]+")
+_PART = re.compile(rf"\d+|(?=\w)[{UNSPACED}]|[^\W\d_{UNSPACED}]+")
+
+_upgrading = threading.Event()
+_searches: list[Search[Any]] = []
+_copied: set[str] = set()
+"""The recent changes that this process has checked."""
+
+
+def keep_for(search: Search[Any]) -> None:
+    """Declare the former index of products or users."""
+
+    def rows_of(row: Any) -> list[IndexRow]:
+        if not _upgrading.is_set():
+            return []
+        return words.former_rows_of(search.kind, *search.source.place_of(row), set(_beginnings_of(search.kind, row)))
+
+    search.source.index(words.FORMER_TABLE, rows_of, is_exact=False)
+    _searches.append(search)
+
+
+def _beginnings_of(kind: str, row: Any) -> Iterator[str]:
+    """Yield exactly what the previous release writes, so that each release removes the rows of the other."""
+    found = []
+    if kind == "product":
+        given = [row.sku, row.name, row.category, row.barcode]
+        exact = [
+            texts.identity_of(row.sku or ""),
+            texts.identity_of(row.name or ""),
+            texts.identity_of_barcode(row.barcode or ""),
+        ]
+    else:
+        given, exact = [row.name, row.email, row.phone], [texts.clean_email(row.email or "").casefold()]
+        digits = "".join(_RUN.findall(texts.fold(row.phone or "")))
+        found += [digits, *(digits[-length:] for length in (4, 7, 9, 10))]
+        found += [f"0{digits[-9:]}"] if (row.phone or "").strip().startswith("+") else []
+    for typed in texts.fold(" ".join(filter(None, given))).split():
+        found += [*_PART.findall(typed), *_RUN.findall(typed), "".join(_RUN.findall(typed))]
+    yield from (word[:length] for word in found for length in LENGTHS if length <= len(word))
+    yield from (f"{value}\n" for value in exact if value)
+
+
+def read_state() -> datetime | None:
+    """Learn whether an upgrade is open. If so, return until when (naive UTC) the changes of old servers are copied."""
+    copied_until = facts.find(COPIED_UNTIL)
+    if copied_until is None or facts.find(FINISHED):
+        _upgrading.clear()
+        return None
+    _upgrading.set()
+    return datetime.fromisoformat(copied_until)
+
+
+def catch_up() -> None:
+    """Add what old servers have written to the new index. After a crash, the next call repeats the same changes."""
+    copied_until, now, seen = read_state(), clocks.now(), set[str]()
+    if copied_until is None:
+        return
+    since = copied_until - timedelta(seconds=indexes.SETTLED_S)  # a change may be listed late
+    for search in _searches:
+        source, cursor = search.source, None
+        while True:
+            page = changes.find_page(kind=search.kind.upper(), since=since, cursor=cursor, limit=PAGE_SIZE)
+            found = source.find_many(change.key for change in page.items if change.position not in _copied)
+            missing = indexes.find_missing(row for one in found.values() for row in source.rows_of(one, words.TABLE))
+            for key in {row.key for row in missing}:
+                source.add(found[key], words.TABLE)
+            seen.update(change.position for change in page.items)
+            if (cursor := page.next) is None:
+                break
+    _copied.clear()
+    _copied.update(seen)
+    facts.record(COPIED_UNTIL, now.isoformat())
+
+
+def finish() -> None:
+    """Stop writing the former index, and empty it. No old server may run any more. Idempotent."""
+    facts.record(FINISHED, clocks.now().isoformat())
+    _upgrading.clear()
+    for search in _searches:
+        words.clear_former(search.kind)

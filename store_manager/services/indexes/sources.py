@@ -1,0 +1,135 @@
+"""Declares indexes. One function says which rows a resource needs; writes, audit, repair and rebuild follow from it.
+
+Invariant: a row is written before the change that makes it true, and removed after the change that makes it false. So a
+crash leaves a row too many, never one too few. Readers check each resource itself, and the audit removes the row.
+"""
+
+from __future__ import annotations
+
+import pkgutil
+from contextlib import suppress
+from dataclasses import dataclass, field
+from functools import partial
+from importlib import import_module
+from typing import TYPE_CHECKING, Any, Generic, TypeVar
+
+from store_manager import services
+from store_manager.dao import indexes, write_times
+from store_manager.errors import DatabaseUnavailable, OutcomeUnknown
+from store_manager.services.common import parallel
+
+if TYPE_CHECKING:
+    from collections.abc import Callable, Iterable, Mapping
+    from datetime import datetime
+    from uuid import UUID
+
+    from store_manager.dao.indexes import IndexRow, IndexTable
+    from store_manager.dao.listings import ListingTable
+    from store_manager.database.queries import BatchPart
+    from store_manager.models.base import StoreModel
+
+T = TypeVar("T")
+
+_SOURCES: list[Source[Any]] = []
+
+
+@dataclass(frozen=True)
+class Index(Generic[T]):
+    """The rows that a table needs for each resource. Unless the index `is_exact`, the audit accepts surplus rows."""
+
+    table: IndexTable
+    rows_of: Callable[[T], Iterable[IndexRow]]
+    is_exact: bool
+
+
+@dataclass(eq=False)
+class Source(Generic[T]):
+    """A kind of resource and its indexes. Its Model has a UUID as partition key, `created_at` and `updated_at`."""
+
+    name: str
+    model: type[StoreModel]
+    find: Callable[..., T | None]
+    """Returns a resource in any state by its id; takes `serial`."""
+    find_many: Callable[[Iterable[UUID]], Mapping[UUID, T]]
+    is_listed: Callable[[T], bool] = lambda _: True
+    """False for a resource that belongs in no index, such as a retired product."""
+    is_settled: Callable[[T], bool] = lambda _: True
+    """False while a request or recovery still has to write its rows. The audit then leaves the rows alone."""
+    head_of: Callable[[T], Any] = lambda row: row
+    """Returns the row of the Model, where a resource is more than that."""
+    version_column: str = "version"
+    """A column that is written by every change that matters to an index."""
+    indexes: list[Index[T]] = field(default_factory=list, init=False)
+
+    def __post_init__(self) -> None:
+        (self.id_column,) = self.model.partition_key_names()
+        _SOURCES.append(self)
+
+    def index(self, table: IndexTable, rows_of: Callable[[T], Iterable[IndexRow]], *, is_exact: bool = True) -> None:
+        """Declare an index by the rows that a listed resource needs."""
+        self.indexes.append(Index(table, rows_of, is_exact))
+
+    def listing(self, table: ListingTable, scopes_of: Callable[[T], Iterable[str]]) -> None:
+        """Declare a listing by the scopes in which a resource stands, in the order of creation."""
+        self.index(table, lambda one: [table.row(scope, *self.place_of(one)) for scope in scopes_of(one)])
+
+    def place_of(self, resource: T) -> tuple[UUID, datetime]:
+        """Return the id of a resource and its time of creation."""
+        head = self.head_of(resource)
+        return getattr(head, self.id_column), head.created_at
+
+    def find_change_time(self, key: UUID) -> datetime | None:
+        """Return when a resource was last written (naive UTC), or None if it does not exist."""
+        return write_times.read_write_time(self.model, self.version_column, {self.id_column: key})
+
+    def can_check(self, resource: T) -> bool:
+        """Tell whether the indexes must have exactly the `rows_of` a resource by now."""
+        return self.is_settled(resource) and (not self.is_listed(resource) or None not in self.place_of(resource))
+
+    def rows_of(self, resource: T, table: IndexTable | None = None) -> list[IndexRow]:
+        """Return the rows that a resource needs in all indexes, or in one table."""
+        if not self.is_listed(resource):
+            return []
+        return [row for index in self.indexes if table in (None, index.table) for row in index.rows_of(resource)]
+
+    def add(self, resource: T, table: IndexTable | None = None, *, others: Iterable[BatchPart] = ()) -> None:
+        """Add a resource to all indexes, or to one table, in one round trip with `others`. Idempotent."""
+        _send(indexes.add, self.rows_of(resource, table), self.head_of(resource).updated_at, others)
+
+    def change(self, before: T, after: T, write: Callable[[], bool], *, afterwards: Iterable[BatchPart] = ()) -> bool:
+        """Change the indexes around `write`, which changes the resource; return whether `write` was applied.
+
+        `after` must have a later `updated_at`. `afterwards` is sent with the removals.
+        """
+        old, new = dict.fromkeys(self.rows_of(before)), dict.fromkeys(self.rows_of(after))
+        at = self.head_of(after).updated_at
+        _send(indexes.add, [row for row in new if row not in old], at, ())
+        if not write():
+            return False
+        with suppress(DatabaseUnavailable, OutcomeUnknown):
+            _send(indexes.remove, [row for row in old if row not in new], at, afterwards)
+        return True
+
+    def rebuild(self, key: UUID, table: IndexTable) -> None:
+        """Read a resource and write its rows in one table. Idempotent."""
+        resource = self.find(key)
+        if resource is not None and self.can_check(resource):
+            self.add(resource, table)
+
+
+def restore(rows: list[IndexRow]) -> None:
+    """Add missing rows as of now, so that no earlier removal hides them."""
+    _send(indexes.add, rows, None, ())
+
+
+def _send(write: Callable[..., None], rows: list[IndexRow], at: datetime | None, others: Iterable[BatchPart]) -> None:
+    shared, *own = indexes.split(rows)
+    batches = (partial(write, batch, as_of=at) for batch in own)
+    parallel.run(partial(write, shared, as_of=at, others=others), *batches, pool="indexes")
+
+
+def list_sources() -> list[Source[Any]]:
+    """Return the sources that any service declares, by name."""
+    for module in pkgutil.walk_packages(services.__path__, f"{services.__name__}."):
+        import_module(module.name)
+    return sorted(_SOURCES, key=lambda source: source.name)
