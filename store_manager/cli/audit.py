@@ -20,6 +20,7 @@ from store_manager.audit import runs as audits
 from store_manager.audit.findings import Finding, GracePeriod, Severity
 from store_manager.cli import checking
 from store_manager.database import connections
+from store_manager.services.indexes import former_words
 from store_manager.settings import load
 
 if TYPE_CHECKING:
@@ -86,8 +87,11 @@ def _state(finding: Finding) -> str:
 
 @click.command()
 @click.option("--repair", is_flag=True, help="Repair each finding that has only one right answer, as recovery would.")
+@click.option(
+    "--finish-upgrade", is_flag=True, help="No old server runs any more: repair, and empty their search index."
+)
 @click.option("--json", "as_json", is_flag=True, help="Print one JSON object instead, for machines.")
-def audit(*, repair: bool, as_json: bool) -> None:
+def audit(*, repair: bool, finish_upgrade: bool, as_json: bool) -> None:
     """Check every invariant of the whole store while it sells; exit with 1 if anything is wrong and was not repaired.
 
     A row that changed within the last ORDER_PENDING_LIMIT_S may belong to a running request, so a difference counts as
@@ -101,12 +105,14 @@ def audit(*, repair: bool, as_json: bool) -> None:
         database.prepare()
         checks = audits.plan(_grace_period_of(settings))
         with _progress_bars([check.name for check in checks]) as bars:
-            for event in audits.run(checks, repair=repair):
+            for event in audits.run(checks, repair=repair or finish_upgrade):
                 if isinstance(event, Finding):
                     summary.add(event)
                 else:
                     summary.looked_at[event.check] = event.looked_at
                     bars.update(event)
+        if finish_upgrade:
+            former_words.finish()
     if as_json:
         click.echo(json.dumps(summary.to_json(settings.cassandra_keyspace), indent=2))
     else:

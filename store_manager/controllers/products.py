@@ -50,7 +50,7 @@ PRODUCT_QUERY = page_query(
         "search": search_field("name, SKU, barcode or category"),
         # As it is typed: products of an older release may differ by a space alone.
         "sku": given_field(Product.column("sku"), required=False, nullable=False, format=None, maxLength=100),
-        "barcode": given_field(Product.column("barcode"), required=False, nullable=False),
+        "barcode": given_field(Product.column("barcode"), required=False, nullable=False, format=None, maxLength=200),
         "category": given_field(Product.column("category"), required=False, nullable=False),
     },
 )

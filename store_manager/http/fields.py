@@ -17,7 +17,7 @@ from uuid import UUID
 from cassandra.cqlengine import columns
 from flask_restx import fields
 
-from store_manager.services.common import texts
+from store_manager.services.common import barcodes, texts
 
 Convert = Callable[[Any], Any]
 
@@ -138,7 +138,7 @@ class TextField(ColumnField):
 
     _CLEAN: ClassVar[dict[str, Callable[[str], str]]] = {
         "email": texts.clean_email,
-        "barcode": texts.clean_barcode,
+        "barcode": barcodes.read_one,
         "code": texts.trim,
     }
     _FORMS: ClassVar[dict[str, tuple[re.Pattern[str], str]]] = {

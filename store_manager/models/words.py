@@ -1,4 +1,4 @@
-"""The index of words: by which beginnings of words a product or a user is found."""
+"""The search index of the previous release."""
 
 from __future__ import annotations
 
@@ -8,12 +8,9 @@ from store_manager.models.base import StoreModel
 
 
 class Word(StoreModel):
-    """The things with a word that begins so, newest first. Serves: `GET /products?search=`, `GET /users?search=`.
+    """The resources with a word that begins so. Serves: search on old servers, until an upgrade is finished.
 
-    Each word has a row for each of its beginnings, because only rows of one beginning are in order of time: whatever is
-    typed, the newest matches are read first, and two words are compared without reading the things themselves. All rows
-    of a thing are in one partition, so that one write adds them all; each search asks all shards. Plain, idempotent
-    writes.
+    `SearchTerm` replaces it. Plain, idempotent writes.
 
     Partition size: about 50 short rows for each thing, or 60 MB with 100,000 products.
     """

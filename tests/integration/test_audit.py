@@ -6,11 +6,13 @@ import json
 import os
 import subprocess
 import sys
+import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
 from datetime import UTC, date, datetime, timedelta
 from decimal import Decimal
 from functools import partial
+from pathlib import Path
 from typing import TYPE_CHECKING, Any
 from unittest.mock import Mock
 from uuid import UUID, uuid4
@@ -28,7 +30,7 @@ from store_manager.audit.sales import SalesSumCheck
 from store_manager.audit.stocks import StockCheck
 from store_manager.cli import main
 from store_manager.dao import claims as claim_rows
-from store_manager.dao import indexes, listings, order_numbers, scans
+from store_manager.dao import indexes, listings, order_numbers, scans, words
 from store_manager.dao import orders as order_rows
 from store_manager.database import connections
 from store_manager.errors import (
@@ -49,7 +51,7 @@ from store_manager.services.catalogue import products
 from store_manager.services.common import clocks
 from store_manager.services.common.idempotency_keys import IdempotencyKey
 from store_manager.services.customers import users
-from store_manager.services.indexes import order_listings
+from store_manager.services.indexes import former_words, order_listings
 from store_manager.services.indexes.sources import list_sources
 from store_manager.services.orders import handovers, lifecycle, placing, recovery
 from store_manager.services.orders.handovers import ReturnedItem
@@ -826,6 +828,44 @@ def test_what_an_older_release_wrote_is_found_after_the_migration_though_the_sto
     assert len(products.find_page(category="VELO D'ETE ", cursor=None, limit=100).items) == 10 - 1
     assert len(products.find_page(sku=made[0].sku.upper(), cursor=None, limit=100).items) == 1
     assert find() == []
+
+
+def test_search_works_on_old_and_new_servers_until_the_upgrade_is_finished(
+    database: Database, plants: Plants, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """`former_words.json` has the rows that the previous release wrote for a product and a user."""
+    recorded = json.loads((Path(__file__).parents[1] / "support" / "former_words.json").read_text(encoding="utf-8"))
+    monkeypatch.setattr(former_words, "_upgrading", threading.Event())
+
+    def on_old_server(call, **values):
+        with monkeypatch.context() as old:
+            old.setattr(words, "rows_of", lambda *_: [])
+            old.setattr("store_manager.services.common.texts._KEPT_IN_DOMAINS", {})
+            return call(**values)
+
+    def former(kind):
+        return sorted(row["beginning"] for row in plants.run("SELECT * FROM @words") if row["kind"] == kind)
+
+    user = on_old_server(shops.new_user, **recorded["user"]["values"])
+    rows = words.former_rows_of("user", user.user_id, user.created_at, recorded["user"]["beginnings"])
+    indexes.add(rows, as_of=user.updated_at)
+    migrate(database, plants.settings, "0006")
+    for by in ({"search": "20123456"}, {"email": "z@straße.de"}):
+        assert [one.user_id for one in users.find_page(**by, cursor=None, limit=9).items] == [user.user_id]
+    assert shops.new_user(email="z@strasse.de").user_id != user.user_id
+
+    on_old_server(shops.new_product, name="Latecomer")
+    assert products.find_page(search="late", cursor=None, limit=9).items == []
+    former_words.catch_up()
+    assert len(products.find_page(search="late", cursor=None, limit=9).items) == 1
+
+    shops.new_product(**recorded["product"]["values"])
+    users.delete(user.user_id, None)
+    assert (former("product"), former("user")) == (recorded["product"]["beginnings"], [])
+
+    assert run_here(plants, "--finish-upgrade")[0] == 0
+    assert former("product") == []
+    assert former_words.read_state() is None
 
 
 def change_and_create(made: list[Product], name: str, new_name: str) -> list[Product]:

@@ -7,9 +7,10 @@ from uuid import UUID
 
 import pytest
 
-from store_manager.dao import indexes
+from store_manager.dao import indexes, words
 from store_manager.errors import RequestInvalid
 from store_manager.services.catalogue import products
+from store_manager.services.common import clocks
 from store_manager.services.customers import users
 from store_manager.services.indexes import search
 from tests.support import shops
@@ -155,6 +156,26 @@ def test_a_search_takes_a_few_statements(cable: tuple[str, UUID]) -> None:
         with counted() as used:
             search_products(typed.format(cable[0]))
         assert used.statements <= 5, typed
+
+
+def test_all_readings_of_a_search_take_one_statement_and_their_products_another() -> None:
+    one, other = letters(), letters()
+    made = [shops.new_product(name=name).product_id for name in (f"{one} {other}", f"{one}{other}")]
+    with counted() as used:
+        assert search_products(f"{one} {other}") == made
+    assert used.statements == 2
+
+
+def test_a_frequent_term_hides_no_other_term_of_its_partition() -> None:
+    kind, keys = "product", [UUID(int=number * words.SHARDS) for number in range(12)]
+    frequent, rare = (f"a{end}{letters()}" for end in "ab")
+    rows = [row for key in keys for row in words.rows_of(kind, key, clocks.now(), [frequent])]
+    rows += words.rows_of(kind, keys[0], clocks.now(), [rare])
+    indexes.add(rows)
+    found = words.read(kind, [frequent, rare], before=words.NEWEST, wanted=1)
+    indexes.remove(rows)
+    assert (list(found[rare].keys.values()), found[rare].until) == ([keys[0]], None)
+    assert found[frequent].until == min(found[frequent].keys)
 
 
 def test_words_follow_what_changes() -> None:

@@ -13,7 +13,7 @@ import structlog
 
 from store_manager.errors import StoreError
 from store_manager.services.access import callers
-from store_manager.services.indexes import sales_sums
+from store_manager.services.indexes import former_words, sales_sums
 from store_manager.services.money import journal, shop
 from store_manager.services.orders import recovery
 
@@ -48,6 +48,7 @@ def list_jobs(settings: Settings, keys: callers.AccessKeys) -> list[Job]:
         Job("access-keys", keys.read, callers.REFRESH_S, "access_keys_not_read", "access_keys_not_read", jitter=0),
         Job("recovery", partial(_recover, limits), interval_s, "recovery_put_off", "recovery_failed"),
         Job("sales-sums", _SalesSums().catch_up, interval_s, "sales_sums_put_off", "sales_sums_failed"),
+        Job("former-words", former_words.catch_up, former_words.INTERVAL_S, "words_not_copied", "words_not_copied"),
         Job(
             "journal-sums", journal.BackgroundSums().catch_up, interval_s, "journal_sums_put_off", "journal_sums_failed"
         ),
