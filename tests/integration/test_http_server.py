@@ -368,6 +368,7 @@ def test_with_a_certificate_the_service_speaks_https_and_nothing_else_until_its_
     try:
         until(lambda: listens(port) or process.poll() is not None)  # asked over TLS so often, it would take longer
         until(lambda: readiness.is_ready(own) or process.poll() is not None)
+        assert process.poll() is None, process.stderr.read().decode()
         with urllib.request.urlopen(f"https://{HOST}:{port}/health", context=trusting) as response:
             assert json.loads(response.read())["nodes"]
         with pytest.raises(urllib.error.URLError, match="CERTIFICATE_VERIFY_FAILED"):

@@ -7,124 +7,47 @@ a stock may arrive again much later.
 
 from __future__ import annotations
 
-import random
 from contextlib import suppress
-from datetime import timedelta
 from decimal import Decimal
-from types import SimpleNamespace
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING
 from uuid import UUID
 
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from store_manager.dao import conditional, products
-from store_manager.dao import orders as order_rows
 from store_manager.errors import StoreError
-from store_manager.models.claims import ACTIVE
 from store_manager.models.orders import CONFIRMED, OPEN_STATUSES, Order, OrderRow
-from store_manager.models.products import Product
-from store_manager.models.stocks import HELD
-from store_manager.services.common import clocks, parallel
-from store_manager.services.indexes import changes, order_listings, sales_sums, tallies
-from store_manager.services.money import books
-from store_manager.services.money import shop as shop_settings
+from store_manager.services.common import clocks
+from store_manager.services.indexes import tallies
 from store_manager.services.orders import handovers, lifecycle, recovery
 from store_manager.services.orders import items as order_items
 from store_manager.services.orders.handovers import ReturnedItem
-from store_manager.services.orders.intents import Intent
 from store_manager.services.orders.placing import Item
-from store_manager.services.stock import reservations, rules
-from store_manager.services.stock.rules import Balance, Operation, Reservation
-from store_manager.services.stock.writers import CompletedOperation
+from store_manager.services.stock import reservations
+from tests.support.memory_store import ON_HAND, CrashError, MemoryStore
 
 if TYPE_CHECKING:
-    from collections.abc import Callable, Iterator, Mapping
+    from collections.abc import Callable
 
 STEPS = 12
 MAX_SLEEPING = 2
-ON_HAND = 12
 
 
-class CrashError(Exception):
-    """The process dies here."""
-
-
-class Shop:
+class Shop(MemoryStore):
     """Two orders of three products, and the fate of the processes that work on them."""
 
     def __init__(self, seed: int) -> None:
-        self.dice = random.Random(seed)
-        self.products = [UUID(int=number) for number in range(1, 4)]
-        self.orders: dict[UUID, Order] = {}
-        self.balances = dict.fromkeys(self.products, Balance(on_hand=ON_HAND))
-        self.reservations: dict[UUID, dict[UUID, Reservation]] = {product_id: {} for product_id in self.products}
-        self.sent: list[tuple[UUID, Operation]] = []
-        self.writes_left: int | None = None
+        super().__init__(seed)
         self.sleeping = MAX_SLEEPING  # until the orders are placed
 
-    # The database
-
     def write(self) -> None:
-        """Let the process die, or others go on; always, every open order holds what it has yet to hand over."""
-        for order in self.orders.values():
-            if order.head.status in OPEN_STATUSES:
-                for product_id, units in order.remaining.items():
-                    assert self.held(order, product_id) >= units
-        if self.writes_left is not None:
-            self.writes_left -= 1
-            if self.writes_left < 0:
-                raise CrashError
+        """Also let other processes work while this one sleeps."""
+        super().write()
         if self.sleeping < MAX_SLEEPING and self.dice.random() < 0.1:
             writes_left, self.sleeping = self.writes_left, self.sleeping + 1
             self.act()
             self.writes_left, self.sleeping = writes_left, self.sleeping - 1
-
-    def held(self, order: Order, product_id: UUID) -> int:
-        operation_id = reservations.operation_id_of(order.head.order_id, product_id)
-        reservation = self.reservations[product_id].get(operation_id)
-        return reservation.held if reservation is not None and reservation.state == HELD else 0
-
-    def on_version(self, write: Callable[..., Any]) -> Callable[..., Any]:
-        """Return a write of an order that applies only to the version that was read."""
-
-        def run(order: Order, *args: Any, **options: Any) -> Any:
-            self.write()
-            present = self.orders[order.head.order_id].head
-            if present.version != order.head.version:
-                return None
-            written = write(order, *args, **options)
-            if not isinstance(written, Order):
-                now = {"settled": True} if write is order_settle else {"version": present.version + 1}
-                written = Order((OrderRow(**vars(present) | now), *self.orders[present.order_id].lines[1:]))
-            self.orders[present.order_id] = written
-            self.write()
-            return written
-
-        return run
-
-    def change_stocks(self, operations: Mapping[UUID, Operation]) -> dict[UUID, CompletedOperation]:
-        completed = {}
-        for product_id, operation in operations.items():
-            self.sent.append((product_id, operation))
-            self.write()
-            completed[product_id] = self.change_stock(product_id, operation)
-            self.write()
-        return completed
-
-    def change_stock(self, product_id: UUID, operation: Operation) -> CompletedOperation:
-        known = self.reservations[product_id]
-        [decision] = rules.decide_all(self.balances[product_id], [operation], known)
-        self.balances[product_id] = decision.after
-        assert 0 <= decision.after.reserved <= decision.after.on_hand
-        if decision.state is not None:
-            known[operation.operation_id] = Reservation(decision.held, decision.state, operation.order_version)
-        return CompletedOperation(decision, None)
-
-    def find_products(self, product_ids: Iterator[UUID]) -> dict[UUID, Product]:
-        prices = {product_id: Decimal(self.dice.randint(0, 3)) for product_id in product_ids}
-        return {key: Product(product_id=key, price=price, state=ACTIVE) for key, price in prices.items()}
 
     # What people do
 
@@ -193,36 +116,11 @@ def check_money(order: Order) -> None:
     assert (units, amount) == (sum(one[1] for one in by_product), sum(one[2] for one in by_product))
 
 
-order_settle = order_rows.settle
-
-
-@pytest.fixture(scope="module", autouse=True)
-def _quick() -> Iterator[None]:
-    with pytest.MonkeyPatch.context() as planted:
-        planted.setattr(conditional, "apply", lambda *_: True)
-        planted.setattr(parallel, "run", lambda *parts: tuple(part() for part in parts))
-        planted.setattr(parallel, "run_in_background", lambda _: None)
-        planted.setattr(Intent, "write", lambda *_, **__: None)
-        for name in ("add_to_status", "remove_from_statuses"):
-            planted.setattr(order_listings, name, lambda *_, **__: None)
-        planted.setattr(sales_sums, "note_change", lambda _: None)
-        planted.setattr(books, "record", lambda _: None)
-        planted.setattr(shop_settings, "current", lambda **_: shop_settings.Shop())
-        planted.setattr(changes, "add", lambda *_: None)
-        planted.setattr(order_items, "POLITENESS", timedelta(-1))
-        planted.setattr(order_items, "time", SimpleNamespace(sleep=lambda _: None))
-        yield
-
-
 @given(st.integers())
 def test_stock_and_money_add_up_whatever_is_changed_handed_over_returned_and_cancelled(seed: int) -> None:
     shop = Shop(seed)
     with pytest.MonkeyPatch.context() as planted:
-        for name in ("change_status", "add_transfer", "change_lines", "fence", "settle"):
-            planted.setattr(order_rows, name, shop.on_version(getattr(order_rows, name)))
-        planted.setattr(order_rows, "find", lambda order_id, **_: shop.orders[order_id])
-        planted.setattr(products, "find_many", shop.find_products)
-        planted.setattr(reservations, "_run_operations", shop.change_stocks)
+        shop.install(planted)
         for _ in range(2):
             shop.place()
         shop.sleeping = 0

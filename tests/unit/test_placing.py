@@ -1,36 +1,75 @@
-"""Placing an order, without a database: what becomes of its lists when it is refused."""
+"""Placing an order on a store in memory: all of it is reserved or nothing, wherever the process dies."""
 
-from __future__ import annotations
-
-from typing import Any
+from datetime import timedelta
 from uuid import UUID
 
 import pytest
 
-from store_manager.dao import orders as order_rows
 from store_manager.errors import StockShort
-from store_manager.models.orders import PENDING, Order, OrderRow
-from store_manager.services.indexes import order_listings
-from store_manager.services.orders import lifecycle, placing
-from store_manager.services.stock.reservations import ShortProduct
+from store_manager.models.orders import CONFIRMED, REJECTED, VOID
+from store_manager.services.common import clocks
+from store_manager.services.common.idempotency_keys import IdempotencyKey
+from store_manager.services.orders import placing, recovery
+from store_manager.services.orders.placing import Item
+from store_manager.services.stock import reservations
+from tests.support.memory_store import ON_HAND, CrashError, MemoryStore
+
+ORDER_ID = UUID(int=100)
+CRASH_POINTS = range(8)
+"""Before and after each of four writes: the order, two reservations, the decision."""
 
 
-@pytest.mark.parametrize(
-    ("version", "is_listed", "is_removed"),
-    [(placing.FIRST_VERSION, False, False), (placing.FIRST_VERSION, True, True), (2, False, True)],
-)
-def test_a_refused_order_leaves_its_lists_whichever_call_has_put_it_there(
-    monkeypatch: pytest.MonkeyPatch, *, version: int, is_listed: bool, is_removed: bool
-) -> None:
-    product_id, removed = UUID(int=1), list[Order]()
-    row = OrderRow(order_id=UUID(int=2), line=0, product_id=product_id, quantity=3, status=PENDING, version=version)
+@pytest.fixture
+def store(monkeypatch):
+    store = MemoryStore()
+    store.install(monkeypatch)
+    return store
 
-    def change_status(order: Order, *_: Any, **__: Any) -> Order:
-        return order
 
-    monkeypatch.setattr(order_rows, "change_status", change_status)
-    monkeypatch.setattr(order_listings, "remove", removed.append)
-    monkeypatch.setattr(lifecycle, "settle", lambda *_: True)
+def place(store, *quantities):
+    items = list(map(Item, store.products, quantities))
+    return placing.place(None, items, "CAD", IdempotencyKey(ORDER_ID, "digest", lease=timedelta(0)))
+
+
+def place_and_crash(store, point, *quantities):
+    store.writes_left = point
+    with pytest.raises(CrashError):
+        place(store, *quantities)
+    store.writes_left = None
+
+
+def reserved(store):
+    return [balance.reserved for balance in store.balances.values()]
+
+
+@pytest.mark.parametrize("point", CRASH_POINTS)
+def test_a_repeated_request_finishes_an_interrupted_order_and_reserves_once(store, point):
+    place_and_crash(store, point, 2, 3)
+    assert place(store, 2, 3).head.status == CONFIRMED
+    assert (reserved(store), store.listed) == ([2, 3, 0], {ORDER_ID})
+
+
+@pytest.mark.parametrize("point", CRASH_POINTS)
+def test_recovery_releases_an_interrupted_order_unless_it_was_confirmed(store, point):
+    place_and_crash(store, point, 2, 3)
+    assert recovery.finish_placing(ORDER_ID, pending_before=clocks.now() + timedelta(minutes=1))
+    status = {CRASH_POINTS[0]: VOID, CRASH_POINTS[-1]: CONFIRMED}.get(point, REJECTED)
+    assert store.orders[ORDER_ID].head.status == status
+    assert reserved(store) == ([2, 3, 0] if status == CONFIRMED else [0, 0, 0])
+
+
+@pytest.mark.parametrize("seems_available", [False, True])
+def test_a_refused_order_is_neither_reserved_nor_listed(store, monkeypatch, seems_available):
+    monkeypatch.setattr(reservations, "prefetch_stocks", lambda _: seems_available)
     with pytest.raises(StockShort):
-        placing._reject(Order((row,)), [ShortProduct(product_id, 3, 1)], is_listed=is_listed)
-    assert bool(removed) is is_removed
+        place(store, 2, ON_HAND + 1)
+    assert (reserved(store), store.listed) == ([0, 0, 0], set())
+
+
+def test_a_refused_order_leaves_the_lists_that_an_interrupted_request_put_it_in(store, monkeypatch):
+    monkeypatch.setattr(reservations, "prefetch_stocks", lambda _: True)
+    place_and_crash(store, CRASH_POINTS[-2], 2, ON_HAND + 1)
+    assert store.listed == {ORDER_ID}
+    with pytest.raises(StockShort):
+        place(store, 2, ON_HAND + 1)
+    assert (reserved(store), store.listed) == ([0, 0, 0], set())
