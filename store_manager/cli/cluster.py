@@ -49,7 +49,7 @@ def cluster() -> None:
     """Show the status of every node of the cluster, and maintain it.
 
     The settings CASSANDRA_… choose the cluster (see `store-manager settings`). `repair`, `healing`, `handoff`,
-    `cleanup`, `rebuild` and `snapshot` need Java, and use the nodes' management interface (JMX, CASSANDRA_JMX_…).
+    `cleanup`, `extend` and `snapshot` need Java, and use the nodes' management interface (JMX, CASSANDRA_JMX_…).
     """
 
 
@@ -161,18 +161,24 @@ def cleanup() -> None:
 
 
 @cluster.command()
-@click.argument("source")
-def rebuild(source: str) -> None:
-    """Let each node of CASSANDRA_DATACENTER, a new data centre, stream its data from the data centre SOURCE."""
+@click.argument("datacenter")
+@click.option("--replicas", type=click.IntRange(1, 9), default=3, show_default=True, help="Replicas of each row there.")
+def extend(datacenter: str, replicas: int) -> None:
+    """Give a new data centre replicas of all keyspaces, and stream the data to it from CASSANDRA_DATACENTER.
+
+    If it breaks off, run it again. Afterwards, run `cluster repair`.
+    """
     timeout_s = management.WORK_TIMEOUT_S
     with _connected() as (database, settings), _managed(database, settings, timeout_s=timeout_s) as nodes:
-        target = settings.cassandra_datacenter
-        if source not in {node.datacenter for node, _ in nodes} - {target}:
-            raise click.BadParameter(f"must be a data centre of the cluster other than {target}", param_hint="SOURCE")
-        for node, one in nodes:
-            if node.datacenter == target:
-                one.rebuild(source)
-                out.print(f"{node.address}: rebuilt from {source}")
+        source = settings.cassandra_datacenter
+        new = [(node, one) for node, one in nodes if node.datacenter == datacenter]
+        if datacenter == source or len(new) < replicas:
+            needed = f"must be another data centre than {source}, with at least {replicas} nodes (--replicas)"
+            raise click.BadParameter(needed, param_hint="DATACENTER")
+        replication.add_datacenter(database, settings.cassandra_keyspace, datacenter, replicas)
+        for node, one in new:
+            one.rebuild(source)
+            out.print(f"{node.address}: rebuilt from {source}")
 
 
 @cluster.command()

@@ -17,6 +17,7 @@ from store_manager.machines.addresses import Addresses, parse_host
 from store_manager.machines.errors import DeploymentInvalid
 from store_manager.services.upkeep.repair_alarms import FULL
 from store_manager.settings import Settings, load
+from store_manager.settings.declarations import SETTINGS
 
 REPAIR_CHECK_S = 300
 FOLDER = click.Path(path_type=Path, file_okay=False)
@@ -49,11 +50,11 @@ def create(
 ) -> None:
     """Write a folder for each of three machines, with its settings, passwords and certificates."""
     addresses = Addresses.parse(own, shop_address, floating_address, load_balancer=load_balancer)
-    shop = Settings(store_currency=currency.strip().upper(), store_timezone=timezone.strip())
+    given = {"STORE_CURRENCY": currency.strip().upper(), "STORE_TIMEZONE": timezone.strip()}
+    settings = {one.name: str(one.parse(given[one.name])) for one in SETTINGS if one.name in given}
     authority = shop_roots.read(root) if root else shop_roots.create(addresses.shop)
     if not shop_roots.is_limited_to(authority, addresses.shop):
         raise DeploymentInvalid(f"The root in {root} is not limited to {addresses.shop}: omit --root to get a new one.")
-    settings = {"STORE_CURRENCY": shop.store_currency, "STORE_TIMEZONE": shop.store_timezone}
     folders.write(output, addresses, authority, settings)
     click.echo(f"Copy the contents of each folder in {output} into compose/machine/ on the machine of that address.")
     click.echo("There, run: docker compose up --build --detach")

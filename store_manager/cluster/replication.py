@@ -12,7 +12,7 @@ from cassandra import RequestValidationException
 
 from store_manager.cluster.errors import UpkeepFailed
 from store_manager.database.failures import DRIVER_ERRORS
-from store_manager.schema.agreements import require_agreement, require_nodes
+from store_manager.schema.agreements import refresh_schema, require_agreement, require_nodes
 from store_manager.schema.errors import NodeAway
 
 if TYPE_CHECKING:
@@ -86,6 +86,23 @@ def apply(
         except DRIVER_ERRORS as error:
             raise UpkeepFailed(f"It is unknown whether {change.keyspace} was changed: run it again") from error
         require_agreement(database)
+
+
+def add_datacenter(database: Database, keyspace: str, datacenter: str, replicas: int) -> None:
+    """Give this keyspace and the system keyspaces replicas in another data centre, where they are empty at first.
+
+    Raises UpkeepFailed if it has another number of replicas there already, and as `apply`.
+    """
+    known = database.cluster.metadata.keyspaces.get(keyspace)
+    factors = getattr(known and known.replication_strategy, "dc_replication_factors", None)
+    if not factors:
+        raise UpkeepFailed(f"{keyspace} is not replicated by data centre: run `store-manager schema sync` first")
+    if factors.get(datacenter, replicas) != replicas:
+        raise UpkeepFailed(f"{datacenter} has {factors[datacenter]} replicas already: see `store-manager schema plan`")
+    wanted = {"class": "NetworkTopologyStrategy", **factors, datacenter: replicas}
+    why = f"{datacenter} is new"
+    apply(database, [ReplicationChange(name, _alter(name, wanted), why) for name in (keyspace, *SYSTEM_KEYSPACES)])
+    refresh_schema(database)  # also waits for the nodes of the other data centre
 
 
 def _require_nodes(database: Database) -> None:

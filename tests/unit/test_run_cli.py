@@ -6,12 +6,13 @@ import socket
 import sys
 import threading
 from typing import TYPE_CHECKING
+from unittest.mock import MagicMock
 
 import pytest
 from click.testing import CliRunner
 
 from store_manager import readiness
-from store_manager.cli import main
+from store_manager.cli import main, run
 from store_manager.lab import clusters, jars
 from store_manager.server import main as server
 from store_manager.settings import Settings
@@ -110,3 +111,13 @@ def test_on_other_systems_than_linux_one_sentence_says_what_to_do(monkeypatch: p
     assert refused.stderr.startswith("Error: ")
     assert "docker compose" in refused.stderr
     assert len(refused.stderr.splitlines()) == 1
+
+
+@pytest.mark.parametrize(("hosts", "loads"), [("", 1), ("127.0.0.9", 0)])
+def test_sample_data_goes_only_into_nodes_that_run_has_started(monkeypatch, hosts, loads):
+    monkeypatch.setenv("CASSANDRA_HOSTS", hosts)
+    for name in ("connections", "sync", "samples"):
+        monkeypatch.setattr(run, name, MagicMock())
+    run.sync.return_value.was_empty = True
+    run._prepare(Settings())
+    assert run.samples.load.call_count == loads

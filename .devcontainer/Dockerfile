@@ -1,0 +1,7 @@
+# Python, and the Java 11 that the requirements have for x86-64 only. Both images also exist for ARM.
+FROM python:3.11-bookworm
+COPY --from=eclipse-temurin:11-jre /opt/java/openjdk /opt/java/openjdk
+ENV JAVA_HOME=/opt/java/openjdk
+RUN apt-get update \
+    && apt-get install --yes --no-install-recommends chromium chromium-driver iproute2 iptables nodejs npm \
+    && rm -r /var/lib/apt/lists/*

@@ -1,0 +1,7 @@
+# The service, for a Cassandra that cass-operator runs: docs/how-to/kubernetes.md has the steps.
+apiVersion: kustomize.config.k8s.io/v1beta1
+kind: Kustomization
+resources: [store.yaml, schema.yaml]
+configMapGenerator:
+  - name: store-manager
+    envs: [settings.env]

@@ -1,0 +1,34 @@
+# Three nodes for cass-operator, set as docs/how-to/use-your-own-cassandra.md asks.
+# The operator creates the Service store-dc1-service and the Secret store-superuser, which base/ uses.
+apiVersion: cassandra.datastax.com/v1beta1
+kind: CassandraDatacenter
+metadata:
+  name: dc1
+spec:
+  clusterName: store
+  serverType: cassandra
+  serverVersion: 4.1.10
+  size: 3
+  resources:
+    requests: { cpu: "1", memory: 4Gi }
+    limits: { memory: 4Gi }
+  storageConfig:
+    cassandraDataVolumeClaimSpec:
+      storageClassName: standard
+      accessModes: [ReadWriteOnce]
+      resources:
+        requests: { storage: 20Gi }
+  config:
+    cassandra-yaml:
+      authenticator: PasswordAuthenticator
+      authorizer: CassandraAuthorizer
+      commitlog_sync: batch
+      commitlog_sync_period: 0ms
+      paxos_variant: v2
+      paxos_state_purging: repaired
+      dynamic_snitch: false
+      skip_paxos_repair_on_topology_change_keyspaces: [system_auth, system_distributed, system_traces]
+    jvm-server-options:
+      initial_heap_size: 2G
+      max_heap_size: 2G
+      additional-jvm-opts: [-Dcassandra.migration_delay_ms=1000]
