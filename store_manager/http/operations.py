@@ -52,7 +52,7 @@ from store_manager.http.problems import (
     MediaTypeError,
 )
 from store_manager.http.proxies import locate
-from store_manager.http.representations import Input, Query, Representation
+from store_manager.http.representations import MAX_ERRORS, Input, Query, Representation
 from store_manager.services.access.roles import NO_KEY, OWNER, names_with
 
 if TYPE_CHECKING:
@@ -165,6 +165,8 @@ class Contract:
             requests.refuse_body(errors)
         if self.keyed:
             arguments["key"] = requests.read_key(arguments.get("body"), errors)
+        if len(errors) >= MAX_ERRORS:
+            raise RequestInvalid(f"At least {len(errors)} fields are not valid; only these are listed", errors)
         if errors:
             raise RequestInvalid(f"{len(errors)} field{'s are' if len(errors) > 1 else ' is'} not valid", errors)
         return arguments

@@ -1,0 +1,17 @@
+// Places an order and uploads a file, with the types that openapi-typescript generates.
+
+import createClient from "openapi-fetch";
+import type { paths } from "./store.js";
+
+declare const process: { argv: string[] };
+const [baseUrl, secret, product_id] = process.argv.slice(2);
+const store = createClient<paths>({ baseUrl, headers: { Authorization: `Bearer ${secret}` } });
+
+const order = await store.POST("/orders", { body: { items: [{ product_id, quantity: 2 }] } });
+const short = await store.POST("/orders", { body: { items: [{ product_id, quantity: 99 }] } });
+const sheet = await store.POST("/spreadsheets", {
+  body: "sku,name,price\nTV,Télé,1299.00\n",
+  bodySerializer: (file) => file,
+  headers: { "Content-Type": "application/octet-stream" },
+});
+console.log(JSON.stringify([order.data?.total, short.error?.code, sheet.data?.lines[0].values]));

@@ -1,0 +1,33 @@
+"""`/openapi.json` describes the same API as `/swagger.json`. `make drill DRILLS=clients` generates clients from it."""
+
+import re
+
+import pytest
+
+
+@pytest.fixture(scope="module")
+def document(store_app):
+    return store_app.test_client().get("/openapi.json").json
+
+
+def test_it_has_every_operation_and_no_reference_is_broken(document, client):
+    names = re.compile(r"'operationId': '(\w+)'")
+    assert names.findall(str(document)) == names.findall(str(client.get("/swagger.json").json))
+    referred = set(re.findall(r"'\$ref': '([^']+)'", str(document)))
+    assert referred == {f"#/components/schemas/{name}" for name in document["components"]["schemas"]}
+
+
+def test_files_tables_and_problems_have_their_media_types(document):
+    assert list(document["paths"]["/spreadsheets"]["post"]["requestBody"]["content"]) == ["application/octet-stream"]
+    responses = document["paths"]["/products"]["get"]["responses"]
+    found = [list(responses[status].get("content", ())) for status in ("200", "304", "400")]
+    assert found == [["application/json", "text/csv"], [], ["application/problem+json"]]
+
+
+def test_null_is_allowed_where_a_response_has_it(document):
+    outcome = document["components"]["schemas"]["BatchLine"]["properties"]["taken_back"]
+    assert (outcome["nullable"], outcome["enum"][-1]) == (True, None)
+
+
+def test_only_operations_that_need_a_key_ask_for_one(document):
+    assert [document["paths"][path]["get"]["security"] for path in ("/livez", "/orders")] == [[], [{"accessKey": []}]]
