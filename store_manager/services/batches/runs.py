@@ -174,7 +174,7 @@ def _find_first_call(head: BatchLine, key: IdempotencyKey | None) -> list[BatchL
     recorded = rows.find(key.resource_id, serial=True) if key else []
     if key and recorded:
         key.digest = head.request_digest  # the same for the API and the command line
-        key.require_same_request(recorded[0].request_digest)
+        key.require_same_request(recorded[0].request_digest, by=recorded[0].created_by)
     return recorded
 
 

@@ -3,7 +3,8 @@
 
 import { html } from "../ring/elements.js";
 import { has, list, number, say } from "../ring/texts.js";
-import { call, get, Refused, ROOT, Unanswered } from "../shop/calling.js";
+import { call, get, Refused, Unanswered } from "../shop/calling.js";
+import { readTable } from "../shop/tables.js";
 
 const PIECE = 100;
 const MAX_BYTES = 2_000_000;
@@ -257,12 +258,8 @@ async function takeBack() {
 
 /** Save a list of the API as a file. */
 async function save(button) {
-  const response = await fetch(ROOT + button.dataset.export, { headers: { Accept: "text/csv" } }).catch(() => null);
-  if (!response?.ok) {
-    const problem = await response?.json().catch(() => null);
-    throw problem ? new Refused(response.status, problem) : new Unanswered("");
-  }
-  const link = html("a", { href: URL.createObjectURL(await response.blob()), download: `${button.textContent}.csv` });
+  const table = await readTable(button.dataset.export);
+  const link = html("a", { href: URL.createObjectURL(table), download: `${button.textContent}.csv` });
   link.click();
   URL.revokeObjectURL(link.href);
 }
