@@ -189,7 +189,9 @@ def _read_record(sent: TracedStatement, ring: Ring) -> TraceRecord:
         record = TraceRecord(
             duration_ms=session.duration / 1000 if session is not None and ended else None,
             # A late event can't be told from a missing one, so the trace is complete only after a read without news.
-            complete=ended and len(found) == known and not find_silent(events, sent.coordinator, ring),
+            complete=ended
+            and len(found) == known < traces.MAX_EVENTS
+            and not find_silent(events, sent.coordinator, ring),
             events=events,
         )
         if record.complete:

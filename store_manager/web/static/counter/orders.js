@@ -172,13 +172,14 @@ async function fill(name, orders) {
 export async function show() {
   const isLatest = begin();
   if (searched) {
-    const { orders } = await get("/orders", { search: searched, limit: MOST_OPEN });
+    const { orders, next } = await get("/orders", { search: searched, limit: MOST_OPEN });
     if (!isLatest()) {
       return;
     }
     find("found-orders-title").textContent = say(orders.length ? "orders_found" : "no_order_found", { text: searched });
     await fill("found-orders", orders);
     find("found-orders").hidden = false;
+    find("more-orders").hidden = !next;
     return;
   }
   const open = (status) => get("/orders", { status, sort: "oldest", limit: MOST_OPEN });
@@ -197,6 +198,7 @@ export async function show() {
     fill("lately", left),
   ]);
   find("found-orders").hidden = true;
+  find("more-orders").hidden = !lists[0].next && !lists[1].next;
   find("no-orders").hidden = paid.length + confirmed.length > 0;
 }
 
