@@ -9,8 +9,8 @@ from operator import attrgetter
 from typing import TYPE_CHECKING, Any
 
 from store_manager.dao import chunks
+from store_manager.dao.indexes import microseconds_of
 from store_manager.dao.keyspaces import current_keyspace
-from store_manager.dao.listings import microseconds_of
 from store_manager.database.queries import param, params, prepare, run_batch
 from store_manager.models.journal import SHARDS, JournalDocument, JournalSum
 

@@ -8,6 +8,7 @@ from operator import attrgetter
 from typing import TYPE_CHECKING, NamedTuple
 
 from store_manager.dao import chunks, listings
+from store_manager.dao.indexes import microseconds_of
 from store_manager.database.queries import BatchPart, param, prepare, run_batch
 from store_manager.models.orders import Order, OrderListing, OrderListingDirectory, OrderRow
 from store_manager.models.sales import SalesSum
@@ -89,7 +90,7 @@ def keep(sums: Iterable[tuple[Place, Sequence[str]]], *, summed_at: datetime) ->
 
     Consistency: the write level. Idempotent. Partitions: (length, span) of each.
     """
-    written_us = listings.microseconds_of(summed_at)
+    written_us = microseconds_of(summed_at)
     batch: list[BatchPart] = []
     size = 0
     for place, parts in sums:
@@ -109,7 +110,7 @@ def note_change(places: Iterable[Place], *, changed_at: datetime) -> None:
 
     Consistency: the write level. Idempotent. Partitions: (length, span) of each.
     """
-    written_us = listings.microseconds_of(changed_at)
+    written_us = microseconds_of(changed_at)
     run_batch(_NOTE_CHANGE.part(**place._asdict(), changed_at=changed_at, timestamp=written_us) for place in places)
 
 

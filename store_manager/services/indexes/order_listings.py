@@ -17,6 +17,7 @@ from store_manager.database import context
 from store_manager.errors import DatabaseUnavailable, OutcomeUnknown
 from store_manager.models.orders import (
     CONFIRMED,
+    FLAGGED,
     FULFILLED,
     OPEN_STATUSES,
     PENDING,
@@ -37,10 +38,6 @@ if TYPE_CHECKING:
 
 REMOVAL_TIMEOUT_S = 10.0
 """A removal that takes longer is left to the audit."""
-
-
-FLAGGED = "FLAGGED"
-"""The list of the orders with flags that nobody has reviewed."""
 
 
 def _lists_of(order: Order) -> list[str]:

@@ -9,7 +9,7 @@ from __future__ import annotations
 import hashlib
 import re
 from dataclasses import dataclass, field
-from typing import TYPE_CHECKING, Any, Generic, TypeVar
+from typing import TYPE_CHECKING, Generic, TypeVar
 
 from store_manager.dao import words
 from store_manager.database import context
@@ -194,10 +194,3 @@ def _read_common(
         common = _intersect(postings, terms, before)
         behind, size = [term for term in terms if postings[term].until == common.until], min(4 * size, MAX_READ)
     yield common.keys
-
-
-def find_users(typed: str, limit: int) -> list[Any]:
-    """Return `users.find_users`, for the search of orders."""
-    from store_manager.services.customers import users  # noqa: PLC0415
-
-    return users.find_users(typed, limit)

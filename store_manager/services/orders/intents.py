@@ -15,7 +15,7 @@ if TYPE_CHECKING:
     from collections.abc import Iterable
     from datetime import datetime
 
-    from store_manager.dao.listings import BatchPart
+    from store_manager.database.queries import BatchPart
 
 PLACING, ADVANCING, CHANGING = "placing", "advancing", "changing"
 """The scopes of intents: to place an order, to fulfil or cancel one, and to change one in another way."""

@@ -45,8 +45,8 @@ from store_manager.services.access import callers
 from store_manager.services.common import clocks, outcomes, parallel
 from store_manager.services.common.pages import Page, read_page
 from store_manager.services.common.versions import check_version
+from store_manager.services.customers.users import find_users
 from store_manager.services.indexes import changes, order_listings, sales_sums
-from store_manager.services.indexes.search import find_users
 from store_manager.services.orders import entries
 from store_manager.services.orders.baskets import FIRST_VERSION
 from store_manager.services.orders.entries import Tender
