@@ -22,6 +22,8 @@ _SIGNS = {".": ".", ",": ".", "/": "/", "\N{FRACTION SLASH}": "/", ":": ":"}
 """How a sign between digits is written in a word. Any other one is a hyphen."""
 _RUN = re.compile(r"(?:[^\W_]|(?<=\d)[./:-](?=\d))+")
 _PART = re.compile(rf"\d+(?:[./:-]\d+)*|{_HANGUL_SYLLABLE}|(?=\w)[{UNSPACED}]|[^\W\d_{UNSPACED}{_HANGUL}]+")
+_COMPLETE = re.compile(rf"[\d{_HANGUL}]")
+"""A number or a syllable is complete once something follows it: `33cl` does not find `330 cl`."""
 _DECIMAL = re.compile(r"(?:0|[1-9]\d{0,2})\.\d{1,2}(?![\d.])")
 _BEFORE_FRACTION = re.compile(r"(?<=\d)(?=[\u00bc-\u00be\u2150-\u215e])")
 
@@ -100,8 +102,7 @@ def readings_of(typed: str) -> list[Reading]:
     parts: list[str] = []
     for one in _ELISION.sub(" ", text).split():
         found = _PART.findall(one)
-        # A number before its unit is complete: `33cl` does not find `330 cl`.
-        parts += [part + END if part[-1].isdecimal() else part for part in found[:-1]] + found[-1:]
+        parts += [part + END if _COMPLETE.match(part) else part for part in found[:-1]] + found[-1:]
     readings = [_reading([word + END for word in literal]), _reading(literal), _reading(parts)]
     if not any(map(_DECIMAL.match, parts)):
         readings.append(_reading(["".join(_RUN.findall("-".join(literal)))]))
