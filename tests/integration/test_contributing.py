@@ -30,8 +30,13 @@ ROOT = Path(__file__).parents[2]
 PAGE = (ROOT / "docs" / "contributing.md").read_text(encoding="utf-8")
 COPIED = ("store_manager", "tests", "migrations", "docs", "pyproject.toml", "setup.cfg", "README.md", ".env.sample")
 STORE_MANAGER = str(Path(sys.executable).with_name("store-manager"))
-TESTS = ("tests/integration/test_prices.py", "tests/unit/test_settings.py", "tests/unit/test_models.py")
-CHOSEN = "prices or models or reference or sample"
+TESTS = (
+    "tests/integration/test_aisles.py",
+    "tests/integration/test_prices.py",
+    "tests/unit/test_settings.py",
+    "tests/unit/test_models.py",
+)
+CHOSEN = "aisles or prices or models or reference or sample"
 """Of those, the ones that the page's changes may break: the others take long."""
 EXISTING_STORE = '''
 """A store that exists already, to which a sync adds what the page declares."""
@@ -56,6 +61,31 @@ def database(settings):
     yield database
     database.close()
 '''
+REGISTERED = (
+    ("models/__init__.py", "    User,\n", "    Aisle,\n", "from store_manager.models.aisles import Aisle"),
+    ("app.py", "    users.ns,\n", "    aisles.ns,\n", "from store_manager.controllers import aisles"),
+)
+AISLES = """
+from datetime import timedelta
+
+from store_manager.app import create_app
+from store_manager.audit import runs
+from store_manager.audit.findings import Finding, GracePeriod
+from store_manager.dao import indexes
+from store_manager.services.catalogue.aisles import SOURCE, Aisle
+
+
+def test_an_aisle_is_found_and_its_index_is_repaired(settings, database):
+    client = create_app(settings, database).test_client()
+    aisle = client.post("/aisles", json={"name": "Garden tools"}).json
+    assert client.get("/aisles?search=tool").json["aisles"] == [aisle]
+    rows = SOURCE.rows_of(Aisle.get(aisle_id=aisle["aisle_id"]))
+    indexes.remove(rows)
+    checks = [check for check in runs.plan(GracePeriod(timedelta(0))) if "aisles" in check.name]
+    assert [one.code for one in runs.run(checks, repair=True) if isinstance(one, Finding)] == ["WORD_MISSING"]
+    assert client.get("/aisles?search=tool").json["aisles"] == [aisle]
+    indexes.remove(rows)  # other tests audit this keyspace
+"""
 
 
 @pytest.fixture(scope="module")
@@ -75,6 +105,12 @@ def project(tmp_path_factory: pytest.TempPathFactory) -> Path:
         text = (copy / name).read_text(encoding="utf-8")
         assert text.count(before) == 1, f"{name} has no, or more than one:\n{before}"
         (copy / name).write_text(text.replace(before, after), encoding="utf-8")
+    for name, neighbour, entry, statement in REGISTERED:
+        path = copy / "store_manager" / name
+        text = path.read_text(encoding="utf-8").replace(neighbour, neighbour + entry)
+        path.write_text(text.replace("\nfrom store_manager", f"\n{statement}\nfrom store_manager", 1), encoding="utf-8")
+        run(copy, "-m", "ruff", "check", "--no-cache", "--select", "I", "--fix", str(path))
+    (copy / "tests" / "integration" / "test_aisles.py").write_text(AISLES, encoding="utf-8")
     for option, name in re.findall(r"store-manager settings (--\w+) > (\S+)", PAGE):
         (copy / name).write_bytes(run(copy, STORE_MANAGER, "settings", option))
     return copy
