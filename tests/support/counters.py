@@ -1,0 +1,71 @@
+"""A till's view of the API, for tests of money: short calls that check the status and return the body."""
+
+from decimal import Decimal
+from types import SimpleNamespace
+from uuid import UUID
+
+from store_manager.services.access import callers
+from store_manager.services.money import gift_cards
+from tests.support import shops
+from tests.support.ledgers import balance
+
+CARD = {"method": "CARD"}
+
+
+def new_item(price="10.00", quantity=1, on_hand=50, **values):
+    product = shops.new_product(on_hand, price=Decimal(price), **values)
+    return {"product_id": str(product.product_id), "quantity": quantity}
+
+
+def one(item, **more):
+    return {"product_id": item["product_id"], "quantity": 1, **more}
+
+
+def stock_of(item):
+    """Return the units on hand and the reserved ones."""
+    return balance(UUID(item["product_id"]))
+
+
+def balance_of(code):
+    return gift_cards.get_by_code(code).balance
+
+
+def taxes_of(thing):
+    return {tax["code"]: tax["amount"] for tax in thing["taxes"]}
+
+
+def pick(thing, names):
+    return tuple(thing[name] for name in names.split())
+
+
+class Counter:
+    def __init__(self, app):
+        self.app = app
+
+    def send(self, method, path, /, key=None, **body):
+        headers = {"Idempotency-Key": key} if key else {}
+        return self.app.test_client().open(path, method=method, json=body or None, headers=headers)
+
+    def call(self, method, path, /, status=None, **body):
+        response = self.send(method, path, **body)
+        assert response.status_code in ((status,) if status else (200, 201)), response.json
+        return response.json
+
+    def on(self, order, action="", verb="POST", **body):
+        return self.call(verb, f"/orders/{order['order_id']}/{action}".rstrip("/"), **body)
+
+    def place(self, *items, **body):
+        return self.call("POST", "/orders", items=items, **body)
+
+    def sell(self, *items, payments=(CARD,), **body):
+        return self.call("POST", "/sales", payments=payments, **({"items": items} if items else {}), **body)
+
+    def new_card(self, amount):
+        _, code = gift_cards.issue()
+        self.sell(gift_cards=[{"code": code, "amount": amount}])
+        return code
+
+
+def as_clerk(monkeypatch):
+    """Let a clerk make the next requests. A real key would lock the other tests out of the shared keyspace."""
+    monkeypatch.setattr(callers, "caller", lambda: SimpleNamespace(name="Marie", role="clerk"))
