@@ -6,13 +6,13 @@ Reservations without an order are found by the check of the stocks (`store_manag
 from __future__ import annotations
 
 import threading
-from decimal import Decimal
 from functools import partial
 from itertools import chain
 from typing import TYPE_CHECKING, NamedTuple, TypeAlias
 from uuid import UUID
 
 from store_manager.audit.findings import Check, Code, Finding, GracePeriod, inspect_unchanged
+from store_manager.audit.order_money import find_wrong_money
 from store_manager.dao import conditional, listings, scans
 from store_manager.dao import orders as order_rows
 from store_manager.dao import stocks as stock_rows
@@ -21,7 +21,6 @@ from store_manager.models.orders import FULFILLED, SALE_STATUSES, STATUSES, VOID
 from store_manager.models.stocks import DONE, HELD, RELEASED
 from store_manager.models.stocks import FULFILLED as TAKEN
 from store_manager.models.stocks import VOID as VOIDED
-from store_manager.money import line_total
 from store_manager.services.access import callers
 from store_manager.services.orders import recovery
 from store_manager.services.stock import reservations
@@ -77,7 +76,7 @@ class OrderCheck(Check[Order, UUID]):
         """Return the orders that are not settled, or seem wrong."""
         written = [order for order in items if order.head.status != VOID]
         settled = [order for order in written if order.head.settled and not any(_find_missing_data(order))]
-        correct = {order.head.order_id for order in settled if not any(_find_wrong_totals(order))}
+        correct = {order.head.order_id for order in settled if not any(find_wrong_money(order))}
         yield from (order.head.order_id for order in written if order.head.order_id not in correct)
         yield from self._select_by_reservations([order for order in settled if order.head.status in SALE_STATUSES])
 
@@ -122,7 +121,7 @@ class OrderCheck(Check[Order, UUID]):
         if missing:
             yield _finding(Code.ROW_INCOMPLETE, order, "; ".join(missing))
             return
-        for text in _find_wrong_totals(order):
+        for text in find_wrong_money(order):
             yield _finding(Code.ORDER_TOTAL_WRONG, order, text)
         if not head.settled:
             yield self._judge_unsettled(order)
@@ -184,8 +183,11 @@ class OrderCheck(Check[Order, UUID]):
 def _expect(order: Order) -> Iterator[Expected]:
     """Yield what a settled order that counts as a sale must have left in the stock."""
     order_id, state = order.head.order_id, TAKEN if order.head.status == FULFILLED else HELD
+    tracked = order.stock_demand
     for product_id, quantity in order.remaining.items():
-        yield Expected(order, product_id, reservations.operation_id_of(order_id, product_id), state, quantity)
+        # A return without an order has lines without units, which were never reserved.
+        if product_id in tracked and (quantity or not order.terms.is_sale):
+            yield Expected(order, product_id, reservations.operation_id_of(order_id, product_id), state, quantity)
     for transfer in order.returns:
         for product_id, quantity in transfer.restocked.items():
             operation_id = reservations.return_id_of(order_id, product_id, transfer.number)
@@ -227,15 +229,6 @@ def _find_missing_data(order: Order) -> Iterator[str]:
         yield f"it has only the lines {', '.join(str(line.line) for line in order.lines)}"
     if any(None in (line.product_id, line.quantity, line.unit_price, line.total) for line in order.lines):
         yield "a line has no product, quantity, price or total"
-
-
-def _find_wrong_totals(order: Order) -> Iterator[str]:
-    for line in order.lines:
-        if line.total != line_total(line.unit_price, line.quantity):
-            yield f"the total of line {line.line} is {line.total}, not {line.quantity} x {line.unit_price}"
-    total = sum((line.total for line in order.lines), Decimal(0))
-    if total != order.head.order_total:
-        yield f"its total is {order.head.order_total}, but its lines add up to {total}"
 
 
 def _finding(code: Code, order: Order, text: str) -> Finding:

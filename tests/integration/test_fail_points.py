@@ -71,7 +71,8 @@ def test_placing_an_order_that_is_short(shop: Shop) -> None:
 
 
 def test_paying_an_order(shop: Shop) -> None:
-    shop.crash_at_each_write(partial(lifecycle.pay, shop.place(), "CARD", None) for _ in range(12))
+    shop.crash_at_each_write(partial(lifecycle.pay, shop.place(), "CARD", None) for _ in range(16))
+    list(recovery.recover(recovery.Limits(pending=AT_ONCE, unpaid=None)))
     shop.remove_dead_rows()
     assert set(shop.recover()) == {"CONFIRMED", "PAID"}
 
