@@ -15,12 +15,15 @@ from typing import TYPE_CHECKING, Any
 import structlog
 
 from store_manager.audit import indexes
+from store_manager.audit.books import BookingCheck, JournalCheck, JournalSumCheck
 from store_manager.audit.changes import ChangeCheck
 from store_manager.audit.claims import PRODUCTS, USERS, ClaimCheck, HolderCheck
 from store_manager.audit.findings import Check, Finding, GracePeriod, Severity
+from store_manager.audit.gift_cards import CardCheck
 from store_manager.audit.orders import OrderCheck
 from store_manager.audit.sales import SalesSumCheck
 from store_manager.audit.stocks import StockCheck
+from store_manager.audit.tills import ShiftCheck
 from store_manager.dao.conditional import retry_until_answered
 from store_manager.database import context
 from store_manager.errors import StoreError
@@ -61,6 +64,11 @@ def plan(grace: GracePeriod) -> list[Check[Any, Any]]:
         *indexes.plan(grace),
         *(ChangeCheck(grace, resource) for resource in (products.PRODUCTS, users.USERS)),
         SalesSumCheck(grace),
+        BookingCheck(grace),
+        CardCheck(grace),
+        ShiftCheck(grace),
+        JournalCheck(grace),
+        JournalSumCheck(grace),
     ]
 
 

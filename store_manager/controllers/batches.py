@@ -9,6 +9,7 @@ from flask_restx import fields as restx
 
 from store_manager.errors import BatchNotFound, FieldError, OperationNotAllowed, RequestInvalid
 from store_manager.http import problems
+from store_manager.http.access import require_exemption_allowed
 from store_manager.http.contexts import store
 from store_manager.http.fields import (
     Convert,
@@ -365,6 +366,8 @@ class CustomerBatches(StoreResource):
 
         A line whose `email` exists changes the other fields that it names; any other line creates a customer.
         """
+        for line in body["lines"]:
+            require_exemption_allowed(line)
         return _run(CUSTOMERS, body, query, key)
 
 

@@ -177,7 +177,7 @@ class Payouts(StoreResource):
     )
     def post(self, card_id: UUID, body: dict[str, Any], key: IdempotencyKey | None) -> Response:
         """Pay out the balance of a card, or a part of it."""
-        payout = payouts.pay_out(card_id, key.resource_id if key else uuid4(), **body)
+        payout = payouts.pay_out(card_id, key.resource_id if key else uuid4(), digest=key.digest if key else "", **body)
         if key and payout.replayed:
             key.mark_replayed()
         return answer(PAYOUT, payout, status=201)

@@ -18,7 +18,7 @@ from store_manager.http.pagination import limit_field
 from store_manager.http.representations import Query, Representation
 from store_manager.services.access.roles import MANAGER
 from store_manager.services.common import clocks
-from store_manager.services.reports import accounting, sales, takings
+from store_manager.services.reports import accounting, sales
 from store_manager.services.reports.sales import DayRange
 
 if TYPE_CHECKING:
@@ -236,6 +236,7 @@ class TakingsReport(StoreResource):
             {200: Answer("The takings by payment method", TAKINGS)},
             query=TAKINGS_QUERY,
             needs=MANAGER,
+            refuses=(ReportNotReady,),
             reads=READS_REPORT,
         ),
     )
@@ -246,7 +247,8 @@ class TakingsReport(StoreResource):
         """
         timezone = store().settings.timezone
         day = query["day"] or clocks.day_of(clocks.now(), timezone)
-        return _answer_report(TAKINGS, DayRange(day, day, timezone), takings.sum_by_method(day, timezone))
+        days = DayRange(day, day, timezone)
+        return _answer_report(TAKINGS, days, accounting.summarise(days).methods)
 
 
 @ns.route("/taxes")

@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING, Any
 from flask_restx import Namespace
 
 from store_manager.errors import EmailTaken, UserNotFound
+from store_manager.http.access import require_exemption_allowed
 from store_manager.http.operations import (
     READS_OTHER,
     Answer,
@@ -73,6 +74,7 @@ class Users(StoreResource):
 
         No other user may have the e-mail address; upper and lower case make no difference.
         """
+        require_exemption_allowed(body)
         user = users.create(body, key)
         return answer(USER, user, status=201, location=f"/users/{user.user_id}")
 
@@ -117,6 +119,7 @@ class OneUser(StoreResource):
 
         Fields that are left out do not change; null clears an optional field.
         """
+        require_exemption_allowed(body)
         return answer(USER, users.change(user_id, body, version))
 
     @operation(

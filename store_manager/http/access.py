@@ -23,6 +23,7 @@ from store_manager.services.access import callers
 from store_manager.services.access.roles import EVERY_ROLE, NO_KEY
 
 if TYPE_CHECKING:
+    from collections.abc import Mapping
     from uuid import UUID
 
     from store_manager.http.contexts import StoreContext
@@ -68,11 +69,17 @@ def admit(context: StoreContext, operation: str, needed: str, *, is_final: bool 
     return True
 
 
-def require_price_change() -> None:
+def require_price_change(action: str = "choose a `unit_price`") -> None:
     """Raise unless the caller may sell at another price than that of the product."""
     caller = callers.caller()
     if caller is not None and CHANGES_PRICES not in store().roles.get(caller.role, ()):
-        raise OperationNotAllowed(f"The role {caller.role} lacks {CHANGES_PRICES}, so it can't choose a `unit_price`.")
+        raise OperationNotAllowed(f"The role {caller.role} lacks {CHANGES_PRICES}, so it can't {action}.")
+
+
+def require_exemption_allowed(customer: Mapping[str, object]) -> None:
+    """Raise if these values grant or may widen a tax exemption, and the caller may not change prices."""
+    if customer.get("tax_exemption") or ("exempt_from" in customer and "tax_exemption" not in customer):
+        require_price_change("grant a `tax_exemption`")
 
 
 def require_grantable(role: str) -> None:

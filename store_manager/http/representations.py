@@ -18,7 +18,7 @@ from flask_restx import fields as restx
 from store_manager.errors import FieldError
 from store_manager.http.fields import ColumnField, StaffField, field_class_of, make_printable, widest_limits_of
 from store_manager.http.marshalling import marshaller_of
-from store_manager.models.exposure import ApiExposure, exposure_of
+from store_manager.models.exposure import RARELY_SET, ApiExposure, exposure_of
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Collection, Iterator
@@ -58,6 +58,9 @@ class _InputModel(RestxModel):
     @property
     def _schema(self) -> dict[str, Any]:
         schema: dict[str, Any] = super()._schema
+        usual = {name: one for name, one in schema["properties"].items() if RARELY_SET.keys().isdisjoint(one)}
+        if len(usual) < len(self):
+            schema["example"] = {name: one["example"] for name, one in usual.items() if "example" in one}
         return schema if self.example is None else schema | {"example": self.example}
 
 

@@ -40,6 +40,9 @@ class ApiExposure:
 
 SHOWN = ApiExposure()
 
+RARELY_SET: dict[str, Any] = {"x-rarely-set": True}
+"""Keeps a writable column out of the example request, which has to work in every shop."""
+
 
 def exposure_of(column: columns.Column) -> ApiExposure:
     """Return a column's mark."""

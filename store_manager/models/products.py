@@ -5,7 +5,7 @@ from __future__ import annotations
 from cassandra.cqlengine import columns
 
 from store_manager.models.base import MAX_QUANTITY, StoreModel
-from store_manager.models.exposure import hidden, on_create, shown, staff_name, writable
+from store_manager.models.exposure import RARELY_SET, hidden, on_create, shown, staff_name, writable
 from store_manager.models.listings import Listing, ListingDirectory
 
 RETIRED = "RETIRED"
@@ -72,6 +72,7 @@ class Product(StoreModel):
         example="standard",
         minLength=1,
         maxLength=64,
+        **RARELY_SET,
     )
     pending_barcode = hidden(columns.Text())
     state = hidden(columns.Text())

@@ -5,7 +5,7 @@ from __future__ import annotations
 from cassandra.cqlengine import columns
 
 from store_manager.models.base import StoreModel
-from store_manager.models.exposure import hidden, shown, staff_name, writable
+from store_manager.models.exposure import RARELY_SET, hidden, shown, staff_name, writable
 from store_manager.models.listings import Listing, ListingDirectory
 
 DELETED = "DELETED"
@@ -47,6 +47,7 @@ class User(StoreModel):
         example="Certificate 1234",
         minLength=1,
         maxLength=200,
+        **RARELY_SET,
     )
     exempt_from = writable(
         columns.Text(),
@@ -54,6 +55,7 @@ class User(StoreModel):
         example="QST",
         minLength=1,
         maxLength=200,
+        **RARELY_SET,
     )
     pending_email = hidden(columns.Text())
     state = hidden(columns.Text())

@@ -10,4 +10,5 @@ PACKAGED: tuple[str, ...] = (
     "0004_find_rejected_orders_by_status",
     "0005_find_products_with_low_stock",
     "0006_spread_the_search_index",
+    "0007_write_the_journal",
 )

@@ -20,13 +20,13 @@ from store_manager.dao import sales_sums as sum_rows
 from store_manager.database.context import deadline, statements
 from store_manager.errors import DatabaseUnavailable, ReportNotReady, RequestInvalid, StoreError
 from store_manager.services.common import clocks
-from store_manager.services.indexes import changes, periods, sales_sums, tallies
+from store_manager.services.indexes import periods, sales_sums, tallies
 from store_manager.services.indexes.periods import Length
 from store_manager.services.indexes.tallies import Dimension
 from store_manager.services.orders import handovers, lifecycle, placing, recovery
 from store_manager.services.orders.handovers import ReturnedItem
 from store_manager.services.orders.placing import Item
-from store_manager.services.reports import sales, takings
+from store_manager.services.reports import accounting, sales
 from store_manager.services.reports.sales import DayRange
 from store_manager.services.stock import reservations
 from tests.support import shops
@@ -242,8 +242,7 @@ def test_an_empty_range_is_refused() -> None:
         DayRange(date(2026, 1, 2), date(2026, 1, 1), UTC)
 
 
-def test_takings_count_on_the_day_on_which_money_changed_hands(year: int, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(changes, "ROWS_AT_ONCE", 2)  # so that several reads are needed
+def test_takings_count_on_the_day_on_which_money_changed_hands(year: int) -> None:
     product = shops.new_product(99, price=Decimal(10))
     first, second = datetime(year, 5, 1, 12), datetime(year, 5, 2, 12)
     kept, cancelled, unpaid = (sell(first, None, (product.product_id, 2)).head.order_id for _ in range(3))
@@ -257,7 +256,7 @@ def test_takings_count_on_the_day_on_which_money_changed_hands(year: int, monkey
         lifecycle.cancel(unpaid)
 
     def sums(day: datetime) -> list[tuple[str | None, int, Decimal, Decimal]]:
-        found = takings.sum_by_method(day.date(), ZoneInfo("UTC"))
+        found = accounting.summarise(DayRange(day.date(), day.date(), ZoneInfo("UTC"))).methods
         return [(one.method, one.payments, one.total, one.refunded) for one in found]
 
     assert sums(first) == [("CARD", 1, Decimal(20), Decimal(0))]

@@ -22,13 +22,13 @@ from store_manager.services.common.idempotency_keys import derive_id
 from store_manager.services.common.pages import Page
 from store_manager.services.common.versions import ABSENT, EXISTING
 from store_manager.services.customers import users
+from store_manager.services.money.summaries import Takings
 from store_manager.services.orders import handovers, lifecycle, placing
 from store_manager.services.orders import items as order_items
 from store_manager.services.orders.handovers import ReturnedItem
 from store_manager.services.orders.placing import Item
-from store_manager.services.reports import sales, takings
+from store_manager.services.reports import accounting, sales
 from store_manager.services.reports.sales import BestSeller, DayRange, DaySales, Spender
-from store_manager.services.reports.takings import Takings
 from store_manager.services.stock import balances
 from store_manager.services.stock.balances import StockLine
 
@@ -391,9 +391,8 @@ def test_the_sales_of_each_day_are_reported(client: Any, monkeypatch: pytest.Mon
 
 
 def test_the_takings_of_a_day_are_reported(client: Any, monkeypatch: pytest.MonkeyPatch) -> None:
-    find = serve(
-        monkeypatch, takings, "sum_by_method", [Takings("CASH", 2, Decimal(50), Decimal("9.5")), Takings(None)]
-    )
+    methods = [Takings("CASH", 2, Decimal(50), Decimal("9.5")), Takings(None, 0, Decimal(0), Decimal(0))]
+    find = serve(monkeypatch, accounting, "summarise", Mock(methods=methods))
 
     answered = client.get("/orders/reports/takings?day=2026-11-22").json
 
@@ -405,7 +404,7 @@ def test_the_takings_of_a_day_are_reported(client: Any, monkeypatch: pytest.Monk
             {"method": None, "payments": 0, "paid": "0.00", "refunded": "0.00", "total": "0.00"},
         ],
     }
-    find.assert_called_once_with(date(2026, 11, 22), ZoneInfo("UTC"))
+    find.assert_called_once_with(DayRange(date(2026, 11, 22), date(2026, 11, 22), ZoneInfo("UTC")))
 
 
 def test_a_report_on_the_first_days_of_the_calendar_does_not_fail(client: Any, monkeypatch: pytest.MonkeyPatch) -> None:

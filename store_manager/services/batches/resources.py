@@ -14,6 +14,7 @@ from store_manager.models.batches import CHANGED, CREATED, UNCHANGED
 from store_manager.services.batches.lines import Batch, Kind, Line, refuse_repeated
 from store_manager.services.common.idempotency_keys import IdempotencyKey
 from store_manager.services.customers import users
+from store_manager.services.money import shop
 from store_manager.services.orders import lifecycle
 
 if TYPE_CHECKING:
@@ -44,6 +45,10 @@ class ResourceKind(Kind):
                 self._compare(line, row)
             else:
                 self._plan_new(line)
+            try:
+                shop.require_known(line.given)
+            except RequestInvalid as error:
+                line.note_error(error)
         refuse_repeated(lines, self._things_of)
         # Decided before any line runs: otherwise a value that another line releases would be free only by chance.
         possible = [line for line in lines if line.problem is None]
@@ -131,6 +136,7 @@ class ResourceKind(Kind):
 
         Raises `VersionStale` if it has neither those nor the former ones: somebody else has changed them since.
         """
+        shop.require_known(after)  # a tax class may have been removed since
         for _ in conditional.attempts():
             row = self.resource.get(row_id)
             if has_values(row, after):
@@ -159,7 +165,7 @@ class CustomerKind(ResourceKind):
     resource = users.USERS
     named_by = "email"
     required = ("name",)
-    changeable = ("name", "phone")
+    changeable = ("name", "phone", "tax_exemption", "exempt_from")
 
     def _set_id(self, line: Line, key: UUID) -> None:
         line.user_id = key

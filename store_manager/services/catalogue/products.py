@@ -19,6 +19,7 @@ from store_manager.services.common import barcodes, texts, words
 from store_manager.services.common.pages import Page, read_page
 from store_manager.services.indexes import former_words, low_stock
 from store_manager.services.indexes.search import Search
+from store_manager.services.money import shop
 from store_manager.services.unique.resources import (
     NOBODY,
     ClaimKey,
@@ -103,6 +104,7 @@ def create(values: dict[str, Any], currency: str, key: IdempotencyKey | None = N
 
     Raises `SkuTaken`, `BarcodeTaken`; with an idempotency key also `KeyReused`, `KeyInUse` and `KeySpent`.
     """
+    shop.require_known(values)
     return PRODUCTS.create(values | {"currency": currency}, key)
 
 
@@ -187,6 +189,7 @@ def change(product_id: UUID, changes: dict[str, Any], version: int | None) -> Pr
 
     Raises `ProductNotFound`, `VersionStale`, `BarcodeTaken`.
     """
+    shop.require_known(changes)
     return PRODUCTS.change(product_id, changes, version)
 
 

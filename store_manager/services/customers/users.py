@@ -14,6 +14,7 @@ from store_manager.services.common import phones, texts, words
 from store_manager.services.common.pages import Page, read_page
 from store_manager.services.indexes import former_words
 from store_manager.services.indexes.search import Search
+from store_manager.services.money import shop
 from store_manager.services.unique.resources import UniqueColumn, UniqueResource, source_of
 
 if TYPE_CHECKING:
@@ -59,6 +60,7 @@ def create(values: dict[str, Any], key: IdempotencyKey | None = None) -> User:
 
     Raises `EmailTaken`; with an idempotency key also `KeyReused`, `KeyInUse` and `KeySpent`.
     """
+    shop.require_known(values)
     return USERS.create(values, key)
 
 
@@ -100,6 +102,7 @@ def change(user_id: UUID, changes: dict[str, Any], version: int | None) -> User:
 
     Raises `UserNotFound`, `VersionStale`, `EmailTaken`.
     """
+    shop.require_known(changes)
     return USERS.change(user_id, changes, version)
 
 

@@ -44,8 +44,6 @@ if TYPE_CHECKING:
 LISTED_STATUSES = (CONFIRMED, PAID, FULFILLED, CANCELLED)
 """An order that was refused has changed nothing."""
 
-ROWS_AT_ONCE = 1000
-"""How many changes are read together where only their orders are wanted."""
 
 CLOCKS_DIFFER = timedelta(days=1)
 """How far the clock of another server may be ahead."""
@@ -116,18 +114,6 @@ def find_page(
         found.sort(key=attrgetter("position"), reverse=True)
     page = found[:limit]
     return Page(page, encode_cursor(page[-1].position) if len(found) > limit else None)
-
-
-def find_changed_orders(start: datetime, end: datetime) -> set[UUID]:
-    """Return the orders that may have changed from `start` until before `end` (naive UTC), in the last `KEPT_DAYS`."""
-    after, before = listings.time_of(start), listings.time_of(end)
-    found: set[UUID] = set()
-    while True:
-        rows = change_rows.find([ORDER], after=after, before=before, limit=ROWS_AT_ONCE)
-        found |= {row.key for row in rows}
-        if len(rows) < ROWS_AT_ONCE:
-            return found
-        before = rows[-1].position
 
 
 def _find(scopes: list[str], *, after: str, before: str, wanted: int, keep: Callable[[Change], bool]) -> list[Change]:

@@ -31,7 +31,7 @@ if TYPE_CHECKING:
 
     from store_manager.models.journal import JournalSum
 
-FIRST_TIME = datetime(2000, 1, 1)  # noqa: DTZ001 - naive UTC
+FIRST_TIME = datetime(1970, 1, 1)  # noqa: DTZ001 - naive UTC
 """No store has an earlier document."""
 
 ROWS_PER_SHARD = 250

@@ -38,10 +38,17 @@ class Payout(NamedTuple):
 
 
 def pay_out(
-    card_id: UUID, key: UUID, amount: Decimal | None = None, method: str | None = methods.CASH, till: str | None = None
+    card_id: UUID,
+    key: UUID,
+    amount: Decimal | None = None,
+    method: str | None = methods.CASH,
+    till: str | None = None,
+    *,
+    digest: str = "",
 ) -> Payout:
     """Pay out an amount, by default the whole balance, once for each key. Cash is rounded to the shop's step.
 
+    `digest` identifies the request and its caller.
     Raises `GiftCardNotFound`, `InsufficientBalance`, `KeyReused`, `RequestInvalid`.
     """
     if methods.key(method) in (methods.GIFT_CARD, methods.STORE_CREDIT):
@@ -57,7 +64,18 @@ def pay_out(
             raise InsufficientBalance("There is nothing to pay out.", balance=str(card.balance))
         rounding, by = pricing.cash_out(ZERO, taken, step) - taken, callers.caller_name()
         entry = Entry(
-            1, REFUND, 1, at, taken, method, by, rounding=rounding, till=till, shift=shift, step_key=str(call_id)
+            1,
+            REFUND,
+            1,
+            at,
+            taken,
+            method,
+            by,
+            rounding=rounding,
+            till=till,
+            shift=shift,
+            operation=str(call_id),
+            step_key=digest,
         )
         return CardOperation(amount=-taken, payout=entry.encode())
 
@@ -65,11 +83,11 @@ def pay_out(
         listings.note_intent(PAYING_OUT, card_id, at, call_id)
     debit = gift_cards.apply_once(card_id, str(key), build)
     entry = Entry.decode(debit.payout)
-    if amount not in (None, entry.amount) or (method, till) != (entry.method, entry.till):
+    if amount not in (None, entry.amount) or (method, till, digest) != (entry.method, entry.till, entry.step_key):
         raise KeyReused("This idempotency key was used for another payout; use a new key.")
     with outcomes.unknown_at(f"/gift-cards/{card_id}"):
         posting = books.record_document(document_of(known, debit))
-    return Payout(entry, posting, entry.step_key != str(call_id))
+    return Payout(entry, posting, entry.operation != str(call_id))
 
 
 def document_of(card: GiftCard, debit: CardOperation) -> documents.Document:
@@ -81,6 +99,11 @@ def document_of(card: GiftCard, debit: CardOperation) -> documents.Document:
     return documents.Document(position, documents.PAYOUT, (refund,), figures)
 
 
+def list_documents(card: GiftCard) -> list[documents.Document]:
+    """Return the documents of all payouts of a card."""
+    return [document_of(card, one) for one in card_rows.list_operations(card.card_id) if one.payout]
+
+
 def finish(card_id: UUID) -> bool:
     """Book every payout of a card, for recovery. Returns false if it has to be tried again."""
     card = card_rows.find(card_id, serial=True)
@@ -88,7 +111,6 @@ def finish(card_id: UUID) -> bool:
         return True
     if not card_rows.fence(card):  # after the fence, a debit that is still on its way fails
         return False
-    for operation in card_rows.list_operations(card_id):
-        if operation.payout:
-            books.record_document(document_of(card, operation))
+    for document in list_documents(card):
+        books.record_document(document)
     return True

@@ -179,6 +179,12 @@ def current(tax_classes: Iterable[str | None] = (), till: str | None = None, tax
     return shop
 
 
+def require_known(values: dict[str, Any]) -> None:
+    """Raise `RequestInvalid` if the values of a product or customer name a class or tax that the shop lacks."""
+    if values.get("tax_class") or values.get("exempt_from"):
+        current([values.get("tax_class")], taxes=split_codes(values.get("exempt_from")))
+
+
 def read(*, serial: bool = False) -> Shop:
     """Read the newest settings from the database."""
     row = shop_versions.find_newest(serial=serial)

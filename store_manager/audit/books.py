@@ -1,0 +1,185 @@
+"""Audit of the books: every document of an order is in the journal and at its till, and the journal has no other."""
+
+from __future__ import annotations
+
+from functools import partial
+from typing import TYPE_CHECKING
+from uuid import UUID
+
+from store_manager.audit.findings import Check, Code, Finding, inspect_repeatedly
+from store_manager.dao import gift_cards as card_rows
+from store_manager.dao import journal as journal_rows
+from store_manager.dao import orders, scans
+from store_manager.dao import shifts as shift_rows
+from store_manager.models import JournalDocument, JournalSum, OrderRow
+from store_manager.models.journal import Figures
+from store_manager.services.indexes import periods
+from store_manager.services.indexes.periods import Length, Period
+from store_manager.services.money import documents, gift_cards, journal, payouts, shifts
+from store_manager.services.money.documents import CARD, ORDER, TILL, Document, Position
+
+if TYPE_CHECKING:
+    from collections.abc import Iterator
+    from decimal import Decimal
+
+    from store_manager.dao.scans import ScanPage
+    from store_manager.models.orders import Order
+
+
+class BookingCheck(Check[OrderRow, UUID]):
+    """Checks that journal, tills and cards have followed each settled order. `OrderCheck` reports unsettled ones."""
+
+    name = "payments"
+
+    def pages(self) -> Iterator[ScanPage[OrderRow]]:
+        """Yield the ids of the orders."""
+        return scans.scan_keys(OrderRow)
+
+    def select_suspects(self, items: list[OrderRow]) -> list[UUID]:
+        """Return the orders for which something is missing."""
+        found = orders.find_many(row.order_id for row in items)
+        booked = {key: _list_documents(order) for key, order in found.items() if order.head.settled}
+        stored = journal_rows.find_many(str(one.position) for some in booked.values() for one in some)
+        return [
+            key
+            for key, some in booked.items()
+            if some and (any(judge_booking(some, stored)) or any(_judge_cards(found[key])))
+        ]
+
+    def inspect(self, key: UUID) -> list[Finding]:
+        """Return what is missing for an order."""
+        order = orders.find(key, serial=True)
+        if order is None or not order.head.settled:
+            return []
+        return [*judge_booking(_list_documents(order)), *_judge_cards(order)]
+
+
+def _list_documents(order: Order) -> list[Document]:
+    """Return the documents of an order, or none if it lacks amounts, which `OrderCheck` reports."""
+    is_complete = all(None not in (row.order_total, row.quantity, row.total) for row in order.lines)
+    return documents.of_order(order) if is_complete else []
+
+
+def find_documents(positions: list[Position]) -> dict[Position, Document]:
+    """Return the documents of the orders and cards that these positions name."""
+    order_ids, card_ids = ({UUID(one.source_id) for one in positions if one.source == kind} for kind in (ORDER, CARD))
+    found = [one for order in orders.find_many(order_ids).values() for one in _list_documents(order)]
+    for card in filter(None, map(card_rows.find, card_ids)):
+        found += payouts.list_documents(card)
+    return {one.position: one for one in found}
+
+
+def judge_booking(booked: list[Document], stored: dict[str, str] | None = None) -> Iterator[Finding]:
+    """Yield what the journal and the tills lack of these documents. `stored` are journal rows that were read before."""
+    stored = journal_rows.find_many(str(one.position) for one in booked) if stored is None else stored
+    for document in booked:
+        yield from judge_copy(document.position, document.figures, stored)
+        if document.first_shift and shifts.find_posting(document) is None:
+            where = f"shifts {document.first_shift[0]}, {document.position}"
+            yield Finding(Code.POSTING_MISSING, "No shift has it", where, repair=partial(shifts.post, document))
+
+
+def judge_copy(position: Position, figures: Figures, stored: dict[str, str]) -> Iterator[Finding]:
+    """Yield a finding unless the journal has a document with these figures."""
+    where, repair = f"journal {position}", partial(journal.add, position, figures)
+    if str(position) not in stored:
+        yield Finding(Code.JOURNAL_MISSING, "The journal lacks it", where, repair=repair)
+    elif Figures.decode(stored[str(position)]) != figures:
+        yield Finding(Code.JOURNAL_WRONG, "Its source has other figures", where, repair=repair)
+
+
+def card_operations_of(order: Order) -> dict[tuple[UUID, str], Decimal]:
+    """Return what an order has decided to add to cards, by card and operation."""
+    wanted = {(one.card_id, one.operation): -one.collected for one in order.entries if one.card_id and one.operation}
+    if any(one.completes for one in order.entries):
+        lines = order.present_lines
+        wanted |= {(one.pricing.card_id, f"line {one.row.line}"): one.payable for one in lines if one.pricing.card_id}
+    return {
+        (card, gift_cards.operation_key(order.head.order_id, name)): added for (card, name), added in wanted.items()
+    }
+
+
+def _judge_cards(order: Order) -> Iterator[Finding]:
+    for (card_id, key), amount in card_operations_of(order).items():
+        found = card_rows.find_operation(card_id, key)
+        if amount != (0 if found is None or found.undone else found.amount):
+            what = f"The order changed the card by {amount}, but the card does not show that"
+            yield Finding(Code.CARD_OPERATION_WRONG, what, f"gift_cards {card_id}, {key}")
+
+
+class JournalCheck(Check[JournalDocument, Position]):
+    """Checks that each document of the journal has a source, and that readers find its day."""
+
+    name = "journal"
+
+    def pages(self) -> Iterator[ScanPage[JournalDocument]]:
+        """Yield the positions."""
+        return scans.scan_table(JournalDocument, ("position",))
+
+    def select_suspects(self, items: list[JournalDocument]) -> list[Position]:
+        """Return the closings, the documents without a source, and one document of each day that readers skip."""
+        positions = [Position.parse(row.position) for row in items]
+        known, one_per_day = find_documents(positions), {one.at.date(): one for one in positions}
+        return [*(one for one in positions if one not in known), *filter(_is_skipped, one_per_day.values())]
+
+    def inspect(self, key: Position) -> list[Finding]:
+        """Return what is wrong with a document."""
+        if key.source == TILL:
+            shift = shift_rows.find(key.source_id, int(key.part), serial=True)
+            has_source = shift is not None and shift.closed_at == key.at
+        else:
+            has_source = key in find_documents([key])
+        if not has_source:
+            return [Finding(Code.JOURNAL_DEAD, f"The {key.source} has no such document", f"journal {key}")]
+        if _is_skipped(key):
+            severity, repair = self.grace.judge_severity(key.at), partial(journal.note_change, key.at)
+            return [Finding(Code.JOURNAL_MISSING, "Readers skip its day", f"journal {key}", severity, repair)]
+        return []
+
+
+def _is_skipped(position: Position) -> bool:
+    day = periods.containing(position.at)[1]
+    return not journal_rows.find_sums(*day, day.end)
+
+
+class JournalSumCheck(Check[JournalSum, Period]):
+    """Checks every valid sum against the documents of its period."""
+
+    name = "journal_sums"
+
+    def pages(self) -> Iterator[ScanPage[JournalSum]]:
+        """Yield the periods."""
+        return scans.scan_table(JournalSum, ("length", "start"))
+
+    def select_suspects(self, items: list[JournalSum]) -> list[Period]:
+        """Return every day."""
+        return [Period(Length.DAY, row.start) for row in items if row.length == Length.DAY]
+
+    def inspect(self, key: Period) -> list[Finding]:
+        """Return a finding for each wrong sum of a day."""
+        return inspect_repeatedly(partial(_judge_sums, key))  # a late document may be about to invalidate its sums
+
+
+def _judge_sums(day: Period) -> list[Finding]:
+    rows = [
+        row
+        for length in (Length.QUARTER_HOUR, Length.DAY)
+        for row in journal_rows.find_sums(length, day.start, day.end)
+    ]
+    stored = {
+        Period(Length(row.length), row.start): Figures.decode(row.figures) for row in rows if journal.is_valid(row)
+    }
+    right = {day: Figures()}
+    for period, figures in journal.sum_documents(day.split()) if stored else ():
+        right[period] = figures
+        right[day].add_all(figures)
+    return [
+        Finding(
+            Code.JOURNAL_SUM_WRONG,
+            "Its documents add up to something else",
+            f"journal_sums {period.length} from {period.start.isoformat()}",
+            repair=partial(journal.note_change, period.start),
+        )
+        for period, figures in stored.items()
+        if figures != right[period]
+    ]

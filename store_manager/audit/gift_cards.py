@@ -1,0 +1,59 @@
+"""Audit of gift cards and store credit: each balance, and the order or payout behind each operation."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from operator import attrgetter
+from typing import TYPE_CHECKING
+from uuid import UUID
+
+from store_manager.audit import books
+from store_manager.audit.findings import Check, Code, Finding, inspect_unchanged
+from store_manager.dao import gift_cards as card_rows
+from store_manager.dao import orders, scans
+from store_manager.models import GiftCard
+from store_manager.services.money import gift_cards, payouts
+
+if TYPE_CHECKING:
+    from collections.abc import Iterator
+
+    from store_manager.dao.scans import ScanPage
+
+CARDS_PER_PAGE = 100
+
+
+class CardCheck(Check[GiftCard, UUID]):
+    """Checks every card."""
+
+    name = "gift_cards"
+
+    def pages(self) -> Iterator[ScanPage[GiftCard]]:
+        """Yield the ids of the cards."""
+        return scans.scan_keys(GiftCard, size=CARDS_PER_PAGE)
+
+    def select_suspects(self, items: list[GiftCard]) -> list[UUID]:
+        """Return every card."""
+        return [row.card_id for row in items]
+
+    def inspect(self, key: UUID) -> list[Finding]:
+        """Return what is wrong with a card. One that has lost its balance counts as empty."""
+        return inspect_unchanged(
+            lambda: card_rows.find(key, serial=True) or gift_cards.empty_card(key),
+            attrgetter("version"),
+            lambda card: list(self._judge(card)),
+        )
+
+    def _judge(self, card: GiftCard) -> Iterator[Finding]:
+        operations, where = gift_cards.history(card.card_id), f"gift_cards {card.card_id}"
+        total = sum(one.amount for one in operations)
+        if card.balance != total or total < 0:
+            yield Finding(Code.CARD_BALANCE_WRONG, f"It holds {card.balance}; its operations add up to {total}", where)
+        found = orders.find_many({one.order_id for one in operations if one.order_id})
+        for one in operations:
+            order, key = found.get(one.order_id), (card.card_id, one.operation)
+            if one.payout:
+                severity = self.grace.with_recovery().judge_severity(one.at)
+                for finding in books.judge_booking([payouts.document_of(card, one)]):
+                    yield replace(finding, severity=severity)
+            elif order is None or (order.head.settled and key not in books.card_operations_of(order)):
+                yield Finding(Code.CARD_OPERATION_WRONG, f"No order accounts for {one.amount}", f"{where}, {key[1]}")

@@ -1,0 +1,92 @@
+"""Audit of shifts: their sums, their receipt numbers, and the source of each receipt."""
+
+from __future__ import annotations
+
+from functools import partial
+from operator import attrgetter
+from typing import TYPE_CHECKING
+
+from store_manager.audit import books
+from store_manager.audit.findings import Check, Code, Finding, inspect_unchanged
+from store_manager.dao import journal, scans
+from store_manager.dao import shifts as shift_rows
+from store_manager.models.journal import Figure, Figures
+from store_manager.models.tills import CASH_MOVEMENT, RECEIPT, Posting, Shift
+from store_manager.services.money import shifts
+from store_manager.services.money.documents import Document, Position
+
+if TYPE_CHECKING:
+    from collections.abc import Iterator
+
+    from store_manager.dao.scans import ScanPage
+
+SHIFTS_PER_PAGE = 10
+"""Few, because the audit reads all orders of each shift."""
+
+
+class ShiftCheck(Check[Shift, tuple[str, int]]):
+    """Checks every shift. The sums and numbers of a shift that changes during each reading are left for later."""
+
+    name = "shifts"
+
+    def pages(self) -> Iterator[ScanPage[Shift]]:
+        """Yield the keys of the shifts."""
+        return scans.scan_keys(Shift, size=SHIFTS_PER_PAGE)
+
+    def select_suspects(self, items: list[Shift]) -> list[tuple[str, int]]:
+        """Return every shift."""
+        return [(row.till, row.shift) for row in items]
+
+    def inspect(self, key: tuple[str, int]) -> list[Finding]:
+        """Return what is wrong with a shift."""
+        read, where = partial(shift_rows.find, *key, serial=True), f"shifts {key[0]}, {key[1]}"
+        shift = read()
+        if shift is None:
+            return [Finding(Code.SHIFT_SUM_WRONG, "It has postings, but no sums", where)]
+        return [
+            *inspect_unchanged(read, attrgetter("version"), lambda one: list(_judge_sums(one, where))),
+            *_judge_receipts(shift, where),
+            *_judge_closing(shift),
+        ]
+
+
+def _judge_sums(shift: Shift, where: str) -> Iterator[Finding]:
+    receipts, movements = (shift_rows.list_postings(shift.till, shift.shift, one) for one in (RECEIPT, CASH_MOVEMENT))
+    sums = Figures()
+    for posting in (*receipts, *movements):
+        sums.add_all(Figures.decode(posting.figures))
+    if sums != Figures.decode(shift.figures):
+        yield Finding(Code.SHIFT_SUM_WRONG, "Its postings add up to something else", where)
+    previous = shift_rows.find(shift.till, shift.shift - 1)
+    cash, before = (previous.left_in_drawer, previous.last_number) if previous else (0, 0)
+    if shift.opening_cash != cash:
+        yield Finding(Code.SHIFT_SUM_WRONG, f"The previous shift left {cash}, not {shift.opening_cash}", where)
+    numbers = sorted(one.number for one in receipts)
+    if shift.receipts_before != before or numbers != list(range(before + 1, shift.last_number + 1)):
+        yield Finding(Code.RECEIPT_NUMBER_WRONG, f"Its receipts are not {before + 1} to {shift.last_number}", where)
+
+
+def _judge_receipts(shift: Shift, where: str) -> Iterator[Finding]:
+    receipts = {Position.parse(one.position): one for one in shift_rows.list_postings(shift.till, shift.shift, RECEIPT)}
+    documents = books.find_documents(list(receipts))
+    for position, posting in receipts.items():
+        if fault := _find_fault(posting, documents.get(position)):
+            yield Finding(Code.POSTING_WRONG, fault, f"{where}, {position}")
+
+
+def _find_fault(posting: Posting, document: Document | None) -> str | None:
+    if document is None:
+        return "No order or card has this receipt"
+    figures = Figures.decode(posting.figures)
+    if figures.add(Figure.LATE_CASH, -figures.of(Figure.LATE_CASH)) != document.figures:
+        return "Its order or card has other figures"
+    if document.first_shift != (posting.till, posting.shift) and shifts.find_posting(document) != posting:
+        return "It belongs to another shift"
+    return None
+
+
+def _judge_closing(shift: Shift) -> Iterator[Finding]:
+    # Until the next shift exists, the till's next use still writes the closing to the journal.
+    if shift.closed_at and shift_rows.find(shift.till, shift.shift + 1):
+        position, figures = shifts.closing_document(shift)
+        yield from books.judge_copy(position, figures, journal.find_many([str(position)]))
