@@ -38,7 +38,7 @@ if TYPE_CHECKING:
     from datetime import datetime
     from uuid import UUID
 
-    from store_manager.dao.listings import BatchPart
+    from store_manager.database.queries import BatchPart
     from store_manager.models.orders import Order
 
 LISTED_STATUSES = (CONFIRMED, PAID, FULFILLED, CANCELLED)
