@@ -1,21 +1,18 @@
-"""Statements: the CQL of the DAOs, each declared once next to the function that sends it, and prepared at the start.
+"""What the session sends and returns: statements, batches and rows.
 
-The Model gives a statement its table and its columns, and makes its rows. How a statement is sent is in
-`store_manager.database.sessions`.
+The DAOs make their statements with `store_manager.database.queries`. `store_manager.database.sessions` sends them.
 """
 
 from __future__ import annotations
 
 import re
 from enum import StrEnum
-from typing import TYPE_CHECKING, Any, Generic, Protocol, TypeVar, cast
+from typing import TYPE_CHECKING, Any
 
 from cassandra.cqlengine.connection import get_session
-from cassandra.metadata import protect_names
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterable, Iterator
-    from typing import Self
 
 
 class Kind(StrEnum):
@@ -25,20 +22,6 @@ class Kind(StrEnum):
     WRITE = "write"
     CONDITIONAL = "conditional"
 
-
-class Row(Protocol):
-    """What a Model offers to the statements on its table."""
-
-    @classmethod
-    def from_row(cls, row: dict[str, Any]) -> Self:
-        """Return a row of the driver as an instance."""
-
-    @classmethod
-    def table_name(cls) -> str:
-        """Return the table, with its keyspace or the place for it."""
-
-
-RowT = TypeVar("RowT", bound=Row)
 
 _CONDITION = re.compile(r"\sIF\s")
 _NOT_REPEATABLE = re.compile(r"\b(now|uuid)\(\)|\b(\w+) = (\2 [+-]|\? \+ \2\b)| [+-]= ")
@@ -110,57 +93,8 @@ class Rows:
         return self.current_rows[0] if self.current_rows else None
 
 
-class ModelStatement(Statement, Generic[RowT]):
-    """A statement on the table of a Model, whose rows are the Model's instances."""
-
-    def __init__(self, cql: str, model: type[RowT]) -> None:
-        super().__init__(cql)
-        self.make = model.from_row
-
-    def one(self, *values: Any, level: int | None = None) -> RowT | None:
-        """Return the first row, or None; at the context's level, or at this one. Raises as the session does."""
-        rows = get_session().execute(self, values, level=level).current_rows
-        return self.make(rows[0]) if rows else None
-
-    def all(self, *values: Any, level: int | None = None) -> list[RowT]:
-        """Return every row. Raises as the session does."""
-        return [self.make(row) for row in get_session().execute(self, values, level=level)]
-
-    def rows(self, *values: Any, level: int | None = None) -> Rows:
-        """Return the rows as the driver gives them, where instances would cost more than they help."""
-        return cast("Rows", get_session().execute(self, values, level=level))
-
-    def run(self, *values: Any, level: int | None = None) -> bool:
-        """Write, and return whether it applied: only a condition can keep it from that. Raises as the session does."""
-        return bool(get_session().execute(self, values, level=level).was_applied)
-
-
 STATEMENTS: list[Statement] = []
 """Every declared statement of the modules that are loaded: each is prepared before the first request."""
-
-
-def build(model: type[RowT], cql: str, *, columns: Iterable[str] = ()) -> ModelStatement[RowT]:
-    """Return a statement on a Model's table.
-
-    In its text `{table}` stands for the table, `{columns}` for the names of these columns (by default, of all),
-    `{markers}` for as many `?`, and `{assignments}` for `name = ?` of each.
-    """
-    names = protect_names(columns or model._columns)  # type: ignore[attr-defined]
-    for place, text in {
-        "{table}": model.table_name(),
-        "{columns}": ", ".join(names),
-        "{markers}": ", ".join("?" for _ in names),
-        "{assignments}": ", ".join(f"{name} = ?" for name in names),
-    }.items():
-        cql = cql.replace(place, text)
-    return ModelStatement(cql, model)
-
-
-def declare(model: type[RowT], cql: str, *, columns: Iterable[str] = ()) -> ModelStatement[RowT]:
-    """Return a statement as `build` does, and have it prepared before the first request."""
-    statement = build(model, cql, columns=columns)
-    STATEMENTS.append(statement)
-    return statement
 
 
 def run_batch(parts: Iterable[tuple[Statement, Iterable[Any]]]) -> bool:

@@ -13,12 +13,11 @@ from typing import TYPE_CHECKING, Any, ClassVar, TypeVar, cast
 from cassandra.cqlengine import CQLEngineException, columns
 from cassandra.cqlengine.connection import NOT_SET
 from cassandra.cqlengine.models import ColumnQueryEvaluator, Model, ModelMetaClass, QuerySetDescriptor
-from cassandra.query import UNSET_VALUE
 
 from store_manager.database.querysets import StoreQuerySet
 
 if TYPE_CHECKING:
-    from collections.abc import Callable, Iterable
+    from collections.abc import Callable
     from typing import Self
 
 MAX_QUANTITY = 1_000_000_000
@@ -169,11 +168,6 @@ class StoreModel(Model, metaclass=_ModelType):
         changed = self.__new__(type(self))
         changed.__dict__ = self.__dict__ | values
         return changed
-
-    def values_to_insert(self, names: Iterable[str] = ()) -> list[Any]:
-        """Return the values of these columns, or of all, in their order; what is null is left unset: no tombstone."""
-        row = self.__dict__
-        return [UNSET_VALUE if row[name] is None or row[name] == {} else row[name] for name in names or self._columns]
 
     @classmethod
     def require_plain_writes(cls) -> None:

@@ -28,7 +28,7 @@ if TYPE_CHECKING:
     from collections.abc import Callable, Iterator, Mapping, Sequence
 
     from store_manager.database.connections import Database
-    from store_manager.database.sessions import Rows
+    from store_manager.database.statements import Rows
     from store_manager.schema.own_tables import Checkpoints
     from store_manager.schema.runner import StepRunner
 

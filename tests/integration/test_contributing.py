@@ -16,6 +16,7 @@ import structlog
 from structlog.testing import capture_logs
 
 from store_manager.app import create_app
+from store_manager.services.money import shop
 from store_manager.settings import to_environment
 from tests.support import shops
 from tests.support.keyspaces import forget_buckets
@@ -45,6 +46,7 @@ import pytest
 
 from store_manager.database.connections import connect
 from store_manager.schema.syncs import sync
+from store_manager.services.money import shop
 from store_manager.settings import load
 
 
@@ -147,6 +149,7 @@ def test_requests_send_the_statements_that_the_page_lists(settings: Settings, da
     client = create_app(settings, database).test_client()
     order = {"user_id": str(user.user_id), "items": [{"product_id": str(product.product_id), "quantity": 1}]}
 
+    shop.current()  # a process reads the settings once, not for each request
     forget_buckets()
     with capture_logs() as lines:
         structlog.configure(wrapper_class=structlog.make_filtering_bound_logger(logging.DEBUG))
