@@ -13,7 +13,7 @@ import structlog
 
 from store_manager.errors import StoreError
 from store_manager.services.access import callers
-from store_manager.services.indexes import former_words, sales_sums
+from store_manager.services.indexes import former_words, sales_sums, tallies
 from store_manager.services.money import journal, shop
 from store_manager.services.orders import recovery
 
@@ -89,7 +89,7 @@ def _recover(limits: recovery.Limits) -> None:
 class _SalesSums:
     """Remembers until when this process has seen the sums of sales complete."""
 
-    _done = sales_sums.EPOCH
+    _done = tallies.EPOCH
 
     def catch_up(self) -> None:
         self._done = sales_sums.make_missing(since=self._done)
