@@ -79,7 +79,7 @@ def running(database: Database, dies_before: int) -> Iterator[Process]:
         stack.enter_context(writers._drains._pool)
         stack.enter_context(writers._pool)
         planted.setattr(database.raw, "execute_async", process.send)
-        planted.setattr(parallel, "_pool", lambda: threads)
+        planted.setattr(parallel, "_pool", lambda *_: threads)
         for module in (reservations, balances):
             planted.setattr(module, "WRITERS", writers)
         with deadline(PATIENCE_S):

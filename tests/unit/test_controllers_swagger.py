@@ -70,6 +70,9 @@ def test_every_call_of_the_table_is_documented(operations: dict[str, Any]) -> No
         *(f"GET {SHIFT}/cash-movements", f"POST {SHIFT}/cash-movements", f"POST {SHIFT}/closing"),
         *("POST /gift-cards", "POST /gift-cards/lookup"),
         *("GET /gift-cards/{card_id}", "POST /gift-cards/{card_id}/payouts"),
+        *("POST /orders/quote", "POST /sales", "GET /sales/flagged", "POST /returns"),
+        *(f"POST /orders/{{order_id}}/{step}" for step in ("cancellations", "exchanges", "review")),
+        "PATCH /orders/{order_id}/payment",
         "GET /changes",
         *(f"POST /batches/{kind}" for kind in KINDS),
         *("GET /batches", "GET /batches/{batch_id}", "DELETE /batches/{batch_id}"),
@@ -125,7 +128,8 @@ def test_every_operation_with_a_body_documents_it_and_what_is_refused_of_it(oper
             assert {"413", "415"} <= set(operation["responses"]), name
             if name != "POST /spreadsheets":  # it takes a file
                 assert bodies[0]["schema"]["$ref"].startswith("#/definitions/"), name
-            assert bodies[0]["required"] == (not name.endswith(("/payment", "/fulfilment"))), name
+            is_optional = re.fullmatch("POST .*/(payment|fulfilment|cancellations|review)", name)
+            assert bodies[0]["required"] == (not is_optional), name
 
 
 def test_every_parameter_says_its_type_its_place_and_its_meaning(operations: dict[str, Any]) -> None:
@@ -149,7 +153,7 @@ def test_the_page_for_people_sends_no_parameter_that_nobody_filled_in_but_defaul
 def test_every_list_bounds_its_limit(operations: dict[str, Any]) -> None:
     limits = [one for operation in operations.values() for one in operation["all_parameters"] if one["name"] == "limit"]
 
-    assert len(limits) == 13
+    assert len(limits) == 14
     assert {(one["minimum"], one["maximum"], one["default"]) for one in limits} == {(1, 100, 20)}
 
 
@@ -166,7 +170,8 @@ def test_every_change_of_a_resource_with_versions_takes_if_match_and_documents_4
         *(f"{method} /users/{{user_id}}" for method in ("PATCH", "DELETE")),
         *("POST /stocks", "PUT /stocks/{product_id}", "POST /stocks/{product_id}/adjustments"),
         *(f"{method} /orders/{{order_id}}" for method in ("PATCH", "DELETE")),
-        *(f"POST /orders/{{order_id}}/{step}" for step in ("payment", "fulfilment", "returns")),
+        *(f"POST /orders/{{order_id}}/{step}" for step in ("payment", "fulfilment", "returns", "cancellations")),
+        "PATCH /orders/{order_id}/payment",
         "PUT /orders/{order_id}/items",
     }
     assert all("412" in operations[name]["responses"] for name in conditional)
@@ -186,7 +191,7 @@ def test_every_get_of_what_is_stored_takes_a_level_and_says_who_answered(operati
     for name, operation in operations.items():
         if operation["tags"] in (["health"], ["problems"], ["cluster"], ["keys"], ["session"], ["spreadsheets"]):
             continue
-        if name in ("GET /shop/presets", "POST /gift-cards/lookup"):
+        if name in ("GET /shop/presets", "POST /gift-cards/lookup", "POST /orders/quote"):
             continue
         levels = [one for one in operation["all_parameters"] if one["name"] == "Consistency-Level"]
         assert len(levels) == name.startswith("GET "), name
@@ -202,7 +207,7 @@ def test_every_post_takes_an_idempotency_key_unless_its_answer_has_a_secret_that
     for name, operation in operations.items():
         if operation["tags"] in (["keys"], ["session"], ["spreadsheets"]):
             continue
-        if name in ("POST /gift-cards", "POST /gift-cards/lookup", f"POST {SHIFT}/closing"):  # safe to repeat
+        if name.endswith(("/gift-cards", "/lookup", "/closing", "/quote", "/review")):  # safe to repeat
             continue
         headers = {parameter["name"] for parameter in operation.get("parameters", []) if parameter["in"] == "header"}
         assert ("Idempotency-Key" in headers) == name.startswith("POST "), name
