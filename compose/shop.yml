@@ -43,6 +43,15 @@ services:
     depends_on:
       schema: { condition: service_completed_successfully }
 
+  # The root certificate that Caddy would make could vouch for any website. This one is limited to SHOP_ADDRESS.
+  root-certificate:
+    extends: *store
+    entrypoint: [store-manager, machines, root-certificate, "${SHOP_ADDRESS}", /data/caddy]
+    command: []
+    user: root
+    volumes: ["certificates:/data"]
+    network_mode: none
+
   proxy:
     image: ${PROXY_IMAGE:-caddy:2}
     restart: unless-stopped
@@ -56,6 +65,8 @@ services:
       - ./Caddyfile:/etc/caddy/Caddyfile:ro
       - ${SHOP_CERTIFICATES:-certificates}:/certificates:ro
       - certificates:/data
+    depends_on:
+      root-certificate: { condition: service_completed_successfully }
     ports: ["80:80", "443:443"]
     networks:
       inside: { ipv4_address: "${SHOP_NETWORK:-10.213.57}.2" }

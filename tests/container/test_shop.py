@@ -20,6 +20,8 @@ from typing import TYPE_CHECKING, Any
 
 import docker
 import pytest
+from cryptography import x509
+from cryptography.hazmat.primitives.hashes import SHA256
 from docker.errors import DockerException
 from selenium.webdriver.common.by import By
 
@@ -116,7 +118,10 @@ def test_a_shop_opens_by_https_and_a_clerk_sells_by_phone_but_cancels_nothing(co
     link = compose("run", "--rm", "store", "keys", "link", "Marie", "--role", "owner", "--url", SHOP).split()[-1]
 
     with urllib.request.urlopen("http://127.0.0.1/shop.crt", timeout=60) as certificate:
-        trusted = ssl.create_default_context(cadata=certificate.read().decode())
+        served = certificate.read()
+    trusted, root = ssl.create_default_context(cadata=served.decode()), x509.load_pem_x509_certificate(served)
+    assert root.extensions.get_extension_for_class(x509.NameConstraints).critical
+    assert root.fingerprint(SHA256()).hex(":").upper() in compose("run", "--rm", "root-certificate")
 
     def is_ready() -> bool:
         try:
