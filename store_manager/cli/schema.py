@@ -18,7 +18,7 @@ from rich.text import Text
 
 from store_manager import logs
 from store_manager.cli import checking
-from store_manager.database.connections import open_database
+from store_manager.database.connections import connect, open_database
 from store_manager.schema import locks, migrations, own_tables
 from store_manager.schema.comparisons import plan
 from store_manager.schema.errors import ConfirmationMissing
@@ -190,7 +190,7 @@ def run_sync(
     """  # noqa: D301 - how click is told not to wrap these lines
     options = SyncOptions(allow, confirm, without, wait_s, rows_per_s, directory)
     started_s = time.monotonic()
-    with _connected() as (database, settings), _interruptible(), _show_progress() as on_progress:
+    with _connected(with_models=True) as (database, settings), _interruptible(), _show_progress() as on_progress:
         result = _sync_and_ask(database, settings, options, on_progress, ask=sys.stdin.isatty() and not as_json)
     duration_s = round(time.monotonic() - started_s, 3)
     if as_json:
@@ -340,11 +340,12 @@ def _show_progress() -> Iterator[Callable[[SyncProgress], None]]:
 
 
 @contextmanager
-def _connected() -> Iterator[tuple[Database, Settings]]:
+def _connected(*, with_models: bool = False) -> Iterator[tuple[Database, Settings]]:
+    """Open the database; `with_models` also connects the DAOs, through which migrations rebuild indexes."""
     # The driver would log several lines about a node that is away; the error names it once.
     logs.configure("CRITICAL", "console")
     settings = load()
-    with closing(open_database(settings)) as database:
+    with closing(connect(settings) if with_models else open_database(settings)) as database:
         database.require_version()
         for warning in database.warnings(len(database.health().nodes)):
             err.print(f"Warning: {warning}", markup=False)

@@ -449,6 +449,7 @@ def environment_of(own: Settings, folder: Path | None = None) -> dict[str, str]:
 def test_the_commands_write_a_skeleton_run_it_and_tell_what_was_done(
     synced: Settings, folder: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
+    monkeypatch.setattr("store_manager.cli.schema.connect", open_database)  # other tests may have connected the Models
     monkeypatch.setattr("store_manager.cli.schema.sync", partial(sync, models=NEW))
     environment = environment_of(synced, folder)
 

@@ -6,6 +6,7 @@ import json
 import time
 from functools import partial
 from typing import TYPE_CHECKING, Any
+from unittest.mock import patch
 
 import pytest
 from cassandra.cqlengine import columns
@@ -194,6 +195,7 @@ def test_six_first_comers_at_once_make_each_table_once(own: Settings, cluster: D
     sync_at_once(cluster, [own] * 6)
 
 
+@patch("store_manager.cli.schema.connect", open_database)  # other tests may have connected the Models
 def run_cli(own: Settings, *arguments: str) -> Any:
     environment = {
         "CASSANDRA_HOSTS": ",".join(own.cassandra_hosts),
