@@ -87,7 +87,8 @@ def send(shop, operation, call, field=None):
     if read := call.read or response.headers.get("Location"):
         response = shop.client.get(read, headers=call.headers)
         assert response.status_code == 200, (field, response.text)
-    return shop.normalise(response.text, call.ignore)
+    result = shop.normalise(response.text, call.ignore)
+    return {name: result[name] for name in call.only} if call.only else result
 
 
 def check(app, operation, case):
@@ -99,12 +100,12 @@ def check(app, operation, case):
 
     with Shop(app.test_client()) as shop:
         calls = prepare(case, shop)
-        plan = [(None, None, *call.vary) for call in calls]
-        if is_read := OPERATIONS[operation][0] == "GET":
-            results = [[send(shop, operation, calls[n], field) for field in fields] for n, fields in enumerate(plan)]
-    if not is_read:
-        results = [[send_to_new_shop(n, field) for field in fields] for n, fields in enumerate(plan)]
-    for call, (plain, again, *varied) in zip(calls, results, strict=True):
+        plan = [(number, field) for number, call in enumerate(calls) for field in (None, None, *call.vary)]
+        shared = plan if OPERATIONS[operation][0] == "GET" else plan[:1]  # a change uses up its shop
+        results = [send(shop, operation, calls[number], field) for number, field in shared]
+    results += [send_to_new_shop(*step) for step in plan[len(shared) :]]
+    for number, call in enumerate(calls):
+        plain, again, *varied = (result for step, result in zip(plan, results, strict=True) if step[0] == number)
         assert plain == again, "the result differs by chance: name those fields in `ignore`"
         ignored = [field for field, result in zip(call.vary, varied, strict=True) if result == plain]
         assert not ignored, f"{operation} accepts and ignores {ignored}"

@@ -38,6 +38,8 @@ class Call:
     headers: dict[str, str] = field(default_factory=dict)
     ignore: tuple[str, ...] = ()
     """Fields of the result that differ by chance, or only repeat the request."""
+    only: tuple[str, ...] = ()
+    """The only fields of the result to compare."""
 
 
 @dataclass

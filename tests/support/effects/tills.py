@@ -1,0 +1,191 @@
+"""The shop's settings, taxes, tills, gift cards, receipts and the reports for the accountant."""
+
+from tests.support.effects import LONG_AGO, Call, case
+from tests.support.effects.orders import one_unit
+from tests.support.effects.reports import day
+from tests.support.tills import configured_shop
+
+EXEMPTION = {"tax_exemption": "Certificate 2", "exempt_from": "QST"}
+
+
+def open_till(shop):
+    """Give the shop the taxes of Québec and a till named `shop.word`. Return the URL of its shift."""
+    shop.enter_context(configured_shop(tills=[{"till": shop.word}]))
+    return f"/tills/{shop.word}/shifts/1"
+
+
+def sell(shop, **values):
+    """Return the id of a new sale of one unit."""
+    body = one_unit(shop.product(9)) | {"payments": [{"method": "CASH"}]} | values
+    return shop.send("POST", "/sales", body)["order_id"]
+
+
+def gift_card(shop, amount=0):
+    card = shop.send("POST", "/gift-cards")
+    if amount:
+        loads = [{"code": card["code"], "amount": amount}]
+        shop.send("POST", "/sales", {"gift_cards": loads, "payments": [{"method": "CASH"}]})
+    return card
+
+
+def store_credit(shop, product_id, **values):
+    """Return the id of an order whose return gave a store credit of 50."""
+    items = [{"product_id": product_id, "quantity": 5, "restock": False}]
+    return shop.send("POST", "/returns", {"items": items, "method": "STORE_CREDIT"} | values)["order_id"]
+
+
+@case("get_shop")
+def get_shop(shop):
+    open_till(shop)
+    return Call("/shop", vary={"?version": 0}, ignore=("version",))
+
+
+@case("change_shop")
+def change_shop(shop):
+    open_till(shop)
+    settings = shop.send("GET", "/shop")
+    body = {
+        "taxes": [{"code": "ECO", "rates": [{"percent": 1}]}, *settings["taxes"]],
+        "tax_classes": [{"name": "green", "taxes": []}, *settings["tax_classes"]],
+        "tills": [{"till": "front"}],
+        "accounts": [{"account": "sales", "number": "4000"}],
+    }
+    texts = "name address phone business_number receipt_footer taxes.name taxes.name_fr taxes.number tax_classes.name"
+    vary = dict.fromkeys([*texts.split(), "tills.till", "tills.name", "accounts.number"], "other") | {
+        "language": "en",
+        "prices_include_tax": True,
+        "cash_step": 1,
+        "default_tax_class": "zero",
+        "taxes.code": "BAG",
+        "taxes.rates.percent": 2,
+        "taxes.rates.from": LONG_AGO,
+        "tax_classes.taxes": ["GST"],
+        "accounts.account": "tax:GST",
+    }
+    classes = {"tax_classes": [one | {"taxes": []} for one in settings["tax_classes"]]}  # products may have them
+    calls = [
+        (body, vary),
+        (classes, {"preset": "ontario"}),
+        (classes | {"preset": "sales-tax", "percent": 5}, {"percent": 6}),
+    ]
+    return [Call("/shop", *call, read="/shop", ignore=("version",)) for call in calls]
+
+
+@case("create_product")
+def create_taxed_product(shop):
+    open_till(shop)
+    return Call("/products", {"sku": shop.word, "name": "Bread", "price": 3}, {"tax_class": "zero"})
+
+
+@case("change_product")
+def change_tax_class(shop):
+    open_till(shop)
+    url = f"/products/{shop.product()}"
+    return Call(url, {"name": "Bread"}, {"tax_class": "zero"}, read=url)
+
+
+@case("batch_products")
+def batch_tax_class(shop):
+    body = {"lines": [create_taxed_product(shop).body]}
+    return Call("/batches/products", body, {"lines.tax_class": "zero"}, read=f"/products?sku={shop.word}")
+
+
+@case("create_user")
+def create_exempt_user(shop):
+    open_till(shop)
+    return Call("/users", {"name": "Ada", "email": f"ada@{shop.word}.example", "tax_exemption": "School"}, EXEMPTION)
+
+
+@case("change_user")
+def change_exemption(shop):
+    open_till(shop)
+    url = f"/users/{shop.user()}"
+    return Call(url, {"tax_exemption": "School"}, EXEMPTION, read=url)
+
+
+@case("batch_customers")
+def batch_exemption(shop):
+    line, vary = create_exempt_user(shop).body, {f"lines.{name}": value for name, value in EXEMPTION.items()}
+    return Call("/batches/customers", {"lines": [line]}, vary, read=f"/users?email={line['email']}")
+
+
+@case("move_cash")
+def move_cash(shop):
+    url = f"{open_till(shop)}/cash-movements"
+    return Call(
+        url, {"kind": "FLOAT", "amount": 5}, {"kind": "IN", "amount": 6, "note": "From the safe"}, read=url
+    )
+
+
+@case("close_shift")
+def close_shift(shop):
+    url = open_till(shop)
+    return Call(f"{url}/closing", {"counted": 5}, {"counted": 6, "left_in_drawer": 1, "note": "Found"}, read=url)
+
+
+@case("list_shifts")
+def list_shifts(shop):
+    shop.send("POST", f"{open_till(shop)}/closing", {"counted": 0})
+    return shop.pages(f"/tills/{shop.word}/shifts")
+
+
+@case("list_receipts")
+def list_receipts(shop):
+    url = open_till(shop)
+    for _ in range(2):
+        sell(shop, till=shop.word)
+    return shop.pages(f"{url}/receipts")
+
+
+@case("find_gift_card")
+def find_gift_card(shop):
+    return Call(
+        "/gift-cards/lookup",
+        {"code": gift_card(shop)["code"]},
+        {"code": gift_card(shop)["code"]},
+        headers={"X-Fields": "card_id"},
+    )
+
+
+@case("find_gift_card")
+def find_store_credit(shop):
+    product_id, ada, grace = shop.product(), shop.user("ada"), shop.user("grace")
+    orders = [store_credit(shop, product_id, user_id=user_id) for user_id in (ada, ada, grace)]
+    names = [("user_id", ada, grace), ("order_id", orders[0], orders[2])]
+    return [Call("/gift-cards/lookup", {name: one}, {name: other}) for name, one, other in names]
+
+
+@case("pay_out_gift_card")
+def pay_out(shop):
+    shift, url = open_till(shop), f"/gift-cards/{gift_card(shop, 9)['card_id']}/payouts"
+    return [
+        Call(url, {"method": "CARD"}, {"till": shop.word}, read=shift),
+        Call(url, {"method": "CARD", "till": shop.word}, {"method": "CHEQUE", "amount": 2}, read=shift),
+    ]
+
+
+def refunded_sale(shop):
+    url = f"/orders/{sell(shop)}"
+    shop.send("POST", f"{url}/returns", {"refund": 1})
+    return url
+
+
+@case("get_receipt")
+def get_receipt(shop):
+    return Call(f"{refunded_sale(shop)}/receipt", vary={"?entry": 2})
+
+
+@case("print_receipt")
+def print_receipt(shop):
+    return Call(f"{refunded_sale(shop)}/receipt.html", vary={"?entry": 2, "?lang": "fr", "?paper": "a4"})
+
+
+def books(shop, name, more):
+    open_till(shop)
+    refunded_sale(shop)
+    url = f"/orders/reports/{name}?from={day(-2)}&to={day(2)}"
+    return Call(url, vary={"?from": day(2), "?to": day(-2)} | more, ignore=("from", "to"))
+
+
+case("report_taxes")(lambda shop: books(shop, "taxes", {}))
+case("report_journal")(lambda shop: books(shop, "journal", {"?per": "day"}))
