@@ -49,7 +49,7 @@ def make_value(field, dice):
         "decimal": Decimal(number).scaleb(-dice.randrange(4)),
         "date-time": datetime.fromtimestamp(number / 7, UTC),
         "date": date.fromordinal(number + 1),
-        "string": f"é{number}" if number else "",
+        "string": "é" * (number % 3) if isinstance(field, fields.TextField) else Decimal(number),
         "integer": number,
         "number": number / 7,
         "boolean": bool(number),
