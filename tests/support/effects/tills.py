@@ -112,9 +112,7 @@ def batch_exemption(shop):
 @case("move_cash")
 def move_cash(shop):
     url = f"{open_till(shop)}/cash-movements"
-    return Call(
-        url, {"kind": "FLOAT", "amount": 5}, {"kind": "IN", "amount": 6, "note": "From the safe"}, read=url
-    )
+    return Call(url, {"kind": "FLOAT", "amount": 5}, {"kind": "IN", "amount": 6, "note": "From the safe"}, read=url)
 
 
 @case("close_shift")
