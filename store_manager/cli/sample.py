@@ -8,6 +8,7 @@ import click
 
 from store_manager import logs
 from store_manager.database import connections
+from store_manager.services.indexes import former_words
 from store_manager.services.upkeep import samples
 from store_manager.settings import load
 
@@ -19,5 +20,6 @@ def sample() -> None:
     settings = load()
     with closing(connections.connect(settings)) as database:
         database.prepare()
+        former_words.read_state()
         for line in samples.load(settings.store_currency):
             click.echo(line)
