@@ -2,21 +2,24 @@
 
 from __future__ import annotations
 
+import codecs
+import sys
 import time
 from collections import Counter
 from contextlib import closing, contextmanager
+from datetime import UTC
 from pathlib import Path
 from shlex import quote
 from typing import TYPE_CHECKING, Any
 
 import click
-from rich.console import Console
 from rich.progress import BarColumn, MofNCompleteColumn, Progress, TextColumn, TimeRemainingColumn
 
 from store_manager import logs
+from store_manager.cli.import_reports import count_rows, describe_file, describe_outcome, out
 from store_manager.controllers.spreadsheets import check_line, read_lines
 from store_manager.database import connections
-from store_manager.errors import Contended, DatabaseUnavailable, KeyInUse
+from store_manager.errors import Contended, DatabaseUnavailable, KeyInUse, SpreadsheetUnreadable
 from store_manager.http.fields import DECIMAL_PLACES
 from store_manager.models.batches import CHANGED, CREATED, REFUSED, UNCHANGED, UNKNOWN
 from store_manager.money import decimal_places
@@ -26,10 +29,12 @@ from store_manager.services.common import texts
 from store_manager.services.customers import users
 from store_manager.services.stock import balances
 from store_manager.settings import load
-from store_manager.spreadsheets import imports, reading, writing
-from store_manager.spreadsheets.columns import DELIVERY, KINDS, NAMES
+from store_manager.spreadsheets import corrections, imports, reading, writing
 from store_manager.spreadsheets.encodings import ENCODINGS
+from store_manager.spreadsheets.kinds import DELIVERY, KINDS
+from store_manager.spreadsheets.names import NAMES
 from store_manager.spreadsheets.numbers import DECIMAL_SIGNS
+from store_manager.spreadsheets.options import Hints
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterator
@@ -39,10 +44,8 @@ if TYPE_CHECKING:
     from store_manager.services.common.pages import Page
     from store_manager.settings import Settings
     from store_manager.spreadsheets.imports import Plan
-    from store_manager.spreadsheets.reading import Line, Sheet
+    from store_manager.spreadsheets.sheets import Line, Sheet
     from store_manager.spreadsheets.writing import Value
-
-out = Console(highlight=False, soft_wrap=True)
 
 SHOWN = 20
 """How many rows of each kind are shown without `--all`."""
@@ -101,12 +104,30 @@ def _read_named(_context: click.Context, _option: click.Parameter, given: tuple[
 @click.option(
     "--reference", help="What people call it, such as the number of a delivery, which needs one; else the file's name."
 )
-@click.option("--column", "named", multiple=True, metavar="HEADER=FIELD", callback=_read_named, help="Name a column.")
+@click.option(
+    "--column",
+    "named",
+    multiple=True,
+    metavar="HEADER=FIELD",
+    callback=_read_named,
+    help="Assign a field to a column; @C names column C. An import remembers it.",
+)
 @click.option("--decimal", type=click.Choice(DECIMAL_SIGNS), help="The decimal sign, if 1,234 is unclear.")
 @click.option("--encoding", type=click.Choice(ENCODINGS), help="The encoding of a CSV file, if it can't be told.")
 @click.option("--sheet", help="Which sheet of a workbook to read, if several have a table.")
+@click.option("--replace-stock", is_flag=True, help="Let the stock in a file of products replace existing counts.")
+@click.option(
+    "--counted-at",
+    type=click.DateTime(["%Y-%m-%d %H:%M", "%Y-%m-%dT%H:%M", "%Y-%m-%d %H:%M:%S"]),
+    metavar="'YYYY-MM-DD HH:MM'",
+    help="When the stock was counted, in the store's time: later sales stay. Implies --replace-stock.",
+)
+@click.option("--negative-as-zero", is_flag=True, help="Read negative counts as 0.")
+@click.option(
+    "--refused", type=click.Path(dir_okay=False, path_type=Path), help="Write the rows to correct to this CSV file."
+)
 def import_(file: Path | None, *, preview: bool, undo: bool, yes: bool, show_all: bool, **options: Any) -> None:
-    """Bring in FILE (CSV or .xlsx): products, prices, stock, a delivery or customers.
+    """Bring in FILE (CSV, .xlsx, .xls or .ods): products, prices, stock, a delivery or customers.
 
     First it shows what will change. The same file can be imported again after an interruption: nothing is done twice.
     It exits with 1 if a row is wrong or refused.
@@ -119,56 +140,51 @@ def import_(file: Path | None, *, preview: bool, undo: bool, yes: bool, show_all
         with _connected(settings):
             _undo(reference)
         return
-    hints = reading.Hints(
-        kind=options["kind"],
-        encoding=options["encoding"],
-        decimal_sign=options["decimal"],
-        sheet=options["sheet"],
-        named=options["named"],
-    )
-    with (
-        file.open("rb") as source,
-        reading.read(source, currency=settings.store_currency, hints=hints, check=check_line) as sheet,
-    ):
+    if options["refused"] and options["refused"].resolve() == file.resolve():
+        raise click.UsageError("--refused would overwrite FILE")
+    with _connected(settings), _read(file, settings, options) as sheet:
         reference = reference or imports.reference_of(sheet, file.name)
         if undo:
-            with _connected(settings):
-                _undo(reference)
+            _undo(reference)
             return
-        shown = sheet.rows if show_all else SHOWN
-        _describe(sheet, file.name, shown)
-        with _connected(settings):
-            importer = _Importer(sheet, imports.plan(sheet, reference), settings.store_currency, shown)
-            importer.preview()
-            if preview or not importer.has_work:
-                raise SystemExit(importer.is_incomplete)
-            if sheet.wrong and sheet.kind.name == DELIVERY:
-                raise click.ClickException("Correct these cells first: a delivery is booked as a whole.")
-            if not yes:
-                click.confirm("Import these rows?", abort=True)
-            importer.run()
-            raise SystemExit(importer.is_incomplete)
+        shown = sys.maxsize if show_all else SHOWN
+        describe_file(sheet, file.name, shown)
+        importer = _Importer(sheet, imports.plan(sheet, reference), settings.store_currency, shown)
+        importer.preview()
+        try:
+            if not preview:
+                _confirm_and_run(sheet, importer, yes=yes, remember=bool(options["named"]))
+        finally:
+            importer.offer_corrections(options["refused"])
+        raise SystemExit(importer.is_incomplete)
 
 
-def _describe(sheet: Sheet, name: str, shown: int) -> None:
-    """Say how a file was read, and which cells are wrong."""
-    details = [f"{_count(sheet.rows)} of {sheet.kind.name}"]
-    if sheet.encoding and not sheet.encoding.startswith("utf"):
-        details.append(f"read as {sheet.encoding}")
-    if sheet.skipped:
-        details.append(f"{sheet.skipped:,} without a value left out")
-    out.print(f"{name}: {', '.join(details)}", markup=False)
-    if sheet.unread:
-        columns = ", ".join(f"{letter} “{header}”" for letter, header in sheet.unread.items())
-        out.print(f"Columns that are not read: {columns}", markup=False)
-    if sheet.wrong:
-        out.print(f"{_count(sheet.wrong)} with a wrong cell left out:")
-        wrong = (cell for line in sheet.lines() for cell in line.wrong)
-        for number, cell in enumerate(wrong):
-            if number == shown:
-                out.print("  …")
-                break
-            out.print(f"  {cell.place}: {cell.message}", markup=False)
+def _read(file: Path, settings: Settings, options: dict[str, Any]) -> Sheet:
+    local = options["counted_at"]
+    hints = Hints(
+        decimal_sign=options["decimal"],
+        counted_at=local and local.replace(tzinfo=settings.timezone).astimezone(UTC).replace(tzinfo=None),
+        **{name: options[name] for name in ("kind", "encoding", "sheet", "named", "replace_stock", "negative_as_zero")},
+    )
+    try:
+        with file.open("rb") as source:
+            return reading.read(source, imports.target_of(settings, check_line), hints=hints)
+    except SpreadsheetUnreadable as error:
+        if "columns" not in error.details:
+            raise
+        option = "--as KIND" if error.details["reason"] == "unclear_kind" else "--column HEADER=FIELD"
+        raise click.ClickException(f"{error.message} Use {option}.") from error
+
+
+def _confirm_and_run(sheet: Sheet, importer: _Importer, *, yes: bool, remember: bool) -> None:
+    if importer.has_work and sheet.refused and sheet.kind.name == DELIVERY:
+        raise click.ClickException("Correct these cells first: a delivery is booked as a whole.")
+    if importer.has_work and not yes:
+        click.confirm("Import these rows?", abort=True)
+    if remember:
+        imports.remember_columns(sheet)
+    if importer.has_work:
+        importer.run()
 
 
 class _Importer:
@@ -177,6 +193,7 @@ class _Importer:
     def __init__(self, sheet: Sheet, plan: Plan, currency: str, shown: int) -> None:
         self._sheet, self._plan, self._currency, self._shown = sheet, plan, currency, shown
         self._counts: Counter[str] = Counter()
+        self._refusals: dict[int, str] = {}
 
     @property
     def has_work(self) -> bool:
@@ -186,12 +203,12 @@ class _Importer:
     @property
     def is_incomplete(self) -> bool:
         """Whether some rows are left, which is exit status 1."""
-        return bool(self._sheet.wrong or self._counts[REFUSED] or self._counts[UNKNOWN])
+        return bool(self._sheet.refused or self._sheet.incomplete or self._counts[REFUSED] or self._counts[UNKNOWN])
 
     def preview(self) -> None:
         """Show what would become of each row. What was sent before is not looked at again."""
         begun = 0
-        with _progress("Comparing with the store", self._sheet.rows - self._sheet.wrong) as advance:
+        with _progress("Comparing with the store", self._sheet.accepted) as advance:
             for piece, lines in imports.split(self._sheet):
                 if piece in self._plan.begun:
                     begun += len(lines)
@@ -199,15 +216,17 @@ class _Importer:
                     self._note(lines, self._send(piece, lines, preview=True), {CREATED, CHANGED, REFUSED})
                 advance(len(lines))
         if begun:
-            out.print(f"{_count(begun)} imported before as “{self._plan.reference}”.", markup=False)
+            out.print(f"{count_rows(begun)} imported before as “{self._plan.reference}”.")
+            out.print("They are not booked twice. To book them again, give a new --reference.")
         self._sum_up("Would be")
 
     def run(self) -> None:
         """Change the store."""
         self._counts.clear()
+        self._refusals.clear()
         done = 0
         try:
-            with _progress("Importing", self._sheet.rows - self._sheet.wrong) as advance:
+            with _progress("Importing", self._sheet.accepted) as advance:
                 for piece, lines in imports.split(self._sheet):
                     self._note(lines, self._send(piece, lines), {REFUSED, UNKNOWN})
                     advance(len(lines))
@@ -215,15 +234,24 @@ class _Importer:
         except (KeyboardInterrupt, DatabaseUnavailable) as error:
             why = "Interrupted." if isinstance(error, KeyboardInterrupt) else error.message
             raise click.ClickException(
-                f"{why} {_count(done)} done. Run the same command again to go on, or with --undo to take them back."
+                f"{why} {count_rows(done)} done. Run the same command again to go on, or with --undo to take them back."
             ) from error
         self._sum_up("Done, with what was imported before:" if self._plan.begun else "Done:")
-        out.print(
-            f"To take it back: store-manager import --undo --reference {quote(self._plan.reference)}", markup=False
-        )
+        out.print(f"To take it back: store-manager import --undo --reference {quote(self._plan.reference)}")
+
+    def offer_corrections(self, path: Path | None) -> None:
+        """Write the rows to correct, or say how to get them."""
+        if path is not None:
+            with click.open_file(path, "wb", lazy=True) as file:
+                rows = corrections.write(self._sheet, self._refusals, codecs.getwriter("utf-8")(file))
+            out.print(f"{count_rows(rows)} to correct written to {path}")
+        elif self.is_incomplete:
+            out.print("To get the rows to correct as a file, add --refused FILE.csv")
 
     def _sum_up(self, title: str) -> None:
         counts = [f"{count:,} {_OUTCOMES[outcome]}" for outcome, count in self._counts.items() if count]
+        others = {"skipped": self._sheet.skipped.count, "left out for a wrong cell": self._sheet.refused}
+        counts += [f"{count:,} {what}" for what, count in others.items() if count]
         out.print(f"{title} {', '.join(counts) or 'nothing'}")
 
     def _send(self, piece: int, lines: list[Line], *, preview: bool = False) -> Batch:
@@ -252,28 +280,10 @@ class _Importer:
         """Count what became of a piece, and show the first rows with each of these outcomes."""
         for line, done in zip(lines, batch.lines, strict=True):
             self._counts[done.outcome] += 1
+            if done.problem is not None:
+                self._refusals[line.row] = done.problem.message
             if done.outcome in outcomes and self._counts[done.outcome] <= self._shown:
-                out.print(f"  {_describe_outcome(self._sheet, line, done)}", markup=False)
-
-
-def _describe_outcome(sheet: Sheet, line: Line, done: runs.Line) -> str:
-    name = next(str(line.values[key]) for key in sheet.kind.keys if key in line.values)
-    if done.problem is not None:
-        errors = done.problem.details.get("errors") or [{"param": sheet.kind.keys[0]}]
-        return f"{sheet.place_of(line, errors[0]['param'])} {name}: {done.problem.message}"
-    if done.before is None:
-        values = (str(value) for key, value in line.values.items() if key not in sheet.kind.keys)
-        return f"row {line.row} {name}: new, {', '.join(values)}"
-    changes = (f"{field} {_show(done.before[field])} -> {_show(value)}" for field, value in (done.after or {}).items())
-    return f"row {line.row} {name}: {', '.join(changes)}"
-
-
-def _count(rows: int) -> str:
-    return f"{rows:,} row{'' if rows == 1 else 's'}"
-
-
-def _show(value: Any) -> str:
-    return "(none)" if value is None else str(value)
+                out.print(f"  {describe_outcome(self._sheet, line, done)}")
 
 
 def _undo(reference: str) -> None:
@@ -289,9 +299,9 @@ def _undo(reference: str) -> None:
                 if line.taken_back is not None:
                     counts[line.taken_back] += 1
                 if line.taken_back == REFUSED and line.problem is not None and counts[REFUSED] <= SHOWN:
-                    out.print(f"  {_name_of(line)}: {line.problem.message}", markup=False)
+                    out.print(f"  {_name_of(line)}: {line.problem.message}")
             advance(1)
-    out.print(f"{_count(counts[CHANGED])} taken back, {counts[REFUSED] + counts[UNKNOWN]:,} refused")
+    out.print(f"{count_rows(counts[CHANGED])} taken back, {counts[REFUSED] + counts[UNKNOWN]:,} refused")
     raise SystemExit(bool(counts[REFUSED] or counts[UNKNOWN]))
 
 

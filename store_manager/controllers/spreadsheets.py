@@ -3,9 +3,12 @@
 from __future__ import annotations
 
 import io
-from dataclasses import dataclass
+import re
+from contextlib import suppress
+from types import SimpleNamespace
 from typing import TYPE_CHECKING, Any
 
+import orjson
 from flask_restx import Namespace
 from flask_restx import fields as restx
 
@@ -15,37 +18,40 @@ from store_manager.controllers.batches import (
     CUSTOMER_BATCH,
     PRICE_BATCH,
     PRODUCT_BATCH,
+    require_operation,
 )
-from store_manager.errors import ReferenceTaken, SpreadsheetUnreadable
+from store_manager.errors import FieldError, ReferenceTaken, RequestInvalid, SpreadsheetUnreadable
 from store_manager.http.contexts import store
-from store_manager.http.fields import ObjectField, TextField, WholeField
+from store_manager.http.fields import FlagField, ObjectField, TextField, TimeField, WholeField
 from store_manager.http.html import Page
 from store_manager.http.operations import Answer, Contract, StoreResource, answer, operation
 from store_manager.http.representations import Query, Representation, given_field
 from store_manager.models import BatchLine
 from store_manager.models.batches import ADJUSTMENTS, COUNTS, CUSTOMERS, KINDS, MAX_LINES, PRICES, PRODUCTS
 from store_manager.services.access.roles import CLERK
-from store_manager.spreadsheets import columns, imports, reading
+from store_manager.services.batches import runs
+from store_manager.spreadsheets import corrections, imports, kinds, reading
 from store_manager.spreadsheets.encodings import ENCODINGS
 from store_manager.spreadsheets.faults import LANGUAGES
+from store_manager.spreadsheets.names import NAMES
 from store_manager.spreadsheets.numbers import DECIMAL_SIGNS
+from store_manager.spreadsheets.options import Hints, Limits
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
 
     from flask import Flask, Response
 
-    from store_manager.errors import FieldError
     from store_manager.http.representations import Input
     from store_manager.spreadsheets.imports import Plan
-    from store_manager.spreadsheets.reading import Sheet
+    from store_manager.spreadsheets.sheets import Sheet
 
 ns = Namespace("spreadsheets", description="Files of products, prices, stock or customers")
 
 PAGE = Page("import")
 """For people: look at a file, bring it in, take it back, and export."""
 
-LIMITS = reading.Limits(rows=5_000, file_bytes=2_000_000, unpacked_bytes=50_000_000)
+LIMITS = Limits(rows=5_000, file_bytes=2_000_000, unpacked_bytes=50_000_000, elements=400_000)
 """How large a file one call reads; the command line reads larger ones."""
 
 BODIES: dict[str, Input] = {
@@ -69,6 +75,7 @@ _COLUMN = Representation(
         "letter": _named("Where it is", "C"),
         "header": _named("Its name in the file", "Prix de vente"),
         "field": _named("The value of a line that it gives; null if it is not read", "price", nullable=True),
+        "read_as": _named("Its field, as the parameter `columns` names it", "price", nullable=True),
     },
 )
 _ROW = Representation(
@@ -86,12 +93,23 @@ _WRONG_CELL = Representation(
         "cell": _named("Its place", "C7"),
         "reason": _named("What is wrong with it, for programs", "unclear_number"),
         "message": _named("The same for people", "“1,234” can mean 1234 or 1.2340"),
+        "refuses_row": FlagField(
+            required=True, description="False if its row is in `lines`, without this optional cell"
+        ),
+    },
+)
+_SKIPPED_ROW = Representation(
+    "SkippedRow",
+    {
+        "row": WholeField(required=True, description="The row of the file", example=9),
+        "reason": _named("Why it is skipped, for programs", "total"),
+        "message": _named("The same for people", "a total"),
     },
 )
 SPREADSHEET = Representation(
     "Spreadsheet",
     {
-        "kind": _named("What the file is", columns.PRODUCTS, *columns.KINDS),
+        "kind": _named("What the file is", kinds.PRODUCTS, *kinds.KINDS),
         "batch": _named("Which call of `/batches` takes its lines", PRODUCTS, *KINDS),
         "reference": _named("The reference to give to every batch", "catalogue.csv 3f2a9c1b"),
         "key": _named(
@@ -100,19 +118,32 @@ SPREADSHEET = Representation(
             "9f86d081884c7d659a2feaa0c55ad015a3bf4f1b",
         ),
         "begun": restx.List(
-            WholeField(example=0), required=True, description="The numbers of the batches that were sent before"
+            WholeField(example=0), required=True, description="The batches of a delivery or count that were sent before"
         ),
         "encoding": _named("The encoding of a CSV file", "utf-8", nullable=True),
         "columns": restx.List(restx.Nested(_COLUMN.model), required=True, description="The columns with a name"),
-        "lines": restx.List(restx.Nested(_ROW.model), required=True, description="The rows without a wrong cell"),
+        "lines": restx.List(restx.Nested(_ROW.model), required=True, description="The rows to import"),
         "wrong": restx.List(restx.Nested(_WRONG_CELL.model), required=True, description="Every wrong cell"),
+        "skipped": restx.List(
+            restx.Nested(_SKIPPED_ROW.model), required=True, description="The rows with nothing to import"
+        ),
+        "notes": restx.List(
+            TextField(example="A negative count is read as 0."),
+            required=True,
+            description="What was guessed or converted",
+        ),
+        "program": _named("The program that exported the file, if it is recognised", "Shopify", nullable=True),
+        "can_undo": FlagField(
+            required=True, description="Whether batches with this reference were sent and not undone"
+        ),
+        "corrections": _named("The rows to correct as CSV, if they were asked for", "SKU,Price,Problem", nullable=True),
     },
 )
 _QUERY = Query(
     "SpreadsheetQuery",
     {
         "kind": TextField(
-            description="What the file is, if its columns do not tell", limits={"enum": list(columns.KINDS)}
+            description="What the file is, if its columns do not tell", limits={"enum": list(kinds.KINDS)}
         ),
         "name": TextField(description="The name of the file, for its reference", limits={"maxLength": 255}),
         "reference": given_field(BatchLine.column("reference"), required=False, nullable=False),
@@ -125,6 +156,19 @@ _QUERY = Query(
         "sheet": TextField(
             description="Which sheet of a workbook to read, if several have a table", limits={"maxLength": 100}
         ),
+        "columns": TextField(
+            description='Fields by header or letter, as JSON: `{"Article": "sku", "@C": "price", "Stock": ""}`',
+            limits={"maxLength": 4000},
+        ),
+        "remember": FlagField(
+            description="Use `columns` for later files with these headers; needs `batch_products`", default=False
+        ),
+        "replace_stock": FlagField(
+            description="The stock in a file of products replaces existing counts", default=False
+        ),
+        "counted_at": TimeField(description="When the stock was counted: later sales stay. Implies `replace_stock`"),
+        "negative_as_zero": FlagField(description="Read negative counts as 0", default=False),
+        "corrections": FlagField(description="Compare with the store, and return the rows to correct", default=False),
         "language": TextField(
             description="The language of the messages", limits={"enum": list(LANGUAGES)}, default=LANGUAGES[0]
         ),
@@ -132,61 +176,56 @@ _QUERY = Query(
 )
 
 
-@dataclass(frozen=True)
-class _Column:
-    letter: str
-    header: str
-    field: str | None
-
-
-@dataclass(frozen=True)
-class _Row:
-    row: int
-    values: dict[str, Any]
-
-
-@dataclass(frozen=True)
-class _WrongCell:
-    cell: str
-    reason: str
-    message: str
-
-
-@dataclass(frozen=True)
-class _Shown:
-    kind: str
-    batch: str
-    reference: str
-    key: str
-    begun: list[int]
-    encoding: str | None
-    columns: list[_Column]
-    lines: list[_Row]
-    wrong: list[_WrongCell]
-
-
-def _show(sheet: Sheet, plan: Plan) -> _Shown:
-    fields = {letter: name for name, letter in sheet.letters.items()}
-    lines = list[_Row]()
-    wrong = list[_WrongCell]()
-    for line in sheet.lines():
-        if line.wrong:
-            wrong += [_WrongCell(one.place, one.reason, one.message) for one in line.wrong]
-        else:
-            lines.append(_Row(line.row, line.values))
-    return _Shown(
-        kind=sheet.kind.name,
-        batch=sheet.kind.batch_kind,
-        reference=plan.reference,
-        key=plan.key,
-        begun=sorted(plan.begun),
-        encoding=sheet.encoding,
-        columns=[
-            _Column(letter, header, fields.get(letter)) for letter, header in (sheet.columns | sheet.unread).items()
+def _show(sheet: Sheet, plan: Plan) -> dict[str, Any]:
+    in_lines: dict[str | None, str] = {"on_hand": "quantity", "received": "delta"}
+    return {
+        "kind": sheet.kind.name,
+        "batch": sheet.kind.batch_kind,
+        "reference": plan.reference,
+        "key": plan.key,
+        "begun": sorted(plan.begun),
+        "can_undo": plan.can_undo,
+        "encoding": sheet.encoding,
+        "program": sheet.layout.program.name or None,
+        "columns": [
+            SimpleNamespace(**one, field=in_lines.get(one["read_as"], one["read_as"]))
+            for one in sheet.layout.describe()
         ],
-        lines=lines,
-        wrong=wrong,
-    )
+        "lines": [line for line in sheet.lines if not line.refused],
+        "wrong": [
+            SimpleNamespace(cell=one.place, reason=one.reason, message=one.message, refuses_row=line.refused)
+            for line in sheet.lines
+            for one in line.wrong
+        ],
+        "skipped": [SimpleNamespace(**one._asdict()) for one in sheet.skipped],
+        "notes": sheet.notes(),
+    }
+
+
+def _read_columns(query: dict[str, Any]) -> dict[str, str]:
+    with suppress(ValueError):
+        named = orjson.loads(query["columns"] or "{}")
+        if (
+            isinstance(named, dict)
+            and all(field in ("", *NAMES) for field in named.values())
+            and (named or not query["remember"])
+        ):
+            return named
+    message = f"must be a JSON object that gives headers one of these fields: {', '.join(NAMES)}"
+    raise RequestInvalid("The columns can't be assigned.", [FieldError("columns", message)])
+
+
+def _write_corrections(sheet: Sheet, plan: Plan) -> str:
+    kind, refusals, file = sheet.kind.batch_kind, dict[int, str](), io.StringIO()
+    require_operation(f"batch_{kind}")  # as for a preview
+    for piece, lines in imports.split(sheet):
+        if piece in plan.begun:
+            batch = runs.get(runs.key_of(kind, plan.key_of(piece)).resource_id)
+        else:
+            batch = runs.run(kind, read_lines(kind, [line.values for line in lines]), preview=True)
+        refusals |= {lines[done.number].row: done.problem.message for done in batch.lines if done.problem}
+    corrections.write(sheet, refusals, file)
+    return file.getvalue()
 
 
 @ns.route("")
@@ -205,27 +244,29 @@ class Spreadsheets(StoreResource):
         ),
     )
     def post(self, file: bytes, query: dict[str, Any]) -> Response:
-        """Read a CSV or `.xlsx` file, and change nothing.
+        """Read a CSV, `.xlsx`, `.xls` or `.ods` file, and import nothing.
 
         The answer has the lines that `POST /batches/...` takes, and every wrong cell by its place. A file may have
-        5,000 rows.
+        5,000 rows. If its columns are not clear, the problem lists them as `columns`.
         """
-        hints = reading.Hints(
-            kind=query["kind"],
-            encoding=query["encoding"],
+        if query["remember"]:
+            require_operation("batch_products")
+        hints = Hints(
             decimal_sign=query["decimal"],
-            sheet=query["sheet"],
+            named=_read_columns(query),
+            **{
+                name: query[name]
+                for name in ("kind", "encoding", "sheet", "replace_stock", "counted_at", "negative_as_zero")
+            },
         )
-        with reading.read(
-            io.BytesIO(file),
-            currency=store().settings.store_currency,
-            hints=hints,
-            limits=LIMITS,
-            language=query["language"],
-            check=check_line,
-        ) as sheet:
+        target = imports.target_of(store().settings, check_line)
+        with reading.read(io.BytesIO(file), target, hints=hints, limits=LIMITS, language=query["language"]) as sheet:
             reference = query["reference"] or imports.reference_of(sheet, query["name"] or "", query["language"])
-            return answer(SPREADSHEET, _show(sheet, imports.plan(sheet, reference)))
+            plan = imports.plan(sheet, reference)
+            if query["remember"]:
+                imports.remember_columns(sheet)
+            to_correct = _write_corrections(sheet, plan) if query["corrections"] else None
+            return answer(SPREADSHEET, SimpleNamespace(**_show(sheet, plan), corrections=to_correct))
 
 
 def check_line(batch: str, values: dict[str, Any]) -> Iterator[tuple[str, str]]:
@@ -233,7 +274,7 @@ def check_line(batch: str, values: dict[str, Any]) -> Iterator[tuple[str, str]]:
     errors: list[FieldError] = []
     BODIES[batch].read({"lines": [values]}, errors)
     for error in errors:
-        yield error.param.removeprefix("lines[0]").removeprefix("."), error.message
+        yield re.split(r"[.\[]", error.param.removeprefix("lines[0]").removeprefix("."))[0], error.message
 
 
 def read_lines(batch: str, lines: list[dict[str, Any]]) -> list[dict[str, Any]]:

@@ -3,18 +3,55 @@
 from __future__ import annotations
 
 import re
+from dataclasses import dataclass
 from datetime import date, datetime, time, timedelta
 from decimal import Decimal
 
 from store_manager.spreadsheets import numbers
 from store_manager.spreadsheets.escapes import unescape
 from store_manager.spreadsheets.faults import Fault
+from store_manager.spreadsheets.names import fold_name
 from store_manager.spreadsheets.numbers import Number, UnclearNumber
 
-Cell = str | bool | Decimal | date | time | timedelta | None
+
+@dataclass(frozen=True)
+class Amount:
+    """A number that a workbook shows with a currency."""
+
+    value: Decimal
+    currency: str
+
+    def __str__(self) -> str:
+        return f"{self.value:f} {self.currency}"
+
+
+@dataclass(frozen=True)
+class Formula:
+    """A formula whose result the workbook does not contain."""
+
+    text: str
+
+    def __str__(self) -> str:
+        return self.text
+
+
+Cell = str | bool | Decimal | Amount | Formula | date | time | timedelta | None
 
 MAX_EXACT_DIGITS = 15
 """Spreadsheet programs replace the digits of a number after these by zeros."""
+
+MAX_WORD = 200
+"""How much of a cell is compared with known words."""
+
+YES = frozenset({"1", "y", "yes", "true", "t", "x", "o", "oui", "vrai", "s", "si", "ja"}) | frozenset(
+    {"active", "actif", "enabled", "published", "publish", "unlisted", "taxable"}
+)
+NO = frozenset({"0", "2", "n", "no", "false", "f", "non", "faux", "nein", "none", "shipping"}) | frozenset(
+    {"inactive", "inactif", "disabled", "draft", "archived", "discontinued"}
+)
+"""Magento writes 2 for a disabled product, and WooCommerce `shipping` if only its shipping is taxed."""
+
+_FORMAT_CURRENCY = re.compile(r'\[\$([A-Z]{3})\b|"\s*(EUR|USD|CAD|GBP|CHF)\s*"|([€£¥₹]|(?<!\[)\$)')
 
 _INVISIBLE = "\x00 \t\r\n\v\f\u00a0\u00ad\u2002\u2003\u2009\u200b\u200c\u200d\u200e\u200f\u202f\u2060\u3000\ufeff"
 _FORMULA_OF_TEXT = re.compile(r'="((?:[^"]|"")*)"')
@@ -66,8 +103,10 @@ def needs_apostrophe(text: str) -> bool:
 
 def _read_text(cell: Cell) -> tuple[str, bool]:
     """Return a text, and whether its writer has made sure that it is taken as it stands."""
-    if isinstance(cell, Decimal):
-        return f"{cell:f}", False
+    if isinstance(cell, Decimal | Amount):
+        return f"{cell.value if isinstance(cell, Amount) else cell:f}", False
+    if isinstance(cell, Formula):
+        raise Fault("no_result", text=cell)
     if isinstance(cell, date | time | timedelta):
         raise Fault("date", text=_describe_time(cell))
     if isinstance(cell, bool):
@@ -93,5 +132,27 @@ def read_number(cell: Cell, currency: str | None = None) -> Number | UnclearNumb
     """Return the number of a cell, which may be text; with `currency`, an amount. Raises Fault."""
     if isinstance(cell, Decimal):
         return Number(cell)
+    if isinstance(cell, Amount):
+        if currency:
+            numbers.check_unit(cell.currency, str(cell), currency)
+        return Number(cell.value)
     text, _ = _read_text(cell)
     return numbers.parse(text, currency)
+
+
+def read_flag(cell: Cell) -> bool:
+    """Return yes or no; raises Fault for anything else."""
+    text = str(cell).strip()[:MAX_WORD]
+    word = "0" if text.lstrip("'") == "-1" else fold_name(text.removesuffix(".0"))  # -1 is a draft in WooCommerce
+    if word not in YES and word not in NO:
+        raise Fault("not_a_flag", text=text)
+    return word in YES
+
+
+def number_cell(value: float | Decimal, number_format: str) -> Cell:
+    """Return a number of a workbook with what its format adds: zeros in front, or a currency."""
+    number = Decimal(value) if isinstance(value, int) else Decimal(f"{value:.{MAX_EXACT_DIGITS}g}")
+    if len(number_format) > 1 and set(number_format) == {"0"} and number == number.to_integral_value():
+        return f"{number:f}".zfill(len(number_format))  # 00123 is stored as 123
+    currency = _FORMAT_CURRENCY.search(number_format)
+    return Amount(number, currency[1] or currency[2] or currency[3]) if currency else number

@@ -1,337 +1,214 @@
-"""What a file can be, and by which names its columns are recognised, in English and French."""
+"""Decides which column is which field.
+
+The user's choice comes first, then the declaration of a recognised program, then the usual names, then the values.
+Where two columns are equally likely, the file is refused with a question.
+"""
 
 from __future__ import annotations
 
 import re
-from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
-from store_manager.services.common.texts import fold
+from store_manager.spreadsheets import guesses, kinds, programs
 from store_manager.spreadsheets.faults import Fault
+from store_manager.spreadsheets.names import PRICES, fold_name, letter_of, read_header
 
 if TYPE_CHECKING:
-    from collections.abc import Iterable, Mapping, Sequence
+    from store_manager.spreadsheets.headers import HeaderRow
+    from store_manager.spreadsheets.options import Hints, Target
 
-PRODUCTS, PRICES, STOCK, DELIVERY, CUSTOMERS = "products", "prices", "stock", "delivery", "customers"
+_SEVERAL = ("barcode", "option", "phone")
+"""The fields of which every column is read."""
 
-NAMES: dict[str, tuple[str, ...]] = {
-    "sku": (
-        "sku",
-        "ugs",
-        "reference",
-        "ref",
-        "item number",
-        "item no",
-        "item code",
-        "product code",
-        "article number",
-        "article no",
-        "article code",
-        "part number",
-        "part no",
-        "stock keeping unit",
-        "code article",
-        "code produit",
-        "reference article",
-        "reference produit",
-        "ref article",
-        "ref produit",
-        "numero d article",
-        "no d article",
-        "no article",
-        "code",
-    ),
-    "barcode": (
-        "barcode",
-        "bar code",
-        "ean",
-        "ean13",
-        "ean 13",
-        "gtin",
-        "gtin13",
-        "gtin 13",
-        "upc",
-        "ean upc",
-        "upc ean",
-        "code barre",
-        "code barres",
-        "codes barres",
-        "code a barres",
-        "gencod",
-        "gencode",
-        "code ean",
-        "isbn",
-    ),
-    "name": (
-        "name",
-        "nom",
-        "product name",
-        "item name",
-        "nom du produit",
-        "nom produit",
-        "nom de l article",
-        "designation",
-        "libelle",
-        "intitule",
-        "product",
-        "produit",
-        "title",
-        "titre",
-    ),
-    "full_name": ("full name", "nom complet", "customer name", "nom du client", "customer", "client"),
-    "last_name": ("last name", "surname", "family name", "nom de famille"),
-    "first_name": ("first name", "prenom", "given name"),
-    "price": (
-        "price",
-        "prix",
-        "selling price",
-        "sales price",
-        "retail price",
-        "unit price",
-        "prix de vente",
-        "prix de vente ttc",
-        "prix ttc",
-        "prix unitaire",
-        "prix unitaire ttc",
-        "prix public",
-        "pu",
-        "pu ttc",
-        "p u",
-        "rrp",
-        "msrp",
-        "tarif",
-    ),
-    "currency": ("currency", "devise", "monnaie"),
-    "category": (
-        "category",
-        "categorie",
-        "product category",
-        "categorie de produit",
-        "department",
-        "famille",
-        "rayon",
-        "product type",
-        "type de produit",
-        "type",
-    ),
-    "low_stock_at": (
-        "low stock at",
-        "minimum stock",
-        "min stock",
-        "stock minimum",
-        "stock mini",
-        "stock min",
-        "reorder point",
-        "reorder level",
-        "seuil d alerte",
-        "seuil",
-        "minimum",
-    ),
-    "description": ("description", "descriptif", "long description", "description longue", "details"),
-    "on_hand": (
-        "stock",
-        "in stock",
-        "on hand",
-        "quantity on hand",
-        "qty on hand",
-        "quantity in stock",
-        "stock on hand",
-        "counted",
-        "en stock",
-        "quantite en stock",
-        "qte en stock",
-        "stock actuel",
-        "inventaire",
-        "compte",
-    ),
-    "received": (
-        "received",
-        "delivered",
-        "quantity received",
-        "qty received",
-        "quantity delivered",
-        "qty delivered",
-        "quantity shipped",
-        "qty shipped",
-        "shipped",
-        "quantite recue",
-        "qte recue",
-        "quantite livree",
-        "qte livree",
-        "recu",
-        "livre",
-        "livree",
-        "expedie",
-    ),
-    "quantity": ("quantity", "qty", "quantite", "qte", "units", "unites", "pieces", "nombre", "count"),
-    "email": (
-        "email",
-        "e mail",
-        "email address",
-        "e mail address",
-        "courriel",
-        "adresse e mail",
-        "adresse email",
-        "adresse courriel",
-        "adresse electronique",
-        "mail",
-        "adresse mail",
-    ),
-    "phone": (
-        "phone",
-        "telephone",
-        "tel",
-        "phone number",
-        "telephone number",
-        "numero de telephone",
-        "no de telephone",
-        "no telephone",
-        "mobile",
-        "mobile phone",
-        "cell phone",
-        "cell",
-        "portable",
-        "tel portable",
-        "cellulaire",
-    ),
-}
-"""By field: the names of its column without accents and signs. Of two columns, the one named earlier here is read."""
-
-KNOWN = {name: (field, rank) for field, names in NAMES.items() for rank, name in enumerate(names)}
-_PRODUCT_KEYS = ("sku", "barcode")
-_WORDS = re.compile(r"[^\W_]+")
-_REMARK = re.compile(r"\([^)]*\)|\[[^]]*\]")
-_UNITS = frozenset({"cad", "eur", "usd", "gbp", "chf", "ttc"})
+_NOT_KEPT = re.compile(r"\b(weight|grams|poids|images?|photos?|tax|vat|tva)\b")
 
 
-@dataclass(frozen=True)
-class Kind:
-    """What a file can be: the batch that takes its lines, and its columns by the name of a line's value.
+class Layout:
+    """What a file is, and the columns of each field. Raises Fault if that is not clear.
 
-    A line is found by `keys`, the first that it has. `needed` are the columns without which there is nothing to do.
+    `assigned` are the user's choices, now or earlier. `notes` say what was guessed.
     """
 
-    name: str
-    batch_kind: str
-    fields: Mapping[str, tuple[str, ...]]
-    needed: tuple[str, ...]
-    keys: tuple[str, ...] = _PRODUCT_KEYS
-    repeats: bool = False
-    """Whether two rows may be about the same thing."""
+    def __init__(self, header: HeaderRow, hints: Hints, target: Target) -> None:
+        self.header, self._target = header, target
+        self._folded = [fold_name(name) for name in header.names]
+        self.program = programs.recognise(self._folded)
+        self.fields: dict[str, list[int]] = {}
+        self.notes: list[Fault] = []
+        try:
+            self.assigned = self._read_choices(hints)
+            self._match_declared()
+            self._declared = set(self.fields)
+            self._match_names()
+            self._find_price()
+            self._guess_from_values()
+            self.kind = kinds.KINDS[hints.kind] if hints.kind else kinds.find_kind(self.fields.keys())
+            self._fit_to_kind()
+            self._choose_among_rivals()
+            self._require_fields()
+        except Fault as fault:
+            fault.details["columns"] = self.describe()
+            raise
+        if (hints.replace_stock or hints.counted_at or hints.negative_as_zero) and "on_hand" not in self.fields:
+            raise Fault("no_counts")
+        lost = [one for one in self._unread() if _NOT_KEPT.search(self._folded[one]) and header.values_of(one)]
+        if lost and self.kind.name == kinds.PRODUCTS:
+            self.notes.append(Fault("not_kept", columns=header.describe(*lost)))
 
+    def describe(self) -> list[dict[str, str | None]]:
+        """Return the letter, header and field of each column that has a header or a field."""
+        fields = {column: field for field, columns in self.fields.items() for column in columns}
+        return [
+            {"letter": letter_of(column), "header": name, "read_as": fields.get(column)}
+            for column, name in enumerate(self.header.names)
+            if name or column in fields
+        ]
 
-KINDS: dict[str, Kind] = {
-    kind.name: kind
-    for kind in (
-        Kind(
-            PRODUCTS,
-            "products",
-            {name: (name,) for name in ("sku", "barcode", "name", "price", "category", "low_stock_at", "description")},
-            needed=(),
-            keys=("sku",),
-        ),
-        Kind(PRICES, "prices", {"sku": ("sku",), "barcode": ("barcode",), "price": ("price",)}, needed=("price",)),
-        Kind(
-            STOCK,
-            "counts",
-            {"sku": ("sku",), "barcode": ("barcode",), "quantity": ("on_hand", "quantity")},
-            needed=("quantity",),
-        ),
-        Kind(
-            DELIVERY,
-            "adjustments",
-            {"sku": ("sku",), "barcode": ("barcode",), "delta": ("received", "quantity")},
-            needed=("delta",),
-            repeats=True,
-        ),
-        Kind(
-            CUSTOMERS,
-            "customers",
-            {
-                "name": ("full_name", "last_name", "name"),
-                "first_name": ("first_name",),
-                "email": ("email",),
-                "phone": ("phone",),
-            },
-            needed=("name", "email"),
-            keys=("email",),
-        ),
-    )
-}
+    def _unread(self) -> list[int]:
+        taken = {*self.assigned, *(column for columns in self.fields.values() for column in columns)}
+        return [column for column, name in enumerate(self.header.names) if name and column not in taken]
 
+    def _read_choices(self, hints: Hints) -> dict[int, str]:
+        chosen: dict[int, str] = {}
+        for name, field in hints.named.items():
+            headers = list(enumerate(self.header.names))
+            columns = (
+                [column for column, text in headers if name in (text, f"@{letter_of(column)}")]
+                or [column for column, text in headers if fold_name(name) == fold_name(text)]
+                or [column for column, text in headers if fold_name(name) == fold_name(re.split(r"[(\[]", text)[0])]
+            )
+            if not columns:
+                raise Fault("no_such_column", name=name)
+            if len(columns) > 1 and field:
+                raise Fault("same_column", columns=self.header.describe(*columns), field=field)
+            chosen |= dict.fromkeys(columns, field)
+        recalled = {
+            column: field
+            for column, field in self._target.recall(self.header.names).items()
+            if column not in chosen and not (field and field in chosen.values())
+        }
+        if recalled:
+            self.notes.append(Fault("remembered", columns=self.header.describe(*recalled)))
+        return recalled | chosen
 
-def fold_name(header: str) -> str:
-    """Return the name of a column without accents, signs, remarks in parentheses, and units at its end."""
-    words = _WORDS.findall(fold(_REMARK.sub(" ", header))) or _WORDS.findall(fold(header))
-    if " ".join(words) not in KNOWN and len(words) > 1 and words[-1] in _UNITS:
-        words.pop()
-    return " ".join(words)
+    def _match_declared(self) -> None:
+        for column, field in sorted(self.assigned.items()):
+            if field:
+                self.fields.setdefault("price" if field in PRICES else field, []).append(column)
+        for field, patterns in self.program.columns.items():
+            unread = self._unread()
+            found = [
+                one for form in patterns.split(", ") for one in unread if form and re.fullmatch(form, self._folded[one])
+            ]
+            if found:
+                self.fields.setdefault(field, found)
 
+    def _match_names(self) -> None:
+        closed = self._declared | {field for field, patterns in self.program.columns.items() if not patterns}
+        for column in sorted(self._unread(), key=self._rank_of):
+            name = self.header.names[column]
+            if field := read_header(name).field:
+                field = guesses.correct(field, name, self.header.values_of(column))
+            if field and field not in closed:
+                self.fields.setdefault(field, []).append(column)
 
-def match(headers: Sequence[str], named: Mapping[str, str]) -> dict[str, int]:
-    """Return the column of each field that these headers name.
+    def _rank_of(self, column: int) -> int:
+        return read_header(self.header.names[column]).rank
 
-    `named` says of some headers which field they are, or none. Raises Fault if two columns have the same name.
-    """
-    chosen = {fold_name(header): field for header, field in named.items()}
-    found: dict[str, tuple[int, int]] = {}
-    for column, header in enumerate(headers):
-        name = fold_name(header) if header else ""
-        field, rank = (chosen[name], -1) if name in chosen else KNOWN.get(name, ("", 0))
-        if not field:
-            continue
-        if field not in found or rank < found[field][0]:
-            found[field] = (rank, column)
-        elif rank == found[field][0]:
-            first = found[field][1]
-            raise Fault("same_column", first=letter_of(first), second=letter_of(column), name=header)
-    return {field: column for field, (_, column) in found.items()}
+    def _find_price(self) -> None:
+        """Find the columns that may be the price, if no column has one of its usual names."""
+        if "price" in self.fields:
+            return
+        unknown = [one for one in self._unread() if read_header(self.header.names[one]).may_be_price]
+        found = self.fields.pop("unit_price", [])
+        if not (found or unknown) and "name" in self.fields:
+            found = self.fields.pop("sale_price", [])
+        if found := [*(found or self.fields.pop("advised_price", [])), *unknown]:
+            self.fields["price"] = found
+        if found and found == unknown:
+            self.notes.append(Fault("guessed", columns=self.header.describe(*found), field="price"))
 
+    def _guess_from_values(self) -> None:
+        found: dict[str, list[int]] = {}
+        for column in self._unread():
+            is_name = re.search(r"(name|title)\b|^(nom|nombre|libelle) ", self._folded[column])
+            found.setdefault(guesses.guess(self.header.values_of(column)) or ("name" if is_name else ""), []).append(
+                column
+            )
+        has_code = bool(self.fields.keys() & {"sku", "barcode"})  # such a file may be meant to change only some fields
+        for field, columns in found.items():
+            if field and field not in self.fields and len(columns) == 1 and not has_code:
+                self.fields[field] = columns
+                self.notes.append(Fault("guessed", columns=self.header.describe(*columns), field=field))
 
-def has_header(fields: Iterable[str]) -> bool:
-    """Tell whether a row that names these fields can be the header."""
-    found = set(fields)
-    return len(found) > 1 and not found.isdisjoint(("sku", "barcode", "email"))
+    def _fit_to_kind(self) -> None:
+        """Give general fields the meaning that they have in this kind of file, and drop those that it does not read."""
+        fields, kind = self.fields, self.kind
+        if kind.name == kinds.CUSTOMERS:
+            if "full_name" in fields:
+                fields.pop("first_name", None)
+            if name := fields.get("full_name") or fields.get("last_name"):
+                fields["name"] = name
+        elif "name" not in fields and {"description", "price"} <= fields.keys() and "description" not in self._declared:
+            fields["name"] = fields.pop("description")
+        if "quantity" in fields:
+            fields.setdefault("received" if kind.name == kinds.DELIVERY else "on_hand", fields["quantity"])
+        if "option" not in self._declared and not self._needs_options():
+            fields.pop("option", None)
+        if "on_hand" not in fields:
+            fields.pop("location", None)
+        self.fields = {field: columns for field, columns in fields.items() if field in kind.fields}
 
+    def _needs_options(self) -> bool:
+        """Tell whether only columns such as size and colour can tell products apart."""
+        names = self.header.values_of(self.fields["name"][0]) if "name" in self.fields else []
+        return len(set(names)) < len(names) or not self.fields.keys() & {"sku", "barcode", "id"}
 
-def find_kind(fields: Mapping[str, int]) -> Kind:
-    """Return what a file with these columns is; raises Fault if that is not clear."""
-    has_quantity = "quantity" in fields
-    if "email" in fields:
-        return KINDS[CUSTOMERS]
-    if "received" in fields:
-        return KINDS[DELIVERY]
-    if "price" in fields and not has_quantity:
-        return KINDS[PRODUCTS if "name" in fields else PRICES]
-    if "on_hand" in fields and not has_quantity:
-        return KINDS[STOCK]
-    if has_quantity:
-        possible = [STOCK, DELIVERY, *([PRODUCTS] if "price" in fields else [])]
-        raise Fault("unclear_kind", kinds=", ".join(possible))
-    return KINDS[PRODUCTS]
+    def _choose_among_rivals(self) -> None:
+        for field, columns in self.fields.items():
+            filled = [column for column in columns if self.header.values_of(column)] or columns
+            if field == "price":
+                self.fields[field] = self._choose_price(filled)
+            elif field not in self._declared and field not in _SEVERAL:
+                best = [column for column in filled if self._rank_of(column) == self._rank_of(filled[0])]
+                if field in ("sku", "name", "on_hand", "received", "email"):
+                    self._require_one(field, best)
+                self.fields[field] = best[:1]
+        if len(self.fields.get("on_hand", ())) > 1:
+            self.notes.append(Fault("columns_added", columns=self.header.describe(*self.fields["on_hand"])))
 
+    def _choose_price(self, columns: list[int]) -> list[int]:
+        """Return the price that treats tax as the store does. A store without taxes takes what the customer pays."""
+        said, wanted = {one: read_header(self.header.names[one]) for one in columns}, self._target.prices_include_tax
+        best = [one for one in columns if said[one].includes_tax in (None, wanted is not False)] or columns
+        best = [one for one in best if said[one].currency in (None, self._target.currency)] or best
+        if not self.program.name or best[0] in self.assigned:
+            self._require_one("price", best)
+            best = best[:1]
+        includes_tax, column = said[best[0]].includes_tax, self.header.describe(best[0])
+        if includes_tax is not None:
+            if wanted not in (None, includes_tax) and best[0] not in self.assigned:
+                del self.fields["price"]  # the user has to assign it
+                raise Fault("other_tax", columns=column)
+            self.notes.append(Fault("with_tax" if includes_tax else "without_tax", columns=column))
+        if said[best[0]].is_cents:
+            self.notes.append(Fault("cents", columns=column))
+        return best
 
-def choose_columns(kind: Kind, fields: Mapping[str, int]) -> dict[str, int]:
-    """Return the column of each value of a line; raises Fault if one is missing that a file of this kind needs."""
-    columns = {
-        value: next(fields[name] for name in names if name in fields)
-        for value, names in kind.fields.items()
-        if any(name in fields for name in names)
-    }
-    if "full_name" in fields:
-        columns.pop("first_name", None)
-    for wanted in (kind.keys, *((name,) for name in kind.needed)):
-        if not any(name in columns for name in wanted):
-            names = " / ".join(NAMES[kind.fields[name][-1]][0] for name in wanted)
-            raise Fault("column_missing", kind=kind.name, names=names)
-    return columns
+    def _require_one(self, field: str, columns: list[int]) -> None:
+        if len(columns) > 1:
+            is_same = len({self._folded[column] for column in columns}) == 1
+            raise Fault(
+                "same_column" if is_same else "unclear_column", columns=self.header.describe(*columns), field=field
+            )
 
-
-def letter_of(column: int) -> str:
-    """Return the letters of a column, counted from 0, as spreadsheet programs show them."""
-    letters = ""
-    number = column + 1
-    while number:
-        number, rest = divmod(number - 1, 26)
-        letters = chr(ord("A") + rest) + letters
-    return letters
+    def _require_fields(self) -> None:
+        found = self.header.describe(*(column for column, name in enumerate(self.header.names) if name))
+        needs = self.kind.needs
+        if len(self.fields) <= 1 and not self.header.score[0]:
+            raise Fault("no_header", sentence="unknown_columns", columns=found)
+        if self.kind.name == kinds.PRODUCTS and not self.fields.keys() & {"sku", "handle"}:
+            needs = (*needs, ("price",))
+        for group in needs:
+            if not self.fields.keys() & set(group):
+                raise Fault("column_missing", kind=self.kind.name, names=" / ".join(group[:2]), columns=found)

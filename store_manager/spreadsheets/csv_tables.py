@@ -37,12 +37,20 @@ class CsvTable:
         text = io.TextIOWrapper(self.file, self.encoding, errors="replace", newline="")
         number = 0
         try:
-            if _NAMED_SEPARATOR.fullmatch(text.readline()) is None:
+            first = text.readline()
+            if _NAMED_SEPARATOR.fullmatch(first) is None:
                 text.seek(0)
+            # Some programs align their columns with spaces, also behind a closing quotation mark.
+            padding = re.compile(rf'(?<!")("(?:"")*+) ++(?={re.escape(self.separator)}|\r?$)')
+            lines = (padding.sub(r"\1", line) if '" ' in line else line for line in text)
+            is_spaced = first.count(f"{self.separator} ") == first.count(self.separator) > 0
             # Strict: otherwise a quotation mark that is not closed would silently swallow the rows after it.
-            for number, row in enumerate(csv.reader(text, delimiter=self.separator, strict=True), 1):
+            rows = csv.reader(lines, delimiter=self.separator, strict=True, skipinitialspace=is_spaced)
+            for number, row in enumerate(rows, 1):
                 yield number, list(row)
         except csv.Error as error:
+            if "field limit" in str(error):
+                raise Fault("cell_too_long", row=number + 1, limit=f"{csv.field_size_limit():,}") from error
             raise Fault("quotes", row=number + 1) from error
         finally:
             text.detach()  # the file stays open

@@ -20,20 +20,24 @@ MAX_SHOWN = 200
 
 
 class Fault(Exception):
-    """Something in a file can't be taken as it stands: the reason, and the values that its sentence names."""
+    """Something in a file can't be taken as it stands: the reason, and the values that its sentence names.
 
-    def __init__(self, reason: str, **values: object) -> None:
+    A note on how something was read has the same form, and is not raised.
+    """
+
+    def __init__(self, reason: str, *, sentence: str = "", **values: object) -> None:
         super().__init__(reason)
-        self.reason, self.values = reason, values
+        self.reason, self.values, self._sentence = reason, values, sentence or reason
+        self.details: dict[str, object] = {}
 
     def say(self, language: str) -> str:
         """Return the sentence."""
-        sentence = sentences(language)[self.reason]
+        sentence = sentences(language)[self._sentence]
         return sentence.format(**{name: _shorten(str(value)) for name, value in self.values.items()})
 
     def as_error(self, language: str) -> SpreadsheetUnreadable:
         """Return the error for a fault that concerns the whole file."""
-        return SpreadsheetUnreadable(self.say(language), reason=self.reason)
+        return SpreadsheetUnreadable(self.say(language), reason=self.reason, **self.details)
 
 
 @cache

@@ -1,8 +1,8 @@
 """Sends the lines of a file in batches of a hundred, so that it is safe to stop, to send again and to take back.
 
-Each piece has a key that follows from the lines of the file and its reference. The same file sent again, from the
-command line or from the page, has the same keys, so that nothing is done twice. Once the batches of a reference were
-taken back, the keys are new ones.
+A delivery or a count must be booked once. Each of its pieces has a key that follows from the lines and the reference,
+so the same file finds its earlier batches, until they are undone. Products, prices and customers describe a state: each
+import has new keys, is compared with the store, and changes only what differs.
 """
 
 from __future__ import annotations
@@ -14,16 +14,20 @@ from typing import TYPE_CHECKING
 
 from store_manager.errors import ReferenceTaken
 from store_manager.models.batches import MAX_LINES
-from store_manager.services.batches import runs
+from store_manager.services.batches import column_choices, runs
 from store_manager.services.common.texts import identity_of
-from store_manager.spreadsheets.columns import DELIVERY
+from store_manager.services.money import shop
+from store_manager.spreadsheets.corrections import original_headers
 from store_manager.spreadsheets.faults import Fault
+from store_manager.spreadsheets.kinds import DELIVERY, STOCK
+from store_manager.spreadsheets.options import Check, Target
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
 
     from store_manager.models import BatchLine
-    from store_manager.spreadsheets.reading import Line, Sheet
+    from store_manager.settings import Settings
+    from store_manager.spreadsheets.sheets import Line, Sheet
 
 MAX_NAME = 80
 """How much of a file's name its reference has."""
@@ -36,10 +40,31 @@ class Plan:
     reference: str
     key: str
     begun: frozenset[int]
+    can_undo: bool
+    """Whether batches with this reference stand."""
 
     def key_of(self, piece: int) -> str:
         """Return the idempotency key of a piece."""
         return f"{self.key}-{piece}"
+
+
+def target_of(settings: Settings, check: Check) -> Target:
+    """Return what the reader has to know of this store."""
+    current = shop.read()
+    return Target(
+        settings.store_currency,
+        settings.timezone,
+        prices_include_tax=current.prices_include_tax if current.taxes else None,
+        tax_classes=[one.name for one in current.tax_classes],
+        untaxed_class=next((one.name for one in current.tax_classes if not one.taxes), None),
+        recall=lambda headers: column_choices.recall(original_headers(headers)),
+        check=check,
+    )
+
+
+def remember_columns(sheet: Sheet) -> None:
+    """Use the columns that the user has assigned for all later files with these headers."""
+    column_choices.remember(original_headers(sheet.layout.header.names), sheet.layout.assigned)
 
 
 def reference_of(sheet: Sheet, name: str, language: str = "en") -> str:
@@ -56,18 +81,21 @@ def reference_of(sheet: Sheet, name: str, language: str = "en") -> str:
 def plan(sheet: Sheet, reference: str) -> Plan:
     """Return how to send a file under this reference.
 
-    Raises `ReferenceTaken` if other lines of a delivery were booked under it: they would be booked again.
+    Raises `ReferenceTaken` if other lines of a delivery were booked under it: they would be booked again. Raises
+    `SpreadsheetUnreadable` for a file without any line.
     """
+    if not sheet.lines.count:
+        raise Fault("no_rows").as_error(sheet.language)
     heads = [head for head in find_batches(reference) if head.kind == sheet.kind.batch_kind]
     standing = {head.batch_id for head in heads if head.taken_back_at is None}
-    ended = len(heads) - len(standing)
+    ended = len(heads) - len(standing) if sheet.kind.name in (DELIVERY, STOCK) else len(heads)
     key = hashlib.sha256(f"{sheet.digest}\n{identity_of(reference)}\n{ended}".encode()).hexdigest()[:40]
-    count = -(-(sheet.rows - sheet.wrong) // MAX_LINES)
+    count = -(-sheet.accepted // MAX_LINES)
     ids = {runs.key_of(sheet.kind.batch_kind, f"{key}-{piece}").resource_id: piece for piece in range(count)}
     if sheet.kind.name == DELIVERY and not standing <= ids.keys():
         message = f"Another delivery was booked as “{reference}”."
         raise ReferenceTaken(f"{message} Take that one back first, or give this one another reference.")
-    return Plan(reference, key, frozenset(ids[one] for one in standing & ids.keys()))
+    return Plan(reference, key, frozenset(ids[one] for one in standing & ids.keys()), bool(standing))
 
 
 def find_batches(reference: str) -> Iterator[BatchLine]:
@@ -82,8 +110,8 @@ def find_batches(reference: str) -> Iterator[BatchLine]:
 
 
 def split(sheet: Sheet) -> Iterator[tuple[int, list[Line]]]:
-    """Yield the pieces of a file: their numbers, and their lines without those that have a wrong cell."""
-    right = (line for line in sheet.lines() if not line.wrong)
+    """Yield the pieces of a file: their numbers, and their lines that are not refused."""
+    right = (line for line in sheet.lines if not line.refused)
     number = 0
     while lines := list(islice(right, MAX_LINES)):
         yield number, lines

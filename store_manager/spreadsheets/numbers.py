@@ -60,6 +60,7 @@ _CURRENCIES: dict[str, frozenset[str]] = {
     "EURO": frozenset({"EUR"}),
     "EUROS": frozenset({"EUR"}),
     "\u00a3": frozenset({"GBP"}),
+    "\u20b9": frozenset({"INR"}),
     "\u00a5": frozenset({"JPY", "CNY"}),
 }
 """What a sign beside an amount can mean. Other currencies are written by their code."""
@@ -100,7 +101,7 @@ def parse(text: str, currency: str | None = None) -> Number | UnclearNumber:
     if found is None:
         raise Fault("not_a_number", text=text)
     for unit in (found["before"], found["between"], found["after"]):
-        _check_unit(unit.strip(), text, currency)
+        check_unit(unit.strip(), text, currency)
     minus, digits = found["sign"].replace("+", ""), found["digits"].strip()
     signs = [c for c in digits if c in DECIMAL_SIGNS]
     if not signs:
@@ -119,7 +120,7 @@ def parse(text: str, currency: str | None = None) -> Number | UnclearNumber:
     return Number(_join(minus, re.sub("[.,]", " ", whole), fraction, text), last)  # 1,234,567.50
 
 
-def _check_unit(unit: str, text: str, currency: str | None) -> None:
+def check_unit(unit: str, text: str, currency: str | None) -> None:
     """Raise Fault if what stands beside a number is not the store's currency."""
     if not unit:
         return

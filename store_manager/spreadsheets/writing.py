@@ -14,7 +14,7 @@ from typing import TYPE_CHECKING, Any
 
 from store_manager.spreadsheets.cells import needs_apostrophe, trim
 from store_manager.spreadsheets.escapes import escape
-from store_manager.spreadsheets.reading import SPOOLED
+from store_manager.spreadsheets.sheets import SPOOLED
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterable, Iterator

@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, Any
 
 import pytest
 from selenium.webdriver.common.by import By
+from selenium.webdriver.support.select import Select
 
 from store_manager.app import create_app
 from tests.support import shops
@@ -104,7 +105,7 @@ def test_a_file_is_looked_at_brought_in_once_and_taken_back(
     assert lamp["price"] == "1234.50"
 
     look(chrome, file)
-    assert "2 rows were imported before" in shown(chrome, "#remarks")
+    assert "2 as they are" in shown(chrome, "#sums")
     one(chrome, "#take-back").click()
     chrome.switch_to.alert.accept()
     until(lambda: "Taken back: 2 rows." in shown(chrome, "#outcome"))
@@ -127,3 +128,22 @@ def test_a_quantity_is_a_delivery_if_people_say_so(chrome: Chrome, client: Flask
     one(chrome, "#start").click()
     until(lambda: "Done" in shown(chrome, "#outcome"))
     assert client.get(f"/stocks/{mouse.product_id}").json["quantity"] == 35
+
+
+def test_an_unclear_price_is_assigned_once_and_refused_rows_are_saved(chrome, client, tmp_path):
+    sku, file = shops.new_key(), tmp_path / "list.csv"
+    file.write_text(f"SKU,Name,Price,Retail price,{shops.new_key()}\n{sku},Mug,4,10,\nB2,Cup,1,ask,\n")
+    look(chrome, file)
+    assert "Several columns" in shown(chrome, "#failure")
+    Select(one(chrome, "#column-D")).select_by_value("price")
+    one(chrome, "#look").click()
+    until(lambda: one(chrome, "#result").is_displayed())
+    one(chrome, "#start").click()
+    until(lambda: "Done, but" in shown(chrome, "#outcome"))
+    assert client.get(f"/products?sku={sku}").json["products"][0]["price"] == "10.00"
+    look(chrome, file)
+    assert "D “Retail price” → Price" in shown(chrome, "#remarks")
+    chrome.execute_cdp_cmd("Browser.setDownloadBehavior", {"behavior": "allow", "downloadPath": str(tmp_path)})
+    one(chrome, "#corrections").click()
+    saved = tmp_path / "To correct.csv"
+    until(lambda: saved.exists() and "B2,Cup,1,ask,,D3" in saved.read_text())

@@ -2,13 +2,16 @@
 
 from __future__ import annotations
 
+import json
 from decimal import Decimal
+from pathlib import Path
 from typing import TYPE_CHECKING, Any
 from unittest.mock import create_autospec
 
 import pytest
 from click.testing import CliRunner
 
+from store_manager.app import create_app
 from store_manager.cli import main
 from store_manager.database import connections
 from store_manager.database.connections import Database
@@ -21,7 +24,6 @@ from tests.support import shops
 
 if TYPE_CHECKING:
     from collections.abc import Callable
-    from pathlib import Path
 
     from click.testing import Result
 
@@ -57,11 +59,10 @@ def test_a_file_is_looked_at_first_done_once_and_taken_back(run: Any, tmp_path: 
     assert "C4: “5 €” is not in" in looked.stdout
     assert (looked.exit_code, is_sold(new), find(known.sku).name) == (1, False, "Souris")
 
-    for _ in range(2):
+    for said in ("import --undo --reference 'Printemps.csv ", "2 unchanged"):
         done = run("import", str(file), "--yes")
+        assert said in done.stdout
         assert (done.exit_code, find(new).price, find(known.sku).name) == (1, Decimal("1234.50"), "Rat"), done.output
-    assert "2 rows imported before" in done.stdout
-    assert "import --undo --reference 'Printemps.csv " in done.stdout
     assert run("import", str(file), "--undo").exit_code == 0
     assert (is_sold(new), find(known.sku).name) == (False, "Souris")
     assert run("import", str(file), "--yes").exit_code == 1
@@ -132,3 +133,59 @@ def test_a_file_that_can_t_be_read_is_refused_in_one_sentence(run: Any, tmp_path
     assert "Give the delivery a reference" in run("import", str(file), "--as", "delivery").stderr
     assert "HEADER=FIELD" in run("import", str(file), "--column", "Article=nothing").stderr
     assert run("import").exit_code == 2
+
+
+def bring(run, content, *options):
+    Path("file.csv").write_text(content.replace("¶", "\n"))
+    return run("import", "file.csv", "--yes", *options)
+
+
+def test_an_earlier_price_list_is_compared_with_the_store_again(run):
+    sku = shops.new_product().sku
+    for price in (12, 8, 12):
+        done = bring(run, f"SKU,Price¶{sku},{price}")
+        assert (done.exit_code, find(sku).price) == (0, price)
+    assert "B “Price” -> price" in done.stdout
+
+
+def test_a_file_without_anything_to_import_is_no_success(run):
+    done = bring(run, "SKU,Stock¶A1,")
+    assert (done.exit_code, "1 row skipped" in done.stdout) == (1, True)
+
+
+def test_all_shows_more_wrong_cells_than_the_file_has_rows(run):
+    assert "D2: " in bring(run, "SKU,Name,Price,Minimum¶A1,#REF!,x,y", "--all").stdout
+
+
+def test_a_catalogue_replaces_a_count_only_on_request(run):
+    sku = shops.new_key()
+    steps = [(12, [], 12), (7, [], 12), (7, ["--replace-stock"], 7), (9, ["--counted-at", "2020-01-01 18:00"], 7)]
+    for given, options, units in steps:
+        done = bring(run, f"SKU,Name,Price,In stock¶{sku},Mug,9.50,{given}", *options)
+        assert balances.get(find(sku).product_id).on_hand == units
+    assert "counted later" in done.stdout
+
+
+def test_refused_rows_come_back_as_a_file_that_keeps_the_assigned_columns(run):
+    header, good, wrong, nameless = (f"X{shops.new_key()}" for _ in range(4))
+    content = f"{header},Name,Price¶{good},Mug,1¶{wrong},=Cup,ask¶{nameless},,3"
+    bring(run, content, "--column", "@A=sku", "--refused", "refused.csv")
+    refused = Path("refused.csv").read_text()
+    assert good not in refused
+    assert f"{wrong},'=Cup,ask,C3: " in refused
+    assert bring(run, refused.replace(",ask,", ",2,").replace(",,3", ",Pot,3")).exit_code == 0
+    assert [find(sku).name for sku in (good, wrong, nameless)] == ["Mug", "=Cup", "Pot"]
+
+
+def test_the_api_lists_unknown_columns_and_remembers_their_fields_on_request(settings, database):
+    client, header = create_app(settings, database).test_client(), shops.new_key()
+
+    def send(**query):
+        return client.post("/spreadsheets", data=f"{header},Wieviel\nno such,5\nTotal,5", query_string=query)
+
+    columns = json.dumps({header: "sku", "@B": "price"})
+    assert send(columns=columns).json["skipped"] == [{"row": 3, "reason": "total", "message": "a total"}]
+    assert [one["header"] for one in send().json["columns"]] == [header, "Wieviel"]
+    assert [send(**query).status_code for query in ({}, {"columns": "[1]"}, {"remember": "true"})] == [422, 400, 400]
+    send(columns=columns, remember="true")
+    assert "no such,5,There is no product" in send(corrections="true").json["corrections"]

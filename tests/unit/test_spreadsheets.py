@@ -14,12 +14,12 @@ from typing import Any
 import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as some
-from openpyxl import Workbook
 
 from store_manager.controllers.spreadsheets import LIMITS
 from store_manager.errors import SpreadsheetUnreadable
-from store_manager.spreadsheets import columns, faults, reading, writing
-from store_manager.spreadsheets.reading import Hints, Limits
+from store_manager.spreadsheets import faults, kinds, names, reading, writing
+from store_manager.spreadsheets.options import COMMAND_LIMITS, Hints, Limits, Target
+from tests.support.spreadsheets import read, refusal_of, values_of, workbook, wrong_of
 
 CATALOGUE = """\
 Référence;Désignation;Prix de vente;Catégorie;Seuil d'alerte
@@ -31,45 +31,6 @@ PRODUCTS = [
     {"sku": "L-1", "name": "Lampe « été »", "price": "129.95", "category": "lumière"},
 ]
 repeatable = settings(derandomize=True, max_examples=30, deadline=None)
-
-
-def read(content: str | bytes, **hints: Any) -> reading.Sheet:
-    data = content.encode() if isinstance(content, str) else content
-    return reading.read(io.BytesIO(data), currency="CAD", hints=Hints(**hints))
-
-
-def values_of(content: str | bytes, **hints: Any) -> list[dict[str, Any]]:
-    with read(content, **hints) as sheet:
-        lines = list(sheet.lines())
-    assert [line.wrong for line in lines if line.wrong] == []
-    return [line.values for line in lines]
-
-
-def wrong_of(content: str | bytes, **hints: Any) -> list[tuple[str, str]]:
-    with read(content, **hints) as sheet:
-        return [(cell.place, cell.reason) for line in sheet.lines() for cell in line.wrong]
-
-
-def refusal_of(content: str | bytes, **options: Any) -> str:
-    data = content.encode() if isinstance(content, str) else content
-    with pytest.raises(SpreadsheetUnreadable) as caught:
-        reading.read(io.BytesIO(data), currency="CAD", **options)
-    return str(caught.value.details["reason"])
-
-
-def workbook(*rows: list[Any], formats: dict[str, str] | None = None, others: tuple[str, ...] = ()) -> bytes:
-    book = Workbook()
-    sheet = book.active
-    for row in rows:
-        sheet.append(row)
-    for place, number_format in (formats or {}).items():
-        sheet[place].number_format = number_format
-    for name in others:
-        for row in rows:
-            (book[name] if name in book.sheetnames else book.create_sheet(name)).append(row)
-    file = io.BytesIO()
-    book.save(file)
-    return file.getvalue()
 
 
 # As programs save CSV
@@ -107,15 +68,14 @@ def test_titles_empty_rows_and_columns_repeated_headers_and_totals_are_passed_ov
 
 def test_columns_stand_in_any_order_and_unknown_ones_are_named() -> None:
     with read("Colour,Price (CAD),Item No.,PRODUCT NAME\nred,1.50,A-1,Cup\n") as sheet:
-        assert [line.values for line in sheet.lines()] == [{"sku": "A-1", "name": "Cup", "price": "1.50"}]
-        assert sheet.unread == {"A": "Colour"}
-        assert sheet.columns == {"B": "Price (CAD)", "C": "Item No.", "D": "PRODUCT NAME"}
+        assert [line.values for line in sheet.lines] == [{"sku": "A-1", "name": "Cup", "price": "1.50"}]
+        assert [one["read_as"] for one in sheet.layout.describe()] == [None, "price", "sku", "name"]
 
 
 def test_the_api_s_own_tables_can_be_read() -> None:
     content = "product_id,sku,barcode,name,price,currency\n1,'007,'4006381333931,'=1+1,2.50,CAD\n2,A,,B,1.00,EUR\n"
     with read(content) as sheet:
-        first, second = sheet.lines()
+        first, second = sheet.lines
     assert first.values == {"sku": "007", "barcode": "4006381333931", "name": "=1+1", "price": "2.50"}
     assert [(cell.place, cell.reason) for cell in second.wrong] == [("E3", "other_currency")]
 
@@ -126,12 +86,12 @@ def test_the_api_s_own_tables_can_be_read() -> None:
 @pytest.mark.parametrize(
     ("headers", "kind"),
     [
-        ("sku,name,price", columns.PRODUCTS),
-        ("sku,category", columns.PRODUCTS),
-        ("ean,prix", columns.PRICES),
-        ("sku,name,stock", columns.STOCK),
-        ("Réf.;Désignation;Qté livrée", columns.DELIVERY),
-        ("Nom;Courriel;Téléphone", columns.CUSTOMERS),
+        ("sku,name,price", kinds.PRODUCTS),
+        ("sku,category", kinds.PRODUCTS),
+        ("ean,prix", kinds.PRICES),
+        ("sku,name,stock", kinds.STOCK),
+        ("Réf.;Désignation;Qté livrée", kinds.DELIVERY),
+        ("Nom;Courriel;Téléphone", kinds.CUSTOMERS),
     ],
 )
 def test_the_columns_tell_what_a_file_is(headers: str, kind: str) -> None:
@@ -147,9 +107,9 @@ def test_a_quantity_is_a_count_or_a_delivery_as_people_say() -> None:
 
 
 def test_people_can_name_a_column() -> None:
-    content = "Article;Tarif HT\nA-1;5,50\n"
+    content = "Objet;Montant\nA-1;5,50\n"
     assert refusal_of(content) == "no_header"
-    assert values_of(content, named={"article": "sku", "Tarif HT": "price"}) == [{"sku": "A-1", "price": "5.50"}]
+    assert values_of(content, named={"objet": "sku", "Montant": "price"}) == [{"sku": "A-1", "price": "5.50"}]
 
 
 def test_first_and_last_names_are_one_name() -> None:
@@ -173,8 +133,8 @@ def test_first_and_last_names_are_one_name() -> None:
         ("1.234,50", "1234.50"),
         ("1'234.50", "1234.50"),
         ("CAD 1,234,567", "1234567"),
-        ("0,125", "0.125"),
-        ("1234,567", "1234.567"),
+        ("0,125", "0.13"),
+        ("1234,567", "1234.57"),
         ("-5", "-5"),
         ("\u22125", "-5"),
         ("1.5e1", "15"),
@@ -373,15 +333,16 @@ def test_every_fault_has_a_sentence_in_each_language() -> None:
     english, french = (faults.sentences(language) for language in faults.LANGUAGES)
     assert english.keys() == french.keys()
     with pytest.raises(SpreadsheetUnreadable, match="Le fichier est vide"):
-        reading.read(io.BytesIO(), currency="CAD", language="fr")
+        reading.read(io.BytesIO(), Target("CAD"), language="fr")
 
 
 def test_the_guide_names_the_columns_and_limits_as_they_are() -> None:
     guide = (Path(__file__).parents[2] / "docs" / "how-to" / "spreadsheets.md").read_text(encoding="utf-8")
     rows = re.findall(r"^\| `(.+)` \| (.+) \| (.+) \|$", guide.partition("## Columns")[2], re.MULTILINE)
-    named = {columns.KNOWN[columns.fold_name(name)][0] for row in rows for name in ", ".join(row[1:]).split(", ")}
-    assert named == columns.NAMES.keys() - {"currency", "full_name"}
-    limits = reading.COMMAND_LIMITS
+    assert len(rows) > 20
+    for fields, *headers in rows:
+        assert {names.read_header(name).field for name in ", ".join(headers).split(", ")} == set(fields.split("`, `"))
+    limits = COMMAND_LIMITS
     assert f"{limits.rows:,} rows and {limits.file_bytes >> 20} MB" in guide
     assert f"{limits.unpacked_bytes >> 20} MB when" in guide
     assert f"{LIMITS.rows:,} rows and {LIMITS.file_bytes // 10**6} MB" in guide
@@ -418,7 +379,7 @@ def test_what_is_exported_comes_back_the_same(is_workbook: bool, rows: list[Any]
     file = io.BytesIO()
     with writing.open_writer(file, "products", is_workbook=is_workbook) as writer:
         for number, (text, price, minimum) in enumerate(rows):
-            writer.write([f"00{number}", "4006381333931", f"n{text}", price, text or None, minimum, None])
+            writer.write([f"00{number}", f"400638133393{number}", f"n{text}", price, text or None, minimum, None])
     found = values_of(file.getvalue())
     trimmed = [writing.trim(text) for text, *_ in rows]
     assert [one["sku"] for one in found] == [f"00{number}" for number in range(len(rows))]

@@ -5,18 +5,21 @@ import { html } from "../ring/elements.js";
 import { has, list, number, say } from "../ring/texts.js";
 import { call, get, Refused, Unanswered } from "../shop/calling.js";
 import { readTable } from "../shop/tables.js";
+import { assignedColumns, forgetColumns, nameColumn, showColumns } from "./columns.js";
 
 const PIECE = 100;
 const MAX_BYTES = 2_000_000;
 const SHOWN = 200; // rows of each table
+const MAX_VALUE = 60; // characters
 const PAUSE_MS = 2000;
-const MARKS = { created: "good", changed: "good", unchanged: "", refused: "bad", wrong: "bad" };
+const MARKS = { created: "good", changed: "good", unchanged: "", skipped: "", refused: "bad", wrong: "bad" };
 const EXPLAINED = { 401: "sign_in_first", 403: "not_allowed" };
 
 const find = (id) => document.getElementById(id);
 const pause = () => new Promise((resolve) => setTimeout(resolve, PAUSE_MS));
 
 let sheet = null;
+let upload = null; // sends the previewed file again, with more parameters
 
 /** Do what somebody asked for; nothing else can be begun meanwhile, and a failure is told. */
 async function attempt(act) {
@@ -110,7 +113,18 @@ async function look() {
     query[name] = find(name).value.trim();
   }
   query.kind = document.querySelector("[name=kind]:checked").value;
-  sheet = await call("POST", "/spreadsheets", { query, file, patienceMs: 60000 });
+  query.columns = assignedColumns();
+  query.replace_stock = find("replace_stock").checked;
+  query.negative_as_zero = find("negative_as_zero").checked;
+  query.counted_at = find("counted_at").value && new Date(find("counted_at").value).toISOString();
+  upload = (more) => call("POST", "/spreadsheets", { query: { ...query, ...more }, file, patienceMs: 60000 });
+  sheet = await upload().catch((error) => {
+    if (error.problem?.columns) {
+      showColumns(error.problem.columns, error.problem.reason !== "unclear_kind");
+    }
+    throw error;
+  });
+  showColumns(sheet.columns, false);
   const rows = await send(true);
   show(rows);
   const isPartOfDelivery = sheet.kind === "delivery" && sheet.wrong.length > 0;
@@ -119,15 +133,16 @@ async function look() {
   find("outcome").textContent = isPartOfDelivery ? say("delivery_whole") : "";
   const hasWork = rows.some((row) => ["created", "changed"].includes(row.outcome)) || sheet.begun.length > 0;
   find("start").hidden = isPartOfDelivery || !hasWork;
-  find("take-back").hidden = sheet.begun.length === 0;
+  find("take-back").hidden = !sheet.can_undo;
   find("result").hidden = false;
   find("result-title").focus();
 }
 
+const countWrongRows = () => new Set(sheet.wrong.filter((one) => one.refuses_row).map((one) => one.cell.replace(/^\D+/, ""))).size;
+
 /** Show what becomes of the rows, the wrong ones first. */
 function show(rows) {
-  const places = new Set(sheet.wrong.map((one) => one.cell.replace(/^\D+/, "")));
-  const counts = { created: 0, changed: 0, unchanged: 0, refused: 0, wrong: places.size };
+  const counts = { created: 0, changed: 0, unchanged: 0, skipped: sheet.skipped.length, refused: 0, wrong: countWrongRows() };
   for (const row of rows) {
     counts[row.outcome] += 1;
   }
@@ -136,19 +151,25 @@ function show(rows) {
     ...sums.map(([name, count]) => html("span", { class: `mark ${MARKS[name]}` }, say(`sum_${name}`, { count: number(count) }))),
   );
   const before = Math.min(sheet.begun.length * PIECE, sheet.lines.length);
-  const unread = sheet.columns.filter((one) => !one.field).map((one) => `${one.letter} “${one.header}”`);
+  const unread = sheet.columns.filter((one) => !one.field).map(nameColumn);
+  const read = sheet.columns.filter((one) => one.field).map((one) => `${nameColumn(one)} → ${say(`field_${one.read_as}`)}`);
   const remarks = [
+    [say(`kind_${sheet.kind}`), sheet.program].filter(Boolean).join(" · "),
+    say("read", { columns: read.join(", ") }),
+    ...sheet.notes,
     before && rows.length < sheet.lines.length ? say("before", { count: number(before) }) : "",
     unread.length ? say("unread", { columns: list(unread) }) : "",
   ];
-  find("remarks").textContent = remarks.join(" ").trim();
+  find("remarks").replaceChildren(...remarks.filter(Boolean).map((remark) => html("p", {}, remark)));
   const wrong = [
-    ...sheet.wrong.map((one) => [one.cell, one.message]),
+    ...sheet.wrong.map((one) => [one.cell, one.refuses_row ? one.message : say("without_cell", { message: one.message })]),
     ...rows.filter((row) => row.problem).map((row) => [placeOf(row), `${nameOf(row)}: ${explain(row.problem)}`]),
   ];
+  find("corrections").hidden = wrong.length === 0;
   const changed = rows.filter((row) => ["created", "changed"].includes(row.outcome));
   find("tables").replaceChildren(
     table("rows_wrong", ["place", "what"], wrong),
+    table("rows_skipped", ["about", "what"], sheet.skipped.map((one) => [number(one.row), one.message])),
     table("rows_changed", ["about", "what"], changed.map((row) => [number(row.row), describe(row)])),
   );
 }
@@ -173,18 +194,24 @@ function table(title, names, rows) {
   );
 }
 
-const nameOf = ({ values }) => values.sku ?? values.barcode ?? values.email;
+const nameOf = ({ values }) => values.sku ?? values.barcode ?? values.email ?? values.phone;
 
 function describe(row) {
   if (row.from === null) {
-    const values = Object.entries(row.values).filter(([name]) => !["sku", "email"].includes(name));
-    return `${nameOf(row)} · ${say("new_row", { values: values.map(([, value]) => value).join(", ") })}`;
+    const stock = "quantity" in row.to && `${number(row.to.quantity)} ${say("quantity")}`;
+    const values = [row.to.name, row.to.price, row.to.category, row.to.phone, stock].filter(Boolean);
+    return `${nameOf(row)} · ${say("new_row", { values: values.join(", ") })}`;
   }
   const changes = Object.keys(row.to).map((field) => {
-    const [before, after] = [row.from[field] ?? say("nothing_there"), row.to[field] ?? say("nothing_there")];
-    return say("change", { field: columnOf(field)?.header ?? say("quantity"), before, after });
+    const [before, after] = [row.from[field], row.to[field]].map(brief);
+    return say("change", { field: columnOf(field)?.header ?? (has(field) ? say(field) : field), before, after });
   });
   return `${nameOf(row)} · ${changes.join(", ")}`;
+}
+
+function brief(value) {
+  const text = value instanceof Object ? Object.values(value).join(" / ") : String(value ?? say("nothing_there"));
+  return text.length > MAX_VALUE ? `${text.slice(0, MAX_VALUE)}…` : text;
 }
 
 const columnOf = (field) => sheet.columns.find((one) => one.field === field);
@@ -199,12 +226,31 @@ function explain(problem) {
 
 const warn = (event) => event.preventDefault();
 
+/** A role that may not change products assigns columns for this import only. */
+async function rememberColumns() {
+  if (assignedColumns()) {
+    await insist(() => upload({ remember: true })).catch((error) => {
+      if (error.status !== 403) {
+        throw error;
+      }
+    });
+  }
+}
+
+async function saveCorrections() {
+  const { corrections } = await upload({ corrections: true });
+  const href = URL.createObjectURL(new Blob([corrections], { type: "text/csv" }));
+  html("a", { href, download: `${say("rows_wrong")}.csv` }).click();
+  URL.revokeObjectURL(href);
+}
+
 async function bringIn() {
   addEventListener("beforeunload", warn);
   try {
+    await rememberColumns();
     const rows = await send(false);
     show(rows);
-    const refused = rows.filter((row) => row.outcome === "refused").length;
+    const refused = rows.filter((row) => row.outcome === "refused").length + countWrongRows();
     conclude(refused ? say("done_partly", { count: number(refused) }) : say("done"), refused);
     find("take-back").hidden = false;
   } finally {
@@ -268,6 +314,9 @@ find("form").addEventListener("submit", (event) => {
   event.preventDefault();
   attempt(look);
 });
+find("file").addEventListener("change", forgetColumns);
+find("form").addEventListener("input", () => (find("result").hidden = true)); // the preview no longer holds
+find("corrections").addEventListener("click", () => attempt(saveCorrections));
 find("start").addEventListener("click", () => attempt(bringIn));
 find("take-back").addEventListener("click", () => attempt(takeBack));
 for (const button of document.querySelectorAll("[data-export]")) {

@@ -1,0 +1,80 @@
+"""What `store-manager import` prints about a file and its rows."""
+
+from __future__ import annotations
+
+from itertools import islice
+from textwrap import shorten
+from typing import TYPE_CHECKING, Any
+
+from rich.console import Console
+
+from store_manager.spreadsheets.sheets import Line, Sheet, name_rows
+
+if TYPE_CHECKING:
+    from store_manager.services.batches import runs
+
+out = Console(highlight=False, soft_wrap=True, markup=False, emoji=False)
+
+_NAMING = ("sku", "barcode", "email", "phone")
+_MAX_VALUE = 60
+
+
+def describe_file(sheet: Sheet, name: str, shown: int) -> None:
+    """Say how a file was read, which rows are skipped, and which cells are wrong."""
+    details = [f"{count_rows(sheet.cells.count)} of {sheet.kind.name}"]
+    if sheet.layout.program.name:
+        details.append(f"exported by {sheet.layout.program.name}")
+    if sheet.encoding and not sheet.encoding.startswith("utf"):
+        details.append(f"read as {sheet.encoding}")
+    out.print(f"{name}: {', '.join(details)}")
+    columns = [(f"{one['letter']} “{one['header']}”", one["read_as"]) for one in sheet.layout.describe()]
+    out.print(f"Columns: {', '.join(f'{column} -> {field}' for column, field in columns if field)}")
+    if unread := [column for column, field in columns if not field]:
+        out.print(f"Columns that are not read: {', '.join(unread)}")
+    for note in sheet.notes():
+        out.print(f"Note: {note}")
+    skipped: dict[str, list[int]] = {}
+    for one in sheet.skipped:
+        skipped.setdefault(one.message, []).append(one.row)
+    for reason, rows in skipped.items():
+        out.print(f"{count_rows(len(rows))} skipped ({reason}): {name_rows(rows, shown)}")
+    if sheet.refused:
+        out.print(f"{count_rows(sheet.refused)} with a wrong cell left out:")
+        _list_cells(sheet, shown, refused=True)
+    if sheet.incomplete:
+        out.print(f"{count_rows(sheet.incomplete)} taken without a wrong optional cell:")
+        _list_cells(sheet, shown, refused=False)
+
+
+def _list_cells(sheet: Sheet, shown: int, *, refused: bool) -> None:
+    cells = (cell for line in sheet.lines if line.refused == refused for cell in line.wrong)
+    for cell in islice(cells, shown):
+        out.print(f"  {cell.place}: {cell.message}")
+    if next(cells, None):
+        out.print("  … --all shows the others")
+
+
+def describe_outcome(sheet: Sheet, line: Line, done: runs.Line) -> str:
+    """Return what becomes of a row, in one line."""
+    key = next(key for key in _NAMING if key in line.values)
+    name = line.values[key]
+    if done.problem is not None:
+        details = done.problem.details
+        param = (details.get("errors") or [details])[0].get("param", key)
+        return f"{sheet.place_of(line.row, param)} {name}: {done.problem.message}"
+    after = done.after or {}
+    if done.before is None:
+        values = [_show(after[field]) for field in ("name", "price", "category", "phone") if field in after]
+        stock = [f"{after['quantity']} in stock"] if "quantity" in after else []
+        return f"row {line.row} {name}: {', '.join(['new', *values, *stock])}"
+    changes = (f"{field} {_show(done.before[field])} -> {_show(value)}" for field, value in after.items())
+    return f"row {line.row} {name}: {', '.join(changes)}"
+
+
+def count_rows(rows: int) -> str:
+    """Return `1 row` or `2 rows`."""
+    return f"{rows:,} row{'' if rows == 1 else 's'}"
+
+
+def _show(value: Any) -> str:
+    return "(none)" if value is None else shorten(str(value), _MAX_VALUE, placeholder=" …")

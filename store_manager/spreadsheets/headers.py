@@ -1,0 +1,105 @@
+"""Finds the table of a file, and the row with the names of its columns."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, field
+from itertools import islice
+from typing import TYPE_CHECKING, Protocol
+
+from store_manager.spreadsheets.cells import Cell, is_empty
+from store_manager.spreadsheets.csv_tables import SEPARATORS
+from store_manager.spreadsheets.faults import Fault
+from store_manager.spreadsheets.names import fold_name, letter_of, read_header
+
+if TYPE_CHECKING:
+    from collections.abc import Iterator, Sequence
+
+    from store_manager.spreadsheets.options import Hints
+
+MAX_HEADER_ROW = 50
+SAMPLE_ROWS = 150
+"""How many rows are read to find the header, and to guess columns by their values."""
+
+MAX_NAME_LENGTH = 200
+"""Longer text is no name of a column."""
+
+MAX_SCORED_COLUMNS = 300
+
+_SUBJECTS = frozenset({"sku", "barcode", "email", "name", "handle", "id", "phone"})
+
+
+class Table(Protocol):
+    """Rows that can be read more than once."""
+
+    @property
+    def name(self) -> str | None:
+        """The name of the sheet; None for CSV."""
+
+    def read_rows(self) -> Iterator[tuple[int, list[Cell]]]:
+        """Yield the rows with their numbers."""
+
+
+@dataclass
+class HeaderRow:
+    """A row that may name the columns: its texts, the fields that they are known as, and some rows below it."""
+
+    table: Table
+    number: int
+    names: list[str]
+    known: set[str]
+    sample: list[list[Cell]] = field(repr=False)
+
+    @property
+    def score(self) -> tuple[int, int]:
+        """How likely it is the header. One known name proves nothing: a title or a value can be such a word."""
+        return len(self.known) if len(self.known) > 1 else 0, sum(map(bool, self.names))
+
+    def values_of(self, column: int) -> list[Cell]:
+        """Return the filled cells of a column in the sample."""
+        return [row[column] for row in self.sample if column < len(row) and not is_empty(row[column])]
+
+    def describe(self, *columns: int) -> str:
+        """Return columns as messages name them."""
+        return ", ".join(f"{letter_of(column)} “{self.names[column]}”" for column in columns)
+
+
+def find_header(tables: Sequence[Table], hints: Hints) -> HeaderRow:
+    """Return the first row with the most known names, or else with the most texts. Raises Fault."""
+    if hints.sheet is not None:
+        names = ", ".join(str(table.name) for table in tables)
+        tables = [table for table in tables if table.name and fold_name(table.name) == fold_name(hints.sheet)]
+        if not tables:
+            raise Fault("no_such_sheet", name=hints.sheet, names=names)
+    faults: list[Fault] = []
+    found = [header for table in tables if (header := _find_in(table, hints, faults))]
+    sheets = [one for one in found if one.table.name is not None and one.score[0] and one.known & _SUBJECTS]
+    sheets = [one for one in sheets if one.known & {"sku", "barcode", "email", "price"}] or sheets
+    if len(sheets) > 1:
+        raise Fault("several_sheets", names=", ".join(str(one.table.name) for one in sheets))
+    if not found:
+        raise faults[0] if faults else Fault("no_header")
+    return max(sheets or found, key=lambda one: one.score)
+
+
+def _find_in(table: Table, hints: Hints, faults: list[Fault]) -> HeaderRow | None:
+    rows: list[tuple[int, list[Cell]]] = []
+    try:
+        rows.extend(islice(table.read_rows(), SAMPLE_ROWS))
+    except Fault as fault:  # with a wrong separator a good file looks damaged; a real fault is met again later
+        faults.append(fault)
+    named, found = {fold_name(header): name for header, name in hints.named.items()}, []
+    for place, (number, row) in enumerate(rows[:MAX_HEADER_ROW]):
+        names = [
+            " ".join(cell.split()) if isinstance(cell, str) and len(cell) <= MAX_NAME_LENGTH else "" for cell in row
+        ]
+        filled = [name for name in names if name][:MAX_SCORED_COLUMNS]
+        if len(filled) > 1:
+            known = {named.get(fold_name(name)) or read_header(name).field for name in filled} - {""}
+            found.append(HeaderRow(table, number, names, known, [cells for _, cells in rows[place + 1 :]]))
+        elif filled and table.name is not None and _has_separated_names(filled[0]):
+            faults.append(Fault("one_column"))
+    return max(found, key=lambda one: one.score, default=None)
+
+
+def _has_separated_names(text: str) -> bool:
+    return any(sum(bool(read_header(part).field) for part in text.split(sign)) > 1 for sign in SEPARATORS)

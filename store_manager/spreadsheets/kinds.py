@@ -1,0 +1,68 @@
+"""What a file can be, and how its fields tell."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from typing import TYPE_CHECKING
+
+from store_manager.spreadsheets.faults import Fault
+
+if TYPE_CHECKING:
+    from collections.abc import KeysView
+
+PRODUCTS, PRICES, STOCK, DELIVERY, CUSTOMERS = "products", "prices", "stock", "delivery", "customers"
+
+
+@dataclass(frozen=True)
+class Kind:
+    """What a file can be: the batch that takes its lines, and the fields that it reads.
+
+    The file must have one field of each group in `needs`.
+    """
+
+    name: str
+    batch_kind: str
+    fields: tuple[str, ...]
+    needs: tuple[tuple[str, ...], ...]
+
+
+_CODES = ("sku", "barcode", "handle", "id")
+_PRODUCT_FIELDS = (
+    *(*_CODES, "barcodes", "name", "category", "description", "supplier", "parent", "option", "option_name"),
+    *("price", "currency", "cost", "sale_price", "sale_from", "sale_until", "open_price", "tax_class", "taxable"),
+    *("on_hand", "counted_at", "location", "low_stock_at", "tracked", "by_weight", "unit", "price_per"),
+    *("goods_type", "active", "archived"),
+)
+KINDS = {
+    kind.name: kind
+    for kind in (
+        Kind(PRODUCTS, "products", _PRODUCT_FIELDS, (("sku", "name", "handle"),)),
+        Kind(PRICES, "prices", (*_CODES, "option", "price", "currency"), (_CODES, ("price",))),
+        Kind(STOCK, "counts", (*_CODES, "option", "on_hand", "location", "counted_at"), (_CODES, ("on_hand",))),
+        Kind(DELIVERY, "adjustments", (*_CODES, "option", "received"), (_CODES, ("received",))),
+        Kind(
+            CUSTOMERS,
+            "customers",
+            ("name", "first_name", "email", "phone", "tax_exemption", "exempt_from"),
+            (("email", "phone"), ("name", "first_name")),
+        ),
+    )
+}
+
+
+def find_kind(fields: KeysView[str]) -> Kind:
+    """Return what a file with these fields is; raises Fault if that is not clear."""
+    if fields & {"email", "phone"} and not fields & {"price", "cost", "on_hand", "received", "quantity"}:
+        return KINDS[CUSTOMERS]
+    if "received" in fields:
+        return KINDS[DELIVERY]
+    # A delivery note has names, prices and quantities too. It has a code, and rarely a category or a minimum.
+    is_catalogue = {"name", "price"} <= fields and (
+        fields & {"category", "low_stock_at", "on_hand", "cost"} or not fields & {"sku", "barcode"}
+    )
+    if "quantity" in fields and not is_catalogue:
+        raise Fault("unclear_kind", sentence="unclear_kind_with_price" if "price" in fields else "")
+    if "price" in fields:
+        is_more = fields & {"name", "description"} or ("sku" in fields and fields & {"on_hand", "cost", "sale_price"})
+        return KINDS[PRODUCTS if is_more else PRICES]
+    return KINDS[STOCK if "on_hand" in fields else PRODUCTS]

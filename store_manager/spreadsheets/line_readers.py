@@ -1,0 +1,184 @@
+"""Turns the rows of prices, counts, deliveries and customers into lines. Products are in `product_reader`."""
+
+from __future__ import annotations
+
+import hashlib
+from abc import ABC, abstractmethod
+from decimal import Decimal
+from typing import TYPE_CHECKING
+
+from store_manager.services.common import texts
+from store_manager.spreadsheets import numbers
+from store_manager.spreadsheets.faults import Fault
+from store_manager.spreadsheets.names import fold_name
+from store_manager.spreadsheets.rows import Row, Skip
+
+if TYPE_CHECKING:
+    from store_manager.spreadsheets.columns import Layout
+    from store_manager.spreadsheets.options import Hints, Target
+
+NO_OPTION = frozenset({"default title", "default"})
+"""What programs call the only variant of a product."""
+
+MAX_SKU_STEM = 24
+
+_IDENTITIES = {"barcode": texts.identity_of_barcode, "email": texts.identity_of_email}
+
+
+class LineReader(ABC):
+    """Reads the rows of one file in their order."""
+
+    def __init__(self, layout: Layout, hints: Hints, target: Target) -> None:
+        self.layout, self.hints, self.target = layout, hints, target
+        self._first_rows: dict[str, int] = {}
+
+    def survey(self, row: Row) -> None:  # noqa: B027 - most rows stand alone
+        """Note what other rows need of this one. Called before `read`, in a file with parents or locations."""
+
+    @abstractmethod
+    def read(self, row: Row) -> None:
+        """Fill the line of a row. Raises Skip."""
+
+    def first_row_of(self, row: Row, name: str, text: str) -> int:
+        """Return the first row that has this value, which may be this row."""
+        return self._first_rows.setdefault(f"{name} {_IDENTITIES.get(name, texts.identity_of)(text)}", row.number)
+
+    def report_repeat(self, row: Row, name: str) -> None:
+        """Report a value that an earlier row has."""
+        if name in row.values and (first := self.first_row_of(row, name, row.values[name])) != row.number:
+            row.report(name, Fault("repeated", text=row.values[name], row=first))
+
+
+class CustomerReader(LineReader):
+    """Customers, known by their e-mail address or else their phone."""
+
+    def read(self, row: Row) -> None:
+        """Read a customer; first and last name become one name."""
+        row.put("name", " ".join(filter(None, (row.get("first_name"), row.get("name")))) or None)
+        row.copy("email", "phone", "tax_exemption", "exempt_from")
+        row.require("email", "phone")
+        row.require("name", "first_name")
+        self.report_repeat(row, "email")
+
+
+class GoodsReader(LineReader):
+    """What the readers of rows about products share."""
+
+    def __init__(self, layout: Layout, hints: Hints, target: Target) -> None:
+        super().__init__(layout, hints, target)
+        self._locations: dict[str, dict[str, tuple[int, Decimal | None]]] = {}
+        """By product and location: the row and its count, which is None if it is wrong."""
+
+    def read_sku(self, row: Row, *, handle: str = "", name: str = "") -> str | None:
+        """Return the SKU of a row. Without one, make it of what is least likely to change, the same at each import."""
+        code = "sku" if "sku" in self.layout.fields else "id"
+        if code in row.filled:
+            sku: str | None = row.get(code)
+            return sku
+        options = [one for one in row.get_all("option") if one and fold_name(one) not in NO_OPTION]
+        handle = handle or row.raw("handle")
+        if "id" in row.filled:
+            parts = [row.get("id") or ""]
+        elif not handle and name and (barcode := row.get("barcode")):
+            parts = [texts.identity_of_barcode(barcode).lstrip("0")]
+        elif handle or name:
+            parts = [handle or name, *options]
+        else:
+            return None
+        row.notes.append(Fault("sku_made"))
+        digest = hashlib.sha256("\n".join(map(texts.identity_of, parts)).encode()).hexdigest()[:8]
+        return "-".join([*fold_name(" ".join(parts))[:MAX_SKU_STEM].split(), digest]).upper()
+
+    def name_product(self, row: Row, needed: str) -> str:
+        """Give the line a SKU or else a barcode, and return which. Raises Skip if the row lacks the needed field."""
+        if needed not in row.filled:
+            raise Skip("no_value")
+        row.require("sku", "barcode", "handle", "id")
+        barcode = row.get("barcode")
+        key = "barcode" if barcode and "sku" not in row.filled else "sku"
+        row.put(key, barcode if key == "barcode" else self.read_sku(row))
+        return key
+
+    def read_price(self, row: Row) -> None:
+        """Give the line its price, unless the column of the currency names another one."""
+        row.copy("price")
+        if "price" in row.values and (code := row.raw("currency")):
+            try:
+                numbers.check_unit(code.upper(), code, self.target.currency)
+            except Fault:
+                row.report("price", Fault("other_currency", text=code, currency=self.target.currency))
+
+    def survey(self, row: Row) -> None:
+        """Note the count of each location."""
+        if {"location", "on_hand"} <= row.filled.keys():
+            self._locations.setdefault(self._key_of(row), {}).setdefault(
+                row.word("location"), (row.number, _count_in(row))
+            )
+
+    def _key_of(self, row: Row) -> str:
+        return texts.identity_of(self.read_sku(row, name=row.raw("name")) or row.raw("barcode"))
+
+    def read_count(self, row: Row, *, negative_as_zero: bool) -> Decimal | None:
+        """Return the units at all locations. Raises Skip for a row whose units are added to an earlier row."""
+        count = _count_in(row)
+        if {"location", "on_hand"} <= row.filled.keys():
+            counts = dict(self._locations[self._key_of(row)].values())
+            row.line.depends_on += tuple(counts)
+            if count is None:
+                return None
+            if row.number != min(counts) and row.number in counts:
+                raise Skip("other_location")
+            if None in counts.values():
+                row.report("on_hand", Fault("location_wrong"))
+                return None
+            count = sum(filter(None, counts.values()), Decimal(0))
+        if count is None or count >= 0:
+            return count
+        if negative_as_zero:
+            row.notes.append(Fault("negative_as_zero"))
+            return Decimal(0)
+        row.report("on_hand", Fault("invalid", sentence="negative", text=count))
+        return None
+
+    def read_count_time(self, row: Row) -> None:
+        """Give a count its time, from the row or from the user."""
+        if self.hints.counted_at:
+            row.put("counted_at", f"{self.hints.counted_at.isoformat()}Z")
+        row.copy("counted_at")
+        row.line.refused |= "counted_at" in row.filled and "counted_at" not in row.values
+
+
+def _count_in(row: Row) -> Decimal | None:
+    counts = [Decimal(0)] if row.raw("on_hand") == "not stocked" else row.get_all("on_hand")
+    return sum(counts, Decimal(0)) if counts and None not in counts else None
+
+
+class PriceReader(GoodsReader):
+    """New prices."""
+
+    def read(self, row: Row) -> None:
+        """Read a product and its price."""
+        key = self.name_product(row, "price")
+        self.read_price(row)
+        self.report_repeat(row, key)
+
+
+class CountReader(GoodsReader):
+    """Counted stock."""
+
+    def read(self, row: Row) -> None:
+        """Read a product and its units on hand."""
+        key = self.name_product(row, "on_hand")
+        row.put("quantity", self.read_count(row, negative_as_zero=self.hints.negative_as_zero))
+        self.read_count_time(row)
+        self.report_repeat(row, key)
+
+
+class DeliveryReader(GoodsReader):
+    """A delivery, in which a product may have several rows."""
+
+    def read(self, row: Row) -> None:
+        """Read a product and the units that arrived."""
+        self.name_product(row, "received")
+        row.put("delta", row.get("received"))
+        row.put("reason", "RECEIVED")

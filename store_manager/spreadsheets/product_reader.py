@@ -1,0 +1,223 @@
+"""Turns the rows of a catalogue into lines: products with their variants, stock, cost and tax class."""
+
+from __future__ import annotations
+
+import re
+from decimal import Decimal
+from itertools import zip_longest
+from typing import TYPE_CHECKING, Any
+
+from store_manager.services.common import texts
+from store_manager.spreadsheets.faults import Fault
+from store_manager.spreadsheets.guesses import PARENT_TYPES, UNTRACKED_TYPES
+from store_manager.spreadsheets.line_readers import NO_OPTION, GoodsReader
+from store_manager.spreadsheets.markup import plain_text
+from store_manager.spreadsheets.names import fold_name
+from store_manager.spreadsheets.rows import Row, Skip
+
+if TYPE_CHECKING:
+    from store_manager.spreadsheets.columns import Layout
+    from store_manager.spreadsheets.options import Hints, Target
+
+_SHARED = ("name", "handle", "category", "description", "supplier", "tax_class", "active", "archived", "by_weight")
+"""The fields that a variant takes from its parent, or from the first row of its product."""
+
+_OPEN_PRICES = frozenset({"variable", "open", "libre"})
+_DEFAULT_TAX_CLASSES = frozenset({"standard", "default", "taxable goods"})
+_MEASURES = {"kg": "g", "l": "ml", "litre": "ml", "liter": "ml", "m": "mm", "metre": "mm", "meter": "mm"}
+"""The store counts each of these units in thousandths."""
+
+Shared = dict[str, Any]
+
+
+class ProductReader(GoodsReader):
+    """Products, one variant a row."""
+
+    def __init__(self, layout: Layout, hints: Hints, target: Target) -> None:
+        super().__init__(layout, hints, target)
+        self._parents: dict[str, Shared] = {}
+        self._above: Shared = {}
+        self._tax_classes = {fold_name(name): name for name in target.tax_classes}
+        # The store's own export has plain text, which may well look like HTML.
+        self._is_own = "low_stock_at" in layout.header.names
+
+    def survey(self, row: Row) -> None:
+        """Note the parents, which may stand below their variants."""
+        super().survey(row)
+        if (
+            "parent" in self.layout.fields
+            and "parent" not in row.filled
+            and ("price" not in row.filled or _is_parent(row))
+        ):
+            keys = filter(None, (row.raw("sku"), row.raw("id"), f"id:{row.raw('id')}"))
+            self._parents |= dict.fromkeys(keys, self._read_shared(row))
+
+    def read(self, row: Row) -> None:
+        """Read a product."""
+        inherited = self._parents.get(row.raw("parent")) or self._continued(row)
+        shared = inherited | self._read_shared(row)
+        self._above = shared
+        row.line.depends_on = inherited.get("rows", ())
+        self._skip_if_no_product(row, shared, is_variant=bool(inherited))
+        row.put("sku", self.read_sku(row, handle=shared.get("handle", ""), name=shared.get("name", "")))
+        if "sku" not in row.values and not row.line.refused:
+            row.require("sku", "name", "handle")
+        self._read_name(row, shared, inherited)
+        self._read_prices(row)
+        self._read_texts(row, shared)
+        self._read_tax_class(row, shared.get("tax_class"))
+        self._read_stock(row, self._read_unit(row, shared))
+        self.report_repeat(row, "sku")
+        self._read_barcodes(row)
+
+    def _read_shared(self, row: Row) -> Shared:
+        shared = {field: row.get(field) for field in _SHARED if field in row.filled}
+        if "name" in shared:
+            shared["rows"] = (row.number,)
+        if shared.get("tax_class") == "parent":
+            del shared["tax_class"]
+        if "option_name" in row.filled:
+            filled, columns = row.filled["option_name"], self.layout.fields["option_name"]
+            shared["option_names"] = [row.get("option_name", one) if one in filled else None for one in columns]
+        return {field: value for field, value in shared.items() if value is not None}
+
+    def _continued(self, row: Row) -> Shared:
+        """Return what a row takes from the row above it, if both are about one product."""
+        if "handle" in row.filled:
+            return self._above if row.raw("handle") == self._above.get("handle") else {}
+        return self._above if self.layout.program.continues_rows and "name" not in row.filled else {}
+
+    def _skip_if_no_product(self, row: Row, shared: Shared, *, is_variant: bool) -> None:
+        if _is_parent(row):
+            raise Skip("parent")
+        if not row.filled.keys() & {"sku", "barcode", "price", "on_hand", "option"} and (
+            is_variant or len(row.filled) == 1
+        ):
+            raise Skip("no_variant" if is_variant else "heading")
+        if row.filled.keys() == {"sku"} and "price" in self.layout.fields:
+            raise Skip("heading")
+        if shared.get("archived") or shared.get("active") is False:
+            raise Skip("archived")
+
+    def _read_name(self, row: Row, shared: Shared, inherited: Shared) -> None:
+        """Give the line a name that tells it from the other variants, and its family."""
+        name, family = shared.get("name"), inherited.get("name") or shared.get("name")
+        # Where parents have rows of their own, the options of a product without a parent only describe it.
+        is_single = "parent" in self.layout.fields and "parent" not in row.filled
+        options = {} if is_single else self._read_options(row, shared.get("option_names", ()))
+        if name and family and not options and name != family:
+            options = {"Variant": name.removeprefix(family).strip(" -,/") or name}
+        if name and options:
+            label = " / ".join(options.values())
+            if name == family and fold_name(label) != "regular" and not f" {name}".endswith(f" {label}"):
+                name = f"{name} {label}"
+            if self.first_row_of(row, "variant", f"{family}\n{label}") != row.number:
+                row.notes.append(Fault("same_variant"))
+            elif fold_name(label) != "regular":
+                row.values |= {"family": family, "options": options}
+        row.put("name", plain_text(name) if name and self.layout.program.name else name)
+
+    def _read_options(self, row: Row, names: list[str | None]) -> dict[str, str]:
+        options: dict[str, str] = {}
+        for column, named in zip_longest(self.layout.fields.get("option", ()), names):
+            value = row.get("option", column) if column in row.filled.get("option", ()) else None
+            if value and fold_name(value) not in NO_OPTION:
+                name = named or self.layout.header.names[column]
+                pairs = zip(name.split("|"), value.split("|", name.count("|")), strict=False)
+                options |= {key.strip(): text.strip() for key, text in pairs}
+        return options
+
+    def _read_prices(self, row: Row) -> None:
+        if row.raw("price").lower() in _OPEN_PRICES:
+            row.values |= {"price": "0", "open_price": True}
+            row.notes.append(Fault("open_price"))
+        else:
+            self.read_price(row)
+        row.copy("open_price", "cost")
+        if (sale := row.get("sale_price")) is None:
+            return
+        if not self._is_own and not 0 < Decimal(sale) < Decimal(row.values.get("price", "Infinity")):
+            row.notes.append(Fault("no_reduction"))
+            return
+        dates = {field: row.get(field) for field in ("sale_from", "sale_until") if field in row.filled}
+        if None not in dates.values():  # without its dates, the sale would never end
+            row.values |= {"sale_price": sale, **dates}
+
+    def _read_texts(self, row: Row, shared: Shared) -> None:
+        category, description, program = shared.get("category"), shared.get("description"), self.layout.program
+        if category and program.name:
+            first = re.split(program.category_list, plain_text(category))[0]
+            category = first.split(program.category_path)[-1].replace("\\,", ",").strip() or None
+            if category != shared["category"]:
+                row.notes.append(Fault("one_category"))
+        if description and not self._is_own:
+            description = plain_text(description) or None
+        row.put("category", category)
+        row.put("description", description)
+        row.put("supplier", shared.get("supplier"))
+
+    def _read_tax_class(self, row: Row, name: str | None) -> None:
+        if row.get("taxable") is False:
+            row.put("tax_class", self.target.untaxed_class)
+            if self.target.untaxed_class is None:
+                row.notes.append(Fault("no_untaxed_class"))
+        elif name and fold_name(name) in self._tax_classes:
+            row.put("tax_class", self._tax_classes[fold_name(name)])
+        elif name and fold_name(name) not in _DEFAULT_TAX_CLASSES:
+            row.notes.append(Fault("no_tax_class", name=name))
+
+    def _read_unit(self, row: Row, shared: Shared) -> int:
+        """Give the line its unit, and return how many of it the file counts as one."""
+        if "price_per" in row.filled:
+            row.copy("unit", "price_per")
+            return 1
+        measure = row.word("unit") or ("kg" if shared.get("by_weight") else "")
+        if measure not in _MEASURES:
+            if measure in ("g", "ml", "mm", "lb", "oz") or shared.get("by_weight"):
+                row.notes.append(Fault("by_piece", unit=measure))
+            return 1
+        row.values |= {"unit": _MEASURES[measure], "price_per": 1000}
+        row.notes.append(Fault("by_measure", unit=measure))
+        return 1000
+
+    def _read_stock(self, row: Row, scale: int) -> None:
+        row.copy("tracked")
+        if (minimum := row.get("low_stock_at")) is not None:
+            row.put("low_stock_at", minimum * scale)
+        if "on_hand" not in row.filled and not UNTRACKED_TYPES.isdisjoint(row.word("goods_type").split()):
+            row.values.setdefault("tracked", False)
+        if row.values.get("tracked") is False:
+            row.notes.append(Fault("untracked"))
+            return
+        count = self.read_count(row, negative_as_zero=True)
+        if count is None:
+            if "name" in row.values and "price" in row.values and not self._is_own:
+                row.notes.append(Fault("no_stock"))
+        elif self.hints.replace_stock or self.hints.counted_at:
+            row.put("quantity", count * scale)
+            if "quantity" in row.values:
+                self.read_count_time(row)
+        else:
+            row.put("initial_quantity", count * scale)
+            row.notes.append(Fault("initial_stock"))
+
+    def _read_barcodes(self, row: Row) -> None:
+        found = [(column, row.get("barcode", column)) for column in row.filled.get("barcode", ())]
+        found += [(column, row.get("barcodes", column)) for column in row.filled.get("barcodes", ())]
+        codes: dict[str, str] = {}
+        for column, text in () if row.line.refused else found:
+            for code in filter(None, (part.strip(" '") for part in re.split(r"[,;|\n]", text or ""))):
+                if (first := self.first_row_of(row, "barcode", code)) == row.number:
+                    codes.setdefault(texts.identity_of_barcode(code), code)
+                else:
+                    row.report("barcode", Fault("repeated", text=code, row=first), column)
+        others = list(codes.values())
+        if others and "barcode" in row.filled:
+            row.put("barcode", others.pop(0))
+        row.put("barcodes", others or None)
+
+
+def _is_parent(row: Row) -> bool:
+    """Tell whether a row only groups other rows. A bundle with a price of its own is a product."""
+    types = PARENT_TYPES.intersection(row.word("goods_type").split())
+    return bool(types) and ("price" not in row.filled or "bundle" not in types)

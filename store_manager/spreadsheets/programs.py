@@ -1,0 +1,168 @@
+"""The exports of other programs. Each declares only where its columns differ from the usual names (`names`)."""
+
+from __future__ import annotations
+
+import re
+from dataclasses import dataclass
+from typing import TYPE_CHECKING
+
+if TYPE_CHECKING:
+    from collections.abc import Mapping, Sequence
+
+
+@dataclass(frozen=True)
+class Program:
+    """How a program names its columns. All patterns are regular expressions on folded headers.
+
+    A file is recognised if it has each of `marks`. `columns` replaces the usual names of a field: commas separate its
+    patterns, and the first column that is filled in a row counts. An empty text says that no column is this field.
+    """
+
+    name: str
+    marks: tuple[str, ...]
+    columns: Mapping[str, str]
+    category_list: str = "\n"
+    """What separates several categories; the first one is read."""
+    category_path: str = ">"
+    """What separates a category from its parent; the last one is read."""
+    continues_rows: bool = False
+    """Whether a row without a name is a variant of the row above it."""
+
+
+_OPTIONS = {"option": r"option ?\d value", "option_name": r"option ?\d name"}
+
+PROGRAMS = (
+    Program(
+        "Shopify",
+        ("(url )?handle", "variant price|option1 value"),
+        {
+            **_OPTIONS,
+            "handle": "(url )?handle",
+            "price": "variant price, price",
+            "description": "body html, body, description",
+            "category": "type, custom product type, product category",
+            "on_hand": "(variant )?inventory (qty|quantity)|on hand( current)?",
+            "taxable": "variant taxable, charge tax",
+            "id": "",
+        },
+        continues_rows=True,
+    ),
+    Program(
+        "Square",
+        ("token|reference handle", "item name", "variation name"),
+        {
+            "id": "token",
+            "price": "price",
+            "option": "variation name",
+            "category": "reporting category, categories, category",
+            "on_hand": "current quantity.*",
+            "low_stock_at": "stock alert count.*",
+            "active": "",
+        },
+        category_list=",",
+    ),
+    Program(
+        "WooCommerce",
+        ("type", "regular price|tarif regulier"),
+        {
+            "price": "regular price, tarif regulier",
+            "goods_type": "type",
+            "option": r"attribute \d+ value s|valeur s de l attribut \d+",
+            "option_name": r"attribute \d+ name|nom de l attribut \d+",
+            "barcode": "gtin.*, ean, barcode",
+            "description": "description, short description",
+            "on_hand": "stock",
+            "active": "published, publie",
+            "taxable": "tax status",
+        },
+        category_list=r"(?<!\\),",
+    ),
+    Program(
+        "Lightspeed R-Series",
+        ("system id", "item|description"),
+        {"sku": "custom sku, manufact sku, system id", "name": "item, description", "on_hand": "qty"},
+    ),
+    Program(
+        "Lightspeed X-Series",
+        ("handle", "supply price", "retail price"),
+        {
+            "price": "retail price",
+            "option": r"variant option \w+ value",
+            "option_name": r"variant option \w+ name",
+            "on_hand": "inventory .+",
+            "low_stock_at": "reorder point.*",
+        },
+        continues_rows=True,
+    ),
+    Program(
+        "Loyverse",
+        ("handle", "sold by weight|vendido por peso|vendu au poids|track stock"),
+        {
+            "option": r"op[tc]ion \d (value|valor|valeur)",
+            "option_name": r"op[tc]ion \d (name|nombre|nom)",
+            "price": "(price|precio|prix)( .+)?, default price",
+            "on_hand": "(in stock|en inventario|en stock).*",
+            "low_stock_at": "(low stock|existencias bajas|stock faible).*",
+            "tracked": "track stock, seguir el inventario, suivi du stock",
+            "by_weight": "sold by weight, vendido por peso, vendu au poids",
+        },
+        continues_rows=True,
+    ),
+    Program(
+        "PrestaShop",
+        ("name", "price tax (ex|in)cl.*", "active 0 1|categories x y z|reference"),
+        {"price": "price tax (ex|in)cl.*", "on_hand": "quantity", "low_stock_at": "low stock level"},
+        category_list="[,;]",
+    ),
+    Program(
+        "Odoo",
+        ("internal reference|external id|default code|categ id.*", "sales? price|list price|public price"),
+        {
+            "id": "external id, id",
+            "price": "sales? price, list price, public price",
+            "cost": "cost, standard price",
+            "goods_type": "product type, detailed type, type",
+            "category": "product category, category, categ id",
+            "description": "sales description, description sale, description",
+            "on_hand": "quantity on hand|qty available",
+        },
+        category_path="/",
+    ),
+    Program(
+        "Magento",
+        ("sku", "attribute set( code)?"),
+        {
+            "price": "price",
+            "on_hand": "qty",
+            "goods_type": "product type, type",
+            "active": "product online, status",
+            "tracked": "",
+        },
+        category_list="[,\n]",
+        category_path="/",
+    ),
+    Program(
+        "Bagisto",
+        ("sku", "attribute family code"),
+        {"goods_type": "type", "on_hand": "inventories"},
+        category_list=",",
+        category_path="/",
+    ),
+    Program(
+        "Vendure",
+        ("optiongroups", "optionvalues"),
+        {"handle": "slug", "option": "optionvalues", "option_name": "optiongroups"},
+        continues_rows=True,
+    ),
+)
+
+UNKNOWN = Program("", (), {})
+
+
+def recognise(names: Sequence[str]) -> Program:
+    """Return the program that writes these folded headers, or `UNKNOWN`."""
+    filled = set(names)
+    for program in PROGRAMS:
+        if all(any(map(re.compile(mark).fullmatch, filled)) for mark in program.marks):
+            return program
+    return UNKNOWN

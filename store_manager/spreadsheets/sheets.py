@@ -1,0 +1,151 @@
+"""A file that was read: what became of each row. The rows are kept in a temporary file, so memory stays bounded."""
+
+from __future__ import annotations
+
+import hashlib
+import pickle
+from dataclasses import dataclass, field
+from tempfile import SpooledTemporaryFile
+from typing import TYPE_CHECKING, Any, Generic, NamedTuple, Self, TypeVar
+
+import orjson
+
+from store_manager.spreadsheets.faults import Fault
+from store_manager.spreadsheets.names import letter_of
+
+if TYPE_CHECKING:
+    from collections.abc import Iterator
+
+    from store_manager.spreadsheets.cells import Cell
+    from store_manager.spreadsheets.columns import Layout
+
+SPOOLED = 8 << 20
+"""More than these bytes are kept on disk."""
+
+MAX_ROWS_NAMED = 10
+
+SOURCES = {
+    "quantity": "on_hand",
+    "initial_quantity": "on_hand",
+    "delta": "received",
+    "options": "option",
+    "family": "option",
+}
+"""The field of the column that gives a value of a line, where their names differ."""
+
+T = TypeVar("T")
+
+
+class Spool(Generic[T]):
+    """A list in a temporary file. Add all items before reading any."""
+
+    def __init__(self) -> None:
+        self._file = SpooledTemporaryFile(SPOOLED)  # noqa: SIM115 - `close` ends it
+        self.count = 0
+
+    def add(self, item: T) -> None:
+        """Append an item."""
+        self._file.write(pickle.dumps(item))
+        self.count += 1
+
+    def __iter__(self) -> Iterator[T]:
+        position = 0
+        for _ in range(self.count):
+            self._file.seek(position)
+            item = pickle.load(self._file)  # noqa: S301 - only `add` writes this file
+            position = self._file.tell()
+            yield item
+
+    def close(self) -> None:
+        """Remove the file."""
+        self._file.close()
+
+
+class WrongCell(NamedTuple):
+    """A cell that can't be taken as it stands, by its place such as B7."""
+
+    place: str
+    reason: str
+    message: str
+
+
+@dataclass
+class Line:
+    """A row of the file: the values for a line of a batch, and its wrong cells.
+
+    A row that is not `refused` is imported without its wrong cells, which are optional.
+    """
+
+    row: int
+    values: dict[str, Any] = field(default_factory=dict)
+    wrong: list[WrongCell] = field(default_factory=list)
+    refused: bool = False
+    depends_on: tuple[int, ...] = ()
+    """The other rows that it takes values from."""
+
+
+class SkippedRow(NamedTuple):
+    """A row that has nothing to import."""
+
+    row: int
+    reason: str
+    message: str
+
+
+class Sheet:
+    """A file that was read. Each filled row is either a line or skipped. Use it as a context manager."""
+
+    def __init__(self, layout: Layout, encoding: str | None, language: str) -> None:
+        self.layout, self.kind, self.encoding, self.language = layout, layout.kind, encoding, language
+        self.cells: Spool[tuple[int, list[Cell]]] = Spool()
+        self.lines: Spool[Line] = Spool()
+        self.skipped: Spool[SkippedRow] = Spool()
+        self.refused = self.incomplete = 0
+        """How many lines are refused, and how many others have a wrong cell."""
+        self._digest = hashlib.sha256(self.kind.name.encode())
+        self._notes: dict[str, list[int]] = {}
+
+    def __enter__(self) -> Self:
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        for spool in (self.cells, self.lines, self.skipped):
+            spool.close()
+
+    @property
+    def digest(self) -> str:
+        """The same for the same lines, however the file is saved."""
+        return self._digest.hexdigest()
+
+    @property
+    def accepted(self) -> int:
+        """How many lines are sent to the store."""
+        return self.lines.count - self.refused
+
+    def add(self, line: Line, notes: list[Fault]) -> None:
+        """Keep a line, and the notes on how it was read."""
+        self.lines.add(line)
+        self._digest.update(orjson.dumps(line.values, option=orjson.OPT_SORT_KEYS))
+        self.refused += line.refused
+        if not line.refused:
+            self.incomplete += bool(line.wrong)
+            for sentence in dict.fromkeys(note.say(self.language) for note in notes):
+                self._notes.setdefault(sentence, []).append(line.row)
+
+    def notes(self) -> list[str]:
+        """Return what was guessed, converted or left out, each with its rows."""
+        of_rows = [Fault("in_rows", count=f"{len(rows):,}", rows=name_rows(rows)) for rows in self._notes.values()]
+        return [
+            *(note.say(self.language) for note in self.layout.notes),
+            *(f"{text} {rows.say(self.language)}" for text, rows in zip(self._notes, of_rows, strict=True)),
+        ]
+
+    def place_of(self, row: int, name: str) -> str:
+        """Return the cell of a value; the row alone if no column gives it."""
+        columns = self.layout.fields.get(name) or self.layout.fields.get(SOURCES.get(name, ""))
+        return f"{letter_of(columns[0]) if columns else ''}{row}"
+
+
+def name_rows(rows: list[int], limit: int = MAX_ROWS_NAMED) -> str:
+    """Return the first of these row numbers."""
+    return ", ".join(map(str, rows[:limit])) + (" …" if len(rows) > limit else "")

@@ -1,0 +1,129 @@
+"""Reads a cell as the value of its field. The whole file tells what `1,234` and `01/02/2026` mean."""
+
+from __future__ import annotations
+
+import re
+from contextlib import suppress
+from datetime import UTC, date, datetime, time, timedelta
+from decimal import Decimal
+from typing import TYPE_CHECKING, Any
+
+from store_manager.money import decimal_places, round_amount
+from store_manager.spreadsheets import cells, numbers
+from store_manager.spreadsheets.faults import Fault
+from store_manager.spreadsheets.names import read_header
+
+if TYPE_CHECKING:
+    from store_manager.spreadsheets.cells import Cell
+    from store_manager.spreadsheets.columns import Layout
+    from store_manager.spreadsheets.options import Target
+
+AMOUNTS = ("price", "cost", "sale_price")
+COUNTS = ("on_hand", "received", "quantity", "low_stock_at", "price_per")
+TIMES = ("sale_from", "sale_until", "counted_at", "sold_at")
+FLAGS = ("active", "archived", "tracked", "by_weight", "open_price", "taxable")
+CODES = ("sku", "barcode", "id", "parent", "order")
+
+MAX_NUMBER = 10**15
+MONTHS = 12
+
+_LOCAL_TIME = re.compile(r"(\d\d?)[./-](\d\d?)[./-](\d{4}|\d\d)(?:,? +(.+))?")
+_YEAR_FIRST = re.compile(r"(\d{4})[./-](\d\d?)[./-](\d\d?)(?:[ T]+(.+))?")
+_BY_LOCATION = re.compile(r"[\w -]+=(-?\d{1,9})(?:,|$)")
+"""Counts as `front=2,back=30`."""
+
+
+class ValueReader:
+    """Reads the cells of one file, once it has observed all its rows."""
+
+    def __init__(self, layout: Layout, target: Target, decimal_sign: str | None) -> None:
+        self._layout, self._target, self._given_sign = layout, target, decimal_sign
+        self._numbers = [column for field in AMOUNTS + COUNTS for column in layout.fields.get(field, ())]
+        self._times = [column for field in TIMES for column in layout.fields.get(field, ())]
+        self._signs: set[str] = set()
+        self._day_first: set[bool] = set()
+
+    def observe(self, row: list[Cell]) -> None:
+        """Note which decimal sign, and which order of day and month, a row proves."""
+        for column in self._numbers:
+            if column < len(row) and row[column]:
+                with suppress(Fault):
+                    number = cells.read_number(row[column], self._target.currency)
+                    if isinstance(number, numbers.Number) and number.sign:
+                        self._signs.add(number.sign)
+        for column in self._times:
+            found = _LOCAL_TIME.fullmatch(str(row[column]).strip()) if column < len(row) else None
+            if found and max(int(found[1]), int(found[2])) > MONTHS:
+                self._day_first.add(int(found[1]) > MONTHS)
+
+    def read(self, field: str, column: int, cell: Cell, notes: list[Fault]) -> Any:
+        """Return the value of a filled cell, and add to `notes` how it was converted. Raises Fault."""
+        if field in AMOUNTS:
+            return self._read_amount(column, cell, notes)
+        if field in COUNTS:
+            return self._read_count(cell)
+        if field in TIMES:
+            return self._read_time(field, cell)
+        if field in FLAGS:
+            return cells.read_flag(cell)
+        return cells.read_code(cell) if field in CODES else cells.read_text(cell)
+
+    def _settle(self, number: numbers.Number | numbers.UnclearNumber) -> Decimal:
+        if isinstance(number, numbers.UnclearNumber):
+            signs = self._signs or ({"."} if self._layout.program.name and number.sign == "." else set())
+            return number.settle(self._given_sign or (next(iter(signs)) if len(signs) == 1 else None))
+        if not number.value.is_finite() or abs(number.value) > MAX_NUMBER:
+            raise Fault("not_a_number", text=number.value)
+        return number.value
+
+    def _read_count(self, cell: Cell) -> Decimal:
+        if isinstance(cell, str) and "=" in cell and len(cell) < cells.MAX_WORD and not _BY_LOCATION.sub("", cell):
+            return Decimal(sum(map(int, _BY_LOCATION.findall(cell))))
+        return self._settle(cells.read_number(cell))
+
+    def _read_amount(self, column: int, cell: Cell, notes: list[Fault]) -> str:
+        currency, header = self._target.currency, read_header(self._layout.header.names[column])
+        number = cells.read_number(cell, currency)
+        amount = self._settle(number)
+        if header.currency:
+            numbers.check_unit(header.currency, f"{amount:f} {header.currency}", currency)
+        if header.is_cents:
+            amount = amount.scaleb(-decimal_places(currency))
+        rounded = round_amount(amount, currency)
+        # `1.299` may be a mistyped thousand and 0.001 is not free, so both stay as they are and are refused.
+        if rounded and rounded != amount and isinstance(number, numbers.Number):
+            notes.append(Fault("rounded", columns=self._layout.header.describe(column)))
+            amount = rounded
+        return f"{amount:f}"
+
+    def _read_time(self, field: str, cell: Cell) -> str:
+        """Return a moment in UTC. A time without an offset is the store's, and a sale lasts through its last day."""
+        try:
+            moment = datetime.fromisoformat(cell.isoformat()) if isinstance(cell, date) else self._parse_time(cell)
+            if moment.tzinfo is None:
+                if moment.time() == time() and field == "counted_at":
+                    raise Fault("no_hour", text=moment.date())
+                is_last_day = field == "sale_until" and moment.time() == time()
+                moment = moment.replace(tzinfo=self._target.timezone) + timedelta(days=is_last_day)
+            return moment.astimezone(UTC).isoformat()
+        except (ValueError, OverflowError) as error:
+            raise Fault("not_a_time", text=cell) from error
+
+    def _parse_time(self, cell: Cell) -> datetime:
+        text = cells.read_text(cell)
+        if found := _YEAR_FIRST.fullmatch(text):
+            year, month, day = map(int, found.groups()[:3])
+        elif found := _LOCAL_TIME.fullmatch(text):
+            month, day, year = map(int, found.groups()[:3])
+            if month != day and len(self._day_first) != 1:
+                raise Fault("unclear_day", text=text)
+            if self._day_first == {True}:
+                month, day = day, month
+            year += 0 if found[3][2:] else 2000
+        else:
+            raise Fault("not_a_time", text=text)
+        clock = re.sub(r"^(?=\d:)", "0", (found[4] or "00:00").upper().replace(" ", "").replace("UTC", "Z"))
+        hour = time.fromisoformat(re.sub("[AP]M$", "", clock))
+        if clock.endswith("M"):
+            hour = hour.replace(hour=hour.hour % 12 + 12 * clock.endswith("PM"))
+        return datetime.combine(date(year, month, day), hour)

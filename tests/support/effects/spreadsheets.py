@@ -1,0 +1,20 @@
+"""The choices about a file's columns and counts. `test_imports.py` shows what `remember` does to a later file."""
+
+from tests.support.effects import Call, Refused, case
+
+
+@case("read_spreadsheet")
+def catalogue(_shop):
+    vary = {
+        "?columns": '{"name": "category"}',
+        "?replace_stock": "true",
+        "?counted_at": "2026-01-01T10:00Z",
+        "?corrections": "true",
+        "?remember": Refused("true", "REQUEST_INVALID"),
+    }
+    return Call("/spreadsheets", b"sku,name,price,stock\nA,Tea,1,2", vary, ignore=("key", "reference"))
+
+
+@case("read_spreadsheet")
+def counts(_shop):
+    return Call("/spreadsheets", b"sku,stock\nA,-2", {"?negative_as_zero": "true"}, ignore=("key", "reference"))
