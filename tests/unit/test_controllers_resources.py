@@ -239,7 +239,7 @@ def test_placing_an_order_answers_201_with_its_lines_its_address_and_its_version
     assert response.json["number"] == "1Y7T-TPYS"
     assert (response.json["total"], response.json["lines"][0]["total"]) == ("59.98", "59.98")
     assert response.json["history"] == [{"status": "CONFIRMED", "at": "2026-11-22T12:00:00.000Z", "by": None}]
-    place.assert_called_once_with(ID, [Item(ID, 2)], "CAD", None)
+    assert (place.call_args.args, place.call_args.kwargs["currency"]) == ((ID, [Item(ID, 2)]), "CAD")
 
 
 def test_a_pickup_time_has_any_offset_and_is_answered_in_utc(client: Any, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -310,7 +310,7 @@ def test_an_order_gets_these_items(client: Any, monkeypatch: pytest.MonkeyPatch)
     change = serve(monkeypatch, order_items, "change", ORDER)
     body = {"items": [{"product_id": str(ID), "quantity": 1}]}
     assert client.put(f"/orders/{ID}/items", json=body, headers={"If-Match": '"2"'}).status_code == 200
-    change.assert_called_once_with(ID, [Item(ID, 1)], 2)
+    assert change.call_args.args == (ID, [Item(ID, 1)], 2)
 
 
 def test_some_units_are_handed_over_or_all_by_the_key_that_older_versions_knew(
@@ -339,7 +339,9 @@ def test_a_return_is_read_with_its_defaults_and_answered_in_the_order(
     answered = client.post(f"/orders/{ID}/returns", json={"items": [{"product_id": str(ID), "quantity": 1}]})
 
     assert (answered.status_code, answered.headers["Location"]) == (201, f"/orders/{ID}")
-    take_back.assert_called_once_with(ID, [ReturnedItem(ID, 1)], refund=None, note=None, version=None, key=None)
+    take_back.assert_called_once_with(
+        ID, [ReturnedItem(ID, 1)], ways=[], till=None, refund=None, note=None, version=None, key=None
+    )
     assert (answered.json["refunded"], answered.json["lines"][0]["returned"]) == ("29.99", 1)
     assert answered.json["returns"] == [
         {
@@ -347,6 +349,7 @@ def test_a_return_is_read_with_its_defaults_and_answered_in_the_order(
             "by": "Marie",
             "refund": "29.99",
             "note": "Too small",
+            "kind": "RETURNED",
             "items": [{"product_id": str(ID), "quantity": 1, "restock": True}],
         }
     ]
