@@ -160,5 +160,10 @@ def test_swagger_says_which_calls_answer_csv(client: Any) -> None:
         "/stocks",
         "/orders",
         "/stocks/{product_id}/movements",
+        "/sales/flagged",
+        "/shop/presets",
+        "/tills/{till}/shifts",
+        "/tills/{till}/shifts/{shift}/receipts",
+        "/tills/{till}/shifts/{shift}/cash-movements",
     }
     assert found == lists | {path for path in paths if "/reports/" in path}
