@@ -51,7 +51,7 @@ def share(amount: Decimal, weights: Sequence[Decimal | Fraction], currency: str)
     units = int(amount / unit)
     if not units:
         return [0 * unit for _ in weights]
-    whole = sum(map(Fraction, weights))
+    whole = sum((Fraction(weight) for weight in weights), Fraction())
     parts = [divmod(units * Fraction(weight), whole) for weight in weights]
     by_remainder = sorted(range(len(parts)), key=lambda index: -parts[index][1])
     rounded_up = set(by_remainder[: units - sum(part for part, _ in parts)])

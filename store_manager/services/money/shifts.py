@@ -74,8 +74,8 @@ def current_number(till: str) -> int:
 
 def get(till: str, number: int, *, serial: bool = False) -> Shift:
     """Return a shift. Raises `ShiftNotFound`."""
-    shift = shifts.find(till, number, serial=serial)
-    if shift is None and (shift := get_open(till)).shift != number:
+    shift = shifts.find(till, number, serial=serial) or get_open(till)
+    if shift.shift != number:
         raise ShiftNotFound(f"The till {till} has no shift {number}. Its open shift is {shift.shift}.")
     return shift
 
