@@ -27,6 +27,7 @@ from store_manager.services.batches import runs
 from store_manager.services.catalogue import products
 from store_manager.services.common import texts
 from store_manager.services.customers import users
+from store_manager.services.indexes import former_words
 from store_manager.services.stock import balances
 from store_manager.settings import load
 from store_manager.spreadsheets import corrections, imports, reading, writing
@@ -69,6 +70,7 @@ def _connected(settings: Settings) -> Iterator[None]:
     logs.configure("WARNING", "console")
     with closing(connections.connect(settings)) as database:
         database.prepare()
+        former_words.read_state()
         yield
 
 
