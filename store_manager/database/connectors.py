@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING
 
 import structlog
 
-from store_manager.errors import DatabaseUnavailable, SchemaBehind, SettingError
+from store_manager.errors import DatabaseUnavailable, OutcomeUnknown, SchemaBehind, SettingError
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -76,10 +76,10 @@ class DatabaseConnector:
                 self._connected = self._connect()
             self._connected.prepare()
             self._check()
-        except (DatabaseUnavailable, SchemaBehind) as error:
+        except (DatabaseUnavailable, OutcomeUnknown, SchemaBehind) as error:  # `check` writes at the first start
             if str(error) != str(self._reason):  # log each reason once, not each attempt
                 log.warning("database_not_ready", reason=error.message)
-            self._reason = error
+            self._reason = DatabaseUnavailable(error.message) if isinstance(error, OutcomeUnknown) else error
             return False
         self._ready = self._connected
         return True

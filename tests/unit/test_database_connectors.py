@@ -4,14 +4,14 @@ from __future__ import annotations
 
 import time
 from typing import TYPE_CHECKING
-from unittest.mock import create_autospec
+from unittest.mock import Mock, create_autospec
 
 import pytest
 
 from store_manager.database import connectors
 from store_manager.database.connections import Database
 from store_manager.database.connectors import DatabaseConnector
-from store_manager.errors import DatabaseUnavailable, SchemaBehind, SettingError, StoreError
+from store_manager.errors import DatabaseUnavailable, OutcomeUnknown, SchemaBehind, SettingError, StoreError
 from tests.support.waiting import until
 
 if TYPE_CHECKING:
@@ -146,3 +146,11 @@ def reason_of(connector: DatabaseConnector) -> str:
     with pytest.raises(DatabaseUnavailable) as raised:
         connector.require()
     return raised.value.message
+
+
+def test_a_write_that_times_out_at_the_first_start_does_not_end_the_service():
+    database = Mock()
+    connector = DatabaseConnector(lambda: database, Mock(side_effect=[OutcomeUnknown("No response"), None]))
+    connector.start()
+    until(lambda: connector._ready)
+    assert connector.require() is database
