@@ -20,7 +20,8 @@ if TYPE_CHECKING:
 _SEVERAL = ("barcode", "option", "phone")
 """The fields of which every column is read."""
 
-_NOT_KEPT = re.compile(r"\b(weight|grams|poids|images?|photos?|tax|vat|tva)\b")
+_PACK_SIZE = re.compile("^(net |pack )?(weight|size|volume|poids|contenance)")
+_NOT_KEPT = re.compile(r"\b(weight|grams|poids|images?|photos?|tax|vat|tva|discount)\b")
 
 
 class Layout:
@@ -137,7 +138,7 @@ class Layout:
             )
         has_code = bool(self.fields.keys() & {"sku", "barcode"})  # such a file may be meant to change only some fields
         for field, columns in found.items():
-            if field and field not in self.fields and len(columns) == 1 and not has_code:
+            if field and field not in self.fields and len(columns) == 1 and (field == "goods_type" or not has_code):
                 self.fields[field] = columns
                 self.notes.append(Fault("guessed", columns=self.header.describe(*columns), field=field))
 
@@ -155,6 +156,8 @@ class Layout:
             fields.setdefault("received" if kind.name == kinds.DELIVERY else "on_hand", fields["quantity"])
         if "option" not in self._declared and not self._needs_options():
             fields.pop("option", None)
+        if "unit" in fields.keys() - self._declared and _PACK_SIZE.search(self._folded[fields["unit"][0] - 1]):
+            del fields["unit"]  # `5, kg` describes a bag, and its price is not per kilogram
         if "on_hand" not in fields:
             fields.pop("location", None)
         self.fields = {field: columns for field, columns in fields.items() if field in kind.fields}

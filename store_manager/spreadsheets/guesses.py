@@ -43,6 +43,8 @@ def guess(values: list[Cell]) -> str:
     texts = [str(value).strip()[:200] for value in values]
     if not texts:
         return ""
+    if all(text.partition(",")[0] in _GOODS_TYPES for text in texts):  # web shops translate only the header
+        return "goods_type"
     if len(set(texts)) == len(texts) and all(map(_is_gtin, texts)):
         return "barcode"
     return next((field for field, form in _FORMS.items() if all(map(form.fullmatch, texts))), "")

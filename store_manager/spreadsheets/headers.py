@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from dataclasses import dataclass, field
 from itertools import islice
 from typing import TYPE_CHECKING, Protocol
@@ -25,6 +26,7 @@ MAX_NAME_LENGTH = 200
 
 MAX_SCORED_COLUMNS = 300
 
+_NUMBER = re.compile(r"\W*\d[\d.,]*\W*")
 _SUBJECTS = frozenset({"sku", "barcode", "email", "name", "handle", "id", "phone"})
 
 
@@ -98,7 +100,12 @@ def _find_in(table: Table, hints: Hints, faults: list[Fault]) -> HeaderRow | Non
             found.append(HeaderRow(table, number, names, known, [cells for _, cells in rows[place + 1 :]]))
         elif filled and table.name is not None and _has_separated_names(filled[0]):
             faults.append(Fault("one_column"))
-    return max(found, key=lambda one: one.score, default=None)
+    best = max(found, key=lambda one: one.score, default=None)
+    if best and not best.score[0] and any(_NUMBER.fullmatch(str(cell)) for cell in dict(rows)[best.number]):
+        # The file has no header, so its first row is data. The user assigns its columns by their letters.
+        letters = [f"@{letter_of(column)}" for column in range(len(best.names))]
+        return HeaderRow(table, 0, letters, set(), [cells for _, cells in rows])
+    return best
 
 
 def _has_separated_names(text: str) -> bool:

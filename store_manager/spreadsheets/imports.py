@@ -64,7 +64,8 @@ def target_of(settings: Settings, check: Check) -> Target:
 
 def remember_columns(sheet: Sheet) -> None:
     """Use the columns that the user has assigned for all later files with these headers."""
-    column_choices.remember(original_headers(sheet.layout.header.names), sheet.layout.assigned)
+    if sheet.layout.header.names[0] != "@A":  # nothing tells one file without a header from another
+        column_choices.remember(original_headers(sheet.layout.header.names), sheet.layout.assigned)
 
 
 def reference_of(sheet: Sheet, name: str, language: str = "en") -> str:

@@ -7,6 +7,8 @@ from abc import ABC, abstractmethod
 from decimal import Decimal
 from typing import TYPE_CHECKING
 
+from store_manager.models.exposure import exposure_of
+from store_manager.models.products import Product
 from store_manager.services.common import texts
 from store_manager.spreadsheets import numbers
 from store_manager.spreadsheets.faults import Fault
@@ -20,6 +22,7 @@ if TYPE_CHECKING:
 NO_OPTION = frozenset({"default title", "default"})
 """What programs call the only variant of a product."""
 
+MAX_SKU = exposure_of(Product.column("sku")).limits["maxLength"]
 MAX_SKU_STEM = 24
 
 _IDENTITIES = {"barcode": texts.identity_of_barcode, "email": texts.identity_of_email}
@@ -33,7 +36,7 @@ class LineReader(ABC):
         self._first_rows: dict[str, int] = {}
 
     def survey(self, row: Row) -> None:  # noqa: B027 - most rows stand alone
-        """Note what other rows need of this one. Called before `read`, in a file with parents or locations."""
+        """Note what other rows need of this one. Called before `read`, in a file with variants or locations."""
 
     @abstractmethod
     def read(self, row: Row) -> None:
@@ -68,16 +71,27 @@ class GoodsReader(LineReader):
         super().__init__(layout, hints, target)
         self._locations: dict[str, dict[str, tuple[int, Decimal | None]]] = {}
         """By product and location: the row and its count, which is None if it is wrong."""
+        self._variants: dict[str, tuple[int, str]] = {}
+        """By SKU: its first row, and the options of that row."""
+        self._shared_skus: dict[str, tuple[int, int]] = {}
+        """The SKUs that several variants have, each with two of its rows."""
 
     def read_sku(self, row: Row, *, handle: str = "", name: str = "") -> str | None:
         """Return the SKU of a row. Without one, make it of what is least likely to change, the same at each import."""
         code = "sku" if "sku" in self.layout.fields else "id"
-        if code in row.filled:
+        sharing = self._shared_skus.get(row.raw("sku"))
+        is_long = len(row.raw(code)) > MAX_SKU and bool(self.layout.program.name)
+        if code in row.filled and not sharing and not is_long:
             sku: str | None = row.get(code)
             return sku
-        options = [one for one in row.get_all("option") if one and fold_name(one) not in NO_OPTION]
+        options = _options_in(row)
         handle = handle or row.raw("handle")
-        if "id" in row.filled:
+        if sharing:
+            parts = [row.get("sku") or "", *options, row.raw("handle")]
+            row.line.depends_on += sharing
+        elif is_long:
+            parts = [row.raw(code)]
+        elif "id" in row.filled:
             parts = [row.get("id") or ""]
         elif not handle and name and (barcode := row.get("barcode")):
             parts = [texts.identity_of_barcode(barcode).lstrip("0")]
@@ -85,7 +99,7 @@ class GoodsReader(LineReader):
             parts = [handle or name, *options]
         else:
             return None
-        row.notes.append(Fault("sku_made"))
+        row.notes.append(Fault("sku_shared" if sharing else "sku_long" if is_long else "sku_made"))
         digest = hashlib.sha256("\n".join(map(texts.identity_of, parts)).encode()).hexdigest()[:8]
         return "-".join([*fold_name(" ".join(parts))[:MAX_SKU_STEM].split(), digest]).upper()
 
@@ -109,14 +123,19 @@ class GoodsReader(LineReader):
                 row.report("price", Fault("other_currency", text=code, currency=self.target.currency))
 
     def survey(self, row: Row) -> None:
-        """Note the count of each location."""
+        """Note the count of each location, and the SKUs that variants share."""
+        if (sku := row.raw("sku")) and (options := "\n".join([row.raw("handle"), *_options_in(row)])):
+            first_row, first_options = self._variants.setdefault(sku, (row.number, options))
+            if options != first_options:
+                self._shared_skus.setdefault(sku, (first_row, row.number))
         if {"location", "on_hand"} <= row.filled.keys():
             self._locations.setdefault(self._key_of(row), {}).setdefault(
                 row.word("location"), (row.number, _count_in(row))
             )
 
     def _key_of(self, row: Row) -> str:
-        return texts.identity_of(self.read_sku(row, name=row.raw("name")) or row.raw("barcode"))
+        code = next(filter(None, map(row.raw, ("sku", "id", "handle", "barcode", "name"))), "")
+        return texts.identity_of(" ".join([code, row.raw("handle"), *_options_in(row)]))
 
     def read_count(self, row: Row, *, negative_as_zero: bool) -> Decimal | None:
         """Return the units at all locations. Raises Skip for a row whose units are added to an earlier row."""
@@ -146,6 +165,10 @@ class GoodsReader(LineReader):
             row.put("counted_at", f"{self.hints.counted_at.isoformat()}Z")
         row.copy("counted_at")
         row.line.refused |= "counted_at" in row.filled and "counted_at" not in row.values
+
+
+def _options_in(row: Row) -> list[str]:
+    return [one for one in row.get_all("option") if one and fold_name(one) not in NO_OPTION]
 
 
 def _count_in(row: Row) -> Decimal | None:

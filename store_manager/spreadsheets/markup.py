@@ -3,7 +3,7 @@
 import re
 from html import unescape
 
-_BLOCKS = "p|br|div|li|ul|ol|tr|table|h[1-6]"
+_BLOCKS = "p|br|div|li|ul|ol|tr|table|blockquote|section|h[1-6]"
 _HTML = re.compile(rf"</?(?:{_BLOCKS}|span|strong|em|b|i|a|img|meta)(?:\s[^<>]*)?/?>", re.IGNORECASE)
 _HIDDEN = re.compile(r"<(script|style)\b.*?(?:</\1>|\Z)|<!--.*?(?:-->|\Z)", re.IGNORECASE | re.DOTALL)
 _BREAK = re.compile(rf"</?(?:{_BLOCKS})\b[^<>]*>|\\n", re.IGNORECASE)

@@ -14,7 +14,8 @@ NAMES = {
         "article code, part number, part no, stock keeping unit, code article, code produit, reference article, "
         "reference produit, ref article, ref produit, numero d article, no d article, no article, code, stock code, "
         "sku code, sku id, sku number, product number, stock number, internal reference, reference interne, "
-        "default code, plu, artikelnummer, codigo, referencia, codice"
+        "default code, plu, artikelnummer, codigo, referencia, codice, артикул, riferimento interno, "
+        "referencia interna, interne referenz"
     ),
     "barcode": (
         "barcode, bar code, ean, ean13, ean 13, gtin, gtin13, gtin 13, upc, ean upc, upc ean, code barre, "
@@ -24,21 +25,23 @@ NAMES = {
     "name": (
         "name, nom, product name, item name, nom du produit, nom produit, nom de l article, designation, libelle, "
         "intitule, product, produit, title, titre, libelle produit, libelle article, produits, products, item, "
-        "items, article, articles, producto, nome, produto, artikelname, bezeichnung"
+        "items, article, articles, producto, nome, produto, artikelname, bezeichnung, naam, имя, название, "
+        "наименование"
     ),
-    "full_name": ("full name, nom complet, customer name, nom du client, customer, client"),
-    "last_name": ("last name, surname, family name, nom de famille"),
-    "first_name": ("first name, prenom, given name"),
+    "full_name": "full name, nom complet, customer name, nom du client, customer, client",
+    "last_name": "last name, surname, family name, nom de famille",
+    "first_name": "first name, prenom, given name",
     "price": (
         "price, prix, selling price, sell price, sales price, retail price, retail, our price, regular price, "
         "current price, final price, prix de vente, prix vente, pv, tarif regulier, precio, precio de venta, "
-        "precio venta, precio normal, preis, verkaufspreis, preco, prezzo"
+        "precio venta, precio normal, preis, verkaufspreis, preco, prezzo, regularer preis, prezzo di listino, "
+        "prijs, reguliere prijs, цена, базовая цена, prezzo di vendita, preco de venda, verkoopprijs"
     ),
-    "currency": ("currency, devise, monnaie"),
+    "currency": "currency, devise, monnaie",
     "category": (
         "category, categorie, product category, categorie de produit, department, famille, rayon, categories, "
         "category name, main category, categoria, categorias, kategorie, product line, group, product type, "
-        "type de produit, type"
+        "type de produit, type, kategorien, категория, категории, department name"
     ),
     "low_stock_at": (
         "low stock at, minimum stock, min stock, stock minimum, stock mini, stock min, reorder point, "
@@ -46,20 +49,21 @@ NAMES = {
     ),
     "description": (
         "description, descriptif, long description, description longue, details, short description, desc, "
-        "descripcion, descricao, beschreibung"
+        "descripcion, descricao, beschreibung, descrizione, описание, description html"
     ),
     "on_hand": (
         "stock, in stock, on hand, quantity on hand, qty on hand, quantity in stock, stock on hand, counted, "
         "en stock, quantite en stock, qte en stock, stock actuel, inventaire, compte, units in stock, "
         "stock quantity, stock qty, stock level, stock count, current stock, opening stock, inventory, "
         "inventory quantity, inventory qty, count in stock, available quantity, quantity available, bestand, "
-        "existencias, estoque"
+        "existencias, estoque, inventario, lager, magazzino, voorraad, запасы, quantita in possesso, "
+        "cantidad a mano, quantite disponible"
     ),
     "received": (
         "received, delivered, quantity received, qty received, quantity delivered, qty delivered, quantity shipped, "
         "qty shipped, shipped, quantite recue, qte recue, quantite livree, qte livree, recu, livre, livree, expedie"
     ),
-    "quantity": ("quantity, qty, quantite, qte, units, unites, pieces, count, nombre, cantidad, menge"),
+    "quantity": "quantity, qty, quantite, qte, units, unites, pieces, count, nombre, cantidad, menge, quantidade",
     "email": (
         "email, e mail, email address, e mail address, courriel, adresse e mail, adresse email, adresse courriel, "
         "adresse electronique, mail, adresse mail"
@@ -68,54 +72,56 @@ NAMES = {
         "phone, telephone, tel, phone number, telephone number, numero de telephone, no de telephone, no telephone, "
         "mobile, mobile phone, cell phone, cell, portable, tel portable, cellulaire"
     ),
-    "id": ("product id, item id, article id, id produit, product key, uniq id, unique id, asin, id"),
-    "barcodes": ("barcodes, other barcodes, additional barcodes, autres codes barres"),
+    "id": "product id, item id, article id, id produit, product key, uniq id, unique id, asin, id, external id",
+    "barcodes": "barcodes, other barcodes, additional barcodes, autres codes barres",
     "unit_price": (
         "unit price, price per unit, price each, list price, base price, public price, original price, "
         "prix unitaire, prix public, pu, p u, tarif"
     ),
-    "advised_price": ("rrp, msrp, mrp, prix conseille"),
+    "advised_price": "rrp, msrp, mrp, prix conseille",
     "cost": (
         "cost, cost price, unit cost, cost per item, standard cost, purchase price, purchase cost, buy price, "
         "buying price, supply price, supplier price, wholesale price, cout, prix d achat, prix achat, prix coutant, "
-        "coste, costo, einkaufspreis"
+        "coste, costo, einkaufspreis, custo, kosten"
     ),
     "sale_price": (
         "sale price, special price, promo price, discounted price, discount price, offer price, prix promo, "
-        "tarif promo, prix solde"
+        "tarif promo, prix solde, precio rebajado, preco promocional, angebotspreis, prezzo in offerta"
     ),
     "sale_from": (
         "sale from, sale start, date sale price starts, special price from, special price from date, "
-        "special from date, debut promo, date de debut de promo"
+        "special from date, debut promo, date de debut de promo, data de preco promocional comeca em, "
+        "dia en que empieza el precio rebajado"
     ),
     "sale_until": (
         "sale until, sale end, date sale price ends, special price to, special price to date, special to date, "
-        "fin promo, date de fin de promo"
+        "fin promo, date de fin de promo, data de preco promocional termina em, "
+        "dia en que termina el precio rebajado"
     ),
-    "supplier": ("supplier, supplier name, vendor, vendor name, fournisseur, proveedor, lieferant"),
-    "tax_class": ("tax class, tax class name, tax category, tax category name, classe de taxe, classe de tva"),
-    "taxable": ("taxable, imposable"),
-    "counted_at": ("counted at, count date, date du comptage, date d inventaire"),
-    "location": ("location, warehouse, emplacement, entrepot"),
-    "tracked": ("tracked, track stock, track inventory, manage stock, suivi du stock"),
-    "by_weight": ("sold by weight, sell by weight, vendu au poids"),
-    "unit": ("unit, unit of measure, uom, unite, unite de vente"),
-    "price_per": ("price per, prix pour"),
-    "open_price": ("open price, prix libre"),
-    "active": ("active, is active, enabled, actif, status, statut"),
-    "archived": ("archived, discontinued, inactive, deleted, archive"),
-    "handle": ("handle"),
-    "parent": ("parent, parent sku"),
-    "option": ("variant, variation, variation name, variante, declinaison, size, taille, colour, color, couleur"),
-    "option_name": (""),
-    "goods_type": (""),
+    "supplier": "supplier, supplier name, vendor, vendor name, fournisseur, proveedor, lieferant",
+    "tax_class": "tax class, tax class name, tax category, tax category name, classe de taxe, classe de tva",
+    "taxable": "taxable, imposable",
+    "counted_at": "counted at, count date, date du comptage, date d inventaire",
+    "location": "location, warehouse, emplacement, entrepot",
+    "tracked": "tracked, track stock, track inventory, manage stock, suivi du stock",
+    "by_weight": "sold by weight, sell by weight, vendu au poids",
+    "unit": "unit, unit of measure, uom, unite, unite de vente",
+    "price_per": "price per, prix pour",
+    "open_price": "open price, prix libre",
+    "active": "active, is active, enabled, actif, status, statut",
+    "archived": "archived, discontinued, inactive, deleted, archive",
+    "handle": "handle",
+    "parent": "parent, parent sku, superior, produto ascendente, ascendente, ubergeordnetes produkt, genitore",
+    "option": "variant, variation, variation name, variante, declinaison, size, taille, colour, color, couleur",
+    "option_name": "",
+    "goods_type": "",
     "order": (
         "invoice no, invoice number, invoice id, invoice, order number, order no, order id, receipt number, "
         "receipt no, transaction id, numero de facture, no facture, facture, ticket"
     ),
-    "sold_at": ("sold at, invoice date, order date, sale date, transaction date, date de vente, date"),
-    "tax_exemption": ("tax exemption, exemption de taxe"),
-    "exempt_from": ("exempt from, exempte de"),
+    "sold_at": "sold at, invoice date, order date, sale date, transaction date, date de vente, date",
+    "tax_exemption": "tax exemption, exemption de taxe",
+    "exempt_from": "exempt from, exempte de",
 }
 """By field: the names of its column, without accents and signs. An earlier name wins over a later one."""
 
@@ -133,7 +139,7 @@ _LESS_LIKELY = 100
 _WORDS = re.compile(r"[^\W_]+")
 _CAMEL_CASE = re.compile(r"(?<=[a-z])(?=[A-Z])")
 _REMARK = re.compile(r"\([^)]*\)|\[[^]]*\]")
-_SUBJECT = re.compile(r"^(products?|prod|item|variant|article|default) | (du )?(produit|article)$")
+_SUBJECT = re.compile(r"^(products?|prod|item|variant|article|default) | (du |des )?(produit|article)s?$")
 _TAX = "(tax|taxes|vat|gst|tva)"
 _WITH_TAX = re.compile(rf"\b(ttc|brutto|(inc|incl|including|with|avec) {_TAX}|{_TAX} (incl|included|incluses))\b")
 _WITHOUT_TAX = re.compile(
@@ -145,7 +151,7 @@ _CURRENCY = re.compile(
 _CURRENCY_SIGN = re.compile(r"US\$|\$ ?US\b|[$€£¥₹]|(?<=\()(?!TTC|RRP|MRP|NET|NEW|OLD)[A-Z]{3}(?=\))")
 _CENTS = re.compile(r"\b((in|en) )?(cents?|centimes|pence)\b")
 _COST = re.compile(r"\b(cost|purchase|buy|buying|wholesale|supplier|achat|cout|coutant|fournisseur)\b")
-_PRICE = re.compile(r"\b(prices?|prix|tarif|precio|preis)\b")
+_PRICE = re.compile(r"\b(prices?|prix|tarif|precio|preis|prezzo|preco|prijs)\b")
 _OTHER_PRICE = re.compile(
     r"\b(old|former|previous|was|compare|ancien|total|shipping|min|max|kg|kilo|litre|lb|id|type|date|currency)\b"
 )

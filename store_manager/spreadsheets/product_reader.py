@@ -8,6 +8,7 @@ from itertools import zip_longest
 from typing import TYPE_CHECKING, Any
 
 from store_manager.services.common import texts
+from store_manager.spreadsheets.cells import is_empty
 from store_manager.spreadsheets.faults import Fault
 from store_manager.spreadsheets.guesses import PARENT_TYPES, UNTRACKED_TYPES
 from store_manager.spreadsheets.line_readers import NO_OPTION, GoodsReader
@@ -36,6 +37,10 @@ class ProductReader(GoodsReader):
     def __init__(self, layout: Layout, hints: Hints, target: Target) -> None:
         super().__init__(layout, hints, target)
         self._parents: dict[str, Shared] = {}
+        self._seen: set[int] = set()
+        self._trackers = [
+            column for column, name in enumerate(layout.header.names) if fold_name(name) == layout.program.tracker
+        ]
         self._above: Shared = {}
         self._tax_classes = {fold_name(name): name for name in target.tax_classes}
         # The store's own export has plain text, which may well look like HTML.
@@ -67,6 +72,7 @@ class ProductReader(GoodsReader):
         self._read_texts(row, shared)
         self._read_tax_class(row, shared.get("tax_class"))
         self._read_stock(row, self._read_unit(row, shared))
+        self._skip_if_copy(row)
         self.report_repeat(row, "sku")
         self._read_barcodes(row)
 
@@ -98,6 +104,15 @@ class ProductReader(GoodsReader):
             raise Skip("heading")
         if shared.get("archived") or shared.get("active") is False:
             raise Skip("archived")
+
+    def _skip_if_copy(self, row: Row) -> None:
+        """Skip a row that says the same as an earlier one. With stock it may be a second shelf, which is reported."""
+        if row.line.wrong or row.values.get("initial_quantity") or row.values.get("quantity"):
+            return
+        fingerprint = hash(f"{row.values} {row.raw('barcode')}".casefold())
+        if fingerprint in self._seen:
+            raise Skip("copy")
+        self._seen.add(fingerprint)
 
     def _read_name(self, row: Row, shared: Shared, inherited: Shared) -> None:
         """Give the line a name that tells it from the other variants, and its family."""
@@ -184,7 +199,9 @@ class ProductReader(GoodsReader):
         row.copy("tracked")
         if (minimum := row.get("low_stock_at")) is not None:
             row.put("low_stock_at", minimum * scale)
-        if "on_hand" not in row.filled and not UNTRACKED_TYPES.isdisjoint(row.word("goods_type").split()):
+        is_service = not UNTRACKED_TYPES.isdisjoint(row.word("goods_type").split())
+        has_no_tracker = any(all(map(is_empty, row.cells[column : column + 1])) for column in self._trackers)
+        if (is_service or has_no_tracker) and (row.get("on_hand") or 0) <= 0:
             row.values.setdefault("tracked", False)
         if row.values.get("tracked") is False:
             row.notes.append(Fault("untracked"))

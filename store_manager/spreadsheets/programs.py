@@ -27,6 +27,8 @@ class Program:
     """What separates a category from its parent; the last one is read."""
     continues_rows: bool = False
     """Whether a row without a name is a variant of the row above it."""
+    tracker: str | None = None
+    """The column that is empty for a product whose stock is not tracked."""
 
 
 _OPTIONS = {"option": r"option ?\d value", "option_name": r"option ?\d name"}
@@ -46,6 +48,7 @@ PROGRAMS = (
             "id": "",
         },
         continues_rows=True,
+        tracker="variant inventory tracker",
     ),
     Program(
         "Square",
@@ -76,6 +79,7 @@ PROGRAMS = (
             "taxable": "tax status",
         },
         category_list=r"(?<!\\),",
+        tracker="stock",
     ),
     Program(
         "Lightspeed R-Series",
@@ -122,7 +126,9 @@ PROGRAMS = (
             "price": "sales? price, list price, public price",
             "cost": "cost, standard price",
             "goods_type": "product type, detailed type, type",
-            "category": "product category, category, categ id",
+            "category": "product category( (complete )?name)?, category, categ id( name)?",
+            "active": "can be sold, sale ok, active",
+            "unit": "unit of measure, uom id",
             "description": "sales description, description sale, description",
             "on_hand": "quantity on hand|qty available",
         },

@@ -103,7 +103,7 @@ def _copy_rows(sheet: Sheet, values: ValueReader, limits: Limits) -> None:
 
 
 def _read_lines(sheet: Sheet, values: ValueReader, reader: line_readers.LineReader) -> None:
-    if sheet.layout.fields.keys() & {"parent", "location"}:
+    if sheet.layout.fields.keys() & {"parent", "location", "option"}:
         for number, cells in sheet.cells:
             reader.survey(Row(sheet, values, number, cells))
     for number, cells in sheet.cells:

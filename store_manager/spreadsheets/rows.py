@@ -39,7 +39,7 @@ class Row:
         for field, columns in sheet.layout.fields.items():
             for column in columns:
                 cell = cells[column] if column < len(cells) else None
-                if not is_empty(cell) and not (field in _NEVER_TEXT and cell in _NO_VALUE):
+                if not is_empty(cell) and not (field in _NEVER_TEXT and str(cell).strip() in _NO_VALUE):
                     self.filled.setdefault(field, []).append(column)
 
     def raw(self, field: str) -> str:

@@ -63,6 +63,10 @@ def picked(content, fields, **hints):
         (f"{SQUARE}T1,Repair,Regular,R,variable", "name open_price", "Repair, True"),
         ("First Name,Last Name,Email,Phone¶Customer,One,,514-555-0100", "name phone", "Customer One, 514-555-0100"),
         ("Wine name,Scan,Each¶Rioja,4006381333931,$9", "name barcode price", "Rioja, 4006381333931, 9"),
+        ("Name,Price¶Cap,5¶cap ,5", "name", "Cap"),
+        ("Name,Weight,Unit,Price¶Rice,5,kg,9", "unit", "-"),
+        ("Tipo,REF,Nome,Preço¶variable,A,Boné,¶variation,B,Boné P,5", "sku", "B"),
+        ("Type,SKU,Stock,Regular price¶simple,A,,1¶simple,B,0,1", "tracked initial_quantity", "False, -; -, 0"),
         ("Name,Size,Price¶Cap,S,5¶Cap,L,6", "name", "Cap S; Cap L"),
     ],
 )
@@ -163,6 +167,7 @@ def test_a_doubtful_value_is_reported(content, wrong):
     ("content", "question", "answer", "fields", "expected"),
     [
         ("SKU,Price,Retail price¶A1,4,10", "Several columns", {"named": {"@C": "price"}}, "price", "10"),
+        ("soap,4.99¶tea,2", "unknown", {"named": {"@A": "name", "@B": "price"}}, "name", "soap; tea"),
         ("SKU,Web price,MSRP¶A1,8,12", "Several columns", {"named": {"web price": "price"}}, "price", "8"),
         ("SKU,Name,Price,Qty¶A1,Mug,9.50,12", "with their stock", {"kind": "products"}, "initial_quantity", "12"),
         ('Foo,Bar¶"a¶""b"" c",15', "A “Foo”, B “Bar”", {"named": {"Foo": "name", "Bar": "price"}}, "price", "15"),
@@ -196,6 +201,11 @@ def test_prices_and_tax_classes_follow_the_shop():
 )
 def test_a_generated_sku_survives_a_new_price(content):
     assert picked(f"{content}2", "sku") == picked(f"{content}3", "sku") != "-"
+
+
+def test_variants_that_share_a_sku_get_their_own_in_any_order():
+    first, second = (values_of(f"{SHOPIFY}cap,Cap,Size,{one},C,1,¶cap,,,{other},C,1,") for one, other in ("SL", "LS"))
+    assert first == second[::-1]
 
 
 def test_shopify_inventory_finds_the_generated_skus():
