@@ -65,26 +65,21 @@ def _formatter_of(field: restx.Raw) -> Convert | None:
 
 
 def _compile_list(fields: Mapping[str, restx.Raw]) -> Convert:
-    """Return the marshaller of a list of objects. It reads all attributes of an entry with one call."""
-    names, read = tuple(fields), _reader_of_all(fields)
-    formatters = [(name, formatter) for name, field in fields.items() if (formatter := _formatter_of(field))]
+    """Return the marshaller of a list of objects."""
+    empty = dict.fromkeys(fields)  # a copy has its full size at once, and the order of the fields
+    plain = [name for name, field in fields.items() if field.attribute is None and _formatter_of(field) is None]
+    others = [(name, _reader_of(name, one), _formatter_of(one)) for name, one in fields.items() if name not in plain]
 
     def marshal_list(things: Iterable[Any]) -> list[dict[str, Any]]:
         entries = []
         for thing in things:
-            entry = dict(zip(names, read(thing)))  # noqa: B905 - both come from `fields`; a keyword slows the call
-            for name, formatter in formatters:
-                if (value := entry[name]) is not None:
-                    entry[name] = formatter(value)
+            entry = empty.copy()
+            for name in plain:
+                entry[name] = getattr(thing, name)
+            for name, read, formatter in others:
+                if (value := read(thing)) is not None:
+                    entry[name] = value if formatter is None else formatter(value)
             entries.append(entry)
         return entries
 
     return marshal_list
-
-
-def _reader_of_all(fields: Mapping[str, restx.Raw]) -> Callable[[Any], Iterable[Any]]:
-    sources = [field.attribute or name for name, field in fields.items()]
-    if len(sources) > 1 and all(isinstance(source, str) for source in sources):
-        return attrgetter(*sources)
-    readers = [_reader_of(name, field) for name, field in fields.items()]
-    return lambda thing: [read(thing) for read in readers]
