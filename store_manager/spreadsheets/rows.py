@@ -90,7 +90,10 @@ class Row:
         """Note what is wrong with a value, and drop it."""
         if column is None:
             self.values.pop(name, None)
-            column = next(iter(self.filled.get(SOURCES.get(name, name), ())), None)
+            column = next(
+                iter(self.filled.get(SOURCES.get(name, name), self.filled.get("name", ()) if name == "sku" else ())),
+                None,
+            )
         place = self._sheet.place_of(self.number, name) if column is None else f"{letter_of(column)}{self.number}"
         wrong = WrongCell(place, fault.reason, fault.say(self._sheet.language))
         if wrong not in self.line.wrong:

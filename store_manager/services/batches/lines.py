@@ -4,16 +4,19 @@ from __future__ import annotations
 
 from abc import ABC, abstractmethod
 from dataclasses import dataclass, field
+from datetime import timedelta
 from typing import TYPE_CHECKING, Any, NamedTuple
 from uuid import UUID, uuid5
 
 from store_manager.errors import FieldError, ReferenceInvalid, RequestInvalid, StoreError
 from store_manager.models.batches import UNKNOWN, BatchLine
 from store_manager.services.catalogue import products
+from store_manager.services.common.idempotency_keys import IdempotencyKey
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Hashable, Iterable
 
+    from store_manager.database.queries import BatchPart
     from store_manager.models.products import Product
 
 MAX_NOTE = 500
@@ -78,6 +81,8 @@ class Batch:
     head: BatchLine
     lines: list[Line]
     currency: str = ""
+    afterwards: list[BatchPart] = field(default_factory=list)
+    """Writes that may be lost, and are sent together once the lines are done."""
 
     def operation_id_of(self, line: Line, step: str = "") -> UUID:
         """Return the id under which a step of a line is done once."""
@@ -85,7 +90,16 @@ class Batch:
 
     def describe(self) -> str | None:
         """Return the reference and the note, for the movements of the batch."""
-        return ": ".join(text for text in (self.head.reference, self.head.note) if text)[:MAX_NOTE] or None
+        return fit_note(": ".join(text for text in (self.head.reference, self.head.note) if text)) or None
+
+    def key_of(self, line: Line) -> IdempotencyKey:
+        """Return the key under which a line creates its row. It needs no lease: the batch has one."""
+        return IdempotencyKey(line.planned_id, self.head.request_digest, timedelta(0), is_fresh=not line.was_tried)
+
+
+def fit_note(text: str) -> str:
+    """Return a text as the note of a movement, with an ellipsis if it is too long."""
+    return text if len(text) <= MAX_NOTE else f"{text[: MAX_NOTE - 1]}…"
 
 
 class Kind(ABC):

@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING, Any
 
 from store_manager.dao import stocks
 from store_manager.errors import Conflict, FieldError, RequestInvalid
-from store_manager.models.batches import CHANGED, UNCHANGED
+from store_manager.models.batches import CHANGED, CREATED, UNCHANGED
 from store_manager.models.exposure import changeable_columns, exposure_of
 from store_manager.models.products import Product
 from store_manager.services.batches import stock_lines
@@ -53,6 +53,10 @@ class ProductKind(ResourceKind):
 
     def do(self, batch: Batch, line: Line) -> str:
         """Create or change the product, then count its stock."""
+        if line.before is None and line.after and "quantity" in line.after and not line.was_tried:
+            product = self.create(_without_stock(line), batch, batch.key_of(line))
+            stock_lines.count_new(batch, line, product, line.after["quantity"])
+            return CREATED
         outcome = super().do(batch, _without_stock(line))
         if "quantity" not in (line.after or {}):
             return outcome
@@ -63,9 +67,9 @@ class ProductKind(ResourceKind):
             raise
         return CHANGED if outcome == UNCHANGED else outcome
 
-    def create(self, line: Line, batch: Batch, key: IdempotencyKey) -> None:
+    def create(self, line: Line, batch: Batch, key: IdempotencyKey) -> Product:
         """Create a product in the store's currency."""
-        products.create(line.after or {}, batch.currency, key)
+        return products.create(line.after or {}, batch.currency, key)
 
     def undo(self, batch: Batch, line: Line) -> str:
         """Restore the former values and stock; retire a new product that nobody has changed, stocked or ordered."""

@@ -20,6 +20,9 @@ from store_manager.services.common.texts import identity_of
 SCOPE = "BATCH"
 """Where the list of changes has the batches; those with a reference are also listed under it."""
 
+MAX_WRITES = 30
+"""How many of the writes after the lines one statement has. Cassandra warns of larger batches."""
+
 LATE = timedelta(seconds=5)
 """How long after its call a write may still arrive, by the clock of another server."""
 
@@ -52,6 +55,8 @@ def finish(batch: Batch, lines: list[Line]) -> None:
     is_late = any(line.problem is not None and line.problem.code == OutcomeUnknown.code for line in lines)
     with suppress(DatabaseUnavailable, OutcomeUnknown):
         batches.change(batch.head, _rows_of(batch, lines), busy_until=clocks.now() + LATE if is_late else None)
+        for start in range(0, len(batch.afterwards), MAX_WRITES):
+            changes.add(batch.afterwards[start : start + MAX_WRITES])
 
 
 def read(recorded: list[BatchLine], sent: Batch | None = None) -> Batch:

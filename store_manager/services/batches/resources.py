@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from abc import abstractmethod
 from contextlib import suppress
-from datetime import timedelta
 from typing import TYPE_CHECKING, Any, ClassVar
 from uuid import UUID, uuid4
 
@@ -12,7 +11,6 @@ from store_manager.dao import conditional
 from store_manager.errors import Conflict, Contended, FieldError, RequestInvalid, VersionStale
 from store_manager.models.batches import CHANGED, CREATED, UNCHANGED
 from store_manager.services.batches.lines import Batch, Kind, Line, refuse_repeated
-from store_manager.services.common.idempotency_keys import IdempotencyKey
 from store_manager.services.customers import users
 from store_manager.services.money import shop
 from store_manager.services.orders import lifecycle
@@ -20,6 +18,7 @@ from store_manager.services.orders import lifecycle
 if TYPE_CHECKING:
     from collections.abc import Hashable, Iterator
 
+    from store_manager.services.common.idempotency_keys import IdempotencyKey
     from store_manager.services.unique.resources import UniqueResource
 
 
@@ -105,8 +104,7 @@ class ResourceKind(Kind):
     def do(self, batch: Batch, line: Line) -> str:
         """Create what the line names, or change it if its values are still those that were planned with."""
         if line.before is None:
-            # Only one call at a time works on a batch, so a first one with this key can't be running any more.
-            self.create(line, batch, IdempotencyKey(line.planned_id, batch.head.request_digest, timedelta(0)))
+            self.create(line, batch, batch.key_of(line))
             return CREATED
         if not line.after:
             return UNCHANGED
@@ -114,7 +112,7 @@ class ResourceKind(Kind):
         return CHANGED
 
     @abstractmethod
-    def create(self, line: Line, batch: Batch, key: IdempotencyKey) -> None:
+    def create(self, line: Line, batch: Batch, key: IdempotencyKey) -> object:
         """Create what a line describes, once under this key."""
 
     def undo(self, batch: Batch, line: Line) -> str:  # noqa: ARG002 - as other kinds

@@ -66,8 +66,8 @@ __all__ = ["Batch", "Line", "Problem", "find_page", "get", "key_of", "reprice", 
 LEASE_S = 30.0
 """How long one call works on a batch at most; a request may have less time."""
 
-AT_ONCE = 4
-"""How many lines are done at once: as many parts as one request may run in parallel."""
+AT_ONCE = 16
+"""How many lines are done at once. Their writes share the replicas' syncs of the commit log."""
 
 SHARE_OF_LINES = 0.85
 """Which part of the time that is left the lines have; the rest is for writing their outcomes."""
@@ -223,7 +223,7 @@ def _do_all(lines: list[Line], act: Callable[[Line], str], noted_as: str) -> Non
                 setattr(line, noted_as, outcome)
 
     with context.deadline(context.require_time() * SHARE_OF_LINES):
-        parallel.run(*[act_on_next_lines] * min(AT_ONCE, max(1, len(lines))))
+        parallel.run(*[act_on_next_lines] * min(AT_ONCE, max(1, len(groups))), pool="batches")
 
 
 def _try_line(line: Line, act: Callable[[Line], str], *, is_blocked: bool) -> str:

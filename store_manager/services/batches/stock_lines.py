@@ -15,7 +15,7 @@ from uuid import UUID, uuid4, uuid5
 from store_manager.dao import conditional, stocks
 from store_manager.errors import Conflict, Contended, FieldError, RequestInvalid, StoreError, VersionStale
 from store_manager.models.batches import CHANGED, UNCHANGED
-from store_manager.services.batches.lines import MAX_NOTE, Batch, Kind, Line, find_products, refuse_repeated
+from store_manager.services.batches.lines import Batch, Kind, Line, find_products, fit_note, refuse_repeated
 from store_manager.services.common import clocks
 from store_manager.services.common.versions import ABSENT
 from store_manager.services.stock import balances
@@ -23,6 +23,7 @@ from store_manager.services.stock.balances import UnitsChange
 from store_manager.services.stock.rules import Action, Operation
 
 if TYPE_CHECKING:
+    from store_manager.models.products import Product
     from store_manager.models.stocks import MovementColumns
 
 UNDO_REASON = "CORRECTION"
@@ -92,6 +93,14 @@ def change_units(batch: Batch, line: Line) -> UnitsChange:
     raise _contended_error()
 
 
+def count_new(batch: Batch, line: Line, product: Product, units: int) -> None:
+    """Give the product that this call has just created for a line its first count."""
+    operation = Operation(
+        Action.COUNT, batch.operation_id_of(line), units, note=batch.describe(), digest=batch.head.request_digest
+    )
+    batch.afterwards.extend(balances.count_new(product, operation))
+
+
 def _operation_of(line: Line, operation_id: UUID) -> Operation:
     """Return what a line asks of its stock. A count of an earlier time is moved on by the movements since then."""
     given = line.given
@@ -142,7 +151,7 @@ def undo_units(batch: Batch, line: Line, *, must_be_unused: bool = False) -> boo
             undo_ids[0],
             -delta,
             reason=UNDO_REASON,
-            note=f"Taken back: {batch.describe() or batch.head.batch_id}"[:MAX_NOTE],
+            note=fit_note(f"Taken back: {batch.describe() or batch.head.batch_id}"),
             expected_version=stock.version,
             digest=batch.head.request_digest,
         )

@@ -45,6 +45,8 @@ class IdempotencyKey:
     replayed: bool = False
     former_id: UUID | None = None
     owner: str = ""
+    is_fresh: bool = False
+    """Whether the id was just made at random, so that there is no first call to look for."""
 
     def __post_init__(self) -> None:
         """Add the owner to the digest, which services store."""

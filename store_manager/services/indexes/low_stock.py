@@ -119,6 +119,11 @@ def removals_of_retired(product: Product, at: datetime) -> Iterable[BatchPart]:
     return [row.removal(at + timedelta(seconds=SETTLED_S)) for row in rows.rows_of(product, (OWN, *STEPS))]
 
 
+def removals_of_first_count(product: Product, units: int) -> list[BatchPart]:
+    """Return the statements that undo `additions_of_new` where a new product has enough units, for a batch."""
+    return [row.removal(product.created_at - timedelta(seconds=SETTLED_S)) for row in _rows_between(product, 0, units)]
+
+
 def add_before_fall(product_id: UUID, product: Product | None, before: int, after: int) -> None:
     """List a product whose available units are about to fall; it is read unless the caller has just read it.
 

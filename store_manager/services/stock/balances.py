@@ -31,7 +31,7 @@ from store_manager.services.access import callers
 from store_manager.services.catalogue.products import is_on_sale
 from store_manager.services.common import clocks, outcomes, pages, parallel
 from store_manager.services.common.pages import Page
-from store_manager.services.common.versions import version_stale_error
+from store_manager.services.common.versions import ABSENT, version_stale_error
 from store_manager.services.indexes import changes, low_stock
 from store_manager.services.stock.rules import Action, Balance, Decision, Operation, Refusal, decide
 from store_manager.services.stock.writers import CompletedOperation, StockWriters, await_completion
@@ -40,6 +40,7 @@ if TYPE_CHECKING:
     from collections.abc import Callable, Iterator
     from datetime import datetime
 
+    from store_manager.database.queries import BatchPart
     from store_manager.services.common.idempotency_keys import IdempotencyKey
 
 WRITERS = StockWriters()
@@ -196,6 +197,20 @@ def change_units(product_id: UUID, operation: Operation) -> UnitsChange:
     if changed is None:
         raise OutcomeUnknown("The stock may have been changed.", location=f"/stocks/{product_id}")
     return changed
+
+
+def count_new(product: Product, operation: Operation) -> list[BatchPart]:
+    """Give a product that was just created its first count, by one statement. A count by somebody else stands.
+
+    Returns the writes that list the change and tidy the lists of low stock. The caller sends those of many products
+    together; no invariant depends on them.
+    """
+    operation = replace(operation, expected_version=ABSENT, made_by=callers.caller_name())
+    movement = await_completion(WRITERS.submit(product.product_id, operation)).movement
+    if movement is None:
+        return []
+    change = _describe(product, movement, operation.quantity)
+    return [*changes.additions_of(change), *low_stock.removals_of_first_count(product, operation.quantity)]
 
 
 def preview_changes(operations: list[tuple[UUID, Operation]]) -> list[UnitsChange | StoreError]:

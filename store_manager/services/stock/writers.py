@@ -40,6 +40,7 @@ from store_manager.models.stocks import (
     StockOperation,
 )
 from store_manager.services.common import clocks
+from store_manager.services.common.versions import ABSENT
 from store_manager.services.indexes import low_stock
 from store_manager.services.stock.drains import MAX_REMEMBERED_PRODUCTS, Drains
 from store_manager.services.stock.rules import Action, Balance, Decision, Operation, Reservation, decide_all
@@ -238,7 +239,8 @@ def _commit_operations(
     `head` is the balance to start from, None to read it.
     """
     is_serial = False  # whether to read at SERIAL
-    is_known = head is not None
+    # A first count needs no read: its batch applies only if there is no stock yet.
+    is_known = head is not None or operations[0].expected_version == ABSENT
     for pause_s in conditional.attempts():
         if not is_known:
             head = stocks.find(product_id, serial=is_serial)

@@ -196,7 +196,7 @@ class UniqueResource(ABC, Generic[RowT]):
         """
         if key:
             key.recall(lambda former_id: self.rows.find(former_id, serial=True) is not None)
-        first = self.rows.find(key.resource_id, serial=True) if key else None
+        first = self.rows.find(key.resource_id, serial=True) if key and not key.is_fresh else None
         if key and first:
             return self._resume_first_call(first, values, key)
         draft = self._build_draft(values, key)
@@ -274,7 +274,8 @@ class UniqueResource(ABC, Generic[RowT]):
     def finish(self, draft: RowT) -> RowT:
         """Add a draft that has its claims to the listings and make it active. Idempotent."""
         self.source.add(draft, others=self.writes_on_creation(draft))
-        self.rows.change(draft, {"state": ACTIVE})
+        if self.rows.change(draft, {"state": ACTIVE}):
+            return draft.replace(state=ACTIVE, version=draft.version + 1, change_id=None)
         return self.read(self.id_of(draft))
 
     # Reading
