@@ -1,4 +1,4 @@
-"""The list of orders, whose table has two more columns for bookkeeping: each line's refund, and the store's day."""
+"""The list of orders. For bookkeeping, its table also has each line's cost and refund, and the store's day."""
 
 from __future__ import annotations
 
@@ -21,11 +21,11 @@ if TYPE_CHECKING:
 def page_of_orders(order: Representation) -> Representation:
     """Return the representation of a page whose entries have the fields of `order`."""
     lines = order.model["lines"]
-    line = restx.Nested({**lines.container.model, "refunded": MoneyField()})
+    line = restx.Nested({**lines.container.model, "payable": MoneyField(), "refunded": MoneyField()})
     more = {"lines": restx.List(line, attribute=lines.attribute), "day": DayField(attribute=_day_of)}
     page = page_of("OrderPage", "orders", order, lines="lines")
     page.table = page_of("OrderTable", "orders", Representation("OrderRows", {**order.model, **more}), lines="lines")
-    page.table.last_columns = ("lines.refunded", "day")
+    page.table.last_columns = ("lines.payable", "lines.refunded", "day")
     return page
 
 
