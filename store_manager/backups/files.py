@@ -1,0 +1,140 @@
+"""The backup file: lines of JSON, compressed by gzip, whose checksum and length show damage.
+
+The first line names the format, and the last line is the `Manifest`. Each other line is `[table, key, edition, rows]`.
+A partition that was read again has a higher edition, and only its last edition counts. A row is a `RowCopy`, with
+values as Cassandra's INSERT JSON takes them.
+"""
+
+from __future__ import annotations
+
+import gzip
+import io
+import os
+import tempfile
+import zlib
+from collections import deque
+from collections.abc import Iterable, Iterator, Mapping
+from contextlib import contextmanager
+from dataclasses import dataclass, field
+from datetime import UTC, datetime
+from pathlib import Path
+from typing import IO, TYPE_CHECKING, Any
+
+import orjson
+
+from store_manager import __version__
+from store_manager.backups.errors import BackupFailed, BackupInvalid
+
+if TYPE_CHECKING:
+    from store_manager.dao.copies import RowCopy
+
+FORMAT = b'["store-manager backup",'
+FIRST_LINE = FORMAT + b"1]\n"
+PARTIAL = ".partial"
+"""The suffix of a file that is still being written."""
+
+_OPTIONS = orjson.OPT_APPEND_NEWLINE | orjson.OPT_NON_STR_KEYS | orjson.OPT_PASSTHROUGH_DATETIME
+
+
+@dataclass
+class Manifest:
+    """What a backup contains. `began_at` is naive UTC."""
+
+    keyspace: str
+    began_at: str
+    version: str = __version__
+    rows: int = 0
+    columns: dict[str, list[str]] = field(default_factory=dict)
+    """For each table with rows, the columns that have values."""
+    migrations: dict[str, str] = field(default_factory=dict)
+    """The checksum of each migration that had ended."""
+    editions: dict[str, int] = field(default_factory=dict)
+    """The last edition of each partition that was read again, by table and key."""
+    recent_orders: list[str] = field(default_factory=list)
+    """The orders that may be ahead of their stocks, cards and tills."""
+
+
+class Writer:
+    """Adds partitions to a backup."""
+
+    def __init__(self, stream: IO[bytes], manifest: Manifest) -> None:
+        self._stream, self.manifest = stream, manifest
+
+    def add(self, table: str, key: tuple[Any, ...], rows: list[RowCopy], *, replaces: bool = False) -> None:
+        """Add rows of a partition. With `replaces`, its earlier rows no longer count."""
+        manifest, name, edition = self.manifest, " ".join(map(str, key)), 0
+        if replaces:
+            edition = manifest.editions[f"{table} {name}"] = manifest.editions.get(f"{table} {name}", 0) + 1
+        if rows:
+            known = manifest.columns.setdefault(table, [])
+            known += set[str]().union(*(row.values for row in rows)).difference(known)
+            manifest.rows += len(rows)
+            self._stream.write(orjson.dumps([table, name, edition, list(map(tuple, rows))], _to_json, _OPTIONS))
+
+
+def _to_json(value: object) -> object:
+    if isinstance(value, datetime):
+        return round(value.replace(tzinfo=UTC).timestamp() * 1000)
+    if isinstance(value, bytes):
+        return f"0x{value.hex()}"
+    if isinstance(value, Mapping):
+        return dict(value)
+    return list(value) if isinstance(value, Iterable) else str(value)
+
+
+@contextmanager
+def writing(path: Path, manifest: Manifest) -> Iterator[Writer]:
+    """Write a file that only its owner can read. It gets its name once it is on the disk and verified."""
+    try:
+        descriptor, name = tempfile.mkstemp(PARTIAL, f".{path.name}.", path.parent)
+        partial = Path(name)
+        try:
+            with os.fdopen(descriptor, "wb") as file:
+                with io.BufferedWriter(gzip.GzipFile("", "wb", 3, file), 1 << 16) as stream:
+                    stream.write(FIRST_LINE)
+                    yield Writer(stream, manifest)
+                    stream.write(orjson.dumps(manifest, option=_OPTIONS))
+                file.flush()
+                os.fsync(file)
+            verify(partial)
+            partial.replace(path)
+        finally:
+            partial.unlink(missing_ok=True)
+        folder = os.open(path.parent, os.O_RDONLY)
+        try:
+            os.fsync(folder)
+        finally:
+            os.close(folder)
+    except OSError as error:
+        raise BackupFailed(f"{path} can't be written: {error.strerror or error}") from error
+
+
+def verify(path: Path) -> Manifest:
+    """Read a whole file, and return its manifest. Raises `BackupInvalid`."""
+    try:
+        return Manifest(**orjson.loads(b"".join(deque(_read_lines(path), maxlen=1))))
+    except (TypeError, ValueError) as error:
+        raise BackupInvalid(f"{path} is cut short: its last line is missing. Use another backup") from error
+
+
+def read(path: Path, manifest: Manifest) -> Iterator[tuple[str, list[Any]]]:
+    """Yield the table and the rows of each line that counts."""
+    for line in _read_lines(path):
+        if line.startswith(b"["):
+            table, name, edition, rows = orjson.loads(line)
+            if edition == manifest.editions.get(f"{table} {name}", 0):
+                yield table, rows
+
+
+def _read_lines(path: Path) -> Iterator[bytes]:
+    try:
+        with gzip.open(path) as stream:
+            first = stream.readline(len(FIRST_LINE))
+            if first != FIRST_LINE:
+                reason = "needs a later release" if first.startswith(FORMAT) else "is not a backup"
+                raise BackupInvalid(f"{path} {reason} of Store Manager")
+            yield from stream
+    except (EOFError, zlib.error, gzip.BadGzipFile) as error:
+        raise BackupInvalid(f"{path} is cut short, damaged, or not a backup ({error}). Use another backup") from error
+    except OSError as error:
+        raise BackupInvalid(f"{path} can't be read: {error.strerror or error}") from error

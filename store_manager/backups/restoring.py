@@ -1,0 +1,169 @@
+"""Restores a backup into an empty keyspace.
+
+A fact marks the keyspace from before the first row until after the audit. While it is there, no server starts to answer
+and no backup is made. The next restore then empties the keyspace and begins again.
+"""
+
+from __future__ import annotations
+
+import time
+from collections import deque
+from concurrent.futures import Future, ThreadPoolExecutor
+from dataclasses import dataclass
+from datetime import datetime, timedelta
+from typing import TYPE_CHECKING
+from uuid import UUID
+
+import orjson
+from cassandra.metadata import protect_name
+
+from store_manager.audit import runs as audits
+from store_manager.audit.findings import Finding, GracePeriod
+from store_manager.backups import files, rolling_forward, tables
+from store_manager.backups.errors import BackupInvalid, RestoreRefused
+from store_manager.dao import copies, facts
+from store_manager.database.failures import DRIVER_ERRORS
+from store_manager.schema import migrations, syncs
+from store_manager.schema.runner import SyncOptions
+from store_manager.services.access import callers, keys
+from store_manager.services.common import clocks
+from store_manager.services.indexes import former_words
+from store_manager.services.upkeep import backup_records
+from store_manager.services.upkeep.backup_records import RESTORING
+
+if TYPE_CHECKING:
+    from collections.abc import Callable, Collection, Iterable, Iterator
+    from pathlib import Path
+
+    from store_manager.database.connections import Database
+    from store_manager.database.statements import BatchPart
+    from store_manager.models import AccessKey
+    from store_manager.settings import Settings
+
+MAX_BATCH_BYTES = 16_000
+"""Of JSON. Cassandra refuses a batch of several partitions from 50 kB on, by its own measure."""
+
+PARALLEL_BATCHES = 4
+
+
+@dataclass(frozen=True)
+class Restored:
+    """The keys that were valid in the backup, and what the audit could not repair."""
+
+    keys: list[AccessKey]
+    wrong: list[Finding]
+
+
+class Restore:
+    """A verified backup, and a keyspace that can take it. Only `run` writes."""
+
+    def __init__(self, database: Database, settings: Settings, path: Path) -> None:
+        """Raise `BackupInvalid` or `RestoreRefused` unless the restore can be done."""
+        self._database, self._settings, self._path = database, settings, path
+        self._tables = tables.list_copiers()
+        self.manifest = files.verify(path)
+        self._require_known_schema()
+        self._require_empty()
+
+    def run(
+        self, on_progress: Callable[[str, int], object], *, keep_keys: bool = False, confirmed: Collection[str] = ()
+    ) -> Restored:
+        """Create the tables, write the rows, run later migrations, roll forward, and audit."""
+        options = SyncOptions(confirmed=confirmed)
+        on_progress("tables", 0)
+        self._require_empty()  # the operator may have taken long to answer
+        # Empty tables too: a tombstone would hide a restored row. The table with the mark comes last.
+        self._truncate(sorted(self._list_present() - {"schema_migrations"}, key=lambda name: name == "store_facts"))
+        syncs.sync(self._database, self._settings, options=options)
+        self._truncate(["schema_migrations", "schema_marks", "store_facts"])  # the backup says what was migrated
+        facts.record(RESTORING, self.manifest.began_at)
+        self._write_rows(on_progress)
+        on_progress("migrations", 0)
+        syncs.sync(self._database, self._settings, options=options)
+        former_words.read_state()
+        on_progress("recent changes", 0)
+        with callers.as_service():
+            rolling_forward.roll_forward(map(UUID, self.manifest.recent_orders))
+            valid = [key for key in keys.list_all() if key.revoked_at is None and key.ends_at > clocks.now()]
+            for key in () if keep_keys else valid:
+                keys.revoke(key)
+        wrong = _repair(on_progress) and _repair(on_progress)  # a repair may have needed a later one
+        backup_records.record_backup(datetime.fromisoformat(self.manifest.began_at))
+        facts.record(RESTORING, "")
+        return Restored(valid, wrong)
+
+    def _require_known_schema(self) -> None:
+        known = {one.name: one.checksum for one in migrations.read_all(self._settings, None)}
+        unknown = [f"migration {name}" for name, _ in sorted(self.manifest.migrations.items() - known.items())]
+        for table, names in self.manifest.columns.items():
+            if table in self._tables:
+                unknown += [f"column {table}.{name}" for name in names if name not in self._tables[table].columns]
+            else:
+                unknown.append(f"table {table}")
+        if unknown:
+            raise BackupInvalid(
+                f"This installation lacks the backup's {', '.join(unknown)}. Restore it with release "
+                f"{self.manifest.version}, and name the folder of your own migrations in SCHEMA_MIGRATIONS"
+            )
+
+    def _list_present(self) -> set[str]:
+        keyspace = self._database.cluster.metadata.keyspaces.get(self._settings.cassandra_keyspace)
+        return self._tables.keys() & set(keyspace.tables if keyspace else ())
+
+    def _require_empty(self) -> None:
+        present = self._list_present()
+        if "store_facts" in present and facts.find(RESTORING):
+            return
+        if used := [name for name in self._tables if name in present - tables.UPKEEP and copies.has_rows(name)]:
+            raise RestoreRefused(
+                f"Keyspace {self._settings.cassandra_keyspace} is not empty: table {used[0]} has rows. Nothing was "
+                "written. Set CASSANDRA_KEYSPACE to a new name"
+            )
+
+    def _truncate(self, names: Iterable[str]) -> None:
+        for name in names:
+            try:
+                self._database.raw.execute(f"TRUNCATE {self._settings.cassandra_keyspace}.{protect_name(name)}")
+            except DRIVER_ERRORS as error:
+                raise RestoreRefused(f"Table {name} can't be emptied. A restore needs every node: {error}") from error
+
+    def _write_rows(self, on_progress: Callable[[str, int], object]) -> None:
+        pending, done = deque[Future[None]](), 0
+        with ThreadPoolExecutor(PARALLEL_BATCHES, thread_name_prefix="restore") as pool:
+            for batch in self._read_batches():
+                pending.append(pool.submit(copies.write, batch))
+                if len(pending) > PARALLEL_BATCHES:
+                    pending.popleft().result()
+                on_progress("rows", done := done + len(batch))
+            for one in pending:
+                one.result()
+
+    def _read_batches(self) -> Iterator[list[BatchPart]]:
+        """Yield the rows that have not expired. Those of a partition follow each other, so they share batches."""
+        batch: list[BatchPart] = []
+        size, now_s = 0, int(time.time())
+        for table, rows in files.read(self._path, self.manifest):
+            for values, written_us, expires_s in rows:
+                if (expires_s and expires_s <= now_s) or (table == "store_facts" and values["name"] == RESTORING):
+                    continue
+                text = orjson.dumps(values)
+                if batch and size + len(text) > MAX_BATCH_BYTES:
+                    yield batch
+                    batch, size = [], 0
+                # If this clock is behind, a write time in its future would hide the store's next writes.
+                times = [min(written_us, (now_s - 1) * 1_000_000), expires_s - now_s if expires_s else 0]
+                batch.append((self._tables[table].insert, [text.decode(), *times]))
+                size += len(text)
+        if batch:
+            yield batch
+
+
+def _repair(on_progress: Callable[[str, int], object]) -> list[Finding]:
+    """Bring indexes, claims and sums in line with their sources. Return what is still wrong."""
+    wrong = []
+    for event in audits.run(audits.plan(GracePeriod(timedelta(0))), repair=True):
+        if not isinstance(event, Finding):
+            on_progress(f"audit of {event.check}", event.looked_at)
+        elif not event.repaired:
+            wrong.append(event)
+    return wrong

@@ -1,0 +1,116 @@
+"""Reads and writes whole tables for backups. The statements are CQL text: cqlengine has no TTL() and no JSON."""
+
+from __future__ import annotations
+
+import time
+from functools import partial
+from itertools import groupby
+from typing import TYPE_CHECKING, Any, NamedTuple
+
+from cassandra import ConsistencyLevel
+from cassandra.cqlengine import columns
+from cassandra.cqlengine.connection import get_session
+from cassandra.metadata import protect_name
+
+from store_manager.dao.conditional import retry_until_answered
+from store_manager.database.statements import BatchPart, Statement, run_batch
+from store_manager.errors import DatabaseUnavailable, OutcomeUnknown
+
+if TYPE_CHECKING:
+    from collections.abc import Iterator
+
+    from store_manager.database.statements import Rows
+    from store_manager.models import StoreModel
+
+ROWS_PER_PAGE, BLOBS_PER_PAGE = 500, 10
+UNPAGED = 0
+
+
+class RowCopy(NamedTuple):
+    """The columns of a row that are not null, its latest write time, and its expiry. Times count from 1970."""
+
+    values: dict[str, Any]
+    written_us: int
+    expires_s: int | None
+
+
+class TableCopier:
+    """The statements for one table. `model` has all its columns, and `is_owned` says that LWT writes it."""
+
+    def __init__(self, model: type[StoreModel], *, is_owned: bool) -> None:
+        declared = [model.column(name) for name in model.columns_except()]
+        cells = [one for one in declared if not (one.primary_key or isinstance(one, columns.BaseCollectionColumn))]
+        self.columns: list[str] = [one.db_field_name for one in declared]
+        self._key = [one.db_field_name for one in declared if one.partition_key]
+        self._times = {one.db_field_name: (f"written_{at}", f"ttl_{at}") for at, one in enumerate(cells)}
+        self._is_owned = is_owned
+        self._has_blobs = any(isinstance(one, columns.Blob) for one in cells)
+        self._default_ttl_s = int(model.__options__.get("default_time_to_live", 0))
+        selected = [protect_name(name) for name in self.columns] + [
+            f"WRITETIME({protect_name(name)}) AS {written}, TTL({protect_name(name)}) AS {ttl}"
+            for name, (written, ttl) in self._times.items()
+        ]
+        table = model.table_name()
+        self._scan = Statement(f"SELECT {', '.join(selected)} FROM {table}")
+        self._find = Statement(f"{self._scan.cql} WHERE {' AND '.join(f'{protect_name(n)} = ?' for n in self._key)}")
+        self.insert = Statement(f"INSERT INTO {table} JSON ? DEFAULT UNSET USING TIMESTAMP ? AND TTL ?")
+
+    def scan(self) -> Iterator[tuple[tuple[Any, ...], list[RowCopy]]]:
+        """Yield the key and the rows of each partition. Only a partition that LWT does not own may come in parts.
+
+        Consistency: LOCAL_QUORUM. Idempotent. Partitions: all of the table.
+        """
+        page: Rows | None = _read(self._scan, (), BLOBS_PER_PAGE if self._has_blobs else ROWS_PER_PAGE)
+        read_whole = None
+        while page is not None:
+            for key, rows in groupby(page.current_rows, self._key_of):
+                if key == read_whole:
+                    continue
+                if self._is_owned and page.paging_state and key == self._key_of(page.current_rows[-1]):
+                    read_whole = key  # the next page could show a later version of this partition
+                    yield key, self.find(key)
+                else:
+                    yield key, [self._copy(row) for row in rows]
+            page = retry_until_answered(page.read_next)
+
+    def find(self, key: tuple[Any, ...]) -> list[RowCopy]:
+        """Return a partition by one read, so that all rows are of the same version.
+
+        Consistency: LOCAL_QUORUM. Idempotent. Partition: `key`.
+        """
+        return [self._copy(row) for row in _read(self._find, key, UNPAGED)]
+
+    def _key_of(self, row: dict[str, Any]) -> tuple[Any, ...]:
+        return tuple(map(row.get, self._key))
+
+    def _copy(self, row: dict[str, Any]) -> RowCopy:
+        values = {name: row[name] for name in self.columns if row[name] is not None}
+        times = [self._times[name] for name in values if name in self._times]
+        now_s = int(time.time())
+        # Cassandra does not tell the times of a row that has only a key.
+        written_us = max((row[written] for written, _ in times), default=now_s * 1_000_000)
+        ttls = [row[ttl] for _, ttl in times] or [self._default_ttl_s]
+        return RowCopy(values, written_us, now_s + max(ttls) if all(ttls) else None)
+
+
+def _read(statement: Statement, values: tuple[Any, ...], size: int) -> Rows:
+    send = partial(get_session().execute, statement, values, level=ConsistencyLevel.LOCAL_QUORUM, fetch_size=size)
+    page: Rows = retry_until_answered(send)
+    return page
+
+
+def has_rows(table: str) -> bool:
+    """Tell whether a table of the keyspace has a row.
+
+    Consistency: LOCAL_QUORUM. Idempotent. Partitions: up to the first row.
+    """
+    first = Statement(f"SELECT * FROM {{keyspace}}.{protect_name(table)} LIMIT 1")
+    return any(_read(first, (), 1))
+
+
+def write(parts: list[BatchPart]) -> None:
+    """Insert rows. They carry their write times, so a late copy of the batch overwrites nothing newer.
+
+    Consistency: the write level. Idempotent. Partitions: those of the rows.
+    """
+    retry_until_answered(partial(run_batch, parts), (DatabaseUnavailable, OutcomeUnknown))

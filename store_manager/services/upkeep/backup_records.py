@@ -1,0 +1,39 @@
+"""What the store knows of its backups: when the last good one began, and whether a restore is unfinished."""
+
+from __future__ import annotations
+
+from datetime import datetime
+
+from store_manager.dao import facts
+from store_manager.errors import DatabaseUnavailable
+from store_manager.services.common import clocks
+
+LAST_BACKUP, RESTORING = "last_backup", "restoring"
+"""The names of two facts. `RESTORING` is empty once the restore has finished."""
+
+
+def record_backup(began_at: datetime) -> None:
+    """Record that a verified backup has everything up to this time (naive UTC)."""
+    facts.record(LAST_BACKUP, began_at.isoformat())
+
+
+def find_age_s() -> float | None:
+    """Return the seconds since the last good backup began, or None if there was none."""
+    began = facts.find(LAST_BACKUP)
+    return max((clocks.now() - datetime.fromisoformat(began)).total_seconds(), 0) if began else None
+
+
+def describe_overdue(age_s: float | None, alarm_hours: int) -> str | None:
+    """Return a warning if the last backup is too old, or if there is none. 0 hours never warns."""
+    if not alarm_hours or (age_s is not None and age_s < alarm_hours * 3600):
+        return None
+    last = "No backup was made yet" if age_s is None else f"The last backup began {age_s / 3600:.1f} hours ago"
+    return f"{last}, and BACKUP_ALARM_HOURS is {alarm_hours}: run `store-manager backup`, and check its schedule"
+
+
+def require_finished_restore() -> None:
+    """Raise `DatabaseUnavailable` while the keyspace has only a part of a backup."""
+    if facts.find(RESTORING):
+        raise DatabaseUnavailable(
+            "A restore has not finished. If it was interrupted, run `store-manager restore` again"
+        )

@@ -1,0 +1,328 @@
+"""A store sells between the reads of a backup. After the restore, no unit and no cent is invented or lost.
+
+Each story is a generator. It yields the step of the backup before which it continues, and at last `RESTORED`.
+All stories share one backup and one restore.
+"""
+
+import gzip
+from contextlib import suppress
+from dataclasses import replace
+from decimal import Decimal
+from types import SimpleNamespace
+from uuid import uuid4
+
+import orjson
+import pytest
+
+from store_manager.backups import files, restoring, saving, tables
+from store_manager.backups.errors import BackupFailed, BackupInvalid, RestoreRefused
+from store_manager.dao import copies, facts, orders
+from store_manager.errors import DatabaseUnavailable, StoreError
+from store_manager.services.access import keys
+from store_manager.services.catalogue import products
+from store_manager.services.common import clocks
+from store_manager.services.customers import users
+from store_manager.services.money import gift_cards, payouts, shifts
+from store_manager.services.orders import exchanges, handovers, items, lifecycle, placing, sales
+from store_manager.services.orders.baskets import Basket, CardLoad, Item
+from store_manager.services.orders.entries import Tender
+from store_manager.services.orders.offline import OfflineSale
+from store_manager.services.orders.refunds import ReturnedItem
+from store_manager.services.stock import balances
+from store_manager.services.upkeep import backup_records
+from tests.support import audits, backups, crashes, shops
+from tests.support.keyspaces import own_keyspace, used
+from tests.support.ledgers import balance
+from tests.support.tills import configured_shop
+
+RESTORED, AFTER_ORDERS, SECOND_ROUND = "restored", "recent changes, round 1", "recent changes, round 2"
+UNIT, CASH = Decimal("11.50"), Tender("CASH")
+STORIES = {}
+
+
+def story(function):
+    STORIES[function.__name__] = function
+    return function
+
+
+def quiet(*_):
+    """Ignore the progress."""
+
+
+class Shop:
+    """A till, and a product with 20 units."""
+
+    def __init__(self, database, till):
+        self.database, self.till = database, till
+        self.product = shops.new_product(20, price=Decimal("10.00")).product_id
+
+    def items(self, units):
+        return [Item(self.product, units)]
+
+    def sell(self, units=1, tender=CASH):
+        return sales.sell(Basket(self.items(units), "CAD"), [tender], self.till).head.order_id
+
+    def place(self, units):
+        return placing.place(None, self.items(units), "CAD").head.order_id
+
+    def sell_card(self, amount):
+        _, code = gift_cards.issue()
+        sales.sell(Basket([], "CAD", gift_cards=[CardLoad(code, Decimal(amount))]), [CASH], self.till)
+        return code
+
+    def deliver(self, units):
+        balances.adjust(self.product, {"delta": units, "reason": "RECEIVED"})
+
+    def state(self):
+        """Return the units on hand, those reserved, the cash, and the last receipt number."""
+        shift = shifts.current(self.till)
+        return *balance(self.product), shifts.expected_cash(shift), shift.last_number
+
+
+@story
+def sales_between_all_tables(shop):
+    shop.sell()
+    for step in ("journal", "shifts", "gift_cards", "stocks", "stock_ledger", "orders", AFTER_ORDERS):
+        yield step
+        shop.sell()
+    yield "products"
+    too_late = shop.sell()
+    yield RESTORED
+    assert shop.state() == (12, 0, 8 * UNIT, 8)
+    assert orders.find(too_late) is None
+
+
+@story
+def an_order_takes_many_steps_after_its_stock_was_read(shop):
+    order_id, unit = shop.place(2), [ReturnedItem(shop.product, 1)]
+    yield "orders"
+    items.change(order_id, shop.items(5))
+    lifecycle.pay(order_id, "CASH", None, till=shop.till)
+    handovers.hand_over(order_id, shop.items(2))
+    handovers.give_up(order_id, unit, till=shop.till)
+    handovers.return_items(order_id, unit, till=shop.till)
+    yield RESTORED
+    assert shop.state() == (19, 2, 3 * UNIT, 3)
+
+
+@story
+def a_delivery_is_sold_after_the_stock_was_read(shop):
+    cancelled = shop.place(3)
+    yield "orders"
+    shop.deliver(10)
+    shop.sell(25)
+    lifecycle.cancel(cancelled)
+    yield RESTORED
+    assert shop.state() == (5, 0, 25 * UNIT, 1)
+
+
+@story
+def an_order_is_cancelled_after_it_was_read_and_its_units_are_sold(shop):
+    cancelled = shop.place(19)
+    shop.sell()
+    yield AFTER_ORDERS
+    lifecycle.cancel(cancelled)
+    shop.sell(19)
+    yield RESTORED
+    assert shop.state() == (0, 0, 20 * UNIT, 2)
+    assert lifecycle.get(cancelled).head.status == "CANCELLED"
+
+
+@story
+def a_card_is_sold_spent_and_paid_out_after_the_cards_were_read(shop):
+    yield "stocks"
+    code = shop.sell_card(50)
+    shop.sell(2, Tender(gift_card=code))
+    payouts.pay_out(gift_cards.id_of(code), uuid4(), Decimal(7), till=shop.till)
+    yield RESTORED
+    card = gift_cards.get_by_code(code)
+    assert (card.balance, card.last4, shop.state()) == (20, code[-4:], (18, 0, 43, 3))
+
+
+@story
+def a_refund_to_a_card_is_spent_after_its_order_was_read(shop):
+    card = Tender(gift_card=shop.sell_card(UNIT))
+    first = shop.sell(1, card)
+    yield AFTER_ORDERS
+    handovers.return_items(first, [ReturnedItem(shop.product, 1)])
+    shop.sell(1, card)
+    yield RESTORED
+    assert (gift_cards.get_by_code(card.gift_card).balance, shop.state()) == (0, (19, 0, UNIT, 3))
+    assert lifecycle.get(first).paid_back == UNIT
+
+
+@story
+def an_exchange_and_an_offline_sale(shop):
+    first = shop.sell()
+    yield "orders"
+    exchanges.exchange(first, [ReturnedItem(shop.product, 1)], Basket(shop.items(2), "CAD"), [CASH], till=shop.till)
+    sales.book_offline(OfflineSale(Basket(shop.items(1), "CAD"), [CASH], clocks.now(), shop.till))
+    yield RESTORED
+    assert shop.state() == (17, 0, 3 * UNIT, 4)
+
+
+@story
+def shifts_close_and_a_payment_follows_the_last_read_of_its_till(shop):
+    shop.sell()
+    yield "gift_cards"
+    shifts.close(shop.till, 1, None, counted=UNIT)
+    yield "orders"
+    shop.deliver(1)
+    order_id = shop.place(20)  # the stock falls short, so this order is read again in the second round
+    yield SECOND_ROUND
+    lifecycle.pay(order_id, "CASH", None, till=shop.till)
+    yield RESTORED
+    assert shop.state() == (20, 20, 21 * UNIT, 2)
+    assert shifts.get(shop.till, 1).counted == UNIT
+
+
+@story
+def movements_leave_for_the_ledger(shop):
+    sold = shop.sell(2)
+    shops.drain(pytest.MonkeyPatch(), shop.product)
+    other, (on_hand, _) = shops.new_product(5).product_id, balance(shop.product)
+    yield "stock_ledger"
+    shops.drain(pytest.MonkeyPatch(), other)
+    handovers.return_items(sold, [ReturnedItem(shop.product, 1)])
+    yield RESTORED
+    assert (balance(shop.product), balance(other)) == ((on_hand + 1, 0), (5, 0))
+
+
+@story
+def servers_die_during_sales(shop):
+    card = Tender(gift_card=shop.sell_card(230))
+    for step, first in (("shifts", 3), ("orders", 4)):
+        yield step
+        for write in range(first, 15, 2):
+            with crashes.running(shop.database, write), suppress(crashes.CrashError, StoreError):
+                shop.sell(1, card)
+    yield RESTORED
+    sold = (230 - gift_cards.get_by_code(card.gift_card).balance) / UNIT
+    assert 0 < sold < 12
+    assert shop.state() == (20 - sold, 0, 230, sold + 1)
+
+
+@story
+def a_product_is_renamed_between_its_row_and_its_index(shop):
+    products.change(shop.product, {"name": "Crème 🍮"}, None)
+    yield "claims"
+    products.change(shop.product, {"name": "Teapot", "barcode": "4006381333931"}, None)
+    yield RESTORED
+    assert [one.name for one in products.find_page(search="creme", limit=5, cursor=None).items] == ["Crème 🍮"]
+
+
+@story
+def an_address_moves_to_a_customer_on_a_later_page(shop):
+    for _ in range(2 * copies.ROWS_PER_PAGE):
+        shops.new_user()
+    first, *_, last = shop.database.raw.execute(f"SELECT * FROM {shop.database.session.keyspace}.users")
+    yield "users 1"
+    users.delete(first["user_id"], None)
+    users.change(last["user_id"], {"email": first["email"]}, None)
+    yield RESTORED
+    assert users.find_page(email=first["email"], limit=5, cursor=None).items[0].user_id == last["user_id"]
+
+
+@story
+def a_key_is_revoked_after_the_backup(_shop):
+    key = keys.create("Former owner", "owner").key
+    yield RESTORED
+    assert keys.get(key.key_id).revoked_at is not None
+
+
+@pytest.fixture(scope="module")
+def restored(database, settings, cassandra, tmp_path_factory):
+    path, waiting = tmp_path_factory.mktemp("backups") / "store.backup", {}
+
+    def continue_stories(step, rows):
+        for running, awaited in waiting.items():
+            if awaited == (f"{step} {rows}" if rows else step):
+                waiting[running] = next(running)
+
+    with (
+        own_keyspace(database, settings, kept=cassandra.temporary) as source,
+        own_keyspace(database, settings, kept=cassandra.temporary) as target,
+    ):
+        tills = [uuid4().hex for _ in STORIES]
+        with (
+            used(source),
+            configured_shop(tills=[{"till": one} for one in tills]),
+            pytest.MonkeyPatch.context() as patch,
+        ):
+            patch.setattr(copies, "ROWS_PER_PAGE", 5)
+            stories = {name: tell(Shop(database, tills.pop())) for name, tell in STORIES.items()}
+            waiting.update({running: next(running) for running in stories.values()})
+            saving.save(database, path, on_progress=continue_stories)
+        assert set(waiting.values()) == {RESTORED}
+        with used(target), pytest.raises(BackupFailed, match="has no products"):
+            saving.save(database, path, on_progress=quiet)  # on a new machine, before the restore
+        output = backups.run(target, "restore", path, "--yes")
+        yield SimpleNamespace(path=path, source=source, target=target, stories=stories, output=output)
+
+
+@pytest.fixture(autouse=True)
+def _in_the_restored_store(restored):
+    with used(restored.target):
+        yield
+
+
+@pytest.mark.parametrize("name", STORIES)
+def test_the_restored_store_adds_up(restored, name):
+    assert next(restored.stories[name], None) is None
+
+
+def test_the_audit_is_clean_and_the_revoked_keys_are_named(restored):
+    assert audits.find_wrong() == []
+    assert "were revoked: Former owner (owner)" in restored.output
+
+
+def test_a_keyspace_with_data_is_refused(database, restored):
+    with pytest.raises(RestoreRefused, match="is not empty"):
+        restoring.Restore(database, restored.target, restored.path)
+
+
+def test_a_backup_of_a_later_release_is_refused(database, restored, tmp_path):
+    later = replace(files.verify(restored.path), columns={"products": ["smell"]}, migrations={"0999_later": "1"})
+    with files.writing(tmp_path / "later", later):
+        pass
+    with pytest.raises(BackupInvalid, match=r"migration 0999_later, column products\.smell"):
+        restoring.Restore(database, restored.target, tmp_path / "later")
+
+
+def test_only_the_oldest_generations_of_the_keyspace_are_deleted(database, restored, tmp_path):
+    dated = [f"{restored.target.cassandra_keyspace}-2020-01-0{day}T000000Z.backup" for day in (1, 2, 3)]
+    others = ["notes.txt", "other-2020-01-01T000000Z.backup"]
+    for name in dated + others:
+        (tmp_path / name).touch()
+    path, _ = saving.save(database, tmp_path, keep=2, on_progress=quiet)
+    assert {one.name for one in tmp_path.iterdir()} == {path.name, dated[-1], *others}
+
+
+def test_an_older_backup_replaces_an_interrupted_restore_and_is_migrated(database, restored, tmp_path, monkeypatch):
+    monkeypatch.setattr(saving, "MARGIN_S", 0)
+    key, target, other = keys.create("Marie", "clerk").key, restored.target, restored.source
+    path, _ = saving.save(database, tmp_path / "again", on_progress=quiet)
+    expired = [{"name": "expired", "value": "x"}, 1, 1]
+    first, rest = gzip.decompress(path.read_bytes()).split(b"\n", 1)
+    path.write_bytes(gzip.compress(b"\n".join([first, orjson.dumps(["store_facts", "expired", 0, [expired]]), rest])))
+    (tmp_path / "0900_later.py").write_text(LATER_MIGRATION)
+    with used(other):
+        facts.record(backup_records.RESTORING, "interrupted")
+        with pytest.raises(DatabaseUnavailable, match="restore has not finished"):
+            saving.save(database, path, on_progress=quiet)
+        output = backups.run(replace(other, schema_migrations=str(tmp_path)), "restore", path, "--yes", "--keep-keys")
+        assert "Marie (clerk)" in output
+        assert (keys.get(key.key_id).revoked_at, facts.find("expired"), facts.find("later")) == (None, None, "ran")
+    names = tables.list_copiers().keys() - tables.UPKEEP
+    assert backups.dump(database, other, names) == backups.dump(database, target, names)
+    times = "SELECT WRITETIME(key) AS written, TTL(key) AS left_s FROM {}.changes LIMIT 1"
+    before, after = (database.raw.execute(times.format(one.cassandra_keyspace)).one() for one in (target, other))
+    assert (after["written"], after["left_s"] > 0) == (before["written"], True)
+
+
+LATER_MIGRATION = '''"""Note that it ran."""
+from store_manager.dao import facts
+
+def migrate(tools):
+    facts.record("later", "ran")
+'''
