@@ -39,6 +39,21 @@ services:
       # An import sends 100 products at once, whose descriptions may be long. 800 callers may fill as much memory each.
       MAX_BODY_BYTES: 500000
       STORE_SESSION_HOURS: ${STORE_SESSION_HOURS:-720}
+      BACKUP_ALARM_HOURS: ${BACKUP_ALARM_HOURS:-36}
+    networks: [inside]
+    depends_on:
+      schema: { condition: service_completed_successfully }
+
+  # The backups are in a folder of the machine, so `down --volumes` keeps them. Docker creates that folder for root.
+  backup:
+    extends: *store
+    command: [backup, /backups, --every-hours, "${SHOP_BACKUP_HOURS:-24}", --keep, "${SHOP_BACKUP_KEEP:-14}"]
+    restart: unless-stopped
+    logging: *logging
+    user: root
+    environment: *settings
+    volumes: ["${SHOP_BACKUPS:-./backups}:/backups"]
+    healthcheck: { disable: true }
     networks: [inside]
     depends_on:
       schema: { condition: service_completed_successfully }

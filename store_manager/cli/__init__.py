@@ -30,6 +30,8 @@ COMMANDS: Mapping[str, tuple[str, str]] = {
     "export": ("spreadsheets", "Write products, stock, prices or customers into a spreadsheet."),
     "recover": ("recover", "Finish orders that a crash interrupted."),
     "audit": ("audit", "Check every invariant of a store while it sells."),
+    "backup": ("backups", "Write the whole store into one file, while it sells."),
+    "restore": ("backups", "Restore a backup into an empty keyspace."),
     "cluster": ("cluster", "Show and maintain the nodes of a cluster."),
     "shell": ("shell", "Open Python with the Models imported and connected."),
     "machines": ("machines", "Set up a shop on three machines."),

@@ -227,6 +227,12 @@ class Settings:
         between(0, 720, int),
         unit="h",
     )
+    backup_alarm_hours: int = _declare(
+        0,
+        "Age of the last backup after which `/health` reports it as overdue; 0: never",
+        between(0, 8760, int),
+        unit="h",
+    )
     recovery_interval_s: float = _declare(
         10.0,
         "Interval of recovery, which finishes interrupted orders; 0: only `store-manager recover` does",
