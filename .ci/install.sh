@@ -24,6 +24,7 @@ install_other_programs() {
     command -v openssl >/dev/null || missing+=(openssl)
     if can_install; then
         command -v caddy >/dev/null || missing+=(caddy)
+        command -v promtool >/dev/null || missing+=(prometheus)
         { command -v chromium && command -v chromedriver; } >/dev/null || missing+=(chromium chromium-driver)
         command -v iptables >/dev/null || missing+=(iptables)
         engine_answers || command -v dockerd >/dev/null || missing+=(docker.io)

@@ -11,12 +11,12 @@ from functools import lru_cache
 from typing import TYPE_CHECKING, Any
 
 from prometheus_client import CONTENT_TYPE_LATEST, REGISTRY, CollectorRegistry, Counter, Histogram, generate_latest
-from prometheus_client.core import CounterMetricFamily
+from prometheus_client.core import CounterMetricFamily, GaugeMetricFamily
 from prometheus_client.multiprocess import MultiProcessCollector
 from prometheus_client.registry import Collector
 
 if TYPE_CHECKING:
-    from collections.abc import Iterator, Mapping
+    from collections.abc import Iterable, Iterator, Mapping
 
     from store_manager.database.statements import Kind
 
@@ -29,6 +29,21 @@ _COORDINATED = Counter(
     "store_cql_coordinated", "Statements that a node answered as their coordinator", ["coordinator", "kind"]
 )
 _STATEMENT_SECONDS = Counter("store_cql_statement_seconds", "Time spent waiting for Cassandra", ["method", "route"])
+
+GAUGES: dict[str, tuple[str, tuple[str, ...]]] = {
+    "store_readable": ("Which rows can be read: 1 all, 0.5 some, 0 none", ()),
+    "store_writable": ("Which rows can be written: 1 all, 0.5 some, 0 none", ()),
+    "store_node_up": ("1 if the node answers", ("node",)),
+    "store_node_clock_skew_seconds": ("The node's clock minus the server's", ("node",)),
+    "store_node_unsafe_setting": ("1 for each unsafe setting", ("node", "setting")),
+    "store_repairs_overdue": ("How many kinds of repair are overdue", ()),
+    "store_backup_age_seconds": ("Time since the last good backup began; absent without one", ()),
+    "store_backup_overdue": ("1 if there is no backup within BACKUP_ALARM_HOURS", ()),
+}
+"""The description and labels of each gauge. They are measured for each scrape, so no worker keeps them."""
+
+Sample = tuple[str, tuple[str, ...], float | None]
+"""A gauge, the values of its labels, and its value. None means that it is unknown."""
 
 
 def count_request(
@@ -75,7 +90,19 @@ class _ReplicaOperations(Collector):
         yield family
 
 
-def render(replica_operations: Mapping[tuple[str, Kind], int]) -> tuple[bytes, str]:
+class _Gauges(Collector):
+    def __init__(self, samples: Iterable[Sample]) -> None:
+        self._samples = list(samples)
+
+    def collect(self) -> Iterable[GaugeMetricFamily]:
+        families = {name: GaugeMetricFamily(name, text, labels=labels) for name, (text, labels) in GAUGES.items()}
+        for name, labels, value in self._samples:
+            if value is not None:
+                families[name].add_metric(labels, value)
+        return families.values()
+
+
+def render(replica_operations: Mapping[tuple[str, Kind], int], gauges: Iterable[Sample] = ()) -> tuple[bytes, str]:
     """Return the metrics of all worker processes as text, and its media type.
 
     `replica_operations` counts what each node did as a replica.
@@ -86,4 +113,5 @@ def render(replica_operations: Mapping[tuple[str, Kind], int]) -> tuple[bytes, s
         MultiProcessCollector(registry)  # type: ignore[no-untyped-call]
     nodes = CollectorRegistry()
     nodes.register(_ReplicaOperations(replica_operations))
+    nodes.register(_Gauges(gauges))
     return generate_latest(registry) + generate_latest(nodes), CONTENT_TYPE_LATEST

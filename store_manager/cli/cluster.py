@@ -3,10 +3,12 @@
 from __future__ import annotations
 
 import json
-from contextlib import closing, contextmanager
+import os
+from contextlib import closing, contextmanager, suppress
 from dataclasses import asdict
 from datetime import UTC, datetime
 from functools import partial
+from pathlib import Path
 from typing import TYPE_CHECKING
 
 import click
@@ -20,7 +22,7 @@ from store_manager.cluster.management import Endpoint
 from store_manager.dao import conditional
 from store_manager.dao import repairs as repair_records
 from store_manager.database import connections
-from store_manager.errors import DatabaseUnavailable, OutcomeUnknown
+from store_manager.errors import DatabaseUnavailable, OutcomeUnknown, StoreError
 from store_manager.services.common import clocks
 from store_manager.services.upkeep.repair_alarms import FULL, PAXOS
 from store_manager.settings import load
@@ -59,7 +61,8 @@ def status(*, as_json: bool) -> None:
     """Show each node's state, part of the ring, load, hints for it, Paxos state and schema; needs only CQL."""
     with _connected() as (database, settings):
         found = statuses.read_status(database)
-        warnings = found.warnings
+        unsafe = database.unsafe_settings([node.address for node in found.nodes if node.schema_version])
+        warnings = found.warnings + [one.warning for one in unsafe]
         if len(found.nodes) > 1:  # a single node can't hold more than one copy
             warnings += replication.warnings(database, settings.cassandra_keyspace)
     if as_json:
@@ -231,11 +234,27 @@ def _managed(
 ) -> Iterator[Sequence[tuple[NodeStatus, Management]]]:
     """Yield every node of the ring with its management; unless `require_all`, only those that answer."""
     found = statuses.read_status(database)
-    endpoints = [Endpoint.parse(host) for host in settings.cassandra_jmx_hosts]
-    endpoints = endpoints or [Endpoint(node.address) for node in found.nodes]
+    addresses = [node.address for node in found.nodes]
+    endpoints = [
+        Endpoint.parse(host) for host in settings.cassandra_jmx_hosts or _find_lab_hosts(addresses) or addresses
+    ]
     user, password = settings.cassandra_jmx_username, settings.cassandra_jmx_password
     with management.connect(endpoints, user, password, require_all=require_all, timeout_s=timeout_s) as managed:
         yield repairs.match_all(found, managed) if require_all else repairs.match_reached(found, managed)
+
+
+def _find_lab_hosts(addresses: list[str]) -> list[str]:
+    """Return the management interfaces of these nodes if `run` or the lab has started them: each has its own port."""
+    home = Path(os.environ.get("LAB_HOME") or ".lab")
+    for record in sorted(home.glob("*/cluster.json")):
+        with suppress(ModuleNotFoundError, StoreError):
+            from store_manager.lab.clusters import Cluster  # noqa: PLC0415 - the service's image has no lab
+
+            lab = Cluster.load(home, record.parent.name)
+            hosts = {node.address: host for node, host in zip(lab.nodes, lab.management_hosts, strict=True)}
+            if hosts.keys() >= set(addresses) and any(map(lab.process, lab.nodes)):
+                return [hosts[address] for address in addresses]
+    return []
 
 
 @contextmanager

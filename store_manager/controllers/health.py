@@ -18,12 +18,13 @@ from store_manager.http.fields import FlagField, NumberField, TextField
 from store_manager.http.operations import Answer, Contract, StoreResource, answer, operation
 from store_manager.http.representations import Representation
 from store_manager.services.access.roles import MONITOR, NO_KEY
-from store_manager.services.upkeep import repair_alarms
+from store_manager.services.upkeep import backup_records, repair_alarms
 
 if TYPE_CHECKING:
-    from collections.abc import Mapping
+    from collections.abc import Iterator, Mapping
 
-    from store_manager.database.health import Health
+    from store_manager.database.health import Health, NodeHealth
+    from store_manager.database.node_settings import UnsafeSetting
     from store_manager.database.statements import Kind
 
 READY, DEGRADED, UNAVAILABLE = "ready", "degraded", "unavailable"
@@ -41,6 +42,10 @@ class Condition:
     health: Health | None = None
     availability: Availability = UNAVAILABLE_DATA
     version: str = __version__
+    unsafe_settings: tuple[UnsafeSetting, ...] = ()
+    repairs_overdue: int | None = None
+    backup_age_s: float | None = None
+    backup_overdue: bool | None = None
 
     @property
     def build(self) -> str:
@@ -63,7 +68,7 @@ class Condition:
         return None if self.health is None else self.health.schema_agreed
 
     @property
-    def nodes(self) -> list[object]:
+    def nodes(self) -> list[NodeHealth]:
         """The nodes of the cluster; none without a connection."""
         return [] if self.health is None else list(self.health.nodes)
 
@@ -118,6 +123,12 @@ SUMMARY = Representation(
             required=True,
             nullable=True,
         ),
+        "backup_age_s": NumberField(
+            description="Seconds since the last good backup began; null if none is known",
+            required=True,
+            nullable=True,
+            example=3600.0,
+        ),
         "nodes": restx.List(restx.Nested(NODE.model), required=True, description="The nodes of the cluster"),
     },
 )
@@ -141,23 +152,42 @@ def _examine() -> Condition:
     return Condition(DEGRADED if reasons else READY, reasons, health, availability)
 
 
-def _examine_with_repairs() -> Condition:
-    """Return the condition with a warning for each overdue repair. Probes come too often to look for these."""
+def _examine_with_upkeep() -> Condition:
+    """Return the condition with the nodes' settings, the repairs and the backup. Probes come too often for these."""
     condition, context = _examine(), store()
     if condition.status == UNAVAILABLE:
         return condition
-    settings = context.settings
+    settings, database = context.settings, context.connector.require()
+    unsafe = tuple(database.unsafe_settings([node.address for node in condition.nodes if node.schema_version]))
+    reasons = [*condition.reasons, *(one.warning for one in unsafe)]
     try:
-        database = context.connector.require()
-        warnings = repair_alarms.find_overdue(
+        repairs = repair_alarms.find_overdue(
             database.keyspace_age(),
             database.replication_factor(),
             percent=settings.repair_alarm_percent,
             paxos_hours=settings.paxos_repair_alarm_hours,
         )
+        age_s = backup_records.find_age_s()
     except StoreError as error:
-        warnings = [f"It is not known whether a repair is overdue: {error.message}"]
-    return replace(condition, status=DEGRADED, reasons=[*condition.reasons, *warnings]) if warnings else condition
+        reasons.append(f"It is not known whether a backup or a repair is overdue: {error.message}")
+    else:
+        backup = backup_records.describe_overdue(age_s, settings.backup_alarm_hours)
+        reasons += filter(None, (*repairs, backup))
+        condition = replace(condition, repairs_overdue=len(repairs), backup_age_s=age_s, backup_overdue=bool(backup))
+    return replace(condition, status=DEGRADED if reasons else READY, reasons=reasons, unsafe_settings=unsafe)
+
+
+def _gauges_of(condition: Condition) -> Iterator[metrics.Sample]:
+    yield "store_readable", (), condition.availability.reading / Coverage.ALL
+    yield "store_writable", (), condition.availability.writing / Coverage.ALL
+    for node in condition.nodes:
+        yield "store_node_up", (node.address,), node.clock_skew_s is not None
+        yield "store_node_clock_skew_seconds", (node.address,), node.clock_skew_s
+    for unsafe in condition.unsafe_settings:
+        yield "store_node_unsafe_setting", (unsafe.node, unsafe.name), 1
+    yield "store_repairs_overdue", (), condition.repairs_overdue
+    yield "store_backup_age_seconds", (), condition.backup_age_s
+    yield "store_backup_overdue", (), condition.backup_overdue
 
 
 def _replica_work() -> Mapping[tuple[str, Kind], int]:
@@ -217,7 +247,7 @@ class Summary(StoreResource):
     @operation(ns, Contract("get_health", _SUMMARY_ANSWERS, needs=MONITOR, asks_database=False))
     def get(self) -> Response:
         """Show the state of the service and of each node, with its clock and schema."""
-        return _answer_condition(SUMMARY, _examine_with_repairs())
+        return _answer_condition(SUMMARY, _examine_with_upkeep())
 
 
 @ns.route("/health-check")
@@ -227,7 +257,7 @@ class OldSummary(StoreResource):
     @operation(ns, Contract("get_health_check", _SUMMARY_ANSWERS, needs=MONITOR, asks_database=False))
     def get(self) -> Response:
         """Show the same as `/health`; kept for existing callers."""
-        return _answer_condition(SUMMARY, _examine_with_repairs())
+        return _answer_condition(SUMMARY, _examine_with_upkeep())
 
 
 @ns.route("/metrics")
@@ -246,5 +276,5 @@ class Metrics(StoreResource):
     )
     def get(self) -> Response:
         """Show the number and duration of requests and statements, and the work of each node."""
-        text, media_type = metrics.render(_replica_work())
+        text, media_type = metrics.render(_replica_work(), _gauges_of(_examine_with_upkeep()))
         return Response(text, content_type=media_type)

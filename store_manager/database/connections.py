@@ -22,7 +22,7 @@ from cassandra.policies import ExponentialReconnectionPolicy
 from cassandra.query import dict_factory
 from cassandra.util import _resolve_contact_points_to_string_map
 
-from store_manager.database import levels
+from store_manager.database import levels, node_settings
 from store_manager.database.failures import DRIVER_ERRORS, causes_of
 from store_manager.database.futures import await_first_answer
 from store_manager.database.health import Availability, Coverage, Health, ask_nodes
@@ -86,6 +86,10 @@ class Database:
     def health(self) -> Health:
         """Ask every node that is up for its clock and schema, within `CASSANDRA_PROBE_TIMEOUT_S`."""
         return ask_nodes(self.raw, self._settings.cassandra_datacenter, self._settings.cassandra_probe_timeout_s)
+
+    def unsafe_settings(self, addresses: Collection[str]) -> list[node_settings.UnsafeSetting]:
+        """Ask these nodes for their settings, within `CASSANDRA_PROBE_TIMEOUT_S`."""
+        return node_settings.find_unsafe(self.raw, addresses, self._settings.cassandra_probe_timeout_s)
 
     def availability(self) -> Availability:
         """Return which data can be read and written now, as far as this process knows. Asks no node."""
@@ -372,5 +376,6 @@ def _log_state(database: Database, settings: Settings) -> None:
         keyspace=database.keyspace,
         survives=describe_survival(settings, len(health.nodes), database.replication_factor()),
     )
-    for warning in [*database.warnings(len(health.nodes)), *health.warnings]:
+    unsafe = database.unsafe_settings([node.address for node in health.nodes if node.schema_version])
+    for warning in [*database.warnings(len(health.nodes)), *health.warnings, *(one.warning for one in unsafe)]:
         log.warning("database_warning", reason=warning)

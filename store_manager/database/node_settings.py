@@ -36,7 +36,9 @@ class UnsafeSetting(NamedTuple):
     def warning(self) -> str:
         """What is wrong, and what to do."""
         if self.name == UNREADABLE:
-            return f"The settings of node {self.node} can't be checked: GRANT SELECT ON KEYSPACE system_views to the user"
+            return (
+                f"The settings of node {self.node} can't be checked: GRANT SELECT ON KEYSPACE system_views to the user"
+            )
         safe, risk = RULES[self.name]
         return f"Node {self.node} has `{self.name}: {self.value}`, so {risk}: set it to `{safe[0]}` in cassandra.yaml"
 

@@ -95,14 +95,16 @@ def sales_between_all_tables(shop):
 @story
 def an_order_takes_many_steps_after_its_stock_was_read(shop):
     order_id, unit = shop.place(2), [ReturnedItem(shop.product, 1)]
+    cancelled = shop.place(1)
     yield "orders"
+    lifecycle.cancel(cancelled)
     items.change(order_id, shop.items(5))
     lifecycle.pay(order_id, "CASH", None, till=shop.till)
     handovers.hand_over(order_id, shop.items(2))
     handovers.give_up(order_id, unit, till=shop.till)
     handovers.return_items(order_id, unit, till=shop.till)
     yield RESTORED
-    assert shop.state() == (19, 2, 3 * UNIT, 3)
+    assert shop.state() == (19, 2, Decimal("34.49"), 3)
 
 
 @story
@@ -113,7 +115,7 @@ def a_delivery_is_sold_after_the_stock_was_read(shop):
     shop.sell(25)
     lifecycle.cancel(cancelled)
     yield RESTORED
-    assert shop.state() == (5, 0, 25 * UNIT, 1)
+    assert shop.state() == (5, 0, Decimal("287.44"), 1)
 
 
 @story
@@ -124,7 +126,7 @@ def an_order_is_cancelled_after_it_was_read_and_its_units_are_sold(shop):
     lifecycle.cancel(cancelled)
     shop.sell(19)
     yield RESTORED
-    assert shop.state() == (0, 0, 20 * UNIT, 2)
+    assert shop.state() == (0, 0, Decimal("229.95"), 2)
     assert lifecycle.get(cancelled).head.status == "CANCELLED"
 
 
@@ -172,7 +174,7 @@ def shifts_close_and_a_payment_follows_the_last_read_of_its_till(shop):
     yield SECOND_ROUND
     lifecycle.pay(order_id, "CASH", None, till=shop.till)
     yield RESTORED
-    assert shop.state() == (20, 20, 21 * UNIT, 2)
+    assert shop.state() == (20, 20, Decimal("241.45"), 2)
     assert shifts.get(shop.till, 1).counted == UNIT
 
 

@@ -192,7 +192,7 @@ def test_the_tables_of_the_api_have_every_call(operations: set[str]) -> None:
 
 def test_every_figure_is_documented_with_its_labels() -> None:
     counted = [one for one in vars(metrics).values() if isinstance(one, MetricWrapperBase)]
-    asked = metrics._ReplicaOperations({}).collect()
+    asked = [*metrics._ReplicaOperations({}).collect(), *metrics._Gauges(()).collect()]
     known = {(exposed(*one.describe()), one._labelnames) for one in counted}
     known |= {(exposed(one), one._labelnames) for one in asked}
     rows = re.findall(r"^\| `(store_\w+)` \| ([^|]+) \|", read("docs/how-to/monitor.md"), re.MULTILINE)

@@ -21,6 +21,7 @@ def table(tmp_path: Path) -> Path:
     kept = table / "snapshots" / "evening"
     kept.mkdir(parents=True)
     (kept / "nb-1-big-Data.db").write_text("yesterday")
+    (kept / "manifest.json").write_text('{"files":["nb-1-big-Data.db"]}')
     (table / "nb-2-big-Data.db").write_text("today")
     return table
 
@@ -63,4 +64,20 @@ def test_with_a_wrong_name_nothing_is_lost(tmp_path: Path, table: Path) -> None:
     assert run(BACK_UP, tmp_path, "morning") != 0
     assert run(BACK_UP, tmp_path, "evening") == 0
     assert run(RESTORE, tmp_path, "morning") != 0
+    assert "today" in rows(table)
+
+
+def test_a_restore_leaves_no_snapshot_and_a_failed_backup_leaves_the_archive(tmp_path: Path, table: Path) -> None:
+    assert run(BACK_UP, tmp_path, "evening") == run(RESTORE, tmp_path, "evening") == 0
+    good = (tmp_path / "kept.tar.gz").read_bytes()
+    assert not (table / "snapshots" / "evening").exists()
+    assert run(BACK_UP, tmp_path, "evening") != 0
+    assert (tmp_path / "kept.tar.gz").read_bytes() == good
+
+
+def test_a_snapshot_that_lacks_a_file_is_neither_archived_nor_restored(tmp_path: Path, table: Path) -> None:
+    (table / "snapshots" / "evening" / "manifest.json").write_text('{"files":["nb-1-big-Data.db","nb-7-big-Data.db"]}')
+    assert run(BACK_UP, tmp_path, "evening") != 0
+    subprocess.run(["tar", "-czf", "kept.tar.gz", "-C", "data", "store"], cwd=tmp_path, check=True)
+    assert run(RESTORE, tmp_path, "evening") != 0
     assert "today" in rows(table)

@@ -17,7 +17,7 @@ from store_manager.database.keyspace_ages import KeyspaceAge
 from store_manager.errors import DatabaseUnavailable
 from store_manager.http.contexts import EXTENSION
 from store_manager.services.common import clocks
-from store_manager.services.upkeep import repair_alarms
+from store_manager.services.upkeep import backup_records, repair_alarms
 
 if TYPE_CHECKING:
     from flask import Flask
@@ -110,6 +110,7 @@ def overdue(store_app: Flask, monkeypatch: pytest.MonkeyPatch) -> Any:
     connector = SimpleNamespace(require=lambda: database)
     monkeypatch.setitem(store_app.extensions, EXTENSION, replace(store_app.extensions[EXTENSION], connector=connector))
     monkeypatch.setattr(records, "find_repair", lambda _: SimpleNamespace(started_at=MADE))
+    monkeypatch.setattr(backup_records, "find_age_s", lambda: None)
     return database
 
 
@@ -139,4 +140,4 @@ def test_an_answer_that_does_not_come_is_no_alarm_of_a_repair(client: FlaskClien
     overdue.keyspace_age.side_effect = DatabaseUnavailable("No node answers")
     answer: Any = client.get("/health").json
     assert answer["status"] == "degraded"
-    assert answer["reasons"] == ["It is not known whether a repair is overdue: No node answers"]
+    assert answer["reasons"] == ["It is not known whether a backup or a repair is overdue: No node answers"]
