@@ -75,7 +75,7 @@ USERS = Holders(
     table="users",
     scan=scans.scan_users,
     find_many=user_rows.find_many,
-    required=("name", "email", "created_at", "version"),
+    required=("name", "created_at", "version"),
     ended=(REFUSED, DELETED),
 )
 HOLDERS = {kind: holders for holders in (PRODUCTS, USERS) for kind in holders.kinds}
@@ -152,7 +152,7 @@ class HolderCheck(Check[Any, UUID]):
 
     def _judge_draft(self, row: Any) -> Finding:
         holders, resource = self._holders, self._holders.resource
-        value = list(resource.claims_of(row))[-1].value
+        value = next((key.value for key in reversed(resource.claims_of(row))), "all that it needs")
         severity = self.grace.judge_severity(holders.resource.source.find_change_time(holders.id_of(row)))
         if resource.has_claims(row):
             text = f"It has the claim of {value}, but its creation was not finished"

@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING, Any, ClassVar
 from flask_restx import Namespace
 from flask_restx import fields as restx
 
+from store_manager.controllers.product_fields import DETAILS
 from store_manager.errors import BatchNotFound, FieldError, OperationNotAllowed, RequestInvalid
 from store_manager.http import problems
 from store_manager.http.access import require_exemption_allowed
@@ -190,6 +191,7 @@ PRODUCT_BATCH = _input_of(
     {
         "sku": given_field(Product.column("sku")),
         **fields_on_change(Product),
+        **DETAILS,
         "initial_quantity": WholeField(
             description="Units on hand, if the product has no stock yet; an existing count stays",
             limits=_QUANTITY.limits,
@@ -234,7 +236,7 @@ COUNT_BATCH = _input_of(
     },
     example={"sku": "MOUSE-7", "quantity": 42},
 )
-CUSTOMER_BATCH = _input_of("Customer", {**fields_on_change(User), "email": given_field(User.column("email"))})
+CUSTOMER_BATCH = _input_of("Customer", fields_on_change(User))
 
 
 def _contract(name: str, body: Input, needs: str) -> Contract:
@@ -364,7 +366,8 @@ class CustomerBatches(StoreResource):
     def post(self, body: dict[str, Any], query: dict[str, Any], key: IdempotencyKey | None) -> Response:
         """Create or change up to 100 customers.
 
-        A line whose `email` exists changes the other fields that it names; any other line creates a customer.
+        A line whose `email` exists changes the other fields that it names; any other line creates a customer. A line
+        without `email` finds its customer by name and phone.
         """
         for line in body["lines"]:
             require_exemption_allowed(line)

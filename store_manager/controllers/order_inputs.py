@@ -6,6 +6,7 @@ from typing import Any
 
 from flask_restx import fields as restx
 
+from store_manager.controllers.product_fields import DETAILS
 from store_manager.errors import GiftCardNotFound, InsufficientBalance, OperationNotAllowed
 from store_manager.http.access import require_price_change
 from store_manager.http.contexts import store
@@ -16,10 +17,10 @@ from store_manager.models.base import MAX_QUANTITY
 from store_manager.models.order_money import Discount
 from store_manager.services.access import callers
 from store_manager.services.money import methods
-from store_manager.services.orders.baskets import Basket, CardLoad, Item, field_error
+from store_manager.services.orders.baskets import Basket, CardLoad, Item, field_error, have_open_prices
 from store_manager.services.orders.entries import MAX_PAYMENTS, Tender
 
-MAX_LINES = 100
+MAX_LINES = 1_500
 MAX_DISCOUNTS = 100
 MAX_GIFT_CARDS = 20
 
@@ -59,7 +60,7 @@ ITEM = Input(
 )
 NEW_ITEM = Input(
     "NewOrderItem",
-    {**ITEM.model, "unit_price": given_field(Product.column("price"), required=False)},
+    {**ITEM.model, "unit_price": given_field(Product.column("price"), required=False), "unit": DETAILS["unit"]},
     example=ITEM_EXAMPLE,
 )
 SOLD_ITEM = Input(
@@ -158,7 +159,8 @@ def read_basket(body: dict[str, Any], *, is_offline: bool = False) -> Basket:
     items = [Item(**item) for item in body.get("items", ())]
     loads = [CardLoad(**load) for load in body.get("gift_cards", ())]
     given = body.get("discounts", ())
-    if not is_offline and (given or any(item.price is not None for item in items)):
+    priced = [item for item in items if item.price is not None]
+    if not is_offline and (given or (priced and not may_choose_prices() and not have_open_prices(priced))):
         require_price_change()
     if not items and not loads:
         raise field_error("items", "is required, unless gift cards are sold")

@@ -7,7 +7,17 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 from flask_restx import fields as restx
 
 from store_manager.controllers.order_table import page_of_orders
-from store_manager.http.fields import FlagField, MoneyField, PercentField, StaffField, TextField, TimeField, WholeField
+from store_manager.controllers.product_fields import shown_details
+from store_manager.http.fields import (
+    CostField,
+    FlagField,
+    MoneyField,
+    PercentField,
+    StaffField,
+    TextField,
+    TimeField,
+    WholeField,
+)
 from store_manager.http.representations import Representation, shown_fields
 from store_manager.models import OrderRow
 from store_manager.models.handovers import GIVEN_UP, RETURNED
@@ -45,12 +55,14 @@ def _list_of(item: Representation, description: str, attribute: Any = None) -> r
     return restx.List(restx.Nested(item.model), attribute=attribute, required=True, description=description)
 
 
+MEASURE = shown_details("unit", "price_per", under="pricing.measure")
 LINE_SUMMARY = Representation(
     "OrderLineSummary",
     {
         **shown_fields(OrderRow, static=False, leave=("order_id",), under="row"),
         "handed_over": WholeField(description="Units that were handed over", required=True, example=2),
         "returned": WholeField(description="Units of these that came back", required=True, example=0),
+        **MEASURE,
     },
 )
 RETURNED_ITEM = Representation(
@@ -139,7 +151,7 @@ PRICES = {
     "tax_exemption": TextField(attribute="terms.exemption", description="Why the customer is exempt", **OPTIONAL),
 }
 QUOTE_LINE = Representation(
-    "QuoteLine", {**shown_fields(OrderRow, static=False, leave=("order_id",), under="row"), **LINE_PRICES}
+    "QuoteLine", {**shown_fields(OrderRow, static=False, leave=("order_id",), under="row"), **LINE_PRICES, **MEASURE}
 )
 QUOTE = Representation(
     "Quote",
@@ -157,6 +169,7 @@ ORDER_LINE = Representation(
         **LINE_PRICES,
         "given_up": WholeField(description="Units that were refunded before the hand-over", required=True, example=0),
         "refunded": MoneyField(description="What was paid back for this line", required=True, example="0.00"),
+        "unit_cost": CostField(attribute="pricing.cost", description="Its `cost` when it was ordered", **OPTIONAL),
     },
 )
 ORDER_RETURN = Representation(

@@ -25,7 +25,7 @@ def page_of_orders(order: Representation) -> Representation:
     more = {"lines": restx.List(line, attribute=lines.attribute), "day": DayField(attribute=_day_of)}
     page = page_of("OrderPage", "orders", order, lines="lines")
     page.table = page_of("OrderTable", "orders", Representation("OrderRows", {**order.model, **more}), lines="lines")
-    page.table.last_columns = ("lines.payable", "lines.refunded", "day")
+    page.table.last_columns = ("lines.payable", "lines.refunded", "day", "lines.unit", "lines.price_per")
     return page
 
 

@@ -6,8 +6,10 @@ from typing import TYPE_CHECKING, Any
 
 from flask_restx import Namespace
 
-from store_manager.errors import BarcodeTaken, ProductNotFound, SkuTaken
+from store_manager.controllers.product_fields import CHANGEABLE_DETAILS, DETAILS, shown_details
+from store_manager.errors import BarcodeTaken, Conflict, ProductNotFound, SkuTaken
 from store_manager.http.contexts import store
+from store_manager.http.fields import TextField
 from store_manager.http.operations import (
     READS_CATALOGUE,
     Answer,
@@ -40,10 +42,10 @@ if TYPE_CHECKING:
 
 ns = Namespace("products", description="The products of the store")
 
-PRODUCT = Representation("Product", shown_fields(Product), version="version")
+PRODUCT = Representation("Product", shown_fields(Product) | shown_details(), version="version")
 PRODUCT_PAGE = page_of("ProductPage", "products", PRODUCT)
-PRODUCT_NEW = Input("ProductNew", fields_on_create(Product))
-PRODUCT_CHANGE = Input("ProductChange", fields_on_change(Product), min_fields=1)
+PRODUCT_NEW = Input("ProductNew", fields_on_create(Product) | DETAILS)
+PRODUCT_CHANGE = Input("ProductChange", fields_on_change(Product) | CHANGEABLE_DETAILS, min_fields=1)
 PRODUCT_QUERY = page_query(
     "ProductQuery",
     {
@@ -52,6 +54,7 @@ PRODUCT_QUERY = page_query(
         "sku": given_field(Product.column("sku"), required=False, nullable=False, format=None, maxLength=100),
         "barcode": given_field(Product.column("barcode"), required=False, nullable=False, format=None, maxLength=200),
         "category": given_field(Product.column("category"), required=False, nullable=False),
+        "family": TextField(description="Only the variants of this family", limits={"minLength": 1, "maxLength": 200}),
     },
 )
 
@@ -67,7 +70,7 @@ class Products(StoreResource):
             {201: Answer("The new product", PRODUCT, located=True)},
             body=PRODUCT_NEW,
             needs=MANAGER,
-            refuses=(SkuTaken, BarcodeTaken),
+            refuses=(SkuTaken, BarcodeTaken, Conflict),
             writes=True,
             keyed=True,
         ),
@@ -127,7 +130,7 @@ class OneProduct(StoreResource):
             body=PRODUCT_CHANGE,
             if_match=True,
             needs=MANAGER,
-            refuses=(ProductNotFound, BarcodeTaken),
+            refuses=(ProductNotFound, BarcodeTaken, Conflict),
             writes=True,
         ),
     )

@@ -13,6 +13,7 @@ from flask_restx import fields as restx
 
 from store_manager import money
 from store_manager.controllers.money_fields import RateField, amount, list_of, text, write_rate
+from store_manager.controllers.product_fields import shown_details
 from store_manager.controllers.shop import letterhead_fields
 from store_manager.errors import NotFound, OrderNotFound, OrderStateConflict
 from store_manager.http.contexts import store
@@ -46,6 +47,7 @@ LINE = Representation(
         "quantity": WholeField(description="The units that were sold or refunded", example=1, required=True),
         "amount": amount("Their price before discounts, or their refund; with tax only if prices include it"),
         "taxes": restx.List(TextField(example="QST"), description="The codes of its taxes", required=True),
+        **shown_details("unit", "price_per", under="measure"),
     },
 )
 DISCOUNT = Representation(

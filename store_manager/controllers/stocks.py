@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING, Any
 
 from flask_restx import Namespace
 
+from store_manager.controllers.product_fields import shown_details
 from store_manager.errors import (
     CountBelowReserved,
     ProductNotFound,
@@ -69,6 +70,7 @@ STOCK_LINE = Representation(
         **shown_fields(Stock, only=("on_hand", "reserved"), under="stock"),
         **_available("stock.available"),
         "counted": FlagField(description="False if the product was never counted: then it has no units", required=True),
+        **shown_details("unit", "price_per", "tracked", under="product.details"),
     },
 )
 STOCK_LINE_PAGE = page_of("StockLinePage", "stocks", STOCK_LINE)

@@ -2,12 +2,13 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Any
 
 from cassandra import ConsistencyLevel
 
 from store_manager.dao.versioned import VersionedRows
 from store_manager.database.queries import param, prepare
+from store_manager.models.product_details import to_columns
 from store_manager.models.products import Product
 
 if TYPE_CHECKING:
@@ -16,13 +17,21 @@ if TYPE_CHECKING:
 
 ROWS = VersionedRows(
     Product,
-    also_changes=("pending_barcode", "state", "updated_at", "updated_by"),
+    also_changes=("pending_barcode", "details_json", "state", "updated_at", "updated_by"),
     unlisted=("change_id", "request_digest"),
 )
 
-insert, find, find_many, change = ROWS.insert, ROWS.find, ROWS.find_many, ROWS.change
+insert, find, find_many = ROWS.insert, ROWS.find, ROWS.find_many
 
 _TOUCH = prepare(Product.objects.filter(product_id=param()).iff(version=param()).update(updated_at=param()))
+
+
+def change(product: Product, values: dict[str, Any]) -> bool:
+    """Change columns and details of a product if it still has the version that was read; return whether it had.
+
+    Consistency: LWT on `version`. Safe to send again. Partition: (product_id).
+    """
+    return ROWS.change(product, to_columns(values, product.details_json))
 
 
 def find_at(product_id: UUID, level: str) -> Product | None:

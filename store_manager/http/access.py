@@ -16,7 +16,7 @@ from store_manager.errors import (
 )
 from store_manager.http import rates
 from store_manager.http.contexts import store
-from store_manager.http.fields import SEES_PEOPLE, STAFF_IS_SHOWN
+from store_manager.http.fields import COST_IS_SHOWN, SEES_COST, SEES_PEOPLE, STAFF_IS_SHOWN
 from store_manager.http.problems import OriginNotAllowed
 from store_manager.models.access_keys import KEY, SESSION
 from store_manager.services.access import callers
@@ -64,6 +64,7 @@ def admit(context: StoreContext, operation: str, needed: str, *, is_final: bool 
     rates.count_request(caller)
     allowed = context.roles.get(caller.role, frozenset())
     STAFF_IS_SHOWN.set(SEES_PEOPLE in allowed)
+    COST_IS_SHOWN.set(SEES_COST in allowed)
     if needed != EVERY_ROLE and operation not in allowed:
         raise OperationNotAllowed(f"The role {caller.role} does not include {operation}.")
     return True

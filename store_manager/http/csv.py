@@ -73,7 +73,8 @@ def answer(representation: Representation, content: dict[str, Any]) -> Table:
     """Return the answer that shows the serialised content as a table, and names the next page in its `Link`."""
     text = io.StringIO()
     names = _name_columns(representation.model, representation.rows)
-    columns = sorted(names, key=lambda name: name in representation.last_columns)
+    last = representation.last_columns
+    columns = sorted(names, key=lambda name: last.index(name) if name in last else -1)
     writer = csv.writer(text)
     writer.writerow(columns)
     writer.writerows(map(row.get, columns) for row in _list_rows(representation.model, representation.rows, content))

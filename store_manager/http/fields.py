@@ -30,6 +30,12 @@ STAFF_IS_SHOWN: ContextVar[bool] = ContextVar("staff_is_shown", default=True)
 SEES_PEOPLE = "list_users"
 """Whose role has this operation sees people's names: customers, and staff. A web shop needs neither."""
 
+COST_IS_SHOWN: ContextVar[bool] = ContextVar("cost_is_shown", default=True)
+"""Whether the caller of the present request sees what the shop pays for its products."""
+
+SEES_COST = "report_margins"
+"""A role with this operation sees costs."""
+
 MAX_MONEY = 10**12
 """The largest amount of money, where a column sets no limit of its own."""
 
@@ -143,7 +149,7 @@ class TextField(ColumnField):
     }
     _FORMS: ClassVar[dict[str, tuple[re.Pattern[str], str]]] = {
         "email": (re.compile(r"[^@\s<>]+@[^@\s<>]+\.[^@\s.<>]+"), "an e-mail address such as jd@example.ca"),
-        "barcode": (re.compile("[0-9]+"), "the digits of a barcode, such as 4006381333931"),
+        "barcode": (barcodes.FORM, "the digits of a barcode, such as 4006381333931, or digits and letters"),
     }
 
     def __init__(self, *, limits: dict[str, Any] | None = None, **options: Any) -> None:
@@ -244,7 +250,13 @@ class PercentField(ColumnField):
 
 
 def _write_members(values: dict[str, Any]) -> dict[str, Any]:
-    return {name: _write_money(value) if isinstance(value, Decimal) else value for name, value in values.items()}
+    return {name: _write_member(name, value) for name, value in values.items()}
+
+
+def _write_member(name: str, value: Any) -> Any:
+    if isinstance(value, Decimal):
+        return _show_cost(value) if name == "cost" else _write_money(value)
+    return _write_time(value) if isinstance(value, datetime) else value
 
 
 class ObjectField(ColumnField):
@@ -283,7 +295,7 @@ class MoneyField(ColumnField):
 
     __schema_format__ = "decimal"
     __schema_example__ = "29.99"
-    answered_as = _write_money
+    answered_as: ClassVar[Convert | None] = _write_money
 
     _FORM = re.compile(r"-?[0-9]{1,20}(\.[0-9]{1,20})?")
 
@@ -317,6 +329,19 @@ class MoneyField(ColumnField):
         if amount != rounded:
             raise ValueError(f"must have {_AT_MOST.get(places, 'no')} decimal places")
         return rounded + 0  # the sum turns -0.00 into 0.00
+
+
+def _show_cost(cost: Decimal) -> str | None:
+    return _write_money(cost) if COST_IS_SHOWN.get() else None
+
+
+class CostField(MoneyField):
+    """What the shop pays for something: null for callers whose role may not see costs."""
+
+    answered_as = _show_cost
+
+    def __init__(self, *, description: str, **options: Any) -> None:
+        super().__init__(description=f"{description}. Shown as null if your role lacks `{SEES_COST}`", **options)
 
 
 @lru_cache(maxsize=4096)  # lists show the same rows again and again, and their times took 40 % of writing them

@@ -21,7 +21,20 @@ if TYPE_CHECKING:
 def marshaller_of(fields: Mapping[str, restx.Raw]) -> Callable[[Any], dict[str, Any]]:
     """Return the function that marshals one object with these fields."""
     bound = {name: _BoundField(name, field) for name, field in fields.items()}
-    return lambda thing: marshal(_Record(thing) if isinstance(thing, tuple) else thing, bound)
+    usual, read_rare = _split(fields)
+    few = {name: bound[name] for name in usual}
+    return lambda thing: marshal(
+        _Record(thing) if isinstance(thing, tuple) else thing, bound if read_rare and read_rare(thing) else few
+    )
+
+
+def _split(fields: Mapping[str, restx.Raw]) -> tuple[dict[str, restx.Raw], Convert | None]:
+    """Return the fields that every response has, and the reader of the attribute that the others name in `only_with`.
+
+    An object without a value in that attribute is marshalled without these fields, and does not pay for them.
+    """
+    usual = {name: field for name, field in fields.items() if not hasattr(field, "only_with")}
+    return usual, next((attrgetter(field.only_with) for name, field in fields.items() if name not in usual), None)
 
 
 class _BoundField(restx.Raw):
@@ -66,17 +79,22 @@ def _formatter_of(field: restx.Raw) -> Convert | None:
 
 def _compile_list(fields: Mapping[str, restx.Raw]) -> Convert:
     """Return the marshaller of a list of objects."""
-    empty = dict.fromkeys(fields)  # a copy has its full size at once, and the order of the fields
-    plain = [name for name, field in fields.items() if field.attribute is None and _formatter_of(field) is None]
-    others = [(name, _reader_of(name, one), _formatter_of(one)) for name, one in fields.items() if name not in plain]
+    usual, read_rare = _split(fields)
+    rare = [(name, _reader_of(name, one), _formatter_of(one)) for name, one in fields.items() if name not in usual]
+    whole = dict.fromkeys(fields)
+    empty = dict.fromkeys(usual)  # a copy has its full size at once, and the order of the fields
+    plain = [name for name, field in usual.items() if field.attribute is None and _formatter_of(field) is None]
+    others = [(name, _reader_of(name, one), _formatter_of(one)) for name, one in usual.items() if name not in plain]
+    rare += others
 
     def marshal_list(things: Iterable[Any]) -> list[dict[str, Any]]:
         entries = []
         for thing in things:
-            entry = empty.copy()
+            is_rare = read_rare and read_rare(thing)
+            entry = (whole if is_rare else empty).copy()
             for name in plain:
                 entry[name] = getattr(thing, name)
-            for name, read, formatter in others:
+            for name, read, formatter in rare if is_rare else others:
                 if (value := read(thing)) is not None:
                     entry[name] = value if formatter is None else formatter(value)
             entries.append(entry)

@@ -128,6 +128,8 @@ def _read_value(field: restx.Raw, value: Any, place: str, errors: dict[str, str]
     try:
         if not isinstance(field, restx.List):
             return field.read(value)
+        if value is None and field.nullable:
+            return None
         _check_list(field, value)
     except ValueError as error:
         errors.setdefault(place, str(error))

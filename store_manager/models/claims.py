@@ -9,6 +9,9 @@ from store_manager.models.base import StoreModel
 SKU, BARCODE, EMAIL, KEY = "sku", "barcode", "email", "key"
 """The kinds of claims: a product's SKU and barcode, a user's e-mail address, the idempotency key of a count."""
 
+VARIANT, SCALE_CODE = "variant", "scale_code"
+"""More kinds of claims: a product's options within its family, and the beginning of its scale labels."""
+
 DRAFT, REFUSED, ACTIVE = "DRAFT", "REFUSED", "ACTIVE"
 """The states of a row that needs a claim: before it has the claim, if another row has it, and once it has it."""
 

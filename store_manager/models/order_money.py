@@ -138,6 +138,7 @@ class LinePricing(Document):
     """A line's share of the discounts and of each tax. `payable` is None where it is the line's total.
 
     A line with a `card_id` sells no product: it loads that gift card. A line that is not `tracked` has no stock.
+    `unit`, `price_per`, `open_price` and `cost` are the product's at the time of the order.
     """
 
     discount: Decimal = ZERO
@@ -145,8 +146,23 @@ class LinePricing(Document):
     payable: Decimal | None = None
     card_id: UUID | None = None
     tracked: bool = True
+    unit: str | None = None
+    price_per: int = 1
+    open_price: bool = False
+    cost: Decimal | None = None
 
-    readers: ClassVar = {"discount": Decimal, "taxes": read_amounts, "payable": Decimal, "card_id": UUID}
+    readers: ClassVar = {
+        "discount": Decimal,
+        "taxes": read_amounts,
+        "payable": Decimal,
+        "card_id": UUID,
+        "cost": Decimal,
+    }
+
+    @property
+    def measure(self) -> Self | None:
+        """This pricing if the line is sold by weight, volume or length, else None."""
+        return self if self.unit else None
 
 
 @lru_cache(maxsize=256)  # most orders of a shop have the same terms

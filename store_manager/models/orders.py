@@ -134,12 +134,12 @@ class OrderRow(StoreModel):
     name = shown(columns.Text(), "Its name when it was ordered", example="Gamer mouse")
     quantity = shown(columns.BigInt(), "Number of units", example=2)
     unit_price = shown(columns.Decimal(), "Price of one unit when it was ordered", example="29.99")
-    total = shown(columns.Decimal(), "`quantity` times `unit_price`", example="59.98")
+    total = shown(columns.Decimal(), "`quantity` times `unit_price`, divided by any `price_per`", example="59.98")
     pricing = hidden(columns.Text())
     """The line's discount and taxes, as JSON (`store_manager.models.order_money.LinePricing`)."""
 
 
-MAX_ROWS = 300
+MAX_ROWS = 3_000
 """How many lines an order can have, those included that were taken off."""
 
 

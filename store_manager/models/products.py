@@ -2,11 +2,18 @@
 
 from __future__ import annotations
 
+from typing import TYPE_CHECKING, Any, Self
+
 from cassandra.cqlengine import columns
 
 from store_manager.models.base import MAX_QUANTITY, StoreModel
 from store_manager.models.exposure import RARELY_SET, hidden, on_create, shown, staff_name, writable
 from store_manager.models.listings import Listing, ListingDirectory
+from store_manager.models.product_details import Detail, ProductDetails, read_details, to_columns
+
+if TYPE_CHECKING:
+    from datetime import datetime
+    from decimal import Decimal
 
 RETIRED = "RETIRED"
 
@@ -35,7 +42,7 @@ class Product(StoreModel):
     )
     barcode = writable(
         columns.Text(),
-        "The digits of its barcode, such as an EAN, UPC or GTIN: unique among the products that are not retired",
+        "Its barcode, such as an EAN, a UPC or a code with letters: unique among the products that are not retired",
         example="4006381333931",
         format="barcode",
         minLength=1,
@@ -80,6 +87,32 @@ class Product(StoreModel):
     change_id = hidden(columns.UUID())
     """The write that made this version: after a lost answer, it tells whose write was applied."""
     request_digest = hidden(columns.Text())
+    details_json = hidden(columns.Text())
+    """The details below, as JSON. The constructor and `replace` take them like columns."""
+
+    family, options, unit, price_per = Detail(), Detail(), Detail(), Detail()
+    tracked, open_price, barcodes, scale_code = Detail(), Detail(), Detail(), Detail()
+    cost, supplier, sale_price, sale_from, sale_until = Detail(), Detail(), Detail(), Detail(), Detail()
+    photo_id, requested_claims = Detail(), Detail()
+
+    def __init__(self, **values: Any) -> None:
+        super().__init__(**to_columns(values, values.get("details_json")))
+
+    def replace(self, **values: Any) -> Self:
+        """Return a copy of the product with these columns and details. Nothing is written."""
+        return super().replace(**to_columns(values, self.details_json))
+
+    @property
+    def details(self) -> ProductDetails | None:
+        """The details, or None for a plain product."""
+        return read_details(self.details_json) if self.details_json else None
+
+    def price_at(self, at: datetime) -> Decimal:
+        """Return the price at a time (naive UTC): the sale price while the sale lasts."""
+        has_begun = self.sale_price is not None and (self.sale_from is None or self.sale_from <= at)
+        is_reduced = has_begun and (self.sale_until is None or at < self.sale_until)
+        price: Decimal = self.sale_price if is_reduced else self.price
+        return price
 
 
 class ProductListing(Listing):

@@ -35,7 +35,6 @@ class User(StoreModel):
         forgotten=True,
         format="email",
         maxLength=254,
-        required=True,
     )
     phone = writable(columns.Text(), "Telephone number", example="+1 514 555-0199", minLength=1, maxLength=40)
     created_at = shown(columns.DateTime(), "When the user was created, UTC")

@@ -9,11 +9,13 @@ from store_manager.dao import stocks
 from store_manager.errors import Conflict, FieldError, RequestInvalid
 from store_manager.models.batches import CHANGED, CREATED, UNCHANGED
 from store_manager.models.exposure import changeable_columns, exposure_of
+from store_manager.models.product_details import DEFAULTS, SETTABLE
 from store_manager.models.products import Product
 from store_manager.services.batches import stock_lines
 from store_manager.services.batches.lines import Batch, Line, find_products, refuse_repeated
 from store_manager.services.batches.resources import ResourceKind, changed_since_error, has_values
-from store_manager.services.catalogue import products
+from store_manager.services.catalogue import products, rules
+from store_manager.services.stock import balances
 from store_manager.services.stock.balances import UnitsChange
 
 if TYPE_CHECKING:
@@ -35,8 +37,18 @@ class ProductKind(ResourceKind):
     resource = products.PRODUCTS
     named_by = "sku"
     required = ("name", "price")
-    changeable = changeable_columns(Product)
+    changeable = (*changeable_columns(Product), *SETTABLE)
     foreign = STOCK_FIELDS
+
+    def check(self, line: Line, row: Any) -> None:
+        """Complete the values of a line, and raise if they don't fit together."""
+        super().check(line, row)
+        line.given = rules.complete(line.given, is_new=row is None)
+        values = {name: value for name, value in line.given.items() if name not in STOCK_FIELDS}
+        product = (row or Product()).replace(**values)
+        rules.check(product, row)
+        if len(values) < len(line.given):
+            balances.require_tracked(product)
 
     def plan(self, lines: list[Line]) -> None:
         """Compare each line with its product, and with the product's stock."""
@@ -84,7 +96,7 @@ class ProductKind(ResourceKind):
             has_moved = stock_lines.undo_units(batch, line)
             outcome = super().undo(batch, own)
             return CHANGED if has_moved else outcome
-        created = dict.fromkeys(self.changeable) | (own.after or {})
+        created = dict.fromkeys(self.changeable) | DEFAULTS | (own.after or {})
         if product.updated_at != product.created_at and not has_values(product, created):
             raise changed_since_error()
         stock_lines.undo_units(batch, line, must_be_unused=True)

@@ -13,6 +13,7 @@ from store_manager.dao import batches, changes
 from store_manager.database import context
 from store_manager.errors import DatabaseUnavailable, OutcomeUnknown, RequestInvalid
 from store_manager.models.batches import CUSTOMERS, REFUSED, UNKNOWN, BatchLine
+from store_manager.models.product_details import ProductDetails
 from store_manager.services.batches.lines import Batch, Line, Problem
 from store_manager.services.common import clocks, outcomes
 from store_manager.services.common.texts import identity_of
@@ -124,4 +125,7 @@ def _read_values(text: str | None) -> dict[str, Any] | None:
     if text is None:
         return None
     values: dict[str, Any] = json.loads(text)
-    return {name: Decimal(value) if name == "price" else value for name, value in values.items()}
+    readers = {"price": Decimal, **ProductDetails.readers}
+    return {
+        name: readers[name](value) if name in readers and value is not None else value for name, value in values.items()
+    }

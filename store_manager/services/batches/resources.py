@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Any, ClassVar
 from uuid import UUID, uuid4
 
 from store_manager.dao import conditional
-from store_manager.errors import Conflict, Contended, FieldError, RequestInvalid, VersionStale
+from store_manager.errors import Conflict, Contended, FieldError, ReferenceInvalid, RequestInvalid, VersionStale
 from store_manager.models.batches import CHANGED, CREATED, UNCHANGED
 from store_manager.services.batches.lines import Batch, Kind, Line, refuse_repeated
 from store_manager.services.customers import users
@@ -37,24 +37,33 @@ class ResourceKind(Kind):
 
     def plan(self, lines: list[Line]) -> None:
         """Compare each line with the product or customer that it names; a new one gets its id."""
-        column = next(column for column in self.resource.unique if column.name == self.named_by)
-        found = self.resource.find_each([[column.key_of(line.given[self.named_by])] for line in lines])
-        for line, row in zip(lines, found, strict=True):
+        for line, row in zip(lines, self.find_rows(lines), strict=True):
+            try:
+                self.check(line, row)
+            except (RequestInvalid, ReferenceInvalid) as error:
+                line.note_error(error)
             if row is not None:
                 self._compare(line, row)
             else:
                 self._plan_new(line)
-            try:
-                shop.require_known(line.given)
-            except RequestInvalid as error:
-                line.note_error(error)
         refuse_repeated(lines, self._things_of)
         # Decided before any line runs: otherwise a value that another line releases would be free only by chance.
         possible = [line for line in lines if line.problem is None]
-        wanted = [self.resource.model(**line.after or {}) for line in possible]
+        id_column = self.resource.source.id_column
+        wanted = [self.resource.model(**line.after or {}, **{id_column: line.planned_id}) for line in possible]
         for line, taken in zip(possible, self.resource.find_taken(wanted), strict=True):
             if taken is not None:
                 line.note_error(taken)
+
+    def find_rows(self, lines: list[Line]) -> list[Any]:
+        """Return the row that each line names, or None."""
+        column = next(column for column in self.resource.unique if column.name == self.named_by)
+        names = [line.given.get(self.named_by) for line in lines]
+        return self.resource.find_each([[column.key_of(name)] if name else [] for name in names])
+
+    def check(self, line: Line, row: Any) -> None:  # noqa: ARG002 - products need the row
+        """Raise what the single call would raise for the values of a line. `row` is None for a new one."""
+        shop.require_known(line.given)
 
     def _compare(self, line: Line, row: Any) -> None:
         """Note which of the given values differ from those of a row."""
@@ -69,7 +78,7 @@ class ResourceKind(Kind):
     def _is_same(self, row: Any, name: str, value: Any) -> bool:
         """Tell whether a row has a value; a barcode is the same however it was scanned."""
         column = next((column for column in self.resource.unique if column.name == name), None)
-        if column is None or value is None:
+        if column is None or not isinstance(value, str):
             return bool(getattr(row, name) == value)
         return column.key_of(value) == column.key_in(row)
 
@@ -168,6 +177,18 @@ class CustomerKind(ResourceKind):
     def _set_id(self, line: Line, key: UUID) -> None:
         line.user_id = key
 
+    def find_rows(self, lines: list[Line]) -> list[Any]:
+        """Find each customer by e-mail address, or without one by name and phone."""
+        return [
+            row if line.given.get("email") else users.find_same(line.given.get("name") or "", line.given.get("phone"))
+            for line, row in zip(lines, super().find_rows(lines), strict=True)
+        ]
+
+    def _things_of(self, line: Line) -> Iterator[Hashable]:
+        yield from super()._things_of(line)
+        if not line.given.get("email"):
+            yield users.identity_of(line.given["name"], line.given.get("phone"))
+
     def do(self, batch: Batch, line: Line) -> str:
         """Create or change a customer; after a crash, the values are those that were sent again."""
         if line.was_tried and line.before:
@@ -176,7 +197,7 @@ class CustomerKind(ResourceKind):
             return CHANGED
         return super().do(batch, line)
 
-    def create(self, line: Line, batch: Batch, key: IdempotencyKey) -> None:  # noqa: ARG002 - as other kinds
+    def create(self, line: Line, batch: Batch, key: IdempotencyKey) -> object:  # noqa: ARG002 - as other kinds
         """Create a customer."""
         users.create({name: value for name, value in line.given.items() if value is not None}, key)
 

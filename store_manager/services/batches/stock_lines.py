@@ -13,8 +13,17 @@ from typing import TYPE_CHECKING
 from uuid import UUID, uuid4, uuid5
 
 from store_manager.dao import conditional, stocks
-from store_manager.errors import Conflict, Contended, FieldError, RequestInvalid, StoreError, VersionStale
+from store_manager.errors import (
+    Conflict,
+    Contended,
+    FieldError,
+    ReferenceInvalid,
+    RequestInvalid,
+    StoreError,
+    VersionStale,
+)
 from store_manager.models.batches import CHANGED, UNCHANGED
+from store_manager.models.products import Product
 from store_manager.services.batches.lines import Batch, Kind, Line, find_products, fit_note, refuse_repeated
 from store_manager.services.common import clocks
 from store_manager.services.common.versions import ABSENT
@@ -38,6 +47,10 @@ class StockKind(Kind):
         for line, product in zip(lines, find_products(lines), strict=True):
             if product is not None:
                 line.product_id = product.product_id
+                try:
+                    balances.require_tracked(product)
+                except ReferenceInvalid as error:
+                    line.note_error(error)
         refuse_repeated(lines, lambda line: [] if "delta" in line.given else [line.product_id])
 
     def preview(self, lines: list[Line]) -> None:

@@ -8,18 +8,22 @@ from typing import TYPE_CHECKING, Any
 from store_manager.dao import listings, products
 from store_manager.errors import (
     BarcodeTaken,
+    Conflict,
     FieldError,
     ProductNotFound,
     RequestInvalid,
     SkuTaken,
 )
-from store_manager.models.claims import ACTIVE, BARCODE, SKU
+from store_manager.models.claims import ACTIVE, BARCODE, SCALE_CODE, SKU, VARIANT
+from store_manager.models.product_details import SETTABLE
 from store_manager.models.products import RETIRED, Product
+from store_manager.services.catalogue import rules
 from store_manager.services.common import barcodes, texts, words
 from store_manager.services.common.pages import Page, read_page
 from store_manager.services.indexes import former_words, low_stock
 from store_manager.services.indexes.search import Search
 from store_manager.services.money import shop
+from store_manager.services.unique import several_claims
 from store_manager.services.unique.resources import (
     NOBODY,
     ClaimKey,
@@ -43,6 +47,20 @@ _SKU_AS_WRITTEN = UniqueColumn("sku", SKU, str, "SKU", SkuTaken)
 """How the previous release compares SKUs: with this claim, too, its servers may sell beside those of this one."""
 
 
+def _name_variant(product: Product) -> list[str]:
+    if not (product.family and product.options):
+        return []
+    options = sorted((f"{name}: {value}" for name, value in product.options.items()), key=texts.identity_of)
+    return [f"{product.family} ({'; '.join(options)})"]
+
+
+_UNIQUE_DETAILS = (
+    UniqueColumn("barcodes", BARCODE, _BARCODE.identity, "barcode", BarcodeTaken, read=lambda one: one.barcodes or []),
+    UniqueColumn("scale_code", SCALE_CODE, str, "scale code", BarcodeTaken),
+    UniqueColumn("options", VARIANT, texts.identity_of, "variant", Conflict, read=_name_variant),
+)
+
+
 SOURCE = source_of(Product, products)
 SOURCE.listing(listings.PRODUCTS, lambda _: [listings.ALL])
 SOURCE.listing(listings.CATEGORIES, lambda product: category_scopes(product.category))
@@ -55,6 +73,8 @@ SEARCH = Search(
         "sku": lambda text: [texts.identity_of(text)],
         "name": lambda text: [texts.identity_of(text)],
         "barcode": lambda text: _read_scan(text) or [texts.identity_of(text)],
+        "barcodes": lambda text: _read_scan(text) or [texts.identity_of(text)],
+        "family": lambda text: [texts.identity_of(text)],
     },
     read=words.readings_of_product,
 )
@@ -66,9 +86,21 @@ class _Products(UniqueResource[Product]):
 
     noun, path, model, rows = "product", "/products", Product, products
     source = SOURCE
-    unique, changeable = (_BARCODE, _SKU, _SKU_AS_WRITTEN), _BARCODE
+    unique, changeable = (_BARCODE, *_UNIQUE_DETAILS, _SKU, _SKU_AS_WRITTEN), _BARCODE
     label = "sku"
     ended = RETIRED
+    details, confidential = (*SETTABLE, "photo_id"), ("cost",)
+
+    def requested_by(self, row: Product, /) -> list[ClaimKey]:
+        """Return what an unfinished change of a product is claiming."""
+        return [ClaimKey(*key) for key in row.requested_claims or ()]
+
+    def _change(self, row: Product, changes: dict[str, Any]) -> bool:
+        after = row.replace(**changes)
+        rules.check(after, row)
+        if any(column.texts_in(one) for column in _UNIQUE_DETAILS for one in (row, after)):
+            return several_claims.change(self, row, changes)
+        return super()._change(row, changes)
 
     def not_found_error(self, resource_id: UUID) -> ProductNotFound:
         """Return the error for an id without a product on sale."""
@@ -85,6 +117,7 @@ class _Products(UniqueResource[Product]):
     def update(self, row: Product, values: dict[str, Any]) -> bool:
         """Change a product if it still has the version that was read; a higher minimum may make its stock low."""
         low_stock.add_before_raise(row, values.get("low_stock_at", row.low_stock_at))
+        low_stock.add_before_return(row, row.replace(**values))
         return super().update(row, values)
 
 
@@ -105,6 +138,8 @@ def create(values: dict[str, Any], currency: str, key: IdempotencyKey | None = N
     Raises `SkuTaken`, `BarcodeTaken`; with an idempotency key also `KeyReused`, `KeyInUse` and `KeySpent`.
     """
     shop.require_known(values)
+    values = rules.complete(values, is_new=True)
+    rules.check(Product(**values))
     return PRODUCTS.create(values | {"currency": currency}, key)
 
 
@@ -126,6 +161,7 @@ def find_page(
     sku: str | None = None,
     barcode: str | None = None,
     category: str | None = None,
+    family: str | None = None,
 ) -> Page[Product]:
     """Return a page of the products on sale, newest first, filtered by SKU, by barcode, or by category and search text.
 
@@ -133,7 +169,7 @@ def find_page(
     """
     unique = {name: text for name, text in (("sku", sku), ("barcode", barcode)) if text is not None}
     if unique:
-        if len(unique) > 1 or search is not None or category is not None:
+        if len(unique) > 1 or search is not None or category is not None or family is not None:
             message = "can't be combined with other filters: use it alone, or `category` and `search`"
             raise RequestInvalid("These filters can't be combined.", [FieldError(name, message) for name in unique])
         keys = _claims_of_sku(sku) if sku is not None else _claims_of_scan(unique["barcode"])
@@ -144,8 +180,11 @@ def find_page(
     scopes = category_scopes(category)
 
     def keep(product: Product) -> bool:
+        if family and texts.identity_of(family) != texts.identity_of(product.family or ""):
+            return False
         return is_on_sale(product) and (not scopes or scopes[0] in category_scopes(product.category))
 
+    search = family if search is None else search
     if search is not None:
         return SEARCH.find_page(search, cursor=cursor, limit=limit, keep=keep, narrowed_by=category or "")
     table, scope = (listings.CATEGORIES, scopes[0]) if scopes else (listings.PRODUCTS, listings.ALL)
@@ -169,7 +208,7 @@ def find_named(names: list[dict[str, Any]]) -> list[list[Product]]:
 
 def _read_scan(text: str) -> list[str]:
     """Return the meanings of a scan that a product can have as its barcode."""
-    return [identity for identity in barcodes.identities_of_scan(text) if identity.isascii() and identity.isdecimal()]
+    return [identity for identity in barcodes.identities_of_scan(text) if barcodes.FORM.fullmatch(identity)]
 
 
 def _claims_of_scan(text: str) -> list[ClaimKey]:
@@ -190,7 +229,7 @@ def change(product_id: UUID, changes: dict[str, Any], version: int | None) -> Pr
     Raises `ProductNotFound`, `VersionStale`, `BarcodeTaken`.
     """
     shop.require_known(changes)
-    return PRODUCTS.change(product_id, changes, version)
+    return PRODUCTS.change(product_id, rules.complete(changes, is_new=False), version)
 
 
 def retire(product_id: UUID, version: int | None) -> None:

@@ -93,8 +93,8 @@ def identity_of_barcode(barcode: str) -> str:
 
     Some scanners send zeros before a GTIN and some do not, so all its lengths are compared as 14 digits.
     """
-    digits = clean_barcode(barcode)
-    return digits.zfill(_GTIN_LENGTHS[-1]) if len(digits) in _GTIN_LENGTHS else digits
+    code = clean_barcode(barcode)
+    return code.zfill(_GTIN_LENGTHS[-1]) if len(code) in _GTIN_LENGTHS and code.isdecimal() else code.upper()
 
 
 def fold(text: str) -> str:

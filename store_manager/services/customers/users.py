@@ -39,7 +39,7 @@ former_words.keep_for(SEARCH)
 
 
 class _Users(UniqueResource[User]):
-    """Users, each with an e-mail address of their own."""
+    """Users, each with an e-mail address of their own or none."""
 
     noun, path, model, rows = "user", "/users", User, users
     source = SOURCE
@@ -95,6 +95,25 @@ def find_users(typed: str, limit: int) -> list[User]:
         cursor = page.next
         if cursor is None or len(found) == limit:
             return [user for user in found if _EMAIL.key_in(user) == _EMAIL.key_of(typed)] or found
+
+
+def identity_of(name: str, phone: str | None) -> tuple[str, str]:
+    """Return what tells customers apart in a file without their e-mail addresses."""
+    return texts.identity_of(name), "".join(filter(str.isdecimal, phone or ""))
+
+
+def find_same(name: str, phone: str | None) -> User | None:
+    """Return the newest user with this name and phone. A name alone finds only a user without an e-mail address."""
+    wanted, cursor = identity_of(name, phone), None
+
+    def keep(user: User) -> bool:
+        return user.state == ACTIVE and identity_of(user.name, user.phone) == wanted and bool(phone or not user.email)
+
+    while words.words_of(name):
+        page = SEARCH.find_page(name, cursor=cursor, limit=1, keep=keep)
+        if page.items or (cursor := page.next) is None:
+            return next(iter(page.items), None)
+    return None
 
 
 def change(user_id: UUID, changes: dict[str, Any], version: int | None) -> User:

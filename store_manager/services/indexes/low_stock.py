@@ -18,13 +18,13 @@ from datetime import timedelta
 from functools import partial
 from typing import TYPE_CHECKING, NamedTuple
 
+from store_manager.dao import indexes, products, stocks
 from store_manager.dao import low_stock as rows
-from store_manager.dao import products, stocks
 from store_manager.dao.indexes import SETTLED_S, IndexRow
 from store_manager.database import context
 from store_manager.models.claims import ACTIVE, DRAFT
 from store_manager.models.products import Product
-from store_manager.services.common import outcomes, parallel
+from store_manager.services.common import clocks, outcomes, parallel
 from store_manager.services.indexes.sources import Source
 
 if TYPE_CHECKING:
@@ -57,8 +57,12 @@ def find_list(below: int | None) -> str | None:
 
 
 def belongs(product: Product, scope: str, available: int) -> bool:
-    """Tell whether a product with this many available units belongs in a list; a retired one belongs in none."""
-    return product.state in (DRAFT, ACTIVE) and available < STEPS.get(scope, minimum_of(product.low_stock_at))
+    """Tell whether a product with this many available units belongs in a list."""
+    return available < STEPS.get(scope, minimum_of(product.low_stock_at)) and _has_stock(product)
+
+
+def _has_stock(product: Product) -> bool:
+    return product.state in (DRAFT, ACTIVE) and bool(product.tracked)
 
 
 def _rows_of(product: Product, available: int) -> list[IndexRow]:
@@ -141,6 +145,15 @@ def add_before_raise(product: Product, low_stock_at: int | None) -> None:
     if minimum_of(low_stock_at) > minimum_of(product.low_stock_at):
         with outcomes.nothing_follows():
             rows.add(rows.rows_of(product, [OWN]))
+
+
+def add_before_return(before: Product, after: Product) -> None:
+    """Put a product into all lists if it is about to be restored or tracked again. Raises `DatabaseUnavailable`."""
+    if _has_stock(after) and not _has_stock(before):
+        # The removal of a retired product is dated ahead, and must not hide these rows.
+        at = max(clocks.now(), before.updated_at + timedelta(seconds=SETTLED_S) + clocks.TICK)
+        with outcomes.nothing_follows():
+            indexes.add([], others=[row.addition(at) for row in _rows_of(after, 0)])
 
 
 def remove_after_rise(product: Product, before: int, after: int, at: datetime) -> None:

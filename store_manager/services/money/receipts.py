@@ -6,7 +6,7 @@ from dataclasses import dataclass
 from typing import TYPE_CHECKING, NamedTuple
 
 from store_manager.errors import NotFound, OrderStateConflict
-from store_manager.models.order_money import REFUND, Discount, Entry, sum_taxes
+from store_manager.models.order_money import REFUND, Discount, Entry, LinePricing, read_pricing, sum_taxes
 from store_manager.money import ZERO
 from store_manager.services.money import documents, shifts, shop
 from store_manager.services.money.documents import DEPOSIT, SALE
@@ -25,6 +25,7 @@ class ReceiptLine(NamedTuple):
     quantity: int
     amount: Decimal
     taxes: list[str]
+    measure: LinePricing | None
 
 
 class ReceiptTax(NamedTuple):
@@ -122,7 +123,7 @@ def _choose(order: Order, entry: int | None) -> documents.Document:
 def _build_line(order: Order, kind: str, item: documents.Item) -> ReceiptLine:
     tax_on_top = ZERO if order.terms.prices_include_tax else sum(item.taxes.values())
     amount = item.amount - tax_on_top if kind == REFUND else item.row.total
-    return ReceiptLine(item.row, item.quantity, amount, list(item.taxes))
+    return ReceiptLine(item.row, item.quantity, amount, list(item.taxes), read_pricing(item.row.pricing).measure)
 
 
 def _list_taxes(order: Order, settings: shop.Shop, items: tuple[documents.Item, ...]) -> list[ReceiptTax]:

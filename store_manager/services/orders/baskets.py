@@ -48,6 +48,8 @@ class Item:
     product_id: UUID
     quantity: int
     price: Decimal | None = None
+    unit: str | None = None
+    """Must be that of the product, so that no caller buys a gram in place of a piece."""
 
     def __post_init__(self) -> None:
         """Refuse any other quantity before something is written."""
@@ -106,10 +108,33 @@ def draft(basket: Basket, order_id: UUID, at: datetime, *, allows_retired: bool 
         invalid.insert(0, FieldError("user_id", f"no such user, or the user was deleted: {basket.user_id}"))
     if invalid:
         raise ReferenceInvalid("The order names a user or products that don't exist.", invalid)
+    check_items(enumerate(basket.items), found)
     order = build_order(basket, order_id, at, found, user)
     check_discounts(order)
     check_total(order, basket.expected_total)
     return Draft(order, found)
+
+
+def check_items(numbered: Iterable[tuple[int, Item]], found: Mapping[UUID, Product]) -> None:
+    """Raise `RequestInvalid` for the first item that lacks the unit or the price that its product needs."""
+    for number, item in numbered:
+        product = found[item.product_id]
+        check_unit(number, item, product.unit)
+        if product.open_price and item.price is None:
+            raise field_error(f"items[{number}].unit_price", f"is required: {product.sku} has an open price")
+
+
+def check_unit(number: int, item: Item, unit: str | None) -> None:
+    """Raise `RequestInvalid` unless an item names this unit."""
+    if item.unit != unit:
+        message = f"must be {unit}: the quantity of this product counts {unit}" if unit else "must be null for pieces"
+        raise field_error(f"items[{number}].unit", message)
+
+
+def have_open_prices(items: Sequence[Item]) -> bool:
+    """Tell whether all these items are of products whose price is asked at the till."""
+    found = products.find_many({item.product_id for item in items})
+    return all(item.product_id in found and found[item.product_id].open_price for item in items)
 
 
 def read_references(basket: Basket) -> tuple[dict[UUID, Product], User | None]:
@@ -127,7 +152,7 @@ def build_order(
     """Return a PENDING order, priced with the tax rates of `at` (naive UTC). `found` has all its products."""
     rates, terms = find_terms(found.values(), user, at, basket.timezone)
     lines = [
-        build_line(order_id, number, found[item.product_id], item, rates[item.product_id])
+        build_line(order_id, number, found[item.product_id], item, rates[item.product_id], at=at)
         for number, item in enumerate(basket.items)
     ]
     lines += [_build_card_line(order_id, number, load) for number, load in enumerate(basket.gift_cards, len(lines))]
@@ -168,7 +193,9 @@ def find_terms(
     )
 
 
-def build_line(order_id: UUID, number: int, product: Product, item: Item, taxes: Iterable[str]) -> OrderRow:
+def build_line(
+    order_id: UUID, number: int, product: Product, item: Item, taxes: Iterable[str], *, at: datetime
+) -> OrderRow:
     """Return the line for an item. This is the only place that copies from a product; `price` adds the amounts.
 
     A product without a state is one that the store does not know, in an offline sale. It has no stock.
@@ -180,8 +207,15 @@ def build_line(order_id: UUID, number: int, product: Product, item: Item, taxes:
         sku=product.sku,
         name=product.name,
         quantity=item.quantity,
-        unit_price=product.price if item.price is None else item.price,
-        pricing=LinePricing(taxes=dict.fromkeys(taxes, ZERO), tracked=product.state is not None).encode(),
+        unit_price=product.price_at(at) if item.price is None else item.price,
+        pricing=LinePricing(
+            taxes=dict.fromkeys(taxes, ZERO),
+            tracked=product.state is not None and product.tracked,
+            unit=product.unit,
+            price_per=product.price_per,
+            open_price=product.open_price,
+            cost=product.cost,
+        ).encode(),
     )
 
 
@@ -222,7 +256,9 @@ def price(lines: Sequence[OrderRow], terms: Terms, currency: str) -> Order:
 def _to_price(row: OrderRow, terms: Terms) -> pricing.Line:
     stored = read_pricing(row.pricing)
     rates = {code: terms.rates[code] for code in stored.taxes}
-    return pricing.Line(row.quantity, row.unit_price, rates, discountable=stored.card_id is None)
+    return pricing.Line(
+        row.quantity, row.unit_price, rates, price_per=stored.price_per, discountable=stored.card_id is None
+    )
 
 
 def _with_amounts(row: OrderRow, line: pricing.PricedLine) -> OrderRow:

@@ -144,15 +144,22 @@ def _content_of(order: Order) -> tuple[object, ...]:
 def _plan(order: Order, items: list[Item], discounts: Sequence[Discount] | None, timezone: tzinfo) -> Order:
     """Return the order with the wanted units and discounts, priced again."""
     head, terms = order.head, order.terms
+    sold_as = {line.product_id: read_pricing(line.pricing) for line in order.lines}
+    for number, item in enumerate(items):
+        if item.product_id in sold_as:
+            baskets.check_unit(number, item, sold_as[item.product_id].unit)
     lines, additions = _keep_units(order, items)
     if additions:
-        found = _find_products(order, items, additions)
+        found = _find_products(order, items, list(additions.values()))
+        baskets.check_items(additions.items(), found)
         customer = users.find(head.user_id) if head.user_id and not terms.rates else None
         rates, present = baskets.find_terms(found.values(), customer, head.created_at, timezone)
         terms = _merge_terms(terms, present)
-        for item in additions:
+        for item in additions.values():
             key = item.product_id
-            _add(lines, baskets.build_line(head.order_id, len(lines), found[key], item, rates[key]))
+            # An order reserves all its units of a product or none, even if `tracked` has changed since.
+            product = found[key].replace(tracked=sold_as[key].tracked) if key in sold_as else found[key]
+            _add(lines, baskets.build_line(head.order_id, len(lines), product, item, rates[key], at=clocks.now()))
     if len(lines) > MAX_ROWS:
         message = "The items of this order were changed too often. Cancel it, and place another one."
         raise OrderStateConflict(message, order_status=head.status)
@@ -165,8 +172,8 @@ def _plan(order: Order, items: list[Item], discounts: Sequence[Discount] | None,
     return planned
 
 
-def _keep_units(order: Order, items: list[Item]) -> tuple[list[OrderRow], list[Item]]:
-    """Return the lines with those of their units that the items want, and the units that have to be added.
+def _keep_units(order: Order, items: list[Item]) -> tuple[list[OrderRow], dict[int, Item]]:
+    """Return the lines with those of their units that the items want, and the units to add by their item's number.
 
     Items with a price choose first. The others keep the units of the first lines, whatever their price.
     """
@@ -183,7 +190,7 @@ def _keep_units(order: Order, items: list[Item]) -> tuple[list[OrderRow], list[I
                 missing -= units
         if missing:
             additions.append((number, replace(item, quantity=missing)))
-    return [line.replace(quantity=kept[line.line]) for line in order.lines], [item for _, item in sorted(additions)]
+    return [line.replace(quantity=kept[line.line]) for line in order.lines], dict(sorted(additions))
 
 
 def _find_products(order: Order, items: list[Item], additions: list[Item]) -> dict[UUID, Product]:

@@ -70,7 +70,7 @@ def draft(sale: OfflineSale, order_id: UUID, now: datetime) -> baskets.Draft:
     found, user = baskets.read_references(basket)
     if basket.user_id and user is None:
         flags.append(Flag(Difference.CUSTOMER, actual=str(basket.user_id)))
-    flags += _compare_items(basket.items, found)
+    flags += _compare_items(basket.items, found, stamp.at)
     for item in basket.items:
         if not is_on_sale(product := found.get(item.product_id)):
             found[item.product_id] = _stand_in(item.product_id, product)
@@ -109,13 +109,19 @@ def _without_unknown_cards(basket: baskets.Basket, flags: list[Flag]) -> baskets
     return replace(basket, items=items, gift_cards=known)
 
 
-def _compare_items(items: Sequence[baskets.Item], found: dict[UUID, Product]) -> Iterator[Flag]:
+def _compare_items(items: Sequence[baskets.Item], found: dict[UUID, Product], at: datetime) -> Iterator[Flag]:
     for line, item in enumerate(items):
         product = found.get(item.product_id)
         if not is_on_sale(product):
             yield Flag(Difference.PRODUCT, line, actual=str(item.product_id))
-        if product is not None and item.price not in (None, product.price):
-            yield Flag(Difference.PRICE, line, str(product.price), str(item.price))
+        if product is None:
+            continue
+        if item.unit != product.unit:
+            yield Flag(Difference.PRODUCT, line, product.unit or "pieces", item.unit or "pieces")
+        if item.price is None if product.open_price else item.price not in (None, product.price_at(at)):
+            yield Flag(
+                Difference.PRICE, line, str(product.price_at(at)), None if item.price is None else str(item.price)
+            )
 
 
 def _stand_in(product_id: UUID, retired: Product | None) -> Product:

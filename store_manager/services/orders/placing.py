@@ -53,10 +53,13 @@ def place(
 def repeat(order_id: UUID, currency: str, key: IdempotencyKey | None = None, timezone: tzinfo = UTC) -> Order:
     """Place an order of the same customer and products at present prices. Raises `OrderNotFound`, and as `place`."""
     former = lifecycle.get(order_id)
-    lines = [line for line in former.lines if line.quantity and line.product_id != baskets.NO_PRODUCT]
+    lines = [one for one in former.present_lines if one.row.quantity > 0 and one.row.product_id != baskets.NO_PRODUCT]
     if not lines:
         raise ReferenceInvalid("The order has sold no products.", [])
-    items = [Item(line.product_id, line.quantity) for line in lines]
+    items = [
+        Item(row.product_id, row.quantity, row.unit_price if pricing.open_price else None, pricing.unit)
+        for row, *_, pricing in lines
+    ]
     return place(former.head.user_id, items, currency, key, timezone=timezone)
 
 

@@ -107,6 +107,7 @@ def _build_operation(action: Action, quantity: int, version: int | None, key: Id
 def _change_on_hand(product_id: UUID, operation: Operation) -> tuple[StockMovement, Balance] | None:
     """Count or adjust a stock; return the movement and the new balance, None if the operation was done before."""
     product = _require_on_sale(product_id)
+    require_tracked(product)
     completed = _run_operation(product, replace(operation, made_by=callers.caller_name(), product=product))
     return None if completed.movement is None else (completed.movement, completed.decision.after)
 
@@ -257,6 +258,13 @@ def read_back(stock: Stock | None, *, since: datetime) -> Iterator[StockMovement
         before = movements[-1].sequence
 
 
+def require_tracked(product: Product) -> None:
+    """Raise `ReferenceInvalid` for a product that has no stock to count or adjust."""
+    if not product.tracked:
+        problem = FieldError("product_id", "has no stock, because its `tracked` is false")
+        raise ReferenceInvalid(f"The stock of {product.sku} is not tracked.", [problem])
+
+
 def _require_on_sale(product_id: UUID) -> Product:
     product = products.find(product_id)
     if product is None or not is_on_sale(product):
@@ -329,7 +337,8 @@ def find_low(*, below: int | None, limit: int, cursor: str | None) -> Page[Stock
         available = line.stock.available
         if scope is not None and not low_stock.belongs(line.product, scope, available):
             outdated.append(line.product)
-        return available < (low_stock.minimum_of(line.product.low_stock_at) if below is None else below)
+        minimum = low_stock.minimum_of(line.product.low_stock_at) if below is None else below
+        return available < minimum and bool(line.product.tracked)
 
     if scope is None:
         return _find_lines(limit=limit, cursor=cursor, keep=keep)

@@ -106,6 +106,13 @@ class UniqueColumn:
     title: str
     error: type[Conflict]
     pending: str = ""
+    read: Callable[[Any], list[str]] | None = None
+    """Returns the texts of a row, where they are not just the one in the column."""
+
+    def texts_in(self, row: Any) -> dict[ClaimKey, str]:
+        """Return the values of a row by their claims, in the order in which every row claims them."""
+        given = self.read(row) if self.read else [getattr(row, self.name)]
+        return dict(sorted((self.key_of(text), text) for text in given if text is not None))
 
     def key_of(self, text: str) -> ClaimKey:
         """Return what the claim of a text is for."""
@@ -137,6 +144,11 @@ class UniqueResource(ABC, Generic[RowT]):
     """The state of a row that was retired or deleted."""
     erased: ClassVar[tuple[str, ...]] = ()
     """The columns that a row loses when it is refused or ends, because they are about a person."""
+
+    details: ClassVar[tuple[str, ...]] = ()
+    """What callers can change besides the columns."""
+    confidential: ClassVar[tuple[str, ...]] = ()
+    """The fields whose values the list of changes does not show."""
 
     @abstractmethod
     def not_found_error(self, resource_id: UUID) -> NotFound:
@@ -179,9 +191,10 @@ class UniqueResource(ABC, Generic[RowT]):
         """Return which fields differ, with their values unless they are about a person; None once the row has ended."""
         if after.state == self.ended:
             return None
-        pairs = [(name, getattr(before, name), getattr(after, name)) for name in changeable_columns(self.model)]
+        names = (*changeable_columns(self.model), *self.details)
+        pairs = [(name, getattr(before, name), getattr(after, name)) for name in names]
         changed = [
-            name if name in self.erased else f"{name}: {_shorten(old)} -> {_shorten(new)}"
+            name if name in self.erased + self.confidential else f"{name}: {_shorten(old)} -> {_shorten(new)}"
             for name, old, new in pairs
             if old != new
         ]
@@ -237,10 +250,10 @@ class UniqueResource(ABC, Generic[RowT]):
 
     def _find_taken(self, wanted: RowT) -> Conflict | None:
         """Return the error for the first of these values that another row has, or None."""
-        for key, column in self.claims_of(wanted).items():
+        for key in self.claims_of(wanted):
             holder_id = self.find_holder(key)
             if holder_id is not None:
-                return self._taken_error(column, getattr(wanted, column.name), holder_id)
+                return self.taken_error(wanted, key, holder_id)
         return None
 
     def _claim_and_finish(self, draft: RowT) -> RowT:
@@ -255,20 +268,20 @@ class UniqueResource(ABC, Generic[RowT]):
 
     def _claim_all(self, draft: RowT) -> Conflict | None:
         """Claim the values of a draft, in order; return the error for the first one that belongs to another row."""
-        for key, column in self.claims_of(draft).items():
+        for key in self.claims_of(draft):
             holder_id = self.claim(key, self.id_of(draft))
             if holder_id != self.id_of(draft):
-                return self._taken_error(column, getattr(draft, column.name), holder_id)
+                return self.taken_error(draft, key, holder_id)
         return None
 
     def refuse(self, draft: RowT) -> bool:
         """Refuse a draft, and release what it has claimed; return False if the draft was finished meanwhile."""
-        held = self._find_held(draft, list(self.claims_of(draft))[:-1])
+        held = self.find_held(draft, list(self.claims_of(draft))[:-1])
         # A late write of its last claim may have been found, and the draft finished, by another request.
         is_refused = self.rows.change(draft, dict.fromkeys(self.erased) | {"state": REFUSED})
         if not is_refused and self.read(self.id_of(draft)).state != REFUSED:
             return False
-        _release(held)
+        release_all(held)
         return True
 
     def finish(self, draft: RowT) -> RowT:
@@ -335,14 +348,12 @@ class UniqueResource(ABC, Generic[RowT]):
         return [find_first(keys) for keys in wanted]
 
     def find_taken(self, wanted: list[RowT]) -> list[Conflict | None]:
-        """Return for each of these rows the error for its first value that an active row has now, or None."""
-        keys = [
-            (number, key, column) for number, row in enumerate(wanted) for key, column in self.claims_of(row).items()
-        ]
+        """Return for each of these rows the error for its first value that another active row has, or None."""
+        keys = [(number, key) for number, row in enumerate(wanted) for key in self.claims_of(row)]
         errors: list[Conflict | None] = [None] * len(wanted)
-        for (number, _, column), holder in zip(keys, self.find_each([[key] for _, key, _ in keys]), strict=True):
-            if holder is not None and errors[number] is None:
-                errors[number] = self._taken_error(column, getattr(wanted[number], column.name), self.id_of(holder))
+        for (number, key), holder in zip(keys, self.find_each([[key] for _, key in keys]), strict=True):
+            if holder is not None and errors[number] is None and self.id_of(holder) != self.id_of(wanted[number]):
+                errors[number] = self.taken_error(wanted[number], key, self.id_of(holder))
         return errors
 
     # Change
@@ -370,10 +381,10 @@ class UniqueResource(ABC, Generic[RowT]):
         if text is not None and column.key_of(text) != old:
             return self._change_value(row, changes, column.key_of(text))
         # The row has this value already, or gives its own up. Both cancel a change to another value.
-        held = self._find_held(row, [old]) if text is None else []
+        held = self.find_held(row, [old]) if text is None else []
         is_changed = self.update(row, changes | {column.pending: None})
         if is_changed:
-            _release(held)
+            release_all(held)
         return is_changed
 
     def _change_value(self, row: RowT, changes: dict[str, Any], new: ClaimKey) -> bool:
@@ -393,7 +404,7 @@ class UniqueResource(ABC, Generic[RowT]):
         for _ in conditional.attempts():
             # Read in each attempt: a claim is live only while its holder's row wants the value.
             pending = self.read(resource_id)
-            if not self.wants(pending, new):
+            if not self._keeps(pending, new):
                 return False
             holder_id = self.claim(new, resource_id)
             if holder_id != resource_id:
@@ -408,20 +419,20 @@ class UniqueResource(ABC, Generic[RowT]):
                 if self.rows.change(pending, {column.pending: None}):
                     return False
                 continue
-            held = self._find_held(row, [column.key_in(row)])
+            held = self.find_held(row, self.claims_of(pending).keys() - self.claims_of(pending.replace(**changes)))
             if self.update(pending, changes | {column.pending: None}):
-                _release(held)
+                release_all(held)
                 return True
         raise Contended(f"Other requests keep changing this {self.noun}.")
 
     def finish_change(self, row: RowT) -> bool:
         """Replace a unique value by the pending one, which is claimed; return False if the row has changed."""
         column = self.changeable
-        held = self._find_held(row, [column.key_in(row)])
+        held = self.find_held(row, [column.key_in(row)])
         with callers.as_service():  # the present caller has only come across it
             is_changed = self.update(row, {column.name: getattr(row, column.pending), column.pending: None})
         if is_changed:
-            _release(held)
+            release_all(held)
         return is_changed
 
     # End
@@ -434,11 +445,11 @@ class UniqueResource(ABC, Generic[RowT]):
         for _ in conditional.attempts():
             row = self.get(resource_id)
             check_version(row.version, version)
-            held = self._find_held(row, [*self.claims_of(row), self.pending_claim_of(row)])
+            held = self.find_held(row, [*self.claims_of(row), self.pending_claim_of(row)])
             with outcomes.unknown_at(self._address_of(row), may_have_written=False):
                 is_ended = self.update(row, dict.fromkeys(self.erased) | {"state": self.ended})
             if is_ended:
-                _release(held)
+                release_all(held)
                 return
         raise Contended(f"Other requests keep changing this {self.noun}; nothing was changed.")
 
@@ -446,8 +457,14 @@ class UniqueResource(ABC, Generic[RowT]):
 
     def claims_of(self, row: RowT) -> dict[ClaimKey, UniqueColumn]:
         """Return the claims that a row must have, in the order in which a draft acquires them."""
-        keys = {column.key_in(row): column for column in self.unique}
-        return {key: column for key, column in keys.items() if key is not None}
+        keys = {key: column for column in self.unique for key in column.texts_in(row)}
+        # Two columns may have values of one kind, so only sorting gives all drafts the same order.
+        first = sorted(key for key in keys if key.kind != self.unique[-1].kind)
+        return {key: keys[key] for key in first} | keys
+
+    def requested_by(self, _row: RowT, /) -> list[ClaimKey]:
+        """Return what an unfinished change of a row is claiming (`several_claims`)."""
+        return []
 
     def pending_claim_of(self, row: RowT) -> ClaimKey | None:
         """Return the claim that a row wants for its pending value, or None if it has no pending value."""
@@ -456,13 +473,16 @@ class UniqueResource(ABC, Generic[RowT]):
 
     def wants(self, row: RowT, key: ClaimKey) -> bool:
         """Tell whether a row has a value, or wants it and may still get it."""
+        return self._keeps(row, key) or key in self.requested_by(row)
+
+    def _keeps(self, row: RowT, key: ClaimKey) -> bool:
         return row.state in (DRAFT, ACTIVE) and (key in self.claims_of(row) or key == self.pending_claim_of(row))
 
     def find_holder(self, key: ClaimKey) -> UUID | None:
         """Return the id of the row that has a value or may still get it, or None."""
         claim = claim_rows.find(*key)
         holder = self.rows.find(claim.holder_id, serial=True) if claim else None
-        return self.id_of(holder) if holder is not None and self.wants(holder, key) else None
+        return self.id_of(holder) if holder is not None and self._keeps(holder, key) else None
 
     def claim(self, key: ClaimKey, holder_id: UUID) -> UUID:
         """Claim a value for a holder whose row already wants it; return the id of the row that has the claim now."""
@@ -473,6 +493,8 @@ class UniqueResource(ABC, Generic[RowT]):
         row = self.rows.find(holder_id, serial=True)
         if row is None or not self.wants(row, key):
             return False
+        if not self._keeps(row, key):
+            return not self.rows.change(row, {"requested_claims": None}) and self._is_live(holder_id, key)
         if row.state == DRAFT:
             return self._complete(row, key)
         return key in self.claims_of(row) or self.finish_change(row) or self._is_live(holder_id, key)
@@ -485,13 +507,18 @@ class UniqueResource(ABC, Generic[RowT]):
         return bool(self.finish(draft).state == ACTIVE)
 
     def has_claims(self, draft: RowT) -> bool:
-        """Tell whether a draft has its last claim, and with it all that it needs."""
-        return claims.find_held(*list(self.claims_of(draft))[-1], self.id_of(draft)) is not None
+        """Tell whether a draft has its last claim, and with it all that it needs. It may need none."""
+        return all(claims.find_held(*key, self.id_of(draft)) for key in list(self.claims_of(draft))[-1:])
 
-    def _find_held(self, row: RowT, keys: Iterable[ClaimKey | None]) -> list[Claim]:
+    def find_held(self, row: RowT, keys: Iterable[ClaimKey | None]) -> list[Claim]:
         """Return those of these claims that a row has."""
         held = [claims.find_held(*key, self.id_of(row)) for key in keys if key is not None]
         return [claim for claim in held if claim is not None]
+
+    def taken_error(self, row: RowT, key: ClaimKey, holder_id: UUID) -> Conflict:
+        """Return the error for a value of this row that belongs to another one."""
+        column = self.claims_of(row)[key]
+        return self._taken_error(column, column.texts_in(row)[key], holder_id)
 
     def _taken_error(self, column: UniqueColumn, text: str, holder_id: UUID) -> Conflict:
         message = f"The {column.title} {text} belongs to another {self.noun}."
@@ -518,7 +545,7 @@ def _shorten(value: Any) -> str:
     return "null" if value is None else shorten(str(value), MAX_SHOWN)
 
 
-def _release(held: Iterable[Claim]) -> None:
+def release_all(held: Iterable[Claim]) -> None:
     """Release claims whose holder no longer wants their values."""
     try:
         for claim in held:

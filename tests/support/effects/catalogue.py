@@ -11,6 +11,7 @@ def product_values(shop):
         "category": shop.word,
         "low_stock_at": 3,
         "description": "Oak",
+        "open_price": True,
     }
 
 

@@ -1,6 +1,7 @@
 // The basket: what somebody wants to buy, and for whom. It survives a reload of the page.
 
 import { ROOT } from "../shop/calling.js";
+import { priceOf } from "./money.js";
 
 const PLACE = `${ROOT}/counter/basket`;
 const MOST_UNITS = 1_000_000_000;
@@ -44,7 +45,8 @@ export const basket = {
 
   add(product, quantity = 1) {
     const there = content.lines.find((line) => line.product_id === product.product_id);
-    const { product_id, sku, barcode, name, price, currency } = product;
+    const { product_id, sku, barcode, name, currency } = product;
+    const price = priceOf(product);
     const line = { product_id, sku, barcode, name, price, currency, quantity: quantity + (there?.quantity ?? 0) };
     change({
       ...content,

@@ -11,25 +11,30 @@ const MOST_FOUND = 12;
 
 const BARCODE = /^(\d{8}|\d{12,14})$/;
 
+const DETAILS = ["unit", "open_price", "sale_price", "sale_from", "sale_until"];
+const KEPT = ["product_id", "sku", "barcode", "name", "price", "currency", ...DETAILS];
+const keptOf = (product) => Object.fromEntries(KEPT.map((name) => [name, product[name]]));
+
 const known = new Map(JSON.parse(localStorage.getItem(PLACE) ?? "[]"));
 
 const keep = () => localStorage.setItem(PLACE, JSON.stringify([...known]));
 const isFresh = (product) => Date.now() - product.read_at < FRESH_MS;
 
 /** Note how a known product is now. */
-function renew({ product_id, sku, barcode, name, price, currency }) {
+function renew(product) {
+  const { product_id } = product;
   if (known.has(product_id)) {
     const { times } = known.get(product_id);
-    known.set(product_id, { product_id, sku, barcode, name, price, currency, times, read_at: Date.now() });
+    known.set(product_id, { ...keptOf(product), times, read_at: Date.now() });
   }
 }
 
 /** Remember a product that goes into a basket; the latest ones are kept. */
 export function remember(product) {
-  const { product_id, sku, barcode, name, price, currency, read_at = Date.now() } = product;
+  const { product_id, read_at = Date.now() } = product;
   const times = (known.get(product_id)?.times ?? 0) + 1;
   known.delete(product_id);
-  known.set(product_id, { product_id, sku, barcode, name, price, currency, times, read_at });
+  known.set(product_id, { ...keptOf(product), times, read_at });
   for (const oldest of [...known.keys()].slice(0, Math.max(0, known.size - MOST_KNOWN))) {
     known.delete(oldest);
   }

@@ -4,7 +4,7 @@ import { html } from "../ring/elements.js";
 import { say } from "../ring/texts.js";
 import { basket } from "./basket.js";
 import { identify, search, withCode } from "./catalogue.js";
-import { money } from "./money.js";
+import { money, priceOf } from "./money.js";
 import { explain } from "./session.js";
 import { button, draw, find, focusField, hush, tell } from "./widgets.js";
 
@@ -30,7 +30,7 @@ function offer(products, quantity) {
           [
             html("span", { class: "name" }, product.name),
             html("span", { class: "sku" }, product.sku),
-            html("span", { class: "number" }, money(product.price, product.currency)),
+            html("span", { class: "number" }, money(priceOf(product), product.currency)),
           ],
           () => choose(product, quantity),
         ),

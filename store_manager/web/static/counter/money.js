@@ -10,6 +10,12 @@ function toAmount(units, places) {
   return places ? `${digits.slice(0, -places)}.${digits.slice(-places)}` : digits;
 }
 
+/** Return what a product costs now: its sale price while the sale lasts. */
+export function priceOf({ price, sale_price, sale_from, sale_until }) {
+  const hasBegun = sale_price && (!sale_from || Date.parse(sale_from) <= Date.now());
+  return hasBegun && (!sale_until || Date.now() < Date.parse(sale_until)) ? sale_price : price;
+}
+
 /** Return what these lines cost together, each with `price` and `quantity`. */
 export function totalOf(lines) {
   const places = Math.max(0, ...lines.map((line) => placesOf(line.price)));

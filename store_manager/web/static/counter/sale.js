@@ -7,7 +7,7 @@ import { basket } from "./basket.js";
 import { open as openBuyer } from "./buyer.js";
 import { oftenSold, quickPicks, remember } from "./catalogue.js";
 import { isScanned, take as takeCode } from "./field.js";
-import { changeFor, money, totalOf } from "./money.js";
+import { changeFor, money, priceOf, totalOf } from "./money.js";
 import { forget, keptSales, sell, sendAll } from "./outbox.js";
 import { explain } from "./session.js";
 import { button, draw, find, focusField, hush, icon, tell } from "./widgets.js";
@@ -25,6 +25,10 @@ const unitsOf = (lines) => lines.reduce((units, line) => units + line.quantity, 
 
 /** Put a product into the basket. */
 export function take(product, quantity) {
+  if (product.unit || product.open_price) {
+    tell(say("needs_measure", { name: product.name }), "bad");
+    return;
+  }
   last = null;
   basket.add(product, quantity);
   remember(product);
@@ -262,7 +266,9 @@ function pay(method, leaves) {
 }
 
 function drawPicks(picks) {
-  const tiles = picks.map(({ sku, name, price, currency }) => {
+  const tiles = picks.map((product) => {
+    const { sku, name, currency } = product;
+    const price = priceOf(product);
     const about = [html("span", { class: "name" }, name), html("span", { class: "number soft" }, money(price, currency))];
     return html("li", {}, button(about, () => takeCode(sku), { class: "quiet" }));
   });

@@ -1,0 +1,53 @@
+"""Which values of a product fit together."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Any
+
+from store_manager.errors import FieldError, RequestInvalid
+from store_manager.models.product_details import FIXED, USUAL_PRICE_PER
+from store_manager.services.common import texts, words
+
+if TYPE_CHECKING:
+    from collections.abc import Iterator
+
+    from store_manager.models.products import Product
+
+
+def complete(values: dict[str, Any], *, is_new: bool) -> dict[str, Any]:
+    """Return the given values with those that follow from them."""
+    implied: dict[str, Any] = {"price_per": USUAL_PRICE_PER} if is_new and values.get("unit") else {}
+    for name, dependents in (("sale_price", ("sale_from", "sale_until")), ("family", ("options",))):
+        if name in values and values[name] is None:
+            implied |= dict.fromkeys(dependents)
+    return implied | {name: None if value == [] else value for name, value in values.items()}
+
+
+def check(product: Product, before: Product | None = None) -> None:
+    """Raise `RequestInvalid` if the values of a new or changed product contradict each other."""
+    fixed = [name for name in FIXED if before and getattr(before, name) != getattr(product, name)]
+    errors = [FieldError(name, "can't change: retire the product and create another") for name in fixed]
+    if errors := errors or list(_find_errors(product)):
+        raise RequestInvalid(f"`{errors[0].param}` {errors[0].message}.", errors)
+
+
+def _find_errors(product: Product) -> Iterator[FieldError]:
+    if product.details is None:
+        return
+    if bool(product.family) != bool(product.options):
+        yield FieldError("options", "and `family` must be given together")
+    if product.family and not words.words_of(product.family):
+        yield FieldError("family", "must contain a letter or a digit")
+    if product.price_per != 1 and not product.unit:
+        yield FieldError("price_per", "needs a `unit`")
+    if product.scale_code and not (product.unit or product.open_price):
+        yield FieldError("scale_code", "needs a `unit` for labels with a weight, or `open_price` for a price")
+    if product.sale_price is None and (product.sale_from or product.sale_until):
+        yield FieldError("sale_price", "is required with `sale_from` or `sale_until`")
+    if product.sale_price is not None and product.open_price:
+        yield FieldError("sale_price", "can't be combined with `open_price`")
+    if product.sale_from and product.sale_until and product.sale_until <= product.sale_from:
+        yield FieldError("sale_until", "must be after `sale_from`")
+    codes = [texts.identity_of_barcode(code) for code in (product.barcode, *(product.barcodes or ())) if code]
+    if len(set(codes)) < len(codes):
+        yield FieldError("barcodes", "must differ from each other and from `barcode`")

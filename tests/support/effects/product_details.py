@@ -1,0 +1,55 @@
+"""The details of products, and how they are sold."""
+
+from tests.support.effects import Call, Refused, case
+from tests.support.effects.batches import in_lines
+from tests.support.effects.sales import plain_call, shared_case
+
+MEASURE = {"unit": "ml", "price_per": 100}
+
+
+def base(shop):
+    return {"name": "Brie", "price": 10, "family": shop.word, "options": {"Age": "young"}, "sale_price": 9}
+
+
+def details(shop):
+    return {
+        "family": f"{shop.word}b",
+        "options": {"Age": "old"},
+        "tracked": False,
+        "barcodes": [shop.digits],
+        "scale_code": f"2{shop.digits[-6:]}",
+        "cost": 4,
+        "supplier": "Acme",
+        "sale_price": 8,
+        "sale_from": "2020-01-01T00:00Z",
+        "sale_until": "2099-01-01T00:00Z",
+    }
+
+
+@case("create_product")
+def create_product(shop):
+    return Call("/products", base(shop) | {"sku": shop.word, "unit": "g"}, details(shop) | MEASURE)
+
+
+@case("change_product")
+def change_product(shop):
+    url = f"/products/{shop.product(unit='g')}"
+    return Call(url, base(shop), details(shop), read=url)
+
+
+@case("batch_products")
+def batch_products(shop):
+    body = {"lines": [base(shop) | {"sku": shop.word, "unit": "g"}]}
+    return Call("/batches/products", body, in_lines(details(shop) | MEASURE), read=f"/products?sku={shop.word}")
+
+
+@case("list_products")
+def list_products(shop):
+    shop.product(**base(shop))
+    shop.product()
+    return Call(f"/products?search={shop.word}", vary={"?family": shop.word})
+
+
+@shared_case("place_order", "quote_order", "change_items", "make_sale", "exchange_items", "return_without_order")
+def unit(operation, shop):
+    return Call(*plain_call(operation, shop, shop.product(9)), {"items.unit": Refused("g", "REQUEST_INVALID")})
