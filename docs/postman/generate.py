@@ -179,13 +179,14 @@ FOLDERS: dict[str, tuple[Step, ...]] = {
             "batch_products",
             207,
             body={"lines": [{"sku": "LAMP-{{$guid}}", "name": "Lamp", "price": "45.00", "category": "{{$guid}}"}]},
-            saves={"batch_id": "answer.batch_id", "lamp_id": "answer.lines[0].product_id"},
+            saves={"lamp_id": "answer.lines[0].product_id"},
             checks=("answer.lines[0].outcome === 'created'",),
         ),
         Step(
             "batch_prices",
             207,
             body={"lines": [{"product_id": "{{lamp_id}}", "price": "39.00"}]},
+            saves={"batch_id": "answer.batch_id"},
             checks=("answer.lines[0].from.price === '45.00'",),
         ),
         Step(
