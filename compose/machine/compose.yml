@@ -32,6 +32,7 @@ x-store: &store
     HTTP_WORKERS: ${HTTP_WORKERS:-2}
     MAX_BODY_BYTES: 500000
     STORE_SESSION_HOURS: ${STORE_SESSION_HOURS:-720}
+    BACKUP_ALARM_HOURS: ${BACKUP_ALARM_HOURS:-36}
 
 services:
   cassandra:
@@ -42,6 +43,9 @@ services:
       JVM_OPTS: -Dcassandra.config=file:///private/cassandra.yaml -Dcassandra.jmx.local.port=7199
       MAX_HEAP_SIZE: ${MAX_HEAP_SIZE:-1G}
     volumes: ["cassandra:/var/lib/cassandra", "./private/cassandra:/private:ro"]
+    healthcheck:
+      # The check of services.yml does not use TLS, and the node would log a warning about it every minute.
+      test: [CMD, bash, -c, "</dev/tcp/127.0.0.1/9042"]
 
   # At the first start, it waits for the other two machines.
   setup:
@@ -103,6 +107,16 @@ services:
     restart: unless-stopped
     command: [machines, schedule-repairs]
     stop_signal: SIGINT
+    healthcheck: { disable: true }
+    depends_on: *after-schema
+
+  # Each machine keeps its own backups of the whole store. Docker creates the folder for root.
+  backup:
+    <<: *store
+    restart: unless-stopped
+    command: [backup, /backups, --every-hours, "${SHOP_BACKUP_HOURS:-24}", --keep, "${SHOP_BACKUP_KEEP:-14}"]
+    user: root
+    volumes: ["./private/store:/private:ro", "${SHOP_BACKUPS:-./backups}:/backups"]
     healthcheck: { disable: true }
     depends_on: *after-schema
 

@@ -37,7 +37,6 @@ vrrp_script can_sell {
     timeout 5
     fall 2
     rise 5
-    init_fail
     weight -30
 }
 vrrp_instance shop {

@@ -19,7 +19,7 @@ UNSHARE = ("setpriv", "--pdeathsig", "KILL", "unshare", "--net")
 BOOT = """
 mount -t tmpfs none /run; hostname localhost; echo; read cable_is_plugged_in
 dockerd --host unix://$0/docker.sock --data-root $0/disk --bridge none --iptables=false --ip-forward=false \
-    >>$0/docker.log 2>&1 &
+    --cgroup-parent machine$1.slice >>$0/docker.log 2>&1 &
 wait
 """
 
@@ -78,7 +78,8 @@ class Host:
 
     def power_on(self):
         self.folder.mkdir(parents=True, exist_ok=True)
-        self._process = _start("--uts", "--pid", "--mount-proc", "--kill-child", "sh", "-ec", BOOT, self.directory)
+        boot = ("sh", "-ec", BOOT, self.directory, str(self._number))
+        self._process = _start("--uts", "--pid", "--mount-proc", "--kill-child", *boot)
         card = f"eth0 address 02:00:00:00:00:{self._number:02x} netns {self._process.pid}"
         self.network.ip(f"link add {self._port} up master switch type veth peer name {card}")
         _ip(self._process, "link set lo up", f"address add {self.address}/24 dev eth0", "link set eth0 up")
@@ -103,6 +104,10 @@ class Host:
 
     def reconnect(self):
         self.network.ip(f"link set {self._port} master switch")
+
+    def change_address(self, address):
+        _ip(self._process, "address flush dev eth0", f"address add {address}/24 dev eth0")
+        self.address = address
 
     def has(self, address):
         return bool(self._process and _ip(self._process, f"address show to {address}"))
