@@ -6,6 +6,7 @@ import json
 from contextlib import suppress
 from datetime import timedelta
 from decimal import Decimal
+from functools import partial
 from typing import Any
 from uuid import uuid4
 
@@ -15,14 +16,14 @@ from store_manager.errors import DatabaseUnavailable, OutcomeUnknown, RequestInv
 from store_manager.models.batches import CUSTOMERS, REFUSED, UNKNOWN, BatchLine
 from store_manager.models.product_details import ProductDetails
 from store_manager.services.batches.lines import Batch, Line, Problem
-from store_manager.services.common import clocks, outcomes
+from store_manager.services.common import clocks, outcomes, parallel
 from store_manager.services.common.texts import identity_of
 
 SCOPE = "BATCH"
 """Where the list of changes has the batches; those with a reference are also listed under it."""
 
-MAX_WRITES = 30
-"""How many of the writes after the lines one statement has. Cassandra warns of larger batches."""
+MAX_WRITES = 10
+"""How many of the writes after the lines one statement has. Cassandra warns of more partitions."""
 
 LATE = timedelta(seconds=5)
 """How long after its call a write may still arrive, by the clock of another server."""
@@ -56,8 +57,12 @@ def finish(batch: Batch, lines: list[Line]) -> None:
     is_late = any(line.problem is not None and line.problem.code == OutcomeUnknown.code for line in lines)
     with suppress(DatabaseUnavailable, OutcomeUnknown):
         batches.change(batch.head, _rows_of(batch, lines), busy_until=clocks.now() + LATE if is_late else None)
-        for start in range(0, len(batch.afterwards), MAX_WRITES):
-            changes.add(batch.afterwards[start : start + MAX_WRITES])
+        writes = batch.afterwards
+        sends = [
+            partial(changes.add, writes[start : start + MAX_WRITES]) for start in range(0, len(writes), MAX_WRITES)
+        ]
+        if sends:
+            parallel.run(*sends, pool="batches")
 
 
 def read(recorded: list[BatchLine], sent: Batch | None = None) -> Batch:
