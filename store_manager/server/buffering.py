@@ -10,27 +10,18 @@ When more is asked than can be done, a part is refused at once, so that the rest
 from __future__ import annotations
 
 import io
-import math
-import os
-import socket
-import stat
-import struct
 import threading
 import time
 from collections import deque
-from contextlib import closing, suppress
-from typing import TYPE_CHECKING, Any, BinaryIO
+from contextlib import closing
+from typing import TYPE_CHECKING, Any
+
+from store_manager.server import sockets
 
 if TYPE_CHECKING:
     from collections.abc import Callable
 
     App = Callable[[dict[str, Any], Any], Any]
-
-CHECK_S = 2.0
-"""The interval at which connections are looked at."""
-
-PIECE_BYTES = 16_384
-"""How much of a chunked body is read at once."""
 
 PROBES = frozenset(("/livez", "/readyz", "/health", "/health-check", "/metrics"))
 PROBE_TURNS = 4
@@ -46,9 +37,6 @@ MIN_TURNS = 4
 
 LATE_S = 0.002
 """A thread that goes on so much later than it could was waiting for the processor or for Python's global lock."""
-
-_SENT_MS, _RECEIVED_MS, _SEGMENTS_RECEIVED, _SEGMENTS_SENT = 44, 52, 152, 156
-"""Where `struct tcp_info` of Linux holds how long ago data was last sent and received, and how many segments were."""
 
 
 class Turns:
@@ -140,21 +128,18 @@ class _StalledBody:
         raise TimeoutError
 
 
-def _read_chunked(stream: BinaryIO, limit: int, silence_s: float) -> io.BytesIO | _StalledBody:
+def _read_chunked(environ: dict[str, Any], limit: int, *, is_file: bool) -> io.BytesIO | _StalledBody:
     """Read a body without a length, up to one byte past its limit: that byte makes the application refuse it.
 
-    When a silent client is cut off, granian reports a normal end of the body. Only the wait before it tells them apart.
+    granian reports a normal end of the body also when the connection has ended. A cut JSON object is invalid by itself,
+    but a cut file or an empty body may look complete.
     """
-    body = io.BytesIO()
-    while (size := min(PIECE_BYTES, limit + 1 - body.tell())) > 0:
-        asked_s = time.monotonic()
-        received = body.write(stream.read(size))
-        if received < size and time.monotonic() - asked_s > silence_s - CHECK_S:
-            return _StalledBody()
-        if not received:
-            break
-    body.seek(0)
-    return body
+    body = environ["wsgi.input"].read(limit + 1)
+    if (is_file or not body.strip()) and sockets.has_broken_request(
+        int(environ["SERVER_PORT"]), environ.get("REMOTE_ADDR", "")
+    ):
+        return _StalledBody()
+    return io.BytesIO(body)
 
 
 def take_turns(
@@ -164,22 +149,21 @@ def take_turns(
     turns: int,
     max_body_bytes: int,
     max_file_bytes: Callable[[dict[str, Any]], int] = lambda _: 0,
-    silence_s: float = math.inf,
 ) -> App:
     """Return a WSGI application that reads each body first, then calls `app`, at most `turns` times at once.
 
     When more is asked, `refuse` answers. Probes have turns of their own. `max_file_bytes` returns the limit of a
-    request that takes a file, else 0. After `silence_s`, a silent client is cut off.
+    request that takes a file, else 0.
     """
     requests, probes = Turns(turns), Turns(PROBE_TURNS)
 
     def answer(environ: dict[str, Any], start_response: Any) -> list[bytes]:
         is_chunked = "HTTP_TRANSFER_ENCODING" in environ
-        length, limit = int(environ.get("CONTENT_LENGTH") or 0), max_body_bytes
-        if is_chunked or length > limit:
-            limit = max_file_bytes(environ) or limit
+        length = int(environ.get("CONTENT_LENGTH") or 0)
+        file_limit = max_file_bytes(environ) if is_chunked or length > max_body_bytes else 0
+        limit = file_limit or max_body_bytes
         if is_chunked:
-            environ["wsgi.input"] = _read_chunked(environ["wsgi.input"], limit, silence_s)
+            environ["wsgi.input"] = _read_chunked(environ, limit, is_file=bool(file_limit))
         elif 0 < length <= limit:  # the application refuses a larger body without reading it
             environ["wsgi.input"] = io.BytesIO(environ["wsgi.input"].read(length))
         queue = probes if environ.get("PATH_INFO") in PROBES else requests
@@ -195,39 +179,3 @@ def take_turns(
             queue.give_back()
 
     return answer
-
-
-def cut_off_silent_clients(port: int, timeout_s: float) -> None:
-    """Watch the connections to this port of this process, in the background.
-
-    A connection is cut off when its client has begun a request and sent nothing more for `timeout_s`, which must be
-    more than any answer takes. Only Linux tells when a connection was last used; elsewhere nobody is cut off.
-    """
-    if hasattr(socket, "TCP_INFO"):
-        threading.Thread(target=_watch, args=(port, timeout_s), name="silent-clients", daemon=True).start()
-
-
-def _watch(port: int, timeout_s: float) -> None:
-    while True:
-        time.sleep(CHECK_S)
-        for file in os.scandir("/proc/self/fd"):
-            with suppress(OSError):  # closed meanwhile, or no connection
-                if stat.S_ISSOCK(file.stat().st_mode):
-                    cut_off_if_silent(int(file.name), port, timeout_s)
-
-
-def cut_off_if_silent(number: int, port: int, timeout_s: float) -> None:
-    """Cut off the client of this socket if it is silent in the middle of a request to this port."""
-    with socket.socket(fileno=os.dup(number)) as connection:
-        if connection.family not in (socket.AF_INET, socket.AF_INET6) or connection.getsockname()[1] != port:
-            return
-        connection.getpeername()  # raises OSError for the socket that listens
-        info = connection.getsockopt(socket.IPPROTO_TCP, socket.TCP_INFO, 256)
-        sent_ms, received_ms, received, sent = (
-            struct.unpack_from("I", info, place)[0]
-            for place in (_SENT_MS, _RECEIVED_MS, _SEGMENTS_RECEIVED, _SEGMENTS_SENT)
-        )
-        is_in_request = received and (not sent or received_ms < sent_ms)
-        if is_in_request and received_ms > timeout_s * 1000:
-            # The thread that waits for the body reads its end, and can still answer.
-            connection.shutdown(socket.SHUT_RD)

@@ -26,7 +26,7 @@ from granian.log import LogLevels
 
 from store_manager import logs
 from store_manager.errors import SettingError, StoreError
-from store_manager.server import buffering, memory
+from store_manager.server import buffering, memory, sockets
 from store_manager.server.workers import PersistentServer
 
 if TYPE_CHECKING:
@@ -162,8 +162,7 @@ def _load_worker(
         os.kill(os.getppid(), signal.SIGTERM)
         signal.pause()
         raise
-    silence_s = settings.request_timeout_s + SILENCE_TIMEOUT_S
-    buffering.cut_off_silent_clients(settings.http_port, silence_s)
+    sockets.cut_off_silent_clients(settings.http_port, settings.request_timeout_s + SILENCE_TIMEOUT_S)
     from store_manager.http.operations import max_file_bytes  # noqa: PLC0415 - as in _load_app
     from store_manager.http.overload import make_refuser  # noqa: PLC0415 - as in _load_app
 
@@ -174,7 +173,6 @@ def _load_worker(
         turns=settings.http_threads,
         max_body_bytes=settings.max_body_bytes,
         max_file_bytes=partial(max_file_bytes, app),
-        silence_s=silence_s,
     )
 
 

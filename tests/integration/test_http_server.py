@@ -14,7 +14,7 @@ import sys
 import time
 import urllib.error
 import urllib.request
-from contextlib import ExitStack, contextmanager, suppress
+from contextlib import ExitStack, closing, contextmanager, suppress
 from dataclasses import replace
 from functools import partial
 from pathlib import Path
@@ -382,3 +382,21 @@ def test_with_a_certificate_the_service_speaks_https_and_nothing_else_until_its_
         told = process.communicate()[1].decode()
     assert f"https://{HOST}:{port}/" in told
     assert '"survives":"' in told
+
+
+@pytest.mark.usefixtures("database")
+def test_a_chunked_file_is_read_only_if_its_last_chunk_arrives(settings):
+    def upload(port, *, is_cut):
+        with closing(http.client.HTTPConnection(HOST, port, timeout=PATIENCE_S)) as caller:
+            caller.request("POST", "/spreadsheets", headers={"Transfer-Encoding": "chunked"})
+            caller.send(b"17\r\nsku,name,price\nTV,TV,12\r\n")
+            if is_cut:
+                caller.sock.shutdown(socket.SHUT_WR)
+            else:
+                caller.send(b"5\r\n99.00\r\n0\r\n\r\n")
+            response = caller.getresponse()
+            return response.status, b"1299" in response.read()
+
+    with service(settings) as (_, port):
+        until(lambda: get(port, "/readyz")[0] == 200)
+        assert [upload(port, is_cut=True), upload(port, is_cut=False)] == [(408, False), (200, True)]
