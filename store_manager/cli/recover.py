@@ -1,4 +1,4 @@
-"""`store-manager recover`: finish interrupted orders once, for a scheduler. `services.recovery` does the work."""
+"""`store-manager recover`: finish interrupted orders once, for a scheduler."""
 
 from __future__ import annotations
 

@@ -15,7 +15,9 @@ import click
 
 from store_manager import logs
 from store_manager.database import connections
+from store_manager.errors import DatabaseUnavailable, SchemaBehind
 from store_manager.models import MODELS
+from store_manager.services.indexes import former_words
 from store_manager.settings import load
 
 BANNER = """Connected to the keyspace {keyspace}. The Models are imported, and `MODELS` lists them.
@@ -33,6 +35,8 @@ def shell() -> None:
     settings = load()
     imported: list[Any] = [*MODELS, Decimal, UUID, uuid4, date, datetime, timedelta]
     with closing(connections.connect(settings)) as database:
+        with suppress(DatabaseUnavailable, SchemaBehind):  # the shell also serves to look into such a keyspace
+            former_words.read_state()
         names = {one.__name__: one for one in imported}
         names |= {"__name__": "__main__", "MODELS": MODELS, "settings": settings, "database": database}
         if sys.stdin.isatty():

@@ -29,6 +29,8 @@ from store_manager.audit.orders import OrderCheck
 from store_manager.audit.sales import SalesSumCheck
 from store_manager.audit.stocks import StockCheck
 from store_manager.cli import main
+from store_manager.cli import run as run_command
+from store_manager.cli.shell import shell
 from store_manager.dao import claims as claim_rows
 from store_manager.dao import indexes, listings, order_numbers, scans, words
 from store_manager.dao import orders as order_rows
@@ -866,6 +868,22 @@ def test_search_works_on_old_and_new_servers_until_the_upgrade_is_finished(
     assert run_here(plants, "--finish-upgrade")[0] == 0
     assert former("product") == []
     assert former_words.read_state() is None
+
+
+def test_the_shell_writes_for_old_servers_and_run_finishes_the_upgrade_of_its_own_nodes(database, plants, monkeypatch):
+    monkeypatch.setattr(former_words, "_upgrading", threading.Event())
+    migrate(database, plants.settings, "0006")
+    script = "from tests.support import shops; shops.new_product(name='Lamp')"
+    monkeypatch.setattr("store_manager.logs.configure", Mock())
+    monkeypatch.setattr("store_manager.database.connections.connect", Mock())
+    monkeypatch.setattr(run_command, "sync", Mock(return_value=Mock(was_empty=False)))
+    assert CliRunner().invoke(shell, input=script).exit_code == 0
+
+    for hosts, is_open in (("127.0.0.9", True), ("", False)):
+        monkeypatch.setenv("CASSANDRA_HOSTS", hosts)
+        run_command._prepare(plants.settings)
+        assert bool(list(plants.run("SELECT * FROM @words"))) == bool(former_words.read_state()) == is_open
+    assert len(products.find_page(search="lamp", cursor=None, limit=9).items) == 1
 
 
 def change_and_create(made: list[Product], name: str, new_name: str) -> list[Product]:
