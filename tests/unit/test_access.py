@@ -43,6 +43,7 @@ PAGES = {
     "/",
     "/swagger",
     "/swagger.json",
+    "/openapi.json",
     "/ring",
     "/sign-in",
     "/counter",

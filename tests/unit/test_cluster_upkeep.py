@@ -100,7 +100,7 @@ def test_no_repair_begins_that_would_leave_a_node_out() -> None:
 def test_an_installation_without_jpype_says_so_in_one_sentence(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setitem(sys.modules, "jpype", None)
     with (
-        pytest.raises(ManagementError, match=r"^This needs .* which the service's image leaves out: run it from"),
+        pytest.raises(ManagementError, match=r"^This needs .* which this installation lacks: run it from"),
         management.connect([Endpoint(ONE)]),
     ):
         pass

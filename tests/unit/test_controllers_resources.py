@@ -484,6 +484,9 @@ def test_users_are_created_and_changed(client: Any, monkeypatch: pytest.MonkeyPa
     changed = client.patch(f"/users/{ID}", json={"name": "Jane"})
 
     assert (created.status_code, created.headers["Location"], changed.status_code) == (201, f"/users/{ID}", 200)
-    assert set(created.json) == {"user_id", "name", "email", "phone", "created_at", "updated_at", "updated_by"}
+    assert set(created.json) == {
+        *("user_id", "name", "email", "phone", "exempt_from", "tax_exemption"),
+        *("created_at", "updated_at", "updated_by"),
+    }
     create.assert_called_once_with({"name": "Jane Doe", "email": "jd@example.ca"}, None)
     change.assert_called_once_with(ID, {"name": "Jane"}, None)

@@ -39,10 +39,10 @@ TWINS = [
 ]
 LINK = re.compile(r"\]\(([^)\s]+)\)")
 IN_CODE = re.compile(r"`([^`\n]+)`")
-FILE_NAME = re.compile(r"[\w./-]*[\w-]\.(?:py|md|cfg|toml|yml|yaml|lock|sample)|[\w.-]+(?:/[\w.-]+)+/?")
+FILE_NAME = re.compile(r"[\w./-]*[\w-]\.(?:py|md|cfg|toml|yml|yaml|lock|sample)|(?!\d+/)[\w.-]+(?:/[\w.-]+)+/?")
 METHODS = ("GET", "POST", "PUT", "PATCH", "DELETE")
-LATER = {"cassandra.yaml", "build/docs/index.html"}
-"""Files that are named, and that only a node has."""
+LATER = {"cassandra.yaml", "build/docs/index.html", "compose/.env"}
+"""Files that are named, and that a fresh checkout does not have."""
 
 
 def named(path: Path) -> str:

@@ -57,7 +57,7 @@ def test_what_runs_in_the_background_has_no_deadline_and_is_not_counted() -> Non
 def test_a_caller_goes_on_where_no_thread_can_be_started_for_the_background(monkeypatch: pytest.MonkeyPatch) -> None:
     pool = ThreadPoolExecutor()
     pool.shutdown()
-    monkeypatch.setattr(parallel, "_pool", lambda: pool)
+    monkeypatch.setattr(parallel, "_pool", lambda *_: pool)
     parallel.run_in_background(lambda: None)
 
 
