@@ -877,12 +877,16 @@ def test_the_shell_writes_for_old_servers_and_run_finishes_the_upgrade_of_its_ow
     monkeypatch.setattr("store_manager.logs.configure", Mock())
     monkeypatch.setattr("store_manager.database.connections.connect", Mock())
     monkeypatch.setattr(run_command, "sync", Mock(return_value=Mock(was_empty=False)))
+    # Emptying `words` also hides the next minutes' writes, so only one test of this keyspace can use the table.
+    monkeypatch.setattr(words, "former_rows_of", written := Mock(return_value=[]))
+    monkeypatch.setattr(words, "clear_former", Mock())
     assert CliRunner().invoke(shell, input=script).exit_code == 0
+    assert "lamp" in written.call_args.args[-1]
 
     for hosts, is_open in (("127.0.0.9", True), ("", False)):
         monkeypatch.setenv("CASSANDRA_HOSTS", hosts)
         run_command._prepare(plants.settings)
-        assert bool(list(plants.run("SELECT * FROM @words"))) == bool(former_words.read_state()) == is_open
+        assert bool(former_words.read_state()) == is_open
     assert len(products.find_page(search="lamp", cursor=None, limit=9).items) == 1
 
 

@@ -225,6 +225,7 @@ def test_only_a_role_that_may_change_prices_sells_at_another_one(app: Flask, mon
     row.order_total = row.unit_price = row.total = Decimal(5)
     place = Mock(return_value=Order((row,)))
     monkeypatch.setattr(placing, "place", place)
+    monkeypatch.setattr("store_manager.dao.products.find_many", lambda _: {})
     item = {"product_id": str(ID), "quantity": 1}
 
     def sell(role: str, **more: str) -> int:

@@ -168,6 +168,7 @@ def test_the_status_warns_of_system_keyspaces_that_do_not_follow_the_stores(
 ) -> None:
     database = database_with(**keyspaces)
     monkeypatch.setattr(database, "close", lambda: None, raising=False)
+    monkeypatch.setattr(database, "unsafe_settings", lambda _: [], raising=False)
     found = ClusterStatus(tuple(node(address) for address in (ONE, TWO)[:nodes]))
     monkeypatch.setattr("store_manager.database.connections.connect", lambda _: database)
     monkeypatch.setattr("store_manager.cluster.statuses.read_status", lambda _: found)

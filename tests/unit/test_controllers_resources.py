@@ -95,7 +95,9 @@ def test_listing_products_passes_every_parameter_on_and_answers_a_page(
 
     assert (response.status_code, response.json["next"]) == (200, "abc")
     assert response.json["products"][0]["product_id"] == str(ID)
-    find_page.assert_called_once_with(limit=7, cursor="c", search="é", sku=None, barcode=None, category="k")
+    find_page.assert_called_once_with(
+        limit=7, cursor="c", search="é", sku=None, barcode=None, category="k", family=None
+    )
 
 
 def test_a_list_has_twenty_entries_unless_the_caller_says_otherwise(
