@@ -30,7 +30,7 @@ def shop():
 
 def test_the_first_repair_runs_by_itself_and_nothing_is_wrong(shop):
     assert eventually(lambda: "full repair is complete" in shop.hosts[0].compose("logs repairs"), START_S)
-    eventually(lambda: not shop.client.call("GET", "/health")[1]["reasons"])
+    eventually(lambda: not shop.client.call("GET", "/health")[1]["reasons"], START_S)  # until the first backup
     assert shop.client.call("GET", "/health")[1]["reasons"] == []
 
 
