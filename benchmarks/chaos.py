@@ -6,6 +6,9 @@ nodes are killed at once and started again. Then no order may be PENDING, one or
 (`history_checker`), and `store-manager audit` must find nothing but rows too many in lists, which a crash may leave,
 which readers skip, and which its `--repair` removes.
 
+Four cashiers share two tills and two gift cards. They sell with taxes and split payments, refund, and close shifts. No
+cent may be lost or doubled, no receipt number skipped, and no card overspent.
+
     python -m benchmarks.chaos                              about four minutes
     python -m benchmarks.chaos --orders 100000 --calm 60    for as long as it takes, more than an hour
 
@@ -42,6 +45,7 @@ from rich.table import Table
 from benchmarks import harness
 from benchmarks.faults import CALM_S, Faults
 from benchmarks.server_processes import ChaosError, ServerProcess, run_command
+from history_checker.cashiers import create_checkout, read_books
 from history_checker.checks import check
 from history_checker.clients import Client, HttpServer, get_until_answered, parse_order
 from history_checker.final_states import read_final_state
@@ -169,6 +173,7 @@ def shop_among_faults(testbed: Testbed, plan: Plan, seed: str, journal: Journal)
         get_until_answered(server, "/readyz", timeout_s=COMEBACK_TIMEOUT_S)
     client = Client(testbed.servers, journal.write, random, retry_timeout_s=RETRY_TIMEOUT_S)
     shop = create_stocked_shop(testbed.servers[0], client, random, products=PRODUCTS, users=USERS)
+    shop = replace(shop, checkout=create_checkout(testbed.servers[0]))
     traffic = Traffic(
         *(plan.workload, shop, testbed.servers, journal.write, seed),
         retry_timeout_s=RETRY_TIMEOUT_S,
@@ -238,7 +243,8 @@ class Settling:
 def wait_until_settled(testbed: Testbed, journal: Journal) -> Settling:
     """Wait until recovery has decided every order, and let the command `recover` confirm it; raises ChaosError."""
     started_s = time.monotonic()
-    open_ids = [order_id for order_id, code in journal.orders.items() if code not in ("", "STOCK_SHORT")]
+    codes = journal.orders | journal.sales
+    open_ids = [order_id for order_id, code in codes.items() if code not in ("", "STOCK_SHORT")]
     with console.status("Recovery"):
         while open_ids := [order_id for order_id in open_ids if _is_pending(testbed.servers[0], order_id)]:
             if time.monotonic() - started_s > RECOVERY_TIMEOUT_S:
@@ -264,9 +270,12 @@ def read_store(testbed: Testbed, shop: Shop, journal: Journal) -> FinalState:
     total = len(shop.product_ids) + len(shop.user_ids) + len(journal.orders)
     with Progress(BarColumn(), TextColumn("{task.description}"), console=console, transient=True) as progress:
         task = progress.add_task("Reading every stock and every order", total=total)
-        return read_final_state(
+        final = read_final_state(
             testbed.servers, shop.product_ids, shop.user_ids, journal.orders, lambda: progress.advance(task)
         )
+        if shop.checkout:
+            final.books = read_books(testbed.servers, shop.checkout, journal.sales)
+    return final
 
 
 def audit_store(settings: Settings) -> dict[str, Any]:

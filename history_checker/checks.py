@@ -12,8 +12,9 @@ from dataclasses import dataclass
 from enum import StrEnum
 from typing import TYPE_CHECKING
 
-from history_checker.histories import History, Movement, Operation, OperationKind, Outcome
+from history_checker.histories import CASHIER_KINDS, History, Movement, Operation, OperationKind, Outcome
 from history_checker.indexes import RELEASED, RESERVED, TAKEN, VOIDED, Balance, build_index
+from history_checker.money_checks import MoneyRule, check_money
 from store_manager.models.orders import CANCELLED, CONFIRMED, FULFILLED, PAID, PENDING, REJECTED, STATUSES
 
 if TYPE_CHECKING:
@@ -58,7 +59,10 @@ EXPECTED_REFUSALS = frozenset(
         "IDEMPOTENCY_KEY_SPENT",
         "DATABASE_UNAVAILABLE",
         "CONTENDED",
+        "OVERLOADED",
         "ORDER_GIVEN_UP",
+        "INSUFFICIENT_BALANCE",
+        "SHIFT_CLOSED",
     }
 )
 """The errors that valid requests may get while other clients shop and nodes fail."""
@@ -89,7 +93,7 @@ class Rule(StrEnum):
 class Breach:
     """A broken rule: the product, order or operation that it concerns, and what was found."""
 
-    rule: Rule
+    rule: Rule | MoneyRule
     subject: str
     detail: str
 
@@ -105,8 +109,9 @@ def check(history: History) -> list[Breach]:
         *(breach for order in index.orders.values() for breach in _check_order(order)),
         *_check_order_of_changes(index),
         *_check_stock_reads(history.operations, index),
-        *_check_refusals(history.operations, index),
+        *_check_refusals([one for one in history.operations if one.kind not in CASHIER_KINDS], index),
         *_check_bounds(history, index),
+        *(Breach(*found) for found in check_money(history)),
     ]
 
 

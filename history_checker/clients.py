@@ -36,6 +36,8 @@ POSSIBLY_STALE = "POSSIBLY_STALE"
 UNKNOWN_OUTCOME_CODES = frozenset({"OUTCOME_UNKNOWN", "IDEMPOTENCY_KEY_IN_USE", "INTERNAL_ERROR"})
 """Errors that do not tell whether the request took effect."""
 
+TEMPORARY_REFUSALS = frozenset({NOT_SENT, "DATABASE_UNAVAILABLE", "CONTENDED", "OVERLOADED"})
+
 REFUSAL_DETAILS = ("lines", "available", "reserved", "current", "order_status")
 """The fields of an error that tell the reason of a refusal."""
 
@@ -182,6 +184,27 @@ class Client:
         request = _Request(OperationKind.READ_ORDER, "GET", f"/orders/{order_id}", {"order_id": order_id})
         return self._send(request, self._new_id(), 0.0)
 
+    def sell(self, body: dict[str, Any], card_id: str | None, *, retry: bool = True) -> Attempt:
+        """Make a sale in one call. `card_id` is the gift card that it loads or debits, if any."""
+        operation = self._new_id()
+        recorded = {"order_id": order_id_of(operation, "/sales"), "card_id": card_id, **body}
+        request = _Request(OperationKind.SELL, "POST", "/sales", recorded, body, keyed=True)
+        return self._send(request, operation, self._retry_timeout_s if retry else 0.0)
+
+    def refund(self, order_id: str, product_id: str, till: str, *, retry: bool = True) -> Attempt:
+        """Take back one unit of a sale; the return's note is the operation's id."""
+        operation, path = self._new_id(), f"/orders/{order_id}/returns"
+        body = {"items": [{"product_id": product_id, "quantity": 1}], "till": till, "note": operation}
+        request = _Request(OperationKind.REFUND, "POST", path, {"order_id": order_id, **body}, body, keyed=True)
+        return self._send(request, operation, self._retry_timeout_s if retry else 0.0)
+
+    def close_shift(self, till: str, shift: int, counted: str) -> Attempt:
+        """Close a shift; its note is the operation's id. A closing needs no key to be sent again."""
+        operation, path = self._new_id(), f"/tills/{till}/shifts/{shift}/closing"
+        body = {"counted": counted, "note": operation}
+        request = _Request(OperationKind.CLOSE, "POST", path, {"till": till, "shift": shift, **body}, body)
+        return self._send(request, operation, self._retry_timeout_s)
+
     def _new_id(self) -> str:
         return UUID(int=self._random.getrandbits(128), version=4).hex
 
@@ -238,7 +261,7 @@ def _make_attempt(
 
 
 def _needs_retry(attempt: Attempt) -> bool:
-    return attempt.outcome is Outcome.UNKNOWN or attempt.code in (NOT_SENT, "DATABASE_UNAVAILABLE", "CONTENDED")
+    return attempt.outcome is Outcome.UNKNOWN or attempt.code in TEMPORARY_REFUSALS
 
 
 def _recorded_response(kind: OperationKind, reply: Reply) -> dict[str, Any]:
@@ -248,6 +271,10 @@ def _recorded_response(kind: OperationKind, reply: Reply) -> dict[str, Any]:
             return {name: body[name] for name in ("version", "movement_id", "delta", "reserved_delta")}
         case OperationKind.COUNT | OperationKind.READ_STOCK:
             return {name: body[name] for name in ("version", "quantity", "reserved", "available")}
+        case OperationKind.SELL | OperationKind.REFUND:
+            return {name: body.get(name) for name in ("order_id", "entries", "receipt_number")}
+        case OperationKind.CLOSE:
+            return dict(body)
         case _:
             order = parse_order(reply)
             return {name: getattr(order, name) for name in ("status", "lines", "reached", "version")}
@@ -263,9 +290,15 @@ def parse_order(reply: Reply) -> OrderState:
     )
 
 
-def order_id_of(key: str) -> str:
+def parse_sale(reply: Reply) -> dict[str, Any]:
+    """Return the money of the order that a reply holds, and the number of its units."""
+    money = {name: reply.body[name] for name in ("order_id", "status", "total", "taxes", "entries", "returns")}
+    return {**money, "units": sum(line["quantity"] for line in reply.body["lines"])}
+
+
+def order_id_of(key: str, path: str = "/orders") -> str:
     """Return the id of the order that is placed under this key; it lets a client find an order without an answer."""
-    return str(derive_id("POST /orders", key))
+    return str(derive_id(f"POST {path}", key))
 
 
 def list_all(server: Server, path: str, name: str, query: str = "") -> Iterator[Any]:
@@ -281,15 +314,22 @@ def list_all(server: Server, path: str, name: str, query: str = "") -> Iterator[
 
 def get_until_answered(server: Server, path: str, *, timeout_s: float = 60.0) -> Reply:
     """Repeat a GET until the answer is 200 or 404; raises NoAnswerError after the timeout."""
+    return send_until_answered(server, "GET", path, timeout_s=timeout_s)
+
+
+def send_until_answered(
+    server: Server, method: str, path: str, body: Any = None, *, key: str | None = None, timeout_s: float = 60.0
+) -> Reply:
+    """Repeat a request until the answer is 200, 201 or 404; raises NoAnswerError after the timeout."""
     deadline_s = time.monotonic() + timeout_s
     while True:
         try:
-            reply = server.send("GET", path, None, {})
+            reply = server.send(method, path, body, {KEY_HEADER: key} if key else {})
         except NoAnswerError:
             if time.monotonic() > deadline_s:
                 raise
         else:
-            if reply.status in (HTTPStatus.OK, HTTPStatus.NOT_FOUND):
+            if reply.status in (HTTPStatus.OK, HTTPStatus.CREATED, HTTPStatus.NOT_FOUND):
                 return reply
             if time.monotonic() > deadline_s:
                 raise NoAnswerError(reply.body["code"], was_sent=True)

@@ -31,6 +31,12 @@ class OperationKind(StrEnum):
     COUNT = "count"
     READ_STOCK = "read stock"
     READ_ORDER = "read order"
+    SELL = "sell"
+    REFUND = "refund"
+    CLOSE = "close shift"
+
+
+CASHIER_KINDS = (OperationKind.SELL, OperationKind.REFUND, OperationKind.CLOSE)
 
 
 class Outcome(StrEnum):
@@ -141,6 +147,22 @@ class OrderState:
 
 
 @dataclass
+class Books:
+    """The money of the cashiers at the end, in the API's JSON.
+
+    `cards` has the balance of each gift card. `accounts` has the debits less the credits since the history began.
+    """
+
+    sales: dict[str, dict[str, Any]] = field(default_factory=dict)
+    shifts: list[dict[str, Any]] = field(default_factory=list)
+    receipts: list[dict[str, Any]] = field(default_factory=list)
+    cards: dict[str, str] = field(default_factory=dict)
+    accounts: dict[str, str] = field(default_factory=dict)
+    units_sold: int = 0
+    units_reserved: int = 0
+
+
+@dataclass
 class FinalState:
     """What the store holds at the end: stocks and ledgers by product, and every readable order by its id.
 
@@ -151,6 +173,7 @@ class FinalState:
     ledgers: dict[str, list[Movement]] = field(default_factory=dict)
     orders: dict[str, OrderState] = field(default_factory=dict)
     listed: set[str] = field(default_factory=set)
+    books: Books = field(default_factory=Books)
 
 
 @dataclass
@@ -174,12 +197,13 @@ class Journal:
     """Writes a history to a file while many threads make it.
 
     `orders` maps the id of every order that a client tried to place to the code of the last answer, empty for *ok*;
-    `unknown` counts the requests whose outcome is unknown.
+    `sales` does the same for sales in one call; `unknown` counts the requests whose outcome is unknown.
     """
 
     def __init__(self, path: Path) -> None:
         """Begin a new file."""
         self.orders: dict[str, str] = {}
+        self.sales: dict[str, str] = {}
         self.unknown = 0
         self._file = path.open("wb")
         self._lock = threading.Lock()
@@ -189,6 +213,8 @@ class Journal:
         with self._lock:
             if attempt.kind is OperationKind.PLACE:
                 self.orders[attempt.request["order_id"]] = attempt.code
+            elif attempt.kind is OperationKind.SELL:
+                self.sales[attempt.request["order_id"]] = attempt.code
             self.unknown += attempt.outcome is Outcome.UNKNOWN
             self._write("attempt", attempt)
 
@@ -203,6 +229,7 @@ class Journal:
             self._write("order", {"order_id": order_id, **asdict(order)})
         for order_id in sorted(final.listed):
             self._write("listed", {"order_id": order_id})
+        self._write("books", final.books)
         self._file.close()
 
     def _write(self, name: str, record: Any) -> None:
@@ -219,6 +246,8 @@ def read_history(path: Path) -> History:
             if name == "attempt":
                 record |= {"kind": OperationKind(record["kind"]), "outcome": Outcome(record["outcome"])}
                 attempts.append(Attempt(**record))
+            elif name == "books":
+                final.books = Books(**record)
             else:
                 _add_to_final_state(final, name, record)
     return History.of(attempts, final)

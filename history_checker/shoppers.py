@@ -1,4 +1,4 @@
-"""The load of a history: buyers, cancellers, restockers and readers, each a thread with a client of its own.
+"""The load of a history: buyers, cancellers, restockers, readers and cashiers, each a thread with its own client.
 
 They provoke what is hard to get right: some products are scarce, so that orders are refused; some orders are cancelled
 twice at once, or cancelled while they are fulfilled.
@@ -11,22 +11,28 @@ import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass, field
+from functools import partial
 from http import HTTPStatus
 from random import Random
 from typing import TYPE_CHECKING, Any
+from uuid import uuid4
 
-from history_checker.clients import Client, NoAnswerError
+from history_checker.clients import Client, NoAnswerError, send_until_answered
 from history_checker.histories import Outcome
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Sequence
 
+    from history_checker.cashiers import Checkout
     from history_checker.clients import Server
     from history_checker.histories import Attempt
 
 SCARCE_UNITS, PLENTIFUL_UNITS = 6, 40
 MAX_DAMAGED_UNITS = 10
 MAX_UNITS_PER_LINE = 3
+
+MAX_FIRST_COUNTS = 10
+"""How often the first count is sent, because a store that has just started may time out on a slow machine."""
 
 CANCELLED_TWICE = 0.4
 """The part of the cancelled orders that two shoppers cancel at the same time."""
@@ -37,25 +43,29 @@ CANCELLED_WHILE_FULFILLED = 0.2
 WITHOUT_RETRY = 0.1
 """The part of the orders whose buyer does not retry when the outcome is unknown."""
 
-READER_PAUSE_S, RESTOCKER_PAUSE_S = 0.02, 0.1
+READER_PAUSE_S, RESTOCKER_PAUSE_S, CASHIER_PAUSE_S = 0.02, 0.1, 0.1
 IDLE_PAUSE_S = 0.5
 """The pause when there is nothing to do, or no server answers."""
 
 
 @dataclass(frozen=True)
 class Shop:
-    """The products and users of a history; the first product is bought most."""
+    """The products and users of a history; the first product is bought most. Cashiers need a `checkout`."""
 
     product_ids: tuple[str, ...]
     user_ids: tuple[str, ...]
+    checkout: Checkout | None = None
 
 
 def create_stocked_shop(server: Server, client: Client, random: Random, *, products: int, users: int) -> Shop:
     """Create users, and products with a first count; raises NoAnswerError if the store fails to."""
     shop = create_shop(server, f"{random.getrandbits(64):x}", products=products, users=users)
     for number, product_id in enumerate(shop.product_ids):
-        counted = client.count(product_id, SCARCE_UNITS if number % 2 else PLENTIFUL_UNITS, None)
-        if counted.outcome is not Outcome.OK:
+        for _ in range(MAX_FIRST_COUNTS):
+            counted = client.count(product_id, SCARCE_UNITS if number % 2 else PLENTIFUL_UNITS, None)
+            if counted.outcome is Outcome.OK:
+                break
+        else:
             raise NoAnswerError(counted.code, was_sent=True)
     return shop
 
@@ -71,8 +81,8 @@ def create_shop(server: Server, tag: str, *, products: int, users: int) -> Shop:
 
 
 def create(server: Server, path: str, body: Any) -> Any:
-    """POST once, and return what was created; raises NoAnswerError if the status is not 201."""
-    reply = server.send("POST", path, body, {})
+    """POST until it is answered, and return what was created; raises NoAnswerError if the status is not 201."""
+    reply = send_until_answered(server, "POST", path, body, key=uuid4().hex)
     if reply.status != HTTPStatus.CREATED:
         raise NoAnswerError(reply.body["code"], was_sent=True)
     return reply.body
@@ -90,11 +100,12 @@ class Workload:
     fulfilled: float = 0.6
     max_received_units: int = 20
     max_lines: int = 4
+    cashiers: int = 4
 
     @property
     def threads(self) -> int:
         """The number of all threads."""
-        return self.buyers + self.cancellers + self.restockers + self.readers
+        return self.buyers + self.cancellers + self.restockers + self.readers + self.cashiers
 
 
 @dataclass
@@ -122,6 +133,8 @@ class Traffic:
             *[self._restock] * self.workload.restockers,
             *[self._read] * self.workload.readers,
         ]
+        if self.shop.checkout:
+            actions += [partial(self._serve, self.shop.checkout)] * self.workload.cashiers
         with ThreadPoolExecutor(len(actions), thread_name_prefix="shopper") as pool:
             shoppers = [pool.submit(self._repeat, number, action) for number, action in enumerate(actions)]
         for shopper in shoppers:
@@ -193,6 +206,10 @@ class Traffic:
             client.adjust(product_id, random.randint(1, self.workload.max_received_units), "RECEIVED")
         else:
             client.adjust(product_id, -random.randint(1, MAX_DAMAGED_UNITS), "DAMAGED")
+
+    def _serve(self, checkout: Checkout, client: Client, random: Random) -> None:
+        time.sleep(CASHIER_PAUSE_S)
+        checkout.act(client, random)
 
     def _read(self, client: Client, random: Random) -> None:
         time.sleep(READER_PAUSE_S)

@@ -5,14 +5,16 @@ No test of `make test`, which does not find it by its name: `make drill`.
 
 from __future__ import annotations
 
+from functools import partial
 from typing import TYPE_CHECKING
 
 import pytest
 
 from history_checker.checks import Rule, check
 from store_manager.app import create_app
+from tests.support import planted_money_bugs as money
 from tests.support import rushes
-from tests.support.planted_bugs import BUGS, Plant, act_at_random, record
+from tests.support.planted_bugs import BUGS, Plant, act_at_random, at_once, record
 
 if TYPE_CHECKING:
     from pathlib import Path
@@ -22,6 +24,9 @@ if TYPE_CHECKING:
     from store_manager.database.connections import Database
     from store_manager.settings import Settings
 
+MAX_ROUNDS = 30
+"""The timing of threads decides whether one round of shopping meets a bug, so the shoppers go on until one does."""
+
 
 @pytest.fixture(scope="module")
 def app(settings: Settings, database: Database) -> Flask:
@@ -30,7 +35,21 @@ def app(settings: Settings, database: Database) -> Flask:
 
 @pytest.mark.parametrize(("plant", "rule"), BUGS)
 def test_shoppers_meet_a_planted_bug(plant: Plant, rule: Rule, app: Flask, tmp_path: Path) -> None:
-    assert rule in {breach.rule for breach in check(record(app, tmp_path / "history.jsonl", act_at_random, plant))}
+    histories = (record(app, tmp_path / f"{number}.jsonl", act_at_random, plant) for number in range(MAX_ROUNDS))
+    assert any(breach.rule is rule for history in histories for breach in check(history))
+
+
+@pytest.mark.parametrize(("plant", "rule"), money.BUGS)
+def test_a_cashier_meets_a_planted_bug(plant, rule, app, tmp_path):
+    history = money.record(app, tmp_path / "history.jsonl", money.act_at_random, plant)
+    assert rule in {breach.rule for breach in check(history)}
+
+
+def test_competing_cashiers_keep_every_rule(app, tmp_path):
+    def compete(checkout, new_client):
+        at_once(*(partial(money.act_at_random, checkout, new_client, seed) for seed in range(3)))
+
+    assert check(money.record(app, tmp_path / "history.jsonl", compete, lambda _: None)) == []
 
 
 @pytest.mark.usefixtures("database")

@@ -12,7 +12,9 @@ import pytest
 
 from history_checker.checks import Rule, check
 from history_checker.histories import OperationKind, Outcome
+from history_checker.money_checks import MoneyRule
 from store_manager.app import create_app
+from tests.support import planted_money_bugs as money
 from tests.support.planted_bugs import BUGS, Plant, act_at_random, act_by_script, record
 from tests.support.waiting import until
 
@@ -64,3 +66,16 @@ def test_the_store_as_it_is_keeps_every_rule_where_each_bug_would_break_one(app:
 @pytest.mark.parametrize(("plant", "rule"), BUGS)
 def test_a_planted_bug_is_found(plant: Plant, rule: Rule, app: Flask, tmp_path: Path) -> None:
     assert rule in {breach.rule for breach in check(record(app, tmp_path / "history.jsonl", act_by_script, plant))}
+
+
+def test_the_store_as_it_is_keeps_every_rule_for_money(app, tmp_path):
+    history = money.record(app, tmp_path / "history.jsonl", money.act_by_script, nothing)
+    assert check(history) == []
+    assert [one.result.code for one in history.operations if one.result.code] == ["INSUFFICIENT_BALANCE"]
+    assert {rule for _, rule in money.BUGS} == set(MoneyRule)
+
+
+@pytest.mark.parametrize(("plant", "rule"), money.BUGS)
+def test_a_planted_money_bug_is_found(plant, rule, app, tmp_path):
+    history = money.record(app, tmp_path / "history.jsonl", money.act_by_script, plant)
+    assert rule in {breach.rule for breach in check(history)}
