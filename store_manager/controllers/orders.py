@@ -359,5 +359,5 @@ class Fulfilment(StoreResource):
             items = [Item(**item) for item in body["items"]]
             return answer(ORDER, handovers.hand_over(order_id, items, version, key))
         if key is not None:  # the first call may have been sent to an older version, which took no body
-            key.digest = requests.digest_of(None)
+            key.set_body_digest(requests.digest_of(None))
         return answer(ORDER, lifecycle.fulfil(order_id, version, key))

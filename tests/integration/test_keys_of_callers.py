@@ -46,6 +46,13 @@ def test_a_receipt_number_is_replayed_only_for_its_caller(tills, kind):
     assert (again.json, again.headers[REPLAYED]) == (first.json, "true")
 
 
+def test_the_hand_over_of_a_whole_order_is_replayed_only_for_its_caller(tills):
+    order = tills[0].post(**new_request("order")).location
+    tills[0].post(f"{order}/payment")
+    responses = [till.post(f"{order}/fulfilment", headers={"Idempotency-Key": "1001"}) for till in tills]
+    assert [response.status_code for response in responses] == [200, 422, 200]
+
+
 def test_a_colleague_can_send_a_waiting_sale_again_under_its_uuid(tills):
     request = new_request("order", str(uuid4()))
     assert len({till.post(**request).json["order_id"] for till in tills}) == 1

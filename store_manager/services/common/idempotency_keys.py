@@ -51,7 +51,11 @@ class IdempotencyKey:
     def __post_init__(self) -> None:
         """Add the owner to the digest, which services store."""
         if self.owner:
-            self.digest = f"{self.body_digest}:{self.owner}"
+            self.set_body_digest(self.body_digest)
+
+    def set_body_digest(self, body_digest: str) -> None:
+        """Identify the request by this digest, and keep the owner."""
+        self.digest = f"{body_digest}:{self.owner}" if self.owner else body_digest
 
     @property
     def body_digest(self) -> str:
