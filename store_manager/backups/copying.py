@@ -17,10 +17,8 @@ from uuid import UUID
 
 from store_manager.audit.books import card_operations_of
 from store_manager.audit.claims import PRODUCTS, USERS
-from store_manager.backups import tables
 from store_manager.backups.errors import BackupFailed
-from store_manager.dao import stocks
-from store_manager.dao.conditional import retry_until_answered
+from store_manager.models.base import MAX_QUANTITY
 from store_manager.models.claims import ACTIVE
 from store_manager.models.order_money import Entry
 from store_manager.models.orders import VOID, Order, OrderRow
@@ -33,7 +31,7 @@ if TYPE_CHECKING:
 
     from store_manager.audit.claims import Holders
     from store_manager.backups.files import Writer
-    from store_manager.dao.copies import RowCopy
+    from store_manager.dao.copies import RowCopy, TableCopier
 
 BEFORE_THE_ORDERS = (
     *("schema_migrations", "recovery_marks", "batches", "changes", "sales_sums", "journal_sums", "journal"),
@@ -60,9 +58,11 @@ class _Needs(NamedTuple):
 class StoreCopy:
     """One backup in progress. Rows that were written after `since_us` may have changed while it ran."""
 
-    def __init__(self, writer: Writer, since_us: int, on_progress: Callable[[str, int], object]) -> None:
+    def __init__(
+        self, tables: dict[str, TableCopier], writer: Writer, since_us: int, on_progress: Callable[[str, int], object]
+    ) -> None:
         self._writer, self._since_us, self._on_progress = writer, since_us, on_progress
-        self._tables = tables.list_copiers()
+        self._tables = tables
         self._recent: dict[UUID, _Needs] = {}
         self._stocks: defaultdict[UUID, _Stock] = defaultdict(_Stock)
         self._cards: dict[UUID, tuple[Decimal, set[str]]] = {}
@@ -83,7 +83,7 @@ class StoreCopy:
 
     def run(self) -> None:
         """Copy every table."""
-        first = (*BEFORE_THE_ORDERS, "orders")
+        first = [table for table in (*BEFORE_THE_ORDERS, "orders") if table in self._tables]
         for table in first:
             self._copy_table(table)
         self._catch_up()
@@ -221,12 +221,12 @@ class StoreCopy:
             product_id
             for product_id, units in demand.items()
             if units > (available := self._stocks[product_id].available)
-            and retry_until_answered(partial(self._count_reserved_since, product_id)) > available
+            and self._count_reserved_since(product_id) > available
         ]
 
     def _count_reserved_since(self, product_id: UUID) -> int:
-        stock, copied = stocks.find(product_id, serial=True), self._stocks[product_id].version
-        if stock is None or stock.version <= copied:
-            return 0
-        later = stocks.list_movements(stock, before=stock.version + 1, limit=stock.version - copied)
-        return sum(max(one.reserved_delta, 0) for one in later if one.order_id in self._recent)
+        copied, rows = self._stocks[product_id].version, self._tables["stocks"].find((product_id,))
+        if rows and rows[0].values.get("drained", 0) > copied:
+            return MAX_QUANTITY  # some movements have left for the ledger, so assume the most
+        later = (row.values for row in rows if row.values["sequence"] > copied)
+        return sum(max(one["reserved_delta"], 0) for one in later if one.get("order_id") in self._recent)

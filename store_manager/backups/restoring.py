@@ -107,8 +107,7 @@ class Restore:
             )
 
     def _list_present(self) -> set[str]:
-        keyspace = self._database.cluster.metadata.keyspaces.get(self._settings.cassandra_keyspace)
-        return self._tables.keys() & set(keyspace.tables if keyspace else ())
+        return self._tables.keys() & tables.list_present(self._database).keys()
 
     def _require_empty(self) -> None:
         present = self._list_present()

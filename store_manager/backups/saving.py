@@ -32,8 +32,12 @@ def save(
     database: Database, target: Path, *, keep: int | None = None, on_progress: Callable[[str, int], object]
 ) -> tuple[Path, files.Manifest]:
     """Back up into a file or a folder. In a folder, then delete all but the newest `keep` backups of this keyspace."""
+    keyspace, began_at, present = database.session.keyspace, clocks.now(), tables.list_present(database)
+    if "orders" not in present:
+        raise BackupFailed(f"There is no store in keyspace {keyspace}: check CASSANDRA_KEYSPACE")
+    if "store_facts" not in present:
+        raise BackupFailed(f"Keyspace {keyspace} is too old for a backup: take a snapshot, or run `schema sync` first")
     backup_records.require_finished_restore()
-    keyspace, began_at = database.session.keyspace, clocks.now()
     path = target / f"{keyspace}-{began_at:{_DATED}}.backup" if target.is_dir() else target
     if path.exists() and not path.is_file():
         raise BackupFailed(f"{path} is neither a regular file nor a folder")
@@ -42,7 +46,7 @@ def save(
     since_us = int((time.time() + skew_s - MARGIN_S) * 1_000_000)
     manifest = files.Manifest(keyspace, began_at.isoformat())
     with files.writing(path, manifest) as writer:
-        StoreCopy(writer, since_us, on_progress).run()
+        StoreCopy(tables.list_copiers(present), writer, since_us, on_progress).run()
         if (earlier or path.exists()) and not manifest.columns.keys() & {"products", "orders", "users"}:
             raise BackupFailed(
                 f"Keyspace {keyspace} has no products, orders or customers, so {target} is left as it is"
@@ -72,6 +76,5 @@ def is_due(folder: Path, keyspace: str, interval: timedelta) -> bool:
 
 def list_unsaved_tables(database: Database) -> list[str]:
     """Return the tables of the keyspace that no Model declares."""
-    present = database.cluster.metadata.keyspaces[database.session.keyspace].tables
-    unsaved = present.keys() - tables.list_copiers().keys() - tables.UPKEEP
+    unsaved = tables.list_present(database).keys() - tables.list_copiers().keys() - tables.UPKEEP
     return sorted(name for name in unsaved if not name.startswith(own_tables.PREFIX))

@@ -2,20 +2,32 @@
 
 from __future__ import annotations
 
+from typing import TYPE_CHECKING
+
 from store_manager.dao.copies import TableCopier
 from store_manager.models import MODELS, Repair
 from store_manager.schema.own_tables import SchemaMigration
 from store_manager.schema.tables import declared_tables
 
+if TYPE_CHECKING:
+    from store_manager.database.connections import Database
+
 UPKEEP = frozenset({"store_facts", "recovery_marks", "sales_sums", "journal_sums", "repairs", "schema_migrations"})
 """The tables that have rows even in a store that nobody has used."""
 
 
-def list_copiers() -> dict[str, TableCopier]:
-    """Return the tables by name. Repairs are left out, because they belong to the cluster."""
+def list_copiers(present: dict[str, set[str]] | None = None) -> dict[str, TableCopier]:
+    """Return the tables by name, limited to the `present` columns if they are given. Repairs stay with the cluster."""
     models = (*(model for model in MODELS if model is not Repair), SchemaMigration)
     owned = {model.table_name() for model in models if model.__written_by__}
     return {
-        table.name: TableCopier(table.model, is_owned=table.model.table_name() in owned)
+        table.name: TableCopier(table.model, names, is_owned=table.model.table_name() in owned)
         for table in declared_tables(models)
+        if (names := set(table.shape) if present is None else present.get(table.name))
     }
+
+
+def list_present(database: Database) -> dict[str, set[str]]:
+    """Return the columns of each table in the keyspace. Before an upgrade, the Models declare more."""
+    keyspace = database.cluster.metadata.keyspaces.get(database.session.keyspace)
+    return {name: set(table.columns) for name, table in keyspace.tables.items()} if keyspace else {}

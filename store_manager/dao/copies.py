@@ -15,14 +15,15 @@ from cassandra.metadata import protect_name
 from store_manager.dao.conditional import retry_until_answered
 from store_manager.database.statements import BatchPart, Statement, run_batch
 from store_manager.errors import DatabaseUnavailable, OutcomeUnknown
+from store_manager.models import SalesSum
 
 if TYPE_CHECKING:
-    from collections.abc import Iterator
+    from collections.abc import Container, Iterator
 
     from store_manager.database.statements import Rows
     from store_manager.models import StoreModel
 
-ROWS_PER_PAGE, BLOBS_PER_PAGE = 500, 10
+ROWS_PER_PAGE, LARGE_ROWS_PER_PAGE = 500, 20
 UNPAGED = 0
 
 
@@ -35,16 +36,16 @@ class RowCopy(NamedTuple):
 
 
 class TableCopier:
-    """The statements for one table. `model` has all its columns, and `is_owned` says that LWT writes it."""
+    """The statements for the named columns of a Model. `is_owned` says that LWT writes its table."""
 
-    def __init__(self, model: type[StoreModel], *, is_owned: bool) -> None:
-        declared = [model.column(name) for name in model.columns_except()]
+    def __init__(self, model: type[StoreModel], names: Container[str], *, is_owned: bool) -> None:
+        declared = [one for one in map(model.column, model.columns_except()) if one.db_field_name in names]
         cells = [one for one in declared if not (one.primary_key or isinstance(one, columns.BaseCollectionColumn))]
         self.columns: list[str] = [one.db_field_name for one in declared]
         self._key = [one.db_field_name for one in declared if one.partition_key]
         self._times = {one.db_field_name: (f"written_{at}", f"ttl_{at}") for at, one in enumerate(cells)}
         self._is_owned = is_owned
-        self._has_blobs = any(isinstance(one, columns.Blob) for one in cells)
+        self._has_large_rows = issubclass(model, SalesSum) or any(isinstance(one, columns.Blob) for one in cells)
         self._default_ttl_s = int(model.__options__.get("default_time_to_live", 0))
         selected = [protect_name(name) for name in self.columns] + [
             f"WRITETIME({protect_name(name)}) AS {written}, TTL({protect_name(name)}) AS {ttl}"
@@ -60,7 +61,7 @@ class TableCopier:
 
         Consistency: LOCAL_QUORUM. Idempotent. Partitions: all of the table.
         """
-        page: Rows | None = _read(self._scan, (), BLOBS_PER_PAGE if self._has_blobs else ROWS_PER_PAGE)
+        page: Rows | None = _read(self._scan, (), LARGE_ROWS_PER_PAGE if self._has_large_rows else ROWS_PER_PAGE)
         read_whole = None
         while page is not None:
             for key, rows in groupby(page.current_rows, self._key_of):
