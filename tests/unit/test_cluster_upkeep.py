@@ -18,6 +18,7 @@ from store_manager.cluster import management, repairs, replication
 from store_manager.cluster.errors import ManagementError, UpkeepFailed
 from store_manager.cluster.management import Endpoint, RepairEvent, RepairMessage
 from store_manager.cluster.statuses import ClusterStatus, NodeStatus
+from store_manager.database.node_settings import UnsafeSetting
 from store_manager.schema.errors import NodeAway
 
 if TYPE_CHECKING:
@@ -174,6 +175,14 @@ def test_the_status_warns_of_system_keyspaces_that_do_not_follow_the_stores(
     monkeypatch.setattr("store_manager.cluster.statuses.read_status", lambda _: found)
     told = CliRunner().invoke(main, ["cluster", "status", "--json"], env={"CASSANDRA_KEYSPACE": "store_manager"})
     assert json.loads(told.stdout)["warnings"] == warnings
+
+
+def test_the_status_names_an_unsafe_setting(monkeypatch: pytest.MonkeyPatch) -> None:
+    unsafe = [UnsafeSetting(ONE, "commitlog_sync", "periodic")]
+    database = SimpleNamespace(close=lambda: None, unsafe_settings=lambda _: unsafe)
+    monkeypatch.setattr("store_manager.database.connections.connect", lambda _: database)
+    monkeypatch.setattr("store_manager.cluster.statuses.read_status", lambda _: ClusterStatus((node(ONE),)))
+    assert f"Node {ONE} has `commitlog_sync: periodic`" in CliRunner().invoke(main, ["cluster", "status"]).stdout
 
 
 @pytest.mark.parametrize("began", ["yesterday", "2999-01-01T00:00:00Z"])
