@@ -39,7 +39,7 @@ class Step:
 
     `fields` replaces parts of Swagger's example body, `body` all of it; `file` is the text of a file. `saves` names the
     variables that later steps use, each with the expression that finds it in `answer`. `checks` are conditions on
-    `answer`. `if_match`, `if_none_match`, `key` and `level` are the values of the headers of `OPTIONAL_HEADERS`, which
+    `answer`. `if_match`, `if_none_match`, `key`, `level` and `mask` are the values of `OPTIONAL_HEADERS`, which
     are switched off without one.
     """
 
@@ -55,11 +55,13 @@ class Step:
     if_none_match: str = ""
     key: str = ""
     level: str = ""
+    mask: str = ""
     saves: dict[str, str] = field(default_factory=dict)
     checks: tuple[str, ...] = ()
 
 
 OPTIONAL_HEADERS = {
+    "X-Fields": "mask",
     "If-Match": "if_match",
     "If-None-Match": "if_none_match",
     "Idempotency-Key": "key",
@@ -162,6 +164,14 @@ FOLDERS: dict[str, tuple[Step, ...]] = {
             path=THE_PRODUCT,
             level="QUORUM",
             checks=("pm.response.headers.get('Consistency-Level') === 'QUORUM'",),
+        ),
+        Step(
+            "get_stock",
+            200,
+            name="Read only some fields of the stock",
+            path=THE_PRODUCT,
+            mask="quantity,available",
+            checks=("Object.keys(answer).length === 2",),
         ),
         Step("list_movements", 200, path=THE_PRODUCT, checks=("answer.movements.length > 0",)),
         Step("list_stocks", 200, query={"limit": "20"}, checks=("answer.stocks.length > 0",)),

@@ -64,3 +64,8 @@ def test_the_environment_names_the_address_that_every_request_uses(requests: lis
     environment = json.loads((POSTMAN / "store-manager.postman_environment.json").read_text(encoding="utf-8"))
     assert [one["key"] for one in environment["values"]] == ["baseUrl"]
     assert {request["url"]["host"][0] for request in requests} == {"{{baseUrl}}"}
+
+
+def test_no_request_sends_a_header_that_is_empty_or_a_placeholder(requests):
+    sent = {(one["key"], one["value"]) for request in requests for one in request["header"] if not one.get("disabled")}
+    assert {name for name, value in sent if value in ("", "string") or value.startswith("<")} == set()
