@@ -1,0 +1,58 @@
+"""The long form of the stateful test, and the planted bugs that it must find: `make drill DRILLS=stateful`."""
+
+from dataclasses import replace
+
+import pytest
+
+from store_manager.services.batches import stock_lines
+from store_manager.services.common.idempotency_keys import IdempotencyKey
+from store_manager.services.orders import baskets
+from tests.support import planted_money_bugs as money
+from tests.support.audits import find_wrong
+from tests.support.keyspaces import own_keyspace, used
+from tests.support.stateful import machine
+
+
+def test_the_store_agrees_with_the_model_in_many_shops(database, settings, cassandra):
+    with own_keyspace(database, settings, kept=cassandra.temporary) as own, used(own):
+        machine.run(own, database, shops=50, steps=80, seed=2)
+        assert find_wrong() == []
+
+
+def undo_despite_a_later_count(planted):
+    planted.setattr(stock_lines, "_require_no_count", lambda _: None)
+
+
+def preview_only_the_first_line(planted):
+    preview = stock_lines.preview_units
+    planted.setattr(stock_lines, "preview_units", lambda lines: preview(lines[:1]))
+
+
+def share_keys_between_callers(planted):
+    planted.setattr(IdempotencyKey, "require_same_request", lambda *_, **__: None)
+
+
+def quote_without_discounts(planted):
+    quote = baskets.quote
+    planted.setattr(baskets, "quote", lambda basket: quote(replace(basket, discounts=())))
+
+
+@pytest.mark.parametrize(
+    "plant",
+    [
+        undo_despite_a_later_count,
+        preview_only_the_first_line,
+        share_keys_between_callers,
+        quote_without_discounts,
+        money.repeat_a_refund,
+        money.refund_a_cent_less,
+        money.skip_a_number_after_a_closing,
+        money.forget_cash_rounding,
+        money.leave_refunds_out_of_the_journal,
+        money.never_restock,
+    ],
+)
+def test_the_short_form_finds_a_planted_bug(plant, database, settings, monkeypatch):
+    plant(monkeypatch)
+    with pytest.raises(AssertionError):
+        machine.run(settings, database)

@@ -1,0 +1,377 @@
+"""Sends random requests of two callers to the store and to the model, and compares the two after each one."""
+
+from collections import Counter
+from contextlib import ExitStack
+from copy import deepcopy
+from datetime import UTC, datetime, timedelta
+from fractions import Fraction
+from operator import itemgetter
+from random import Random
+from unittest.mock import patch
+from uuid import uuid4
+
+import hypothesis
+from hypothesis import strategies as st
+from hypothesis.internal.conjecture.providers import HypothesisProvider
+from hypothesis.stateful import RuleBasedStateMachine, initialize, invariant, rule, run_state_machine_as_test
+
+from store_manager.app import create_app
+from tests.integration.test_changes import made, sign_in
+from tests.support.stateful.model import CREDIT, GIFT_CARD, Product, RefusedError, Shop, cents
+from tests.support.tills import configured_shop
+
+PRICES = ("3.37", "19.99", "0.10", "7.45", "0.01")
+RATES = {
+    "quebec": {"standard": {"GST": 5, "QST": Fraction("9.975")}, "reduced": {"GST": 5}, "zero": {}},
+    "france": {"standard": {"VAT20": 20}, "reduced": {"VAT5.5": Fraction("5.5")}, "zero": {}},
+}
+ACTIONS = []
+
+
+def run(settings, database, *, shops=6, steps=50, seed=1):
+    """Run the machine on new shops. Return how often each action had each error code, or None for a success.
+
+    A failure is not shrunk, which would take minutes. Hypothesis prints the requests that led to it.
+    """
+    callers = sign_in(create_app(settings, database), "Ada", "Ben")
+    results = Counter()
+    options = hypothesis.settings(
+        max_examples=shops,
+        stateful_step_count=steps,
+        phases=[hypothesis.Phase.generate],
+        report_multiple_bugs=False,
+        suppress_health_check=list(hypothesis.HealthCheck),
+    )
+    # Hypothesis also draws constants from all imported modules. The requests would then depend on the other tests.
+    with patch.object(HypothesisProvider, "_maybe_draw_constant", lambda *_, **__: None):
+        run_state_machine_as_test(hypothesis.seed(seed)(lambda: StoreMachine(callers, results)), settings=options)
+    return results
+
+
+def action(weight=1, when=lambda _: True):
+    """Declare an action, which is possible `when` the machine has something to apply it to.
+
+    Actions are not Hypothesis rules, because it switches rules off at random. A short run would then miss many.
+    """
+
+    def declare(method):
+        ACTIONS.extend([(method, when)] * weight)
+        return method
+
+    return declare
+
+
+def order_action(weight, fits):
+    """Declare an action on an order. It usually gets an order that `fits`, and sometimes any order."""
+
+    def declare(method):
+        def act(self):
+            numbers = [number for number, order in enumerate(self.model.orders) if fits(order)]
+            method(self, self.pick(*(range(len(self.order_ids)) if self.one_in(8) else numbers[-2:])))
+
+        act.__name__ = method.__name__
+        return action(weight, lambda self: any(map(fits, self.model.orders)))(act)
+
+    return declare
+
+
+def is_returnable(order):
+    return any(line.product_id and line.handed_over > line.returned for line in order.lines)
+
+
+def prices_of(shown):
+    """Return the total and the priced lines of a quote or an order."""
+    return cents(shown["total"]), [
+        (one["quantity"], cents(one["payable"]), Counter({tax["code"]: cents(tax["amount"]) for tax in one["taxes"]}))
+        for one in shown["lines"]
+    ]
+
+
+class StoreMachine(RuleBasedStateMachine):
+    def __init__(self, callers, results):
+        super().__init__()
+        self.callers, self.results = callers, results
+        self.order_ids, self.batch_ids, self.keyed_requests = [], [], []
+        self.offsets = Random(0)
+        self.cleanup, self.is_between_steps = ExitStack(), False
+
+    @initialize(data=st.data())
+    def open_shop(self, data):
+        self.data, post = data, self.callers[0].post
+        preset, is_exempt, products = self.pick(*RATES), self.one_in(5), {}
+        self.till = self.cleanup.enter_context(configured_shop(preset))
+        for tax_class, rates in RATES[preset].items():
+            values = {"sku": uuid4().hex, "name": "Pen", "price": self.pick(*PRICES), "tax_class": tax_class}
+            product_id = made(post("/products", json=values))["product_id"]
+            made(post("/stocks", json={"product_id": product_id, "quantity": 20}))
+            products[product_id] = Product(cents(values["price"]), rates, 20)
+        customer = {"name": "Zoé", "email": f"{uuid4().hex}@example.ca", "tax_exemption": "Yes" if is_exempt else None}
+        self.user_id, self.card = made(post("/users", json=customer))["user_id"], made(post("/gift-cards"))
+        self.first_day = datetime.now(UTC).date() - timedelta(days=1)
+        self.accounts_before = self.read_accounts()
+        self.model = Shop(products, preset == "france", 5 if preset == "quebec" else 1, is_exempt)
+        hypothesis.note(str(self.model))
+
+    @rule()
+    def act(self):
+        self.is_between_steps = False
+        self.action = self.pick(*(method for method, when in ACTIONS if when(self)))
+        self.action(self)
+
+    # Comparisons
+
+    def get(self, path):
+        return made(self.callers[0].get(path))
+
+    def send(self, method, path, body, predict):
+        """Send a request, and apply it to the model. Return the response's body, or None if both refuse it."""
+        after, code = deepcopy(self.model), None
+        try:
+            predict(after, body)
+            self.model = after
+        except RefusedError as refusal:
+            code = str(refusal)
+        caller, request = self.pick(*self.callers), {"method": method, "path": path, "json": body}
+        if method == "POST" and not path.endswith("/closing"):
+            request["headers"] = {"Idempotency-Key": self.pick(str(uuid4()), f"own-{uuid4().hex[:12]}")}
+        hypothesis.note(f"{method} {path} {body}: {code or 'success'}")
+        response = caller.open(**request)
+        assert response.json.get("code") == code, response.text
+        self.results[self.action.__name__, code] += 1
+        if "headers" in request and not code:
+            self.keyed_requests.append((caller, request))
+            if self.one_in(4):
+                self.repeat(caller, request)
+        return None if code else response.json
+
+    def repeat(self, first_caller, request):
+        """Send a request again. The model stays as it is, so the store must too."""
+        caller = self.pick(*self.callers)
+        is_foreign = caller is not first_caller and request["headers"]["Idempotency-Key"].startswith("own-")
+        hypothesis.note(f"again: {request}")
+        response = caller.open(**request)
+        found = response.json.get("code"), response.headers.get("Idempotency-Replayed")
+        assert found == (("IDEMPOTENCY_KEY_REUSED", None) if is_foreign else (None, "true")), response.text
+        self.results["repeat_an_old_request", found[0]] += 1
+
+    def send_for_order(self, number, method, suffix, body, predict):
+        path = f"/orders/{self.order_ids[number]}"
+        shown = self.send(method, path + suffix, body, lambda shop, _: predict(shop, shop.orders[number], body))
+        self.compare_order(number, shown.get("returned", shown) if shown else self.get(path))
+        return shown
+
+    def compare_order(self, number, shown):
+        order = self.model.orders[number]
+        lines = [line for line in order.lines if line.quantity]
+        found = (
+            (shown["status"], cents(shown["paid"]), cents(shown["paid_back"])),
+            prices_of(shown),
+            [(line["handed_over"], line["returned"], line["given_up"]) for line in shown["lines"]],
+        )
+        expected = (
+            (order.status, order.paid, order.paid_back),
+            (order.total, [(line.quantity, line.payable, line.taxes) for line in lines]),
+            [(line.handed_over, line.returned, line.given_up) for line in lines],
+        )
+        assert found == expected
+
+    def add_order(self, shown):
+        self.order_ids.append(shown["order_id"])
+        self.compare_order(-1, shown)
+
+    @invariant()
+    def stocks_cards_and_till_agree(self):
+        model = self.model
+        for product_id, product in model.products.items():
+            stock = self.get(f"/stocks/{product_id}")
+            assert (stock["quantity"], stock["reserved"]) == (product.on_hand, model.reserved(product_id))
+        for account, name in ((GIFT_CARD, {"code": self.card["code"]}), (CREDIT, {"user_id": self.user_id})):
+            card = made(self.callers[0].post("/gift-cards/lookup", json=name))
+            assert cents(card["balance"]) == -model.accounts[account] >= 0, account
+        shift = self.get(f"/tills/{self.till}")["open_shift"]
+        assert (shift["shift"], cents(shift["expected"])) == (model.shift, model.drawer)
+        self.is_between_steps = True
+
+    def read_accounts(self):
+        accounts = Counter()
+        for line in self.get(f"/orders/reports/journal?per=day&from={self.first_day}")["lines"]:
+            accounts[line["account"]] += cents(line["debit"]) - cents(line["credit"])
+        return accounts
+
+    def teardown(self):
+        with self.cleanup:
+            if self.is_between_steps:
+                self.compare_books()
+
+    def compare_books(self):
+        for number, order_id in enumerate(self.order_ids):
+            self.compare_order(number, self.get(f"/orders/{order_id}"))
+        receipts = [
+            (receipt["number"], (shift, cents(receipt["amount"])))
+            for shift in range(1, self.model.shift + 1)
+            for receipt in self.get(f"/tills/{self.till}/shifts/{shift}/receipts?limit=100")["receipts"]
+        ]
+        assert sorted(receipts) == list(enumerate(self.model.receipts, start=1))
+        accounts = self.read_accounts()
+        accounts.subtract(self.accounts_before)
+        assert accounts == self.model.accounts  # the model books each amount twice, so this journal balances
+
+    # Random parts of requests
+
+    def pick(self, *choices):
+        """Return one of the choices. Without the offset, Hypothesis would spend a whole shop on first choices."""
+        drawn = self.data.draw(st.integers(0, len(choices) - 1))
+        return choices[drawn - self.offsets.randrange(len(choices))]
+
+    def one_in(self, times):
+        return self.pick(*range(times)) == 1
+
+    def some_products(self):
+        return [self.pick(*self.model.products) for _ in range(self.pick(2, 1, 3))]
+
+    def items_of(self, product_ids):
+        return [{"product_id": product_id, "quantity": self.pick(3, 1, 2, 7)} for product_id in product_ids]
+
+    def some_basket(self):
+        items = self.items_of(self.some_products())
+        discounts = [
+            self.pick({"percent": 15}, {"percent": 33}, {"amount": "0.07"}, {"amount": "2.00"}, {"percent": 100})
+            | self.pick({}, {"line": len(items) - 1})
+            | {"reason": "Damaged"}
+            for _ in range(self.pick(0, 0, 1, 2))
+        ]
+        return {"user_id": self.user_id, "items": items} | ({"discounts": discounts} if discounts else {})
+
+    def some_till(self):
+        return {} if self.one_in(4) else {"till": self.till}
+
+    def some_payout(self):
+        return self.some_till() | ({"method": "STORE_CREDIT"} if self.one_in(3) else {})
+
+    def partial_payment(self):
+        card, credit, part = {"gift_card": self.card["code"]}, {"store_credit": self.user_id}, {"amount": "1.03"}
+        return self.pick(card | part, card, credit, {"tendered": "2.00"}, {"method": "CARD"} | part)
+
+    def last_payment(self):
+        return self.pick({"tendered": "500.00"}, {"method": "CARD"}, {"method": "CASH"})
+
+    def some_units(self, number, *, by_line=False):
+        lines = enumerate(self.model.orders[number].lines)
+        index, line = self.pick(*((index, line) for index, line in lines if line.product_id and line.quantity))
+        units = {"product_id": line.product_id, "quantity": self.pick(1, 2, line.quantity - line.returned or 1)}
+        return units | ({"line": index} if by_line else {})
+
+    def some_change(self, kind):
+        if kind == "adjustments":
+            return {"delta": self.pick(12, 5, -2, -15), "reason": "CORRECTION"}
+        return {"quantity": self.pick(30, 20, 2)} if kind == "counts" else {"price": self.pick(*PRICES)}
+
+    # Actions
+
+    def quote_and_send(self, path, basket, rest, predict):
+        quote = self.callers[0].post("/orders/quote", json=basket).json
+        if shown := self.send("POST", path, basket | rest, predict):
+            self.add_order(shown)
+            assert (prices_of(quote), quote["taxes"]) == (prices_of(shown), shown["taxes"])
+        return shown
+
+    @action(3)
+    def sell(self):
+        loads = self.pick({}, {"gift_cards": [{"code": self.card["code"], "amount": "5.00"}]})
+        rest = {"payments": [*self.pick([], [self.partial_payment()]), self.last_payment()]} | self.some_till()
+        if sale := self.quote_and_send("/sales", self.some_basket() | loads, rest, Shop.sell):
+            assert sale["receipt_number"] == (len(self.model.receipts) if "till" in rest else None)
+
+    @action()
+    def sell_offline(self):
+        basket = {"user_id": self.user_id, "items": self.items_of(self.some_products())}
+        rest = {"payments": [self.last_payment()], "sold_at": (datetime.now(UTC) - timedelta(hours=1)).isoformat()}
+        self.quote_and_send("/sales", basket, rest | self.some_till(), Shop.sell)
+
+    @action(3)
+    def place(self):
+        self.quote_and_send("/orders", self.some_basket(), {}, Shop.place)
+
+    @order_action(3, lambda order: order.status == "CONFIRMED" and not order.paid)
+    def change_items(self, number):
+        body = {"items": self.items_of(dict.fromkeys(self.some_products()))}
+        self.send_for_order(number, "PUT", "/items", body, Shop.change_items)
+
+    @order_action(7, lambda order: order.status == "CONFIRMED")
+    def pay(self, number):
+        body = self.pick(self.last_payment, self.partial_payment)() | self.some_till()
+        self.send_for_order(number, "POST", "/payment", body, Shop.pay)
+
+    @order_action(4, lambda order: order.status == "PAID")
+    def hand_over(self, number):
+        body = {} if self.one_in(4) else {"items": [self.some_units(number)]}
+        self.send_for_order(number, "POST", "/fulfilment", body, Shop.hand_over)
+
+    @order_action(3, lambda order: order.status == "PAID")
+    def give_up(self, number):
+        body = {"items": [self.some_units(number, by_line=self.one_in(2))]} | self.some_payout()
+        self.send_for_order(number, "POST", "/cancellations", body, Shop.give_up)
+
+    @order_action(1, lambda order: order.status in ("CONFIRMED", "PAID"))
+    def cancel(self, number):
+        self.send_for_order(number, "DELETE", "", None, Shop.cancel)
+
+    @order_action(4, is_returnable)
+    def take_back(self, number):
+        less = {"refund": self.pick("1.01", "0.00")} if self.one_in(5) else {}
+        item = self.some_units(number, by_line=bool(less)) | {"restock": not self.one_in(3)}
+        self.send_for_order(number, "POST", "/returns", {"items": [item]} | less | self.some_payout(), Shop.take_back)
+
+    @order_action(2, is_returnable)
+    def exchange(self, number):
+        returned = self.some_units(number) | {"restock": not self.one_in(3)}
+        body = {"returned": [returned], "items": self.items_of(self.some_products()[:1])} | self.some_payout()
+        body |= {} if self.one_in(3) else {"payments": [self.last_payment()]}
+        if shown := self.send_for_order(number, "POST", "/exchanges", body, Shop.exchange):
+            self.add_order(shown["sale"])
+
+    @action(2)
+    def change_stock(self):
+        kind, product_id = self.pick("counts", "adjustments"), self.pick(*self.model.products)
+        values = self.some_change(kind)
+        line = {"product_id": product_id} | values
+        path, body = ("/stocks", line) if kind == "counts" else (f"/stocks/{product_id}/adjustments", values)
+        self.send("POST", path, body, lambda shop, _: shop.change_stock(kind, line))
+
+    @action(3)
+    def run_batch(self):
+        kind = self.pick("adjustments", "counts", "prices")
+        body = {"lines": [{"product_id": key} | self.some_change(kind) for key in dict.fromkeys(self.some_products())]}
+        preview = self.callers[0].post(f"/batches/{kind}?preview=true", json=body).json
+        batch = self.send("POST", f"/batches/{kind}", body, lambda shop, _: shop.run_batch(kind, body))
+        self.batch_ids.append(batch["batch_id"])
+        assert [line["outcome"] for line in batch["lines"]] == [one.outcome for one in self.model.batches[-1]]
+        effect = itemgetter("outcome", "from", "to")
+        assert list(map(effect, preview["lines"])) == list(map(effect, batch["lines"]))
+
+    @action(2, lambda self: self.batch_ids)
+    def undo_batch(self):
+        number, batch_id = self.pick(*enumerate(self.batch_ids))
+        lines = self.send("DELETE", f"/batches/{batch_id}", None, lambda shop, _: shop.undo_batch(number))["lines"]
+        assert [line["taken_back"] for line in lines] == [one.taken_back for one in self.model.batches[number]]
+
+    @action(1, lambda self: self.model.accounts[GIFT_CARD])
+    def pay_out(self):
+        body = {"method": "CASH", "amount": self.pick("1.02", "4.98")} | self.some_till()
+        self.send("POST", f"/gift-cards/{self.card['card_id']}/payouts", body, Shop.pay_out)
+
+    @action()
+    def move_cash(self):
+        shift = 1 if self.one_in(4) else self.model.shift
+        path, kind = f"/tills/{self.till}/shifts/{shift}/cash-movements", self.pick("FLOAT", "IN", "OUT")
+        self.send("POST", path, {"kind": kind, "amount": "15.00"}, lambda shop, body: shop.move_cash(shift, body))
+
+    @action()
+    def close_shift(self):
+        body, expected = {"counted": "42.35", "left_in_drawer": self.pick("10.00", "0.00")}, self.model.drawer
+        report = self.send("POST", f"/tills/{self.till}/shifts/{self.model.shift}/closing", body, Shop.close)
+        assert cents(report["difference"]) == cents(body["counted"]) - expected
+
+    @action(2, lambda self: self.keyed_requests)
+    def repeat_an_old_request(self):
+        self.repeat(*self.pick(*self.keyed_requests))

@@ -1,0 +1,412 @@
+"""A shop in memory, with one till, one gift card and one customer. It imports nothing from the store.
+
+Amounts are whole cents. The methods take the bodies of the API's requests. A method that raises `RefusedError` may
+leave the model half changed, so the caller works on a copy.
+"""
+
+from collections import Counter
+from dataclasses import dataclass, field
+from fractions import Fraction
+from math import floor
+
+INVALID, CONFLICT, NO_BALANCE = "REQUEST_INVALID", "ORDER_STATE_CONFLICT", "INSUFFICIENT_BALANCE"
+CASH, GIFT_CARD, CREDIT = "payments:CASH", "gift_cards", "store_credit"
+
+
+class RefusedError(Exception):
+    """The store must refuse the request with this code."""
+
+
+def require(condition, code):
+    if not condition:
+        raise RefusedError(code)
+
+
+def cents(amount):
+    exact = Fraction(amount) * 100
+    assert exact.denominator == 1, amount
+    return int(exact)
+
+
+def rounded(value, step=1):
+    return floor(Fraction(value) / step + Fraction(1, 2)) * step
+
+
+def spread(amount, weights):
+    """Split an amount by the largest remainder method."""
+    exact = [Fraction(amount * weight, sum(weights) or 1) for weight in weights]
+    parts = [floor(one) for one in exact]
+    while sum(parts) < amount:
+        parts[max(range(len(parts)), key=lambda index: exact[index] - parts[index])] += 1
+    return parts
+
+
+@dataclass(eq=False)
+class Change:
+    """A line of a batch, or a single count or adjustment."""
+
+    kind: str
+    product_id: str
+    before: int
+    after: int
+    outcome: str
+    taken_back: str | None = None
+
+
+@dataclass
+class Product:
+    price: int
+    rates: dict
+    on_hand: int
+    changes: list = field(default_factory=list)  # those that were not undone
+
+
+@dataclass
+class Line:
+    product_id: str | None  # None loads the gift card
+    quantity: int
+    price: int
+    payable: int = 0
+    taxes: Counter = field(default_factory=Counter)
+    handed_over: int = 0
+    returned: int = 0
+    given_up: int = 0
+    refunded: int = 0
+    taxes_refunded: Counter = field(default_factory=Counter)
+
+    @property
+    def waiting(self):
+        return self.quantity - self.handed_over - self.given_up
+
+
+@dataclass
+class Payment:
+    account: str
+    amount: int
+    refunded: int = 0
+    credited: int = 0  # refunded as store credit instead
+    is_rounded: bool = False
+
+
+@dataclass
+class Order:
+    lines: list
+    discounts: list
+    status: str = "CONFIRMED"
+    payments: list = field(default_factory=list)
+
+    @property
+    def total(self):
+        return sum(line.payable for line in self.lines)
+
+    @property
+    def paid(self):
+        return sum(payment.amount for payment in self.payments)
+
+    @property
+    def paid_back(self):
+        return sum(payment.refunded + payment.credited for payment in self.payments)
+
+
+@dataclass
+class Shop:
+    products: dict
+    prices_include_tax: bool
+    cash_step: int
+    is_exempt: bool
+    orders: list = field(default_factory=list)
+    batches: list = field(default_factory=list)
+    accounts: Counter = field(default_factory=Counter)  # debits less credits
+    receipts: list = field(default_factory=list)  # the shift and the amount of each
+    shift: int = 1
+    drawer: int = 0
+    cash_moved: int = 0
+
+    # Stock and batches
+
+    def reserved(self, product_id):
+        lines = (line for order in self.orders if order.status != "CANCELLED" for line in order.lines)
+        return sum(line.waiting for line in lines if line.product_id == product_id)
+
+    def available(self, product_id):
+        return self.products[product_id].on_hand - self.reserved(product_id)
+
+    def require_stock(self):
+        require(all(self.available(product_id) >= 0 for product_id in self.products), "STOCK_SHORT")
+
+    def change(self, kind, line):
+        product_id = line["product_id"]
+        product = self.products[product_id]
+        if kind == "prices":
+            before, after = product.price, cents(line["price"])
+            product.price = after
+        else:
+            before, after = product.on_hand, line["quantity"] if kind == "counts" else product.on_hand + line["delta"]
+            if after < self.reserved(product_id):
+                return Change(kind, product_id, before, before, "refused")
+            product.on_hand = after
+        product.changes.append(Change(kind, product_id, before, after, "unchanged" if before == after else "changed"))
+        return product.changes[-1]
+
+    def change_stock(self, kind, line):
+        code = "COUNT_BELOW_RESERVED" if kind == "counts" else "STOCK_SHORT"
+        require(self.change(kind, line).outcome != "refused", code)
+
+    def run_batch(self, kind, body):
+        self.batches.append([self.change(kind, line) for line in body["lines"]])
+
+    def undo_batch(self, number):
+        for change in self.batches[number]:
+            if change.outcome == "changed" and change.taken_back in (None, "refused"):
+                change.taken_back = self._undo(change, self.products[change.product_id])
+
+    def _undo(self, change, product):
+        if change.kind == "prices":
+            if product.price != change.after:
+                return "unchanged" if product.price == change.before else "refused"
+            product.price = change.before
+        else:
+            later, added = product.changes[product.changes.index(change) + 1 :], change.after - change.before
+            if any(one.kind == "counts" for one in later) or added > self.available(change.product_id):
+                return "refused"
+            product.on_hand -= added
+        product.changes.remove(change)
+        return "changed"
+
+    # Orders
+
+    def quote(self, body):
+        lines = [
+            Line(item["product_id"], item["quantity"], self.products[item["product_id"]].price)
+            for item in body["items"]
+        ]
+        lines += [Line(None, 1, cents(load["amount"])) for load in body.get("gift_cards", ())]
+        return self._price(Order(lines, body.get("discounts", [])), is_new=True)
+
+    def _price(self, order, *, is_new):
+        amounts = [line.quantity * line.price for line in order.lines]
+        for discount in order.discounts:
+            bases = [
+                amounts[index] if line.product_id and discount.get("line", index) == index else 0
+                for index, line in enumerate(order.lines)
+            ]
+            off = cents(discount.get("amount", 0)) or rounded(Fraction(sum(bases) * discount["percent"], 100))
+            require(off <= sum(bases) or not is_new, INVALID)
+            amounts = [left - part for left, part in zip(amounts, spread(min(off, sum(bases)), bases), strict=True)]
+        rates = [self.products[line.product_id].rates if line.product_id else {} for line in order.lines]
+        for line, amount in zip(order.lines, amounts, strict=True):
+            line.payable, line.taxes = amount, Counter()
+        for code in set().union(*rates):
+            exact = [
+                Fraction(amount * own.get(code, 0), 100 + self.prices_include_tax * sum(own.values()))
+                for amount, own in zip(amounts, rates, strict=True)
+            ]
+            for line, tax in zip(order.lines, spread(rounded(sum(exact)), exact), strict=True):
+                line.taxes[code] = 0 if self.is_exempt else tax
+                line.payable += line.taxes[code] - self.prices_include_tax * tax
+        return order
+
+    def place(self, body):
+        self.orders.append(self.quote(body))
+        self.require_stock()
+
+    def change_items(self, order, body):
+        require(order.status == "CONFIRMED" and not order.paid, CONFLICT)
+        missing = Counter({item["product_id"]: item["quantity"] for item in body["items"]})
+        for line in order.lines:
+            line.quantity = min(line.quantity, missing[line.product_id])
+            missing[line.product_id] -= line.quantity
+        for product_id, quantity in (+missing).items():
+            price, own = self.products[product_id].price, [one for one in order.lines if one.product_id == product_id]
+            usable = [one for one in own if one.quantity and one.price == price]
+            usable += [one for one in own if not one.quantity]
+            if usable:
+                usable[0].quantity, usable[0].price = usable[0].quantity + quantity, price
+            else:
+                order.lines.append(Line(product_id, quantity, price))
+        order.discounts = [one for one in order.discounts if "line" not in one or order.lines[one["line"]].quantity]
+        self._price(order, is_new=False)
+        self.require_stock()
+
+    def hand_over(self, order, body):
+        require(order.status == "PAID", CONFLICT)
+        for line, units in _choose_units(order, body.get("items"), lambda line: line.waiting):
+            line.handed_over += units
+            if line.product_id:
+                self.products[line.product_id].on_hand -= units
+        if not any(line.waiting for line in order.lines):
+            order.status = "FULFILLED"
+
+    # Payments
+
+    def _book(self, debited, credited, amount):
+        self.accounts[debited] += amount
+        self.accounts[credited] -= amount
+
+    def _print_receipt(self, body, money):
+        """Post pairs of an account and an amount to the till, if the request names it."""
+        if "till" in body and money:
+            self.receipts.append((self.shift, sum(amount for _, amount in money)))
+            self.drawer += sum(amount for account, amount in money if account == CASH)
+
+    def _take(self, order, tender):
+        due = order.total - order.paid
+        amount = collected = cents(tender["amount"]) if "amount" in tender else due
+        require(amount <= due, INVALID)
+        if "tendered" in tender:
+            account, collected = CASH, rounded(amount, self.cash_step)
+            if cents(tender["tendered"]) < collected:
+                amount = collected = cents(tender["tendered"])
+        elif "method" in tender:
+            account = f"payments:{tender['method']}"
+        else:
+            account = GIFT_CARD if "gift_card" in tender else CREDIT
+            require(-self.accounts[account] >= (amount if "amount" in tender else 1), NO_BALANCE)
+            amount = collected = min(amount, -self.accounts[account])
+        order.payments.append(Payment(account, amount, is_rounded="tendered" in tender))
+        self._book(account, "customer_deposits", amount)
+        self._book(account, "cash_rounding", collected - amount)
+        if amount == due:
+            order.status = "PAID"
+            for line in order.lines:
+                self._book("customer_deposits", "sales" if line.product_id else GIFT_CARD, line.payable)
+                for code, tax in line.taxes.items():
+                    self._book("sales", f"tax:{code}", tax)
+        return account, collected
+
+    def pay(self, order, body):
+        require(order.status == "CONFIRMED", CONFLICT)
+        self._print_receipt(body, [self._take(order, body)])
+
+    def sell(self, body):
+        order, money = self.quote(body), []
+        for tender in body["payments"]:
+            require(order.status == "CONFIRMED", INVALID)
+            money.append(self._take(order, tender))
+        require(order.status == "PAID", INVALID)
+        self.orders.append(order)
+        if "sold_at" in body:  # an offline sale finds the units that it lacks
+            for product_id, product in self.products.items():
+                product.on_hand += max(0, -self.available(product_id))
+        self.require_stock()
+        self.hand_over(order, {})
+        self._print_receipt(body, money)
+
+    # Refunds
+
+    def _refund_units(self, line, units, chosen=None):
+        """Book the refund of units that the line already counts as back. `chosen` is a smaller amount."""
+
+        def part(whole):
+            back, each = line.returned + line.given_up, Fraction(whole, line.quantity)
+            return rounded(each * back) - rounded(each * (back - units))
+
+        taxes = Counter({code: part(tax) for code, tax in line.taxes.items()})
+        net = part(line.payable - line.taxes.total())
+        amount = part(line.payable) if self.prices_include_tax else net + taxes.total()
+        if amount >= line.payable - line.refunded:
+            amount, taxes = line.payable - line.refunded, line.taxes
+        taxes = taxes & (line.taxes - line.taxes_refunded) if amount else {}
+        if chosen is not None:
+            require(chosen <= amount, INVALID)
+            amount, taxes = chosen, {code: rounded(Fraction(tax * chosen, amount)) for code, tax in taxes.items()}
+        self._book_return(line, amount, taxes)
+        return amount
+
+    def _book_return(self, line, amount, taxes):
+        line.refunded += amount
+        line.taxes_refunded.update(taxes)
+        self._book("returns", "customer_deposits", amount)
+        for code, tax in taxes.items():
+            self._book(f"tax:{code}", "returns", tax)
+
+    def _pay_back(self, order, amount, body, as_credit=0):
+        """Refund the newest payments first. Their first `as_credit` cents become store credit."""
+        money, as_credit = [], amount if body.get("method") == "STORE_CREDIT" else as_credit
+        for payment in reversed(order.payments):
+            if part := min(amount, payment.amount - payment.refunded - payment.credited):
+                credited, step = min(part, as_credit), self.cash_step if payment.is_rounded else 1
+                own = part - credited
+                paid_out = rounded(payment.refunded + own, step) - rounded(payment.refunded, step)
+                payment.refunded, payment.credited = payment.refunded + own, payment.credited + credited
+                amount, as_credit = amount - part, as_credit - credited
+                self._book("customer_deposits", CREDIT, credited)
+                self._book("customer_deposits", payment.account, own)
+                self._book("cash_rounding", payment.account, paid_out - own)
+                money += [(CREDIT, -credited), (payment.account, -paid_out)]
+        self._print_receipt(body, money)
+
+    def _return_units(self, order, item, chosen=None):
+        amount = 0
+        for line, units in _choose_units(order, [item], lambda line: line.handed_over - line.returned):
+            line.returned += units
+            self.products[line.product_id].on_hand += units * item["restock"]
+            amount += self._refund_units(line, units, chosen)
+        return amount
+
+    def take_back(self, order, body):
+        chosen = cents(body["refund"]) if "refund" in body else None
+        self._pay_back(order, self._return_units(order, *body["items"], chosen), body)
+
+    def exchange(self, order, body):
+        amount = self._return_units(order, *body["returned"])
+        credit = min(amount, self.quote(body).total)
+        self._pay_back(order, amount, body, credit)
+        from_credit = [{"amount": Fraction(credit, 100)}] if credit else []
+        self.sell(body | {"payments": from_credit + body.get("payments", [])})
+
+    def give_up(self, order, body):
+        require(order.status == "PAID", CONFLICT)
+        chosen = _choose_units(order, body["items"], lambda line: line.waiting)
+        if sum(units for _, units in chosen) == sum(line.waiting for line in order.lines):
+            if not any(line.handed_over for line in order.lines):
+                self.cancel(order, body)
+                return
+            order.status = "FULFILLED"
+        for line, units in chosen:
+            line.given_up += units
+        self._pay_back(order, sum(self._refund_units(line, units) for line, units in chosen), body)
+
+    def cancel(self, order, body):
+        require(not any(line.handed_over for line in order.lines), CONFLICT)
+        for line in order.lines if order.status == "PAID" else ():
+            self._book_return(line, line.payable - line.refunded, line.taxes - line.taxes_refunded)
+        self._pay_back(order, order.paid - order.paid_back, body or {})
+        order.status = "CANCELLED"
+
+    # The till
+
+    def pay_out(self, body):
+        amount = cents(body["amount"])
+        require(amount <= -self.accounts[GIFT_CARD], NO_BALANCE)
+        paid_out = rounded(amount, self.cash_step)
+        self._book(GIFT_CARD, CASH, amount)
+        self._book("cash_rounding", CASH, paid_out - amount)
+        self._print_receipt(body, [(CASH, -paid_out)])
+
+    def move_cash(self, shift, body):
+        require(shift == self.shift, "SHIFT_CLOSED")
+        amount = cents(body["amount"]) * (-1 if body["kind"] == "OUT" else 1)
+        require(amount > 0 or self.drawer + amount >= 0, NO_BALANCE)
+        self.drawer, self.cash_moved = self.drawer + amount, self.cash_moved + amount
+
+    def close(self, body):
+        counted, left = cents(body["counted"]), cents(body["left_in_drawer"])
+        self._book(CASH, "cash_differences", counted - self.drawer)
+        self._book(CASH, "cash_transfers", self.cash_moved - (counted - left))
+        self.shift, self.drawer, self.cash_moved = self.shift + 1, left, 0
+
+
+def _choose_units(order, items, free):
+    """Return the lines and units for one item, first lines first. Without `items`, return all that are free."""
+    if not items:
+        return [(line, free(line)) for line in order.lines]
+    [item], chosen = items, []
+    missing = item["quantity"]
+    for index, line in enumerate(order.lines):
+        fits = line.product_id == item["product_id"] and item.get("line", index) == index
+        if fits and (units := min(missing, free(line))):
+            chosen.append((line, units))
+            missing -= units
+    require(not missing, CONFLICT)
+    return chosen
