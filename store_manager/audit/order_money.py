@@ -20,6 +20,9 @@ if TYPE_CHECKING:
 def find_wrong_money(order: Order) -> Iterator[str]:
     """Yield a description of each amount of an order that is wrong."""
     try:
+        if order.terms.imported_number:  # another program has priced it and taken its money
+            yield from _check_total(order)
+            return
         for check in (_check_prices, _check_payments, _check_refunds, _check_returned_lines):
             yield from check(order)
     except (ArithmeticError, LookupError, TypeError, ValueError) as error:  # one bad row must not end the audit
@@ -38,7 +41,11 @@ def _check_prices(order: Order) -> Iterator[str]:
             right.payable,
         ):
             yield f"the discount and taxes of line {row.line} don't follow from the order's terms"
-    if (total := sum(line.payable for line in lines)) != order.head.order_total:
+    yield from _check_total(order)
+
+
+def _check_total(order: Order) -> Iterator[str]:
+    if (total := sum(line.payable for line in order.present_lines)) != order.head.order_total:
         yield f"its total is {order.head.order_total}, but its lines add up to {total}"
 
 

@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING, Any, ClassVar
 from flask_restx import Namespace
 from flask_restx import fields as restx
 
+from store_manager.controllers.order_inputs import items_field
 from store_manager.controllers.product_fields import DETAILS
 from store_manager.errors import BatchNotFound, FieldError, OperationNotAllowed, RequestInvalid
 from store_manager.http import problems
@@ -18,6 +19,7 @@ from store_manager.http.fields import (
     IdField,
     ObjectField,
     PercentField,
+    QuantityField,
     TextField,
     TimeField,
     WholeField,
@@ -50,6 +52,7 @@ from store_manager.models.batches import (
     COUNTS,
     CREATED,
     CUSTOMERS,
+    HISTORY,
     MAX_LINES,
     PRICES,
     PRODUCTS,
@@ -237,6 +240,33 @@ COUNT_BATCH = _input_of(
     example={"sku": "MOUSE-7", "quantity": 42},
 )
 CUSTOMER_BATCH = _input_of("Customer", fields_on_change(User))
+PAST_ITEM = Input(
+    "PastItem",
+    {
+        "sku": given_field(Product.column("sku")),
+        "name": given_field(Product.column("name"), required=False),
+        "quantity": QuantityField(
+            description="How many times `unit_price` was charged; negative for a credit",
+            limits={"minimum": -1_000_000, "maximum": 1_000_000},
+            required=True,
+            example=2,
+        ),
+        "unit_price": _PRICE,
+    },
+)
+HISTORY_BATCH = _input_of(
+    "History",
+    {
+        "number": TextField(
+            description="Its number in the former program",
+            limits={"minLength": 1, "maxLength": 64, "format": "code"},
+            required=True,
+            example="558077",
+        ),
+        "sold_at": TimeField(description="When it was sold", required=True, example="2024-06-26T10:59:00Z"),
+        "items": items_field(PAST_ITEM, "What was sold or credited; the store need not know the SKUs"),
+    },
+)
 
 
 def _contract(name: str, body: Input, needs: str) -> Contract:
@@ -372,6 +402,19 @@ class CustomerBatches(StoreResource):
         for line in body["lines"]:
             require_exemption_allowed(line)
         return _run(CUSTOMERS, body, query, key)
+
+
+@ns.route("/history")
+class HistoryBatches(StoreResource):
+    """Batches of past sales."""
+
+    @operation(ns, _contract("batch_history", HISTORY_BATCH, MANAGER))
+    def post(self, body: dict[str, Any], query: dict[str, Any], key: IdempotencyKey | None) -> Response:
+        """Bring in up to 100 sales from another program, with their own times and numbers.
+
+        They count in the sales reports, but not in stock, tills, takings or taxes. Each number is stored once.
+        """
+        return _run(HISTORY, body, query, key, store().settings.store_currency)
 
 
 @ns.route("")

@@ -4,12 +4,14 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Any
 
+from flask import Response
 from flask_restx import Namespace
+from flask_restx import fields as restx
 
 from store_manager.controllers.product_fields import CHANGEABLE_DETAILS, DETAILS, shown_details
-from store_manager.errors import BarcodeTaken, Conflict, ProductNotFound, SkuTaken
+from store_manager.errors import BarcodeTaken, Conflict, NotFound, ProductNotFound, SkuTaken
 from store_manager.http.contexts import store
-from store_manager.http.fields import TextField
+from store_manager.http.fields import MoneyField, TextField, WholeField
 from store_manager.http.operations import (
     READS_CATALOGUE,
     Answer,
@@ -23,6 +25,7 @@ from store_manager.http.operations import (
 from store_manager.http.pagination import page_of, page_query, search_field
 from store_manager.http.representations import (
     Input,
+    Query,
     Representation,
     fields_on_change,
     fields_on_create,
@@ -31,12 +34,10 @@ from store_manager.http.representations import (
 )
 from store_manager.models import Product
 from store_manager.services.access.roles import MANAGER, VIEWER
-from store_manager.services.catalogue import products
+from store_manager.services.catalogue import photos, products, scans
 
 if TYPE_CHECKING:
     from uuid import UUID
-
-    from flask import Response
 
     from store_manager.services.common.idempotency_keys import IdempotencyKey
 
@@ -56,6 +57,20 @@ PRODUCT_QUERY = page_query(
         "category": given_field(Product.column("category"), required=False, nullable=False),
         "family": TextField(description="Only the variants of this family", limits={"minLength": 1, "maxLength": 200}),
     },
+)
+SCAN = Representation(
+    "Scan",
+    {
+        "product": restx.Nested(PRODUCT.model, required=True, description="The product"),
+        "quantity": WholeField(
+            description="1, or the units on a scale label; null if the till has to ask", required=True, nullable=True
+        ),
+        "unit_price": MoneyField(description="The price on a scale label", required=True, nullable=True),
+    },
+)
+SCAN_QUERY = Query(
+    "ScanQuery",
+    {"code": TextField(description="What was scanned", limits={"minLength": 1, "maxLength": 200}, required=True)},
 )
 
 
@@ -159,4 +174,98 @@ class OneProduct(StoreResource):
         completed.
         """
         products.retire(product_id, version)
+        return nothing()
+
+
+@ns.route("/scan")
+class ScannedProduct(StoreResource):
+    """The meaning of a scan."""
+
+    @operation(
+        ns,
+        Contract(
+            "scan_product",
+            {200: Answer("The product and its quantity", SCAN)},
+            query=SCAN_QUERY,
+            needs=VIEWER,
+            refuses=(ProductNotFound,),
+            reads=READS_CATALOGUE,
+        ),
+    )
+    def get(self, query: dict[str, Any]) -> Response:
+        """Find the product of a barcode, a SKU or a scale label."""
+        return answer(SCAN, scans.read(query["code"]))
+
+
+@ns.route("/<product_id>/restoration")
+@ns.doc(params=path_id("product_id", "The retired product"))
+class Restoration(StoreResource):
+    """The return of a retired product."""
+
+    @operation(
+        ns,
+        Contract(
+            "restore_product",
+            {200: Answer("The product", PRODUCT)},
+            needs=MANAGER,
+            refuses=(ProductNotFound, SkuTaken, BarcodeTaken, Conflict),
+            writes=True,
+        ),
+    )
+    def post(self, product_id: UUID) -> Response:
+        """Put a retired product on sale again, with its stock.
+
+        Its SKU and barcodes must still be free. `GET /changes` has the ids of retired products.
+        """
+        return answer(PRODUCT, products.restore(product_id))
+
+
+@ns.route("/<product_id>/photo")
+@ns.doc(params=path_id("product_id", "The product's id"))
+class Photo(StoreResource):
+    """The photo of a product."""
+
+    @operation(
+        ns,
+        Contract(
+            "get_photo",
+            {200: Answer("The photo")},
+            needs=VIEWER,
+            refuses=(ProductNotFound, NotFound),
+            reads=READS_CATALOGUE,
+            media_type="image/jpeg",
+        ),
+    )
+    def get(self, product_id: UUID) -> Response:
+        """Read the photo of a product."""
+        photo = photos.get(product_id)
+        return Response(photo.jpeg, content_type="image/jpeg", headers={"ETag": f'"{photo.photo_id}"'})
+
+    @operation(
+        ns,
+        Contract(
+            "set_photo",
+            {200: Answer("The product", PRODUCT)},
+            max_file_bytes=photos.MAX_BYTES,
+            needs=MANAGER,
+            refuses=(ProductNotFound,),
+            writes=True,
+        ),
+    )
+    def put(self, product_id: UUID, file: bytes) -> Response:
+        """Upload the photo of a product.
+
+        The body is a JPEG, PNG or WebP file. It is stored as a JPEG of at most 800 pixels a side, without metadata.
+        """
+        return answer(PRODUCT, photos.store(product_id, file))
+
+    @operation(
+        ns,
+        Contract(
+            "remove_photo", {204: Answer("It has no photo")}, needs=MANAGER, refuses=(ProductNotFound,), writes=True
+        ),
+    )
+    def delete(self, product_id: UUID) -> Response:
+        """Remove the photo of a product."""
+        photos.assign(product_id, None)
         return nothing()

@@ -52,6 +52,7 @@ BEST_SELLER = Representation(
         "name": TextField(description="Its name when it was ordered", example="Gamer mouse", required=True),
         "quantity": WholeField(description="Units sold", example=12, required=True),
         "revenue": MoneyField(description="Total of the sold units", example="359.88", required=True),
+        "unit": TextField(description="What `quantity` counts; null for pieces", required=True, nullable=True),
     },
 )
 SPENDER = Representation(
@@ -96,7 +97,8 @@ class Report:
     entries: Any
 
 
-def _report_of(name: str, collection: str, entry: Representation, order: str = "The highest first") -> Representation:
+def report_of(name: str, collection: str, entry: Representation, order: str = "The highest first") -> Representation:
+    """Return the representation of a report on some days."""
     entries = restx.List(restx.Nested(entry.model), attribute="entries", required=True, description=order)
     return Representation(
         name,
@@ -110,9 +112,9 @@ def _report_of(name: str, collection: str, entry: Representation, order: str = "
     )
 
 
-BEST_SELLERS = _report_of("BestSellers", "best_sellers", BEST_SELLER)
-SALES_BY_DAY = _report_of("SalesByDay", "days", DAY_SALES, "Each day with sales, the first one first")
-HIGHEST_SPENDERS = _report_of("HighestSpenders", "highest_spenders", SPENDER)
+BEST_SELLERS = report_of("BestSellers", "best_sellers", BEST_SELLER)
+SALES_BY_DAY = report_of("SalesByDay", "days", DAY_SALES, "Each day with sales, the first one first")
+HIGHEST_SPENDERS = report_of("HighestSpenders", "highest_spenders", SPENDER)
 TAXES = Representation(
     "TaxReport",
     {**{name: SALES_BY_DAY.model[name] for name in ("from", "to", "currency")}, **summary_fields("entries.")},
@@ -142,14 +144,16 @@ _PER = TextField(
 JOURNAL_QUERY = Query("JournalQuery", {**_DAYS, "per": _PER})
 
 
-def _days_of(query: dict[str, Any]) -> DayRange:
+def days_of(query: dict[str, Any]) -> DayRange:
+    """Return the days that a query names, or the default ones."""
     timezone = store().settings.timezone
     last: date = query["end"] or clocks.day_of(clocks.now(), timezone)
     first = query["start"] or last - min(timedelta(days=DEFAULT_DAYS - 1), last - date.min)
     return DayRange(first, last, timezone)
 
 
-def _answer_report(representation: Representation, days: DayRange, entries: Any) -> Response:
+def answer_report(representation: Representation, days: DayRange, entries: Any) -> Response:
+    """Return the response with the entries of a report."""
     return answer(representation, Report(days.start, days.end, store().settings.store_currency, entries))
 
 
@@ -173,8 +177,8 @@ class SalesByDayReport(StoreResource):
 
         Confirmed, paid and fulfilled orders count. Days without any are left out.
         """
-        days = _days_of(query)
-        return _answer_report(SALES_BY_DAY, days, sales.sum_by_day(days))
+        days = days_of(query)
+        return answer_report(SALES_BY_DAY, days, sales.sum_by_day(days))
 
 
 @ns.route("/best-sellers")
@@ -197,8 +201,8 @@ class BestSellersReport(StoreResource):
 
         Confirmed, paid and fulfilled orders count.
         """
-        days = _days_of(query)
-        return _answer_report(BEST_SELLERS, days, sales.find_best_sellers(days, limit=query["limit"]))
+        days = days_of(query)
+        return answer_report(BEST_SELLERS, days, sales.find_best_sellers(days, limit=query["limit"]))
 
 
 @ns.route("/highest-spenders")
@@ -221,8 +225,8 @@ class HighestSpendersReport(StoreResource):
 
         Confirmed, paid and fulfilled orders count.
         """
-        days = _days_of(query)
-        return _answer_report(HIGHEST_SPENDERS, days, sales.find_highest_spenders(days, limit=query["limit"]))
+        days = days_of(query)
+        return answer_report(HIGHEST_SPENDERS, days, sales.find_highest_spenders(days, limit=query["limit"]))
 
 
 @ns.route("/takings")
@@ -248,7 +252,7 @@ class TakingsReport(StoreResource):
         timezone = store().settings.timezone
         day = query["day"] or clocks.day_of(clocks.now(), timezone)
         days = DayRange(day, day, timezone)
-        return _answer_report(TAKINGS, days, accounting.summarise(days).methods)
+        return answer_report(TAKINGS, days, accounting.summarise(days).methods)
 
 
 @ns.route("/taxes")
@@ -271,8 +275,8 @@ class TaxReport(StoreResource):
 
         A sale counts on the day on which it was fully paid, and a refund on its own day.
         """
-        days = _days_of(query)
-        return _answer_report(TAXES, days, accounting.summarise(days))
+        days = days_of(query)
+        return answer_report(TAXES, days, accounting.summarise(days))
 
 
 @ns.route("/journal")
@@ -295,6 +299,6 @@ class JournalReport(StoreResource):
 
         Each document balances. A journal is never cut short: a period that is too long is refused.
         """
-        days = _days_of(query)
+        days = days_of(query)
         read = accounting.journal_per_day if query["per"] == "day" else accounting.journal_per_document
-        return _answer_report(JOURNAL, days, read(days))
+        return answer_report(JOURNAL, days, read(days))

@@ -27,9 +27,9 @@ TABLE = _NumberTable(OrderNumber)
 _FIND = prepare(OrderNumber.objects.filter(number__in=param("numbers")))
 
 
-def row_of(order_id: UUID) -> IndexRow:
-    """Return the row by which an order is found."""
-    return IndexRow(TABLE, (number_of(order_id), order_id))
+def row_of(order_id: UUID, number: str | None = None) -> IndexRow:
+    """Return the row by which an order is found; by default under the number that follows from its id."""
+    return IndexRow(TABLE, (number or number_of(order_id), order_id))
 
 
 def find(numbers: Iterable[str]) -> list[OrderNumber]:

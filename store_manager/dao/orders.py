@@ -23,13 +23,21 @@ if TYPE_CHECKING:
 MAX_KEYS = 20
 """How many orders one statement reads."""
 
+FIRST_ROWS = 32
+"""How many lines are read with the static columns, which Cassandra repeats in each row and which may have 100 KB."""
+
 LINE_COLUMNS = tuple(name for name, column in OrderRow._columns.items() if not column.static)  # noqa: SLF001 - no public way
 """The columns of a single line; the others are static and belong to the whole order."""
 
 line_values = attrgetter(*LINE_COLUMNS)
 
-ROWS = VersionedRows(OrderRow, unlisted=("change_id", "request_digest", "short_lines", "step_keys", "card_debits"))
+ROWS = VersionedRows(
+    OrderRow, unlisted=("change_id", "request_digest", "short_lines", "step_keys", "card_debits"), max_rows=FIRST_ROWS
+)
 
+_OTHER_LINES = prepare(
+    OrderRow.objects.filter(order_id=param(), line__gte=param("last")).only([*LINE_COLUMNS, "version"])
+)
 _INSERT_LINE = prepare(OrderRow.objects.insert(*LINE_COLUMNS))
 _CHANGE_STATUS = ROWS.prepare_change(
     *("status", "updated_at", "short_lines", "settled"),
@@ -65,7 +73,22 @@ def find(order_id: UUID, *, serial: bool = False) -> Order | None:
     Consistency: the read level, or SERIAL when asked. Idempotent. Partition: (order_id).
     """
     lines = ROWS.find_query.all(order_id=order_id, level=conditional.SERIAL if serial else None)
-    return Order(tuple(lines)) if lines else None
+    return complete(tuple(lines), serial=serial) if lines else None
+
+
+def complete(first: tuple[OrderRow, ...], *, serial: bool = False) -> Order:
+    """Return the order of these first rows. The other lines of a long order are read, all at one version.
+
+    Consistency: the read level, or SERIAL when asked. Idempotent. Partition: (order_id).
+    """
+    order_id, level = first[0].order_id, conditional.SERIAL if serial else None
+    while len(first) == FIRST_ROWS:
+        # The reads overlap by one row, so the second always has a version to compare.
+        others = _OTHER_LINES.all(order_id=order_id, last=first[-1].line, level=level)
+        if others and others[0].version == others[-1].version == first[0].version:
+            return Order((*first, *(first[0].replace(**vars(row)) for row in others[1:])))
+        first = tuple(ROWS.find_query.all(order_id=order_id, level=level)) or first
+    return Order(first)
 
 
 def find_many(order_ids: Iterable[UUID]) -> dict[UUID, Order]:
@@ -76,7 +99,8 @@ def find_many(order_ids: Iterable[UUID]) -> dict[UUID, Order]:
     found: dict[UUID, Order] = {}
     for ids in chunks.split(order_ids, MAX_KEYS):
         for key, lines in groupby(ROWS.find_many_query.all(keys=ids), key=lambda line: line.order_id):
-            found[key] = Order(tuple(lines))
+            rows = tuple(lines)
+            found[key] = Order(rows) if len(rows) < FIRST_ROWS else complete(rows)
     return found
 
 

@@ -7,7 +7,7 @@ from itertools import groupby
 from operator import attrgetter
 from typing import TYPE_CHECKING, NamedTuple
 
-from store_manager.dao import chunks, listings
+from store_manager.dao import chunks, listings, orders
 from store_manager.dao.indexes import microseconds_of
 from store_manager.database.queries import BatchPart, param, prepare, run_batch
 from store_manager.models.orders import Order, OrderListing, OrderListingDirectory, OrderRow
@@ -37,7 +37,7 @@ TIME_LENGTH = len("2026-11-22T12:00:00.000")
 
 SALE_COLUMNS = (
     *("order_id", "line", "status", "user_id", "order_total", "updated_at", "settled"),
-    *("product_id", "sku", "name", "quantity", "total", "transfers", "pricing"),
+    *("product_id", "sku", "name", "quantity", "total", "transfers", "pricing", "version"),
 )
 """The columns of an order that the sums are made of."""
 
@@ -55,7 +55,9 @@ _ORDER_IDS = prepare(
     .filter(position__gte=param("start"), position__lt=param("end"))
     .only(["position", "key"])
 )
-_SALES = prepare(OrderRow.objects.filter(order_id__in=param("ids")).only(SALE_COLUMNS))
+_SALES = prepare(
+    OrderRow.objects.filter(order_id__in=param("ids")).only(SALE_COLUMNS).per_partition_limit(orders.FIRST_ROWS)
+)
 _DAYS = prepare(
     OrderListingDirectory.objects.filter(scope=listings.ALL, day__gte=param("first"), day__lte=param("last"))
     .only(["day"])
@@ -139,7 +141,7 @@ def find_orders(order_ids: Iterable[UUID]) -> list[Order]:
     Consistency: the read level. Idempotent. Partitions: each (order_id), `MAX_KEYS` a statement.
     """
     return [
-        Order(tuple(lines))
+        orders.complete(tuple(lines))
         for ids in chunks.split(order_ids, MAX_KEYS)
         for _, lines in groupby(_SALES.all(ids=ids), key=attrgetter("order_id"))
     ]

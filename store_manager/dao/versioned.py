@@ -34,13 +34,17 @@ class VersionedRows(Generic[RowT]):
 
     `change` writes the columns that callers may change and those in `also_changes`. `find_many` omits `unlisted`. If a
     partition has several rows, the versioned columns are static and the first row stands for the partition.
+    With `max_rows`, reads return only that many rows of each partition.
     """
 
-    def __init__(self, model: type[RowT], *, also_changes: Iterable[str] = (), unlisted: Iterable[str] = ()) -> None:
+    def __init__(
+        self, model: type[RowT], *, also_changes: Iterable[str] = (), unlisted: Iterable[str] = (), max_rows: int = 0
+    ) -> None:
         (self._key,) = model.partition_key_names()
         self._one = model.objects.filter(**params(self._key))
-        self.find_query = prepare(self._one)
-        self.find_many_query = prepare(model.objects.filter(**{f"{self._key}__in": param("keys")}).defer([*unlisted]))
+        reads = model.objects.per_partition_limit(max_rows) if max_rows else model.objects
+        self.find_query = prepare(reads.filter(**params(self._key)))
+        self.find_many_query = prepare(reads.filter(**{f"{self._key}__in": param("keys")}).defer([*unlisted]))
         self.insert_query = prepare(model.objects.if_not_exists().insert())
         self.change_query = self.prepare_change(*changeable_columns(model), *also_changes)
 

@@ -249,6 +249,18 @@ class PercentField(ColumnField):
         raise ValueError("must be a number with at most two decimal places, such as -20 or 12.5")
 
 
+class QuantityField(ColumnField):
+    """A quantity as other programs write it, such as 0.25 kilograms."""
+
+    __schema_type__ = "number"
+    expects = "a number with at most three decimal places"
+
+    def convert(self, given: Any) -> Any:
+        """Return the number."""
+        is_number = isinstance(given, int | Decimal) and not isinstance(given, bool) and -MAX_WHOLE < given < MAX_WHOLE
+        return Decimal(given) if is_number and round(given, 3) == given else super().convert(given)
+
+
 def _write_members(values: dict[str, Any]) -> dict[str, Any]:
     return {name: _write_member(name, value) for name, value in values.items()}
 

@@ -25,6 +25,7 @@ from store_manager.models.orders import (
     UserOrderListing,
     UserOrderListingDirectory,
 )
+from store_manager.models.photos import ProductPhoto
 from store_manager.models.products import (
     CategoryListing,
     CategoryListingDirectory,
@@ -49,6 +50,7 @@ MODELS: tuple[type[StoreModel], ...] = (
     CategoryListing,
     CategoryListingDirectory,
     LowStock,
+    ProductPhoto,
     Claim,
     Stock,
     StockOperation,
@@ -114,6 +116,7 @@ __all__ = [
     "Product",
     "ProductListing",
     "ProductListingDirectory",
+    "ProductPhoto",
     "RecoveryCheckpoint",
     "Repair",
     "SalesSum",

@@ -9,7 +9,8 @@ from store_manager.models.changes import CHANGE_OPTIONS
 from store_manager.models.exposure import hidden, shown, staff_name, writable
 
 PRODUCTS, PRICES, ADJUSTMENTS, COUNTS, CUSTOMERS = "products", "prices", "adjustments", "counts", "customers"
-KINDS = (PRODUCTS, PRICES, ADJUSTMENTS, COUNTS, CUSTOMERS)
+HISTORY = "history"
+KINDS = (PRODUCTS, PRICES, ADJUSTMENTS, COUNTS, CUSTOMERS, HISTORY)
 """What the lines of a batch can be."""
 
 CREATED, CHANGED, UNCHANGED, REFUSED, UNKNOWN = "created", "changed", "unchanged", "refused", "unknown"

@@ -9,7 +9,7 @@ from __future__ import annotations
 from dataclasses import dataclass, field, fields
 from datetime import datetime
 from decimal import Decimal
-from functools import lru_cache
+from functools import cached_property, lru_cache
 from typing import TYPE_CHECKING, Any, ClassVar, Self
 from uuid import UUID
 
@@ -110,6 +110,7 @@ class Terms(Document):
     `rates` has the percent of each tax code. `exemption` is why the customer does not pay the taxes in `exempt_from`.
     An order with `is_sale` was completed in one call, and never open.
     `received_at` is when an offline sale reached the store (naive UTC).
+    An order with an `imported_number` was sold in another program.
     """
 
     shop_version: int = 0
@@ -122,6 +123,7 @@ class Terms(Document):
     received_at: datetime | None = None
     flags: tuple[Flag, ...] = ()
     review: Review | None = None
+    imported_number: str | None = None
 
     readers: ClassVar = {
         "rates": read_amounts,
@@ -159,7 +161,7 @@ class LinePricing(Document):
         "cost": Decimal,
     }
 
-    @property
+    @cached_property
     def measure(self) -> Self | None:
         """This pricing if the line is sold by weight, volume or length, else None."""
         return self if self.unit else None

@@ -205,7 +205,8 @@ class Order:
     @property
     def number(self) -> str:
         """The number by which people name the order."""
-        return number_of(self.head.order_id)
+        head = self.head
+        return read_terms(head.terms).imported_number or number_of(head.order_id)
 
     @property
     def demand(self) -> dict[UUID, int]:

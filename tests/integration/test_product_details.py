@@ -1,15 +1,22 @@
 """Products as shops have them: by weight, without stock, with variants, several barcodes, a cost or a sale price."""
 
 from concurrent.futures import ThreadPoolExecutor
+from contextvars import copy_context
 from datetime import timedelta
+from functools import partial
+from io import BytesIO
 from uuid import UUID, uuid4
 
 import pytest
+from PIL import ExifTags, Image
 
 from store_manager.app import create_app
 from store_manager.audit.order_money import find_wrong_money
+from store_manager.http import access
+from store_manager.services.access.callers import AccessKeys, Caller
 from store_manager.services.catalogue import products
 from store_manager.services.common import clocks
+from store_manager.services.indexes import tallies
 from store_manager.services.orders import lifecycle
 from tests.support.counters import Counter, as_clerk, one, pick, stock_of
 
@@ -183,3 +190,120 @@ def test_a_customer_needs_no_email_and_is_imported_once(api):
     for line in first:
         assert api.call("PATCH", f"/users/{line['user_id']}", email=email)["email"] == email
         assert api.call("PATCH", f"/users/{line['user_id']}", email=None)["email"] is None
+
+
+def test_a_retired_product_comes_back_once_its_sku_is_free(api):
+    product = create(api, 3, barcodes=[code()], category=code())
+    api.call("DELETE", url(product), status=204)
+    successor = create(api, sku=product["sku"])
+    assert api.call("POST", f"{url(product)}/restoration", status=409)["code"] == "SKU_TAKEN"
+    api.call("DELETE", url(successor), status=204)
+    api.call("POST", f"{url(product)}/restoration")
+    for query in ("barcode={barcodes[0]}", "search={sku}", "category={category}"):
+        assert found(api, query.format(**product)) == [product["sku"]]
+    assert is_low(api, product)
+    create(api, sku=product["sku"], status=409)
+    api.sell(one(product, quantity=3))
+
+
+def test_a_scale_label_carries_a_weight_or_a_price(api):
+    cheese, meat = create(api, unit="g", scale_code="2100042"), create(api, open_price=True, scale_code="212345")
+    scans = [
+        api.call("GET", f"/products/scan?code={text}") for text in ("2100042003330", "212345012994", cheese["sku"])
+    ]
+    assert [tuple(scan.values()) for scan in scans] == [(cheese, 333, None), (meat, 1, "12.99"), (cheese, None, None)]
+    api.call("GET", "/products/scan?code=2100042003339", status=404)
+
+
+def image_file(size, kind, mode="RGB", **options):
+    Image.new(mode, size).save(file := BytesIO(), kind, **options)
+    return file.getvalue()
+
+
+def test_a_photo_is_stored_small_upright_and_without_metadata(api):
+    client, path, exif = api.app.test_client(), f"{url(create(api))}/photo", Image.Exif()
+    exif[ExifTags.Base.Orientation], exif[ExifTags.Base.Artist] = 6, "Marie"
+    file = image_file((1600, 1200), "JPEG", exif=exif)
+    assert client.put(path, data=file, content_type="image/jpeg").json["photo_id"]
+    for wrong in (b"", b"<svg/>", file[:2000], image_file((6000, 6000), "PNG", "1")):
+        assert client.put(path, data=wrong).status_code == 400
+    stored = client.get(path).data
+    assert (Image.open(BytesIO(stored)).size, b"Marie" in stored) == ((600, 800), False)
+    assert (client.delete(path).status_code, client.get(path).status_code) == (204, 404)
+
+
+def test_margins_use_the_cost_at_the_sale_and_the_stock_value_uses_the_present_one(api):
+    category = code()
+    cheese, unknown = create(api, 2000, unit="g", cost=20, category=category), create(api, 5, category=category)
+    sale = api.sell(one(cheese, quantity=750, unit="g"), one(unknown))
+    api.call("PATCH", url(cheese), cost=30)
+    api.on(sale, "returns", items=[one(cheese, quantity=250)])
+    margins = {line["name"]: line for line in api.call("GET", "/orders/reports/margins?by=category")["margins"]}
+    assert pick(margins[category], "revenue costed_revenue cost margin percent") == (
+        "48.00",
+        "16.00",
+        "10.00",
+        "6.00",
+        37.5,
+    )
+    values = {line["category"]: line for line in api.call("GET", "/stocks/reports/value")["categories"]}
+    assert pick(values[category], "products without_cost at_cost at_price") == (2, 1, "45.00", "176.00")
+    sums = tallies.tally_order(lifecycle.get(UUID(sale["order_id"])), clocks.now())
+    assert list(sums["time"].values()) == [[1, 2, 480_000, None, 160_000, 100_000]]
+    assert all(tallies.decode(tallies.encode(tally)) == tally for tally in sums.values())
+
+
+@pytest.mark.parametrize("role", ["clerk", "manager"])
+def test_only_a_manager_sees_a_cost(api, monkeypatch, role):
+    product = create(api, 5)
+    batch = api.call("POST", "/batches/products", lines=[{"sku": product["sku"], "cost": "917.31"}], status=207)
+    order = f"/orders/{api.sell(one(product))['order_id']}"
+    # A real key would lock the other tests out of the shared keyspace.
+    monkeypatch.setattr(AccessKeys, "are_needed", property(lambda _: True, lambda *_: None), raising=False)
+    monkeypatch.setattr(access, "_identify", lambda _: Caller("Marie", role, uuid4()))
+    with_cost = {
+        url(product),
+        f"/products?sku={product['sku']}",
+        order,
+        f"/batches/{batch['batch_id']}",
+        "/orders/reports/margins",
+    }
+    without = {f"{order}/receipt", f"{order}/receipt.html", f"/changes?id={product['product_id']}", "/orders?limit=5"}
+    get = partial(copy_context().run, api.app.test_client().get)
+    for kind in ("application/json", "text/csv"):
+        shown = {path for path in with_cost | without if "917.31" in get(path, headers={"Accept": kind}).text}
+        assert shown == (with_cost if role == "manager" else set())
+
+
+def test_an_order_has_up_to_1500_lines(api):
+    items = [one(create(api, 500)) for _ in range(3)] * 500
+    sale = api.sell(*items)
+    assert (sale["total"], stock_of(items[0])) == ("48000.00", (0, 0))
+    assert api.on(sale, verb="GET")["lines"] == sale["lines"]
+    assert api.on(sale, "returns", items=items[:2])["refunded"] == "64.00"
+    assert len(api.call("GET", f"/orders?search={sale['number']}")["orders"][0]["lines"]) == 1500
+
+
+def test_history_keeps_its_dates_and_numbers_and_touches_neither_stock_nor_takings(api):
+    cheese, number, day = create(api, 900, unit="g"), code(), "2008-06-26"
+    sold = [{"sku": cheese["sku"], "quantity": 0.25, "unit_price": 40}, {"sku": code(), "quantity": 3, "unit_price": 2}]
+    sale = {"number": number, "sold_at": f"{day}T12:00Z", "items": sold}
+    credit = sale | {"number": f"C{number}", "items": [sold[1] | {"quantity": -1}]}
+
+    def send(*lines):
+        batch = api.call("POST", "/batches/history", lines=lines, status=207)
+        return batch["batch_id"], [line["outcome"] for line in batch["lines"]]
+
+    def revenue():
+        return [one["revenue"] for one in api.call("GET", f"/orders/reports/sales-by-day?from={day}&to={day}")["days"]]
+
+    batch_id, _ = send(sale, credit)
+    assert send(sale, credit | {"items": sold})[1] == ["unchanged", "refused"]
+    [order] = api.call("GET", f"/orders?search={number.lower()}")["orders"]
+    assert pick(order, "number created_at total") == (number, f"{day}T12:00:00.000Z", "16.00")
+    assert (revenue(), stock_of(cheese)) == (["14.00"], (900, 0))
+    assert api.call("GET", f"/orders/reports/takings?day={day}")["methods"] == []
+    api.on(order, "returns", items=[one(cheese)], status=409)
+    api.call("DELETE", f"/batches/{batch_id}", status=207)
+    assert revenue() == []
+    assert (send(sale)[1], revenue()) == (["created"], ["16.00"])

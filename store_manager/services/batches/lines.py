@@ -57,7 +57,9 @@ class Line:
 
     @property
     def planned_id(self) -> UUID:
-        """The id of the product or customer that a planned line is about."""
+        """The id of the product, customer or order that a planned line is about."""
+        if self.after and "order_id" in self.after:
+            return UUID(self.after["order_id"])
         key = self.product_id or self.user_id
         if key is None:
             raise ValueError("the line was not planned")

@@ -37,6 +37,7 @@ from store_manager.models.batches import (
     COUNTS,
     CREATED,
     CUSTOMERS,
+    HISTORY,
     MAX_LINES,
     PRICES,
     PRODUCTS,
@@ -48,6 +49,7 @@ from store_manager.models.changes import KEPT_DAYS
 from store_manager.money import round_amount
 from store_manager.services.access import callers
 from store_manager.services.batches import categories, records
+from store_manager.services.batches.history_lines import HistoryKind
 from store_manager.services.batches.lines import Batch, Kind, Line, Problem
 from store_manager.services.batches.product_lines import PriceKind, ProductKind
 from store_manager.services.batches.records import scopes_of
@@ -106,8 +108,8 @@ def run(
     """
     if not 1 <= len(lines) <= MAX_LINES:
         raise ValueError(f"a batch of {len(lines)} lines")
-    if kind == PRODUCTS and not (preview or currency):
-        raise ValueError("new products need a currency")
+    if kind in (PRODUCTS, HISTORY) and not (preview or currency):
+        raise ValueError("new products and sales need a currency")
     head = BatchLine(kind=kind, reference=reference, note=note, request_digest=_digest_of(reference, note, lines))
     batch = Batch(head, _lines_of(lines), currency)
     with context.deadline(LEASE_S):
@@ -311,5 +313,6 @@ KINDS: dict[str, Kind] = {
     PRODUCTS: ProductKind(),
     PRICES: PriceKind(),
     CUSTOMERS: CustomerKind(),
+    HISTORY: HistoryKind(),
 }
 """How the lines of each kind are done."""

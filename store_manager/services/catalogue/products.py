@@ -5,10 +5,11 @@ from __future__ import annotations
 from functools import partial
 from typing import TYPE_CHECKING, Any
 
-from store_manager.dao import listings, products
+from store_manager.dao import conditional, listings, products
 from store_manager.errors import (
     BarcodeTaken,
     Conflict,
+    Contended,
     FieldError,
     ProductNotFound,
     RequestInvalid,
@@ -18,7 +19,7 @@ from store_manager.models.claims import ACTIVE, BARCODE, SCALE_CODE, SKU, VARIAN
 from store_manager.models.product_details import SETTABLE
 from store_manager.models.products import RETIRED, Product
 from store_manager.services.catalogue import rules
-from store_manager.services.common import barcodes, texts, words
+from store_manager.services.common import barcodes, outcomes, texts, words
 from store_manager.services.common.pages import Page, read_page
 from store_manager.services.indexes import former_words, low_stock
 from store_manager.services.indexes.search import Search
@@ -238,3 +239,19 @@ def retire(product_id: UUID, version: int | None) -> None:
     Raises `ProductNotFound`, `VersionStale`.
     """
     PRODUCTS.end(product_id, version)
+
+
+def restore(product_id: UUID) -> Product:
+    """Put a retired product on sale again, with its stock. Idempotent.
+
+    Raises `ProductNotFound`, and `SkuTaken`, `BarcodeTaken` or `Conflict` if another product has one of its values now.
+    """
+    for _ in conditional.attempts():
+        product = products.find(product_id, serial=True)
+        if product is None or product.state != RETIRED:
+            return get(product_id)
+        shop.require_known({"tax_class": product.tax_class})
+        with outcomes.unknown_at(f"/products/{product_id}"):
+            if several_claims.change(PRODUCTS, product, {"state": ACTIVE}):
+                return PRODUCTS.read(product_id)
+    raise Contended("Other requests keep changing this product; nothing was changed.")

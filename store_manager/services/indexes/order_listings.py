@@ -60,7 +60,7 @@ SOURCE = Source[Order](
 SOURCE.listing(listings.ORDERS, lambda _: [listings.ALL])
 SOURCE.listing(listings.USER_ORDERS, lambda order: [str(order.head.user_id)] if order.head.user_id else [])
 SOURCE.listing(listings.OPEN_ORDERS, _lists_of)
-SOURCE.index(order_numbers.TABLE, lambda order: [order_numbers.row_of(order.head.order_id)])
+SOURCE.index(order_numbers.TABLE, lambda order: [order_numbers.row_of(order.head.order_id, order.number.upper())])
 
 
 def _as_confirmed(order: Order) -> Order:

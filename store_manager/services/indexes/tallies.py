@@ -27,6 +27,9 @@ MAX_JSON_NUMBER = 2**63 - 1
 
 ENTRIES_PER_PART = 2_000
 
+COSTS = 4
+"""Where the amounts about costs begin in an entry of a tally."""
+
 
 class Dimension(StrEnum):
     """By what sales are summed. The keys are the number of a quarter-hour since 1970, or an id as 32 digits."""
@@ -37,7 +40,10 @@ class Dimension(StrEnum):
 
 
 Tally: TypeAlias = dict[Any, list[Any]]
-"""By key: the number of orders, the units, the amount in 1/10,000, and the latest SKU and name of a product."""
+"""By key: the number of orders, the units, the amount in 1/10,000, and the latest SKU, name and any unit of a product.
+
+Where a cost is known, two more amounts follow: the revenue that has a cost, and that cost.
+"""
 
 
 def to_time(number: int) -> datetime:
@@ -53,10 +59,11 @@ def to_money(amount: int) -> Decimal:
 def tally_order(order: Order, placed_at: datetime) -> dict[Dimension, Tally]:
     """Return what an order sold, by each dimension, less what came back. An order that came back whole sold nothing.
 
-    Taxes and gift cards are not revenue.
+    Taxes and gift cards are not revenue. In sums over several products, a weighed or measured line counts as one unit.
     """
     head = order.head
     products: Tally = {}
+    pieces = 0
     taxes_refunded: dict[int, Decimal] = defaultdict(Decimal)
     for transfer in order.returns:
         for item in transfer.items:
@@ -68,11 +75,16 @@ def tally_order(order: Order, placed_at: datetime) -> dict[Dimension, Tally]:
         taxes = sum(line.pricing.taxes.values()) - taxes_refunded[row.line]
         units, amount = row.quantity - line.returned - line.given_up, _to_number(line.payable - line.refunded - taxes)
         if units or amount:
-            add(products, {row.product_id.hex: [0, units, amount, [row.sku, row.name]]})
+            unit, cost = line.pricing.unit, line.pricing.cost
+            costs = [] if cost is None else [amount, _to_number(cost * units / line.pricing.price_per)]
+            label = [row.sku, row.name, unit] if unit else [row.sku, row.name]
+            add(products, {row.product_id.hex: [0, units, amount, label, *costs]})
+            pieces += max(-1, min(units, 1)) if unit else units
     if not products:
         return {dimension: {} for dimension in Dimension}
     amount = sum(sold[2] for sold in products.values())
-    sale = [1, sum(sold[1] for sold in products.values()), amount, None]
+    costed = (sold[COSTS:] for sold in products.values() if len(sold) > COSTS)
+    sale = [1, pieces, amount, None, *map(sum, zip(*costed, strict=True))]
     for sold in products.values():
         sold[0] = 1
     number = (placed_at - EPOCH) // periods.QUARTER_HOUR
@@ -88,9 +100,11 @@ def decode(parts: Iterable[str]) -> Tally:
     """Return the tally that was stored in these parts."""
     tally: Tally = {}
     for part in parts:
-        names, orders, units, amounts, labels = orjson.loads(part)
+        names, orders, units, amounts, labels, *costed = orjson.loads(part)
         rows = zip(orders, units, map(int, amounts), labels or repeat(None), strict=False)
         tally.update(zip(names, map(list, rows), strict=True))
+        for name, revenue, cost in costed:
+            tally[name] += [int(revenue), int(cost)]
     return tally
 
 
@@ -100,10 +114,11 @@ def encode(tally: Tally) -> list[str]:
     parts = []
     for first in range(0, len(names) or 1, ENTRIES_PER_PART):
         some = names[first : first + ENTRIES_PER_PART]
-        orders, units, amounts, labels = zip(*(tally[name] for name in some), strict=True) if some else [()] * 4
+        orders, units, amounts, labels = zip(*(tally[name][:COSTS] for name in some), strict=True) if some else [()] * 4
         # JSON's numbers end at 64 bits here.
         written = [amount if abs(amount) <= MAX_JSON_NUMBER else str(amount) for amount in amounts]
-        parts.append(orjson.dumps([some, orders, units, written, labels if any(labels) else None]).decode())
+        costed = [[name, *map(str, tally[name][COSTS:])] for name in some if len(tally[name]) > COSTS]
+        parts.append(orjson.dumps([some, orders, units, written, labels if any(labels) else None, *costed]).decode())
     return parts
 
 
@@ -118,3 +133,6 @@ def add(tally: Tally, more: Tally) -> None:
             sum_[1] += sold[1]
             sum_[2] += sold[2]
             sum_[3] = sold[3]
+            if len(sold) > COSTS:
+                revenue, cost = sum_[COSTS:] or (0, 0)
+                sum_[COSTS:] = revenue + sold[COSTS], cost + sold[COSTS + 1]

@@ -55,6 +55,7 @@ class BestSeller:
     name: str
     quantity: int
     revenue: Decimal
+    unit: str | None = None
 
 
 @dataclass(frozen=True)
@@ -74,7 +75,7 @@ def sum_by_day(days: DayRange) -> list[DaySales]:
     """
     found: dict[date, list[int]] = {}
     end_of_day, totals = EPOCH, [0, 0, 0]
-    for number, (orders, units, amount, _) in sorted(_sum(Dimension.TIME, days).items()):
+    for number, (orders, units, amount, *_) in sorted(sum_sales(Dimension.TIME, days).items()):
         start = to_time(number)
         if start >= end_of_day:
             day = clocks.day_of(start, days.timezone)
@@ -87,20 +88,28 @@ def sum_by_day(days: DayRange) -> list[DaySales]:
 
 
 def find_best_sellers(days: DayRange, *, limit: int) -> list[BestSeller]:
-    """Return the products with the most units sold."""
-    top = nsmallest(limit, _sum(Dimension.PRODUCT, days).items(), key=lambda item: (-item[1][1], item[1][3]))
-    return [BestSeller(UUID(key), sku, name, units, to_money(sum_)) for key, (_, units, sum_, (sku, name)) in top]
+    """Return the products with the most units sold. A weighed or measured product ranks by its number of orders."""
+    top = nsmallest(
+        limit,
+        sum_sales(Dimension.PRODUCT, days).items(),
+        key=lambda item: (-item[1][0 if item[1][3][2:] else 1], item[1][3]),
+    )
+    return [
+        BestSeller(UUID(key), sku, name, units, to_money(sum_), *unit)
+        for key, (_, units, sum_, (sku, name, *unit), *_) in top
+    ]
 
 
 def find_highest_spenders(days: DayRange, *, limit: int) -> list[Spender]:
     """Return the users who spent the most."""
-    top = nsmallest(limit, _sum(Dimension.CUSTOMER, days).items(), key=lambda item: (-item[1][2], item[0]))
+    top = nsmallest(limit, sum_sales(Dimension.CUSTOMER, days).items(), key=lambda item: (-item[1][2], item[0]))
     people = users.find_many(UUID(key) for key, _ in top)
     names = {user_id.hex: user.name for user_id, user in people.items()}
-    return [Spender(UUID(key), names.get(key), orders, to_money(amount)) for key, (orders, _, amount, _) in top]
+    return [Spender(UUID(key), names.get(key), orders, to_money(amount)) for key, (orders, _, amount, *_) in top]
 
 
-def _sum(dimension: Dimension, days: DayRange) -> Tally:
+def sum_sales(dimension: Dimension, days: DayRange) -> Tally:
+    """Return what was sold on these days."""
     start, _ = clocks.bounds_of_day(days.start, days.timezone)
     _, end = clocks.bounds_of_day(days.end, days.timezone)
     return sales_sums.find(dimension, start, end)

@@ -191,7 +191,7 @@ class UniqueResource(ABC, Generic[RowT]):
         """Return which fields differ, with their values unless they are about a person; None once the row has ended."""
         if after.state == self.ended:
             return None
-        names = (*changeable_columns(self.model), *self.details)
+        names = (*changeable_columns(self.model), *self.details, "state")
         pairs = [(name, getattr(before, name), getattr(after, name)) for name in names]
         changed = [
             name if name in self.erased + self.confidential else f"{name}: {_shorten(old)} -> {_shorten(new)}"

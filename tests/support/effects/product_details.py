@@ -1,7 +1,8 @@
 """The details of products, and how they are sold."""
 
 from tests.support.effects import Call, Refused, case
-from tests.support.effects.batches import in_lines
+from tests.support.effects.batches import batch, in_lines
+from tests.support.effects.reports import report
 from tests.support.effects.sales import plain_call, shared_case
 
 MEASURE = {"unit": "ml", "price_per": 100}
@@ -53,3 +54,35 @@ def list_products(shop):
 @shared_case("place_order", "quote_order", "change_items", "make_sale", "exchange_items", "return_without_order")
 def unit(operation, shop):
     return Call(*plain_call(operation, shop, shop.product(9)), {"items.unit": Refused("g", "REQUEST_INVALID")})
+
+
+@case("scan_product")
+def scan(shop):
+    shop.product()
+    shop.product(barcode=shop.digits)
+    return Call(f"/products/scan?code={shop.word}-1", vary={"?code": shop.digits})
+
+
+@case("report_margins")
+def margins(shop):
+    return report(shop, "margins", {"?by": "month"})
+
+
+@case("report_stock_value")
+def stock_value(shop):
+    shop.product()
+    shop.product(3, cost=2)
+    cursor = shop.send("GET", "/stocks/reports/overview-stocks?limit=1")["next"]
+    return Call("/stocks/reports/value", vary={"?cursor": cursor})
+
+
+@case("batch_history")
+def history(shop):
+    line = {
+        "number": shop.word,
+        "sold_at": "2009-01-01T12:00Z",
+        "items": [{"sku": "OLD", "quantity": 1, "unit_price": 5}],
+    }
+    vary = {"items.sku": "OLDER", "items.name": "Mug", "items.quantity": -1, "items.unit_price": 6}
+    vary |= {"number": f"{shop.word}b", "sold_at": "2009-01-02T12:00Z"}
+    return batch("history", line, vary, f"/orders?search={shop.word}")

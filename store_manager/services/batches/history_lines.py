@@ -1,0 +1,44 @@
+"""The lines of a batch that bring in sales from another program, one sale a line."""
+
+from __future__ import annotations
+
+from store_manager.errors import Conflict, RequestInvalid
+from store_manager.models.batches import CHANGED, CREATED, UNCHANGED
+from store_manager.services.batches.lines import Batch, Kind, Line, refuse_repeated
+from store_manager.services.orders import history
+from store_manager.services.orders.history import PastSale
+
+
+class HistoryKind(Kind):
+    """Past sales. A line whose sale is already stored has an empty `before`."""
+
+    def plan(self, lines: list[Line]) -> None:
+        """Compare each sale with the one that is stored under its number."""
+        sales = [PastSale(**line.given) for line in lines]
+        found = history.find_products(sales)
+        for line, sale in zip(lines, sales, strict=True):
+            order_id, stored = history.find(sale.number)
+            line.before, line.after = {} if stored else None, {"order_id": str(order_id), "number": sale.number}
+            if stored and stored.head.request_digest != sale.digest:
+                line.note_error(Conflict(f"Sale {sale.number} was imported before, with another time or other items."))
+            try:
+                history.check(sale, found)
+            except RequestInvalid as error:
+                line.note_error(error)
+        refuse_repeated(lines, lambda line: [line.planned_id])
+
+    def preview(self, lines: list[Line]) -> None:
+        """Tell which sales are new."""
+        for line in lines:
+            line.outcome = CREATED if line.before is None else UNCHANGED
+
+    def do(self, batch: Batch, line: Line) -> str:
+        """Store a new sale."""
+        if line.before is not None:
+            return UNCHANGED
+        history.add(line.planned_id, PastSale(**line.given), batch.currency)
+        return CREATED
+
+    def undo(self, batch: Batch, line: Line) -> str:  # noqa: ARG002 - as other kinds
+        """Remove the sale, if this line has stored it."""
+        return CHANGED if line.before is None and history.remove(line.planned_id) else UNCHANGED

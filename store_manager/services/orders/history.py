@@ -1,0 +1,121 @@
+"""Sales from another program. Each becomes a FULFILLED order with its own time and number, without stock or payments.
+
+Invariant: a number has at most one order that is not VOID. The ids for a number form a fixed sequence, and an import
+takes the first id that is not VOID. After a crash, recovery settles the order, which lists it and renews the sums.
+"""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from datetime import datetime, timedelta
+from hashlib import sha256
+from typing import Any
+from uuid import UUID, uuid4, uuid5
+
+from store_manager.dao import orders
+from store_manager.errors import Contended
+from store_manager.models.order_money import LinePricing, Terms
+from store_manager.models.orders import FULFILLED, VOID, Order, OrderRow
+from store_manager.models.products import Product
+from store_manager.money import ZERO, round_amount
+from store_manager.services.catalogue import products
+from store_manager.services.common import clocks, texts
+from store_manager.services.common.idempotency_keys import IdempotencyKey, derive_id
+from store_manager.services.indexes import order_listings, sales_sums
+from store_manager.services.indexes.tallies import EPOCH
+from store_manager.services.orders import lifecycle, placing
+from store_manager.services.orders.baskets import FIRST_VERSION, Draft, field_error
+
+
+@dataclass(frozen=True)
+class PastSale:
+    """A sale or credit note. `sold_at` is naive UTC; `items` have `sku`, `quantity`, `price` and perhaps `name`."""
+
+    number: str
+    sold_at: datetime
+    items: list[dict[str, Any]]
+
+    @property
+    def digest(self) -> str:
+        """What tells this sale from another one with the same number."""
+        items = sorted(
+            f"{texts.identity_of(one['sku'])} {one['quantity']:.3f} {one['price']:.4f}" for one in self.items
+        )
+        return sha256(f"{self.sold_at} {items}".encode()).hexdigest()
+
+
+def find(number: str) -> tuple[UUID, Order | None]:
+    """Return the id for the sale with this number, and its order if it is stored."""
+    order_id = derive_id("history", texts.identity_of(number))
+    while (order := orders.find(order_id)) and order.head.status == VOID:
+        order_id = uuid5(order_id, "again")
+    return order_id, order
+
+
+def find_products(sales: list[PastSale]) -> dict[str, Product]:
+    """Return the product for each SKU of these sales. An unknown SKU gets a stand-in, always with the same id."""
+    skus = list({item["sku"] for sale in sales for item in sale.items})
+    return {
+        sku: found[0] if found else Product(product_id=derive_id("SKU", texts.identity_of(sku)), sku=sku, name=sku)
+        for sku, found in zip(skus, products.find_named([{"sku": sku} for sku in skus]), strict=True)
+    }
+
+
+def check(sale: PastSale, found: dict[str, Product]) -> None:
+    """Raise `RequestInvalid` for a time or a quantity that the store can't keep."""
+    if not EPOCH <= sale.sold_at <= clocks.now():
+        raise field_error("sold_at", "must be between 1970 and now")
+    for number, item in enumerate(sale.items):
+        product = found[item["sku"]]
+        if not item["quantity"] or item["quantity"] * product.price_per % 1:
+            raise field_error(f"items[{number}].quantity", f"must come to whole {product.unit or 'pieces'}, not to 0")
+
+
+def add(order_id: UUID, sale: PastSale, currency: str) -> Order:
+    """Store a sale under the id from `find`, once. Raises as `check` and `placing.submit`."""
+    found = find_products([sale])
+    check(sale, found)
+    rows = [_build_line(order_id, n, found[item["sku"]], item, currency) for n, item in enumerate(sale.items)]
+    order = Order(tuple(rows)).replace(
+        status=FULFILLED,
+        order_total=sum((row.total for row in rows), ZERO),
+        currency=currency,
+        created_at=sale.sold_at,
+        updated_at=clocks.now(),
+        reached={FULFILLED: sale.sold_at},
+        terms=Terms(is_sale=True, imported_number=sale.number).encode(),
+        version=FIRST_VERSION,
+        change_id=uuid4(),
+        settled=False,
+    )
+    key = IdempotencyKey(order_id, sale.digest, timedelta(0))
+    return lifecycle.finish(placing.submit(lambda _id, _at: Draft(order, {}), key))
+
+
+def _build_line(order_id: UUID, number: int, product: Product, item: dict[str, Any], currency: str) -> OrderRow:
+    return OrderRow(
+        order_id=order_id,
+        line=number,
+        product_id=product.product_id,
+        sku=product.sku,
+        name=item.get("name") or product.name,
+        quantity=int(item["quantity"] * product.price_per),
+        unit_price=item["price"],
+        total=round_amount(item["price"] * item["quantity"], currency),
+        pricing=LinePricing(tracked=False, unit=product.unit, price_per=product.price_per).encode(),
+    )
+
+
+def remove(order_id: UUID) -> bool:
+    """Take an imported sale out of all lists and reports; return False if it was never stored.
+
+    A second call finishes a removal that a crash has interrupted.
+    """
+    order = orders.find(order_id, serial=True)
+    if order is None or not order.terms.imported_number:
+        return False
+    if order.head.status != VOID and not orders.change_status(order, VOID, at=clocks.now(), settled=True):
+        raise Contended("Another request has just changed this order; nothing was changed.")
+    sales_sums.note_change(order.head.created_at)
+    order_listings.remove(order)
+    return True

@@ -1,0 +1,110 @@
+"""Reports on costs: the margin of sales, and the value of the stock. An unknown cost never counts as zero."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from decimal import Decimal
+from typing import TYPE_CHECKING, Any
+from uuid import UUID
+
+from store_manager.dao import products
+from store_manager.database import context
+from store_manager.money import ZERO, round_amount, round_to_step
+from store_manager.services.common import clocks, texts
+from store_manager.services.indexes.tallies import Dimension, to_money, to_time
+from store_manager.services.reports.sales import DayRange, sum_sales
+from store_manager.services.stock import balances
+
+if TYPE_CHECKING:
+    from collections.abc import Iterator
+
+GROUPS = ("product", "category", "day", "month")
+PRODUCTS_PER_READ = 500
+
+
+@dataclass
+class Margin:
+    """The sales of one group. `costed_revenue` is the part of the revenue whose cost is known."""
+
+    name: str | None
+    sku: str | None = None
+    revenue: Decimal = ZERO
+    costed_revenue: Decimal = ZERO
+    cost: Decimal = ZERO
+
+    @property
+    def margin(self) -> Decimal:
+        """What is left of the costed revenue."""
+        return self.costed_revenue - self.cost
+
+    @property
+    def percent(self) -> Decimal | None:
+        """The margin as a share of the costed revenue."""
+        return round_to_step(100 * self.margin / self.costed_revenue, Decimal("0.1")) if self.costed_revenue else None
+
+
+def sum_margins(days: DayRange, by: str, currency: str) -> list[Margin]:
+    """Return the margins by one of `GROUPS`: periods in their order, others with the highest margin first."""
+    is_period, groups = by in ("day", "month"), dict[str, Margin]()
+    for key, empty, sold in (_by_period if is_period else _by_product)(days, by):
+        group, (costed_revenue, cost) = groups.setdefault(key, empty), sold[4:] or (0, 0)
+        group.revenue += to_money(sold[2])
+        group.costed_revenue += to_money(costed_revenue)
+        group.cost += to_money(cost)
+    for group in groups.values():
+        group.cost = round_amount(group.cost, currency)
+    return sorted(groups.values(), key=lambda one: (0 if is_period else -one.margin, one.name or ""))
+
+
+def _by_period(days: DayRange, by: str) -> Iterator[tuple[str, Margin, list[Any]]]:
+    for number, sold in sum_sales(Dimension.TIME, days).items():
+        name = clocks.day_of(to_time(number), days.timezone).strftime("%Y-%m-%d" if by == "day" else "%Y-%m")
+        yield name, Margin(name), sold
+
+
+def _by_product(days: DayRange, by: str) -> Iterator[tuple[str, Margin, list[Any]]]:
+    tally = sum_sales(Dimension.PRODUCT, days)
+    if by == "product":
+        yield from ((key, Margin(name=sold[3][1], sku=sold[3][0]), sold) for key, sold in tally.items())
+        return
+    categories = {key.hex: product.category for key, product in products.find_many(map(UUID, tally)).items()}
+    for key, sold in tally.items():
+        yield texts.identity_of(categories.get(key) or ""), Margin(categories.get(key)), sold
+
+
+@dataclass
+class CategoryValue:
+    """What the units on hand of one category are worth."""
+
+    category: str | None
+    products: int = 0
+    without_cost: int = 0
+    at_cost: Decimal = ZERO
+    at_price: Decimal = ZERO
+
+
+@dataclass(frozen=True)
+class StockValue:
+    """The value of the stock. With `next`, the time ran out, and that cursor leads to the other products."""
+
+    currency: str
+    categories: list[CategoryValue]
+    total_at_cost: Decimal
+    next: str | None
+
+
+def value_stock(currency: str, cursor: str | None) -> StockValue:
+    """Return the value of the units on hand at the present costs and regular prices, by category."""
+    allowed_s, groups = context.require_time(), dict[str, CategoryValue]()
+    while True:
+        page = balances.overview(limit=PRODUCTS_PER_READ, cursor=cursor)
+        for product, on_hand in ((line.product, line.stock.on_hand) for line in page.items):
+            if on_hand and product.tracked:
+                group = groups.setdefault(texts.identity_of(product.category or ""), CategoryValue(product.category))
+                group.products += 1
+                group.without_cost += product.cost is None
+                group.at_cost += round_amount((product.cost or ZERO) * on_hand / product.price_per, currency)
+                group.at_price += round_amount(product.price * on_hand / product.price_per, currency)
+        if (cursor := page.next) is None or context.require_time() < allowed_s / 4:
+            found = [groups[key] for key in sorted(groups)]
+            return StockValue(currency, found, sum((group.at_cost for group in found), ZERO), cursor)
