@@ -232,6 +232,21 @@ FOLDERS: dict[str, tuple[Step, ...]] = {
             file="Référence;Prix\nMOUSE-7;1 234,50 $\n",
             checks=("answer.lines[0].values.price === '1234.50'",),
         ),
+        Step(
+            "batch_history",
+            200,
+            query={"preview": "true"},
+            body={
+                "lines": [
+                    {
+                        "number": "{{$guid}}",
+                        "sold_at": "2024-06-26T10:59:00Z",
+                        "items": [{"sku": "{{product_sku}}", "quantity": 2, "unit_price": "29.99"}],
+                    }
+                ]
+            },
+            checks=("answer.lines[0].outcome === 'created'",),
+        ),
         Step("list_batches", 200, query={"reference": "delivery 4711"}, checks=("answer.batches.length > 0",)),
         Step("get_batch", 200, path={"batch_id": "{{batch_id}}"}, checks=("answer.lines.length === 1",)),
         Step(
@@ -401,6 +416,8 @@ FOLDERS: dict[str, tuple[Step, ...]] = {
         Step("report_takings", 200, checks=("answer.methods.length > 0",)),
         Step("report_taxes", 200, checks=("Number(answer.sales) > 0",)),
         Step("report_journal", 200, query={"per": "day"}, checks=("answer.lines.length > 1",)),
+        Step("report_margins", 200, checks=("answer.margins.length > 0",)),
+        Step("report_stock_value", 200),
         Step("report_best_sellers", 200, query={"limit": "20"}, checks=("answer.best_sellers.length > 0",)),
         Step("report_highest_spenders", 200, query={"limit": "20"}, checks=("answer.highest_spenders.length > 0",)),
         Step("list_changes", 200, query={"kind": "ORDER"}, checks=("answer.changes.length > 0",)),
@@ -450,7 +467,13 @@ FOLDERS: dict[str, tuple[Step, ...]] = {
     ),
     "11 Tidying up": (
         Step("delete_user", 204, path=THE_USER),
+        Step("scan_product", 200, query={"code": "{{product_sku}}"}, checks=("answer.quantity === 1",)),
+        Step("set_photo", 400, name="Upload a photo that is no image", path=THE_PRODUCT, file="Choose a file here"),
+        Step("remove_photo", 204, path=THE_PRODUCT),
+        Step("get_photo", 404, name="Look for the removed photo", path=THE_PRODUCT),
         Step("retire_product", 204, path=THE_PRODUCT),
+        Step("restore_product", 200, path=THE_PRODUCT),
+        Step("retire_product", 204, name="Retire the restored product", path=THE_PRODUCT),
         Step("get_product", 404, name="Look for the retired product", path=THE_PRODUCT),
         Step("explain_problem", 200, path={"code": "PRODUCT_NOT_FOUND"}, checks=("answer.status === 404",)),
     ),

@@ -10,8 +10,11 @@ from store_manager.models.photos import ProductPhoto
 if TYPE_CHECKING:
     from uuid import UUID
 
-_PHOTO = ProductPhoto.objects.filter(photo_id=param())
-_FIND, _DELETE, _INSERT = prepare(_PHOTO), prepare(_PHOTO.delete()), prepare(ProductPhoto.objects.insert())
+REPLACED_TTL_S = 24 * 3600
+"""How long a replaced photo stays: a running backup may have read a product that still names it."""
+
+_FIND = prepare(ProductPhoto.objects.filter(photo_id=param()))
+_INSERT = prepare(ProductPhoto.objects.ttl(param()).insert())
 
 
 def find(photo_id: UUID) -> ProductPhoto | None:
@@ -27,12 +30,13 @@ def insert(photo: ProductPhoto) -> None:
 
     Consistency: the write level. Idempotent. Partition: (photo_id).
     """
-    _INSERT.run(photo)
+    _INSERT.run(photo, ttl=0)
 
 
-def delete(photo_id: UUID) -> None:
-    """Delete a photo.
+def expire(photo_id: UUID) -> None:
+    """Let a photo expire after `REPLACED_TTL_S`.
 
     Consistency: the write level. Idempotent. Partition: (photo_id).
     """
-    _DELETE.run(photo_id=photo_id)
+    if photo := find(photo_id):
+        _INSERT.run(photo, ttl=REPLACED_TTL_S)

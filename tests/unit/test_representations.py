@@ -212,7 +212,7 @@ def test_an_order_is_answered_with_its_static_columns_once_and_all_others_in_its
     assert [line["total"] for line in answered["lines"]] == ["1.00", "2.00"]
     assert set(answered["lines"][0]) == {
         *("product_id", "sku", "name", "quantity", "unit_price", "total"),
-        *("handed_over", "returned", "given_up", "refunded", "line", "discount", "taxes", "payable"),
+        *("handed_over", "returned", "given_up", "refunded", "line", "discount", "taxes", "payable", "unit_cost"),
     }
     assert [change["status"] for change in answered["history"]] == ["PENDING", "CONFIRMED"]
     assert not {"reached", "version", "settled", "line", "change_id"} & set(answered)
@@ -236,6 +236,7 @@ def test_a_page_names_its_collection() -> None:
     )
 )
 def test_the_compiled_serialiser_answers_what_flask_restx_would_marshal(thing: Product) -> None:
+    thing = thing.replace(supplier="Acme")  # a plain product omits the fields of the details
     marshalled = json.dumps(marshal(thing, PRODUCT.model), default=str)
 
     assert as_json(PRODUCT, thing) == json.loads(marshalled)
@@ -276,7 +277,9 @@ def test_every_wrong_field_is_named_at_once_also_inside_lists() -> None:
 
 
 def test_a_list_that_is_too_long_is_refused_as_such_without_looking_at_its_items() -> None:
-    assert faults(ORDER_NEW, {"user_id": str(uuid4()), "items": [{}] * 101}) == {"items": "must have at most 100 items"}
+    assert faults(ORDER_NEW, {"user_id": str(uuid4()), "items": [{}] * 1501}) == {
+        "items": "must have at most 1500 items"
+    }
 
 
 def test_a_column_that_is_set_on_creation_only_cannot_be_changed() -> None:

@@ -1,6 +1,6 @@
 """The photo of a product: check, resize, store, remove.
 
-Invariant: a photo is stored before a product names it, and deleted after. A crash leaves at most an unused photo.
+Invariant: a photo is stored before a product names it, and expires after. A crash leaves at most an unused photo.
 """
 
 from __future__ import annotations
@@ -81,7 +81,7 @@ def store(product_id: UUID, file: bytes) -> Product:
 
 
 def assign(product_id: UUID, photo_id: UUID | None) -> Product:
-    """Let a product name a stored photo, or none, and delete its former one. Raises `ProductNotFound`."""
+    """Let a product name a stored photo, or none; its former one expires. Raises `ProductNotFound`."""
     for _ in conditional.attempts():
         before = products.get(product_id)
         if before.photo_id == photo_id:
@@ -90,6 +90,6 @@ def assign(product_id: UUID, photo_id: UUID | None) -> Product:
             after = products.change(product_id, {"photo_id": photo_id}, before.version)
             if before.photo_id:
                 with suppress(DatabaseUnavailable, OutcomeUnknown):
-                    photos.delete(before.photo_id)
+                    photos.expire(before.photo_id)
             return after
     raise Contended("Other requests keep changing this product; nothing was changed.")
