@@ -89,7 +89,10 @@ def add(order_id: UUID, sale: PastSale, currency: str) -> Order:
         settled=False,
     )
     key = IdempotencyKey(order_id, sale.digest, timedelta(0))
-    return lifecycle.finish(placing.submit(lambda _id, _at: Draft(order, {}), key))
+    order = placing.submit(lambda _id, _at: Draft(order, {}), key)
+    order_listings.SOURCE.add(order)
+    sales_sums.note_change(sale.sold_at)
+    return lifecycle.finish(order)
 
 
 def _build_line(order_id: UUID, number: int, product: Product, item: dict[str, Any], currency: str) -> OrderRow:
