@@ -92,9 +92,11 @@ def _sell(sale: OrderRow, product_id: UUID, times: int) -> Iterator[BatchPart]:
     """Yield the rows of a product that was counted once and then sold this often."""
     at, left = sale.created_at, 1000
     moved = [LedgerMovement(reason="COUNTED", delta=times + left, reserved_delta=0, operation_id=uuid4())]
-    for _ in range(times):
+    for number in range(times):
         order = Order((sale.replace(order_id=(order_id := uuid4()), product_id=product_id),))
         yield _ORDER.part(order.head)
+        if number == 0:
+            order_listings.SOURCE.add(order)  # this also announces the buckets
         yield from (row.addition() for row in order_listings.SOURCE.rows_of(order))
         yield from changes.additions_of_order(order_id, at, "Marie")
         [document] = documents.of_order(order)

@@ -1,12 +1,14 @@
 """Lets the restored stocks, cards, tills and journal follow the orders that changed during the backup.
 
 Recovery applies only the last change of an order, and here several may be missing. Every step is one of the services'
-idempotent writes. None can be refused: `store_manager.backups.copying` has made sure of that.
+idempotent writes. A step can only be refused if the store was already damaged. The restore then goes on, and its audit
+reports the fault.
 """
 
 from __future__ import annotations
 
 from collections import defaultdict
+from contextlib import suppress
 from dataclasses import replace
 from datetime import datetime, timedelta
 from operator import attrgetter
@@ -14,6 +16,7 @@ from typing import TYPE_CHECKING
 
 from store_manager.audit.books import card_operations_of
 from store_manager.dao import orders, stocks
+from store_manager.errors import InsufficientBalance, ShiftNotFound
 from store_manager.models.gift_cards import CardOperation
 from store_manager.models.handovers import GIVEN_UP, HANDED_OVER
 from store_manager.models.orders import CANCELLED, FULFILLED, PENDING, REJECTED, SALE_STATUSES, Order
@@ -49,14 +52,16 @@ def roll_forward(order_ids: Iterable[UUID]) -> None:
             _add_to_card(card_id, key, amount, order.head.order_id)
         sales_sums.note_change(order.head.created_at)
     for document in sorted((one for order in decided for one in documents.of_order(order)), key=attrgetter("position")):
-        books.record_document(document)
+        with suppress(ShiftNotFound):
+            books.record_document(document)
     for order in recent:
         if not order.head.settled:
             recovery.finish_placing(order.head.order_id, pending_before=datetime.max)  # noqa: DTZ901 - naive UTC
 
 
 def _add_to_card(card_id: UUID, key: str, amount: Decimal, order_id: UUID) -> None:
-    gift_cards.apply_once(card_id, key, lambda _: CardOperation(amount=amount, order_id=order_id))
+    with suppress(InsufficientBalance):
+        gift_cards.apply_once(card_id, key, lambda _: CardOperation(amount=amount, order_id=order_id))
 
 
 def _follow_with_stock(product_id: UUID, oldest_first: list[Order]) -> None:
