@@ -26,7 +26,7 @@ from store_manager.services.common import texts
 MAX_BARCODES = 20
 MAX_OPTIONS = 10
 
-_NAME = {"minLength": 1, "maxLength": 200, "format": "code"}
+_NAME: dict[str, Any] = {"minLength": 1, "maxLength": 200, "format": "code"}
 _PRICE = exposure_of(Product.column("price")).limits
 
 

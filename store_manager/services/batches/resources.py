@@ -197,7 +197,7 @@ class CustomerKind(ResourceKind):
             return CHANGED
         return super().do(batch, line)
 
-    def create(self, line: Line, batch: Batch, key: IdempotencyKey) -> object:  # noqa: ARG002 - as other kinds
+    def create(self, line: Line, batch: Batch, key: IdempotencyKey) -> None:  # noqa: ARG002 - as other kinds
         """Create a customer."""
         users.create({name: value for name, value in line.given.items() if value is not None}, key)
 
