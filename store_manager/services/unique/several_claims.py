@@ -12,7 +12,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from store_manager.services.unique.resources import RowT, UniqueResource, release_all
+from store_manager.services.unique.resources import ClaimKey, RowT, UniqueResource, release_all
 
 
 def change(resource: UniqueResource[RowT], row: RowT, changes: dict[str, Any]) -> bool:
@@ -30,13 +30,21 @@ def change(resource: UniqueResource[RowT], row: RowT, changes: dict[str, Any]) -
         row = row.replace(version=row.version + 1, **request)
     for key in new:
         if (holder_id := resource.claim(key, row_id)) != row_id:
-            held = resource.find_held(row, new)
-            if resource.rows.change(row, {"requested_claims": None}):
-                release_all(held)
+            resource.rows.change(row, {"requested_claims": None})
+            _release_unwanted(resource, row, new)
             raise resource.taken_error(after, key, holder_id)
     former = [*had, *resource.requested_by(row), resource.pending_claim_of(row)]
     held = resource.find_held(row, [key for key in former if key not in needed])
     is_changed = resource.update(row, changes | {"requested_claims": None, resource.changeable.pending: None})
     if is_changed:
         release_all(held)
+    else:
+        _release_unwanted(resource, row, new)
     return is_changed
+
+
+def _release_unwanted(resource: UniqueResource[RowT], row: RowT, keys: list[ClaimKey]) -> None:
+    # The claims are read before the row: one that is requested again meanwhile gets a new id, and stays.
+    if held := resource.find_held(row, keys):
+        present = resource.read(resource.id_of(row))
+        release_all(claim for claim in held if not resource.wants(present, ClaimKey(claim.kind, claim.value)))
