@@ -116,7 +116,10 @@ class StoreMachine(RuleBasedStateMachine):
     def act(self):
         self.is_between_steps = False
         self.action = self.pick(*(method for method, when in ACTIONS if when(self)))
+        known = len(self.keyed_requests)
         self.action(self)
+        if len(self.keyed_requests) > known and self.one_in(4):
+            self.repeat(*self.keyed_requests[-1])
 
     # Comparisons
 
@@ -140,18 +143,20 @@ class StoreMachine(RuleBasedStateMachine):
         self.results[self.action.__name__, code] += 1
         if "headers" in request and not code:
             self.keyed_requests.append((caller, request))
-            if self.one_in(4):
-                self.repeat(caller, request)
         return None if code else response.json
 
     def repeat(self, first_caller, request):
-        """Send a request again. The model stays as it is, so the store must too."""
+        """Send a request again. That must change nothing, except for the refused lines of a batch."""
         caller = self.pick(*self.callers)
         is_foreign = caller is not first_caller and request["headers"]["Idempotency-Key"].startswith("own-")
         hypothesis.note(f"again: {request}")
         response = caller.open(**request)
         found = response.json.get("code"), response.headers.get("Idempotency-Replayed")
-        assert found == (("IDEMPOTENCY_KEY_REUSED", None) if is_foreign else (None, "true")), response.text
+        expected = ("IDEMPOTENCY_KEY_REUSED", None) if is_foreign else (None, "true")
+        batch_id = None if is_foreign else response.json.get("batch_id")
+        if batch_id and self.model.repeat_batch(self.batch_ids.index(batch_id), request["json"]):
+            expected = None, None
+        assert found == expected, response.text
         self.results["repeat_an_old_request", found[0]] += 1
 
     def send_for_order(self, number, method, suffix, body, predict):

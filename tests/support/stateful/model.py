@@ -116,6 +116,7 @@ class Shop:
     is_exempt: bool
     orders: list = field(default_factory=list)
     batches: list = field(default_factory=list)
+    undone_batches: set = field(default_factory=set)
     accounts: Counter = field(default_factory=Counter)  # debits less credits
     receipts: list = field(default_factory=list)  # the shift and the amount of each
     shift: int = 1
@@ -155,7 +156,16 @@ class Shop:
     def run_batch(self, kind, body):
         self.batches.append([self.change(kind, line) for line in body["lines"]])
 
+    def repeat_batch(self, number, body):
+        """Try the refused lines again, unless the batch was undone. Return whether any was tried."""
+        batch = [] if number in self.undone_batches else self.batches[number]
+        refused = [index for index, change in enumerate(batch) if change.outcome == "refused"]
+        for index in refused:
+            batch[index] = self.change(batch[index].kind, body["lines"][index])
+        return bool(refused)
+
     def undo_batch(self, number):
+        self.undone_batches.add(number)
         for change in self.batches[number]:
             if change.outcome == "changed" and change.taken_back in (None, "refused"):
                 change.taken_back = self._undo(change, self.products[change.product_id])
