@@ -369,7 +369,9 @@ def test_a_report_covers_the_days_that_it_is_asked_for(client: Any, monkeypatch:
         "from": "2026-11-01",
         "to": "2026-11-22",
         "currency": "CAD",
-        "best_sellers": [{"product_id": str(ID), "sku": "A", "name": "B", "quantity": 2, "revenue": "59.98"}],
+        "best_sellers": [
+            {"product_id": str(ID), "sku": "A", "name": "B", "quantity": 2, "revenue": "59.98", "unit": None}
+        ],
     }
     find.assert_called_once_with(DayRange(date(2026, 11, 1), date(2026, 11, 22), ZoneInfo("UTC")), limit=5)
 
