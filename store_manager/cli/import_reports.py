@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING, Any
 
 from rich.console import Console
 
+from store_manager.spreadsheets.kinds import HISTORY
 from store_manager.spreadsheets.sheets import Line, Sheet, name_rows
 
 if TYPE_CHECKING:
@@ -15,13 +16,15 @@ if TYPE_CHECKING:
 
 out = Console(highlight=False, soft_wrap=True, markup=False, emoji=False)
 
-_NAMING = ("sku", "barcode", "email", "phone")
+_NAMING = ("sku", "barcode", "email", "phone", "number")
 _MAX_VALUE = 60
 
 
 def describe_file(sheet: Sheet, name: str, shown: int) -> None:
     """Say how a file was read, which rows are skipped, and which cells are wrong."""
     details = [f"{count_rows(sheet.cells.count)} of {sheet.kind.name}"]
+    if sheet.kind.name == HISTORY:
+        details.append(f"{sheet.lines.count:,} sales and returns; below, each counts as its first row")
     if sheet.layout.program.name:
         details.append(f"exported by {sheet.layout.program.name}")
     if sheet.encoding and not sheet.encoding.startswith("utf"):
@@ -64,7 +67,7 @@ def describe_outcome(sheet: Sheet, line: Line, done: runs.Line) -> str:
         return f"{sheet.place_of(line.row, param)} {name}: {done.problem.message}"
     after = done.after or {}
     if done.before is None:
-        values = [_show(after[field]) for field in ("name", "price", "category", "phone") if field in after]
+        values = [_show(after[field]) for field in ("name", "price", "category", "phone", "total") if field in after]
         stock = [f"{after['quantity']} in stock"] if "quantity" in after else []
         return f"row {line.row} {name}: {', '.join(['new', *values, *stock])}"
     changes = (f"{field} {_show(done.before[field])} -> {_show(value)}" for field, value in after.items())

@@ -129,7 +129,7 @@ def _read_named(_context: click.Context, _option: click.Parameter, given: tuple[
     "--refused", type=click.Path(dir_okay=False, path_type=Path), help="Write the rows to correct to this CSV file."
 )
 def import_(file: Path | None, *, preview: bool, undo: bool, yes: bool, show_all: bool, **options: Any) -> None:
-    """Bring in FILE (CSV, .xlsx, .xls or .ods): products, prices, stock, a delivery or customers.
+    """Bring in FILE (CSV, .xlsx, .xls or .ods): products, prices, stock, a delivery, customers or past sales.
 
     First it shows what will change. The same file can be imported again after an interruption: nothing is done twice.
     It exits with 1 if a row is wrong or refused.
@@ -351,7 +351,7 @@ def _read_all(find_page: Callable[..., Page[Any]]) -> Iterator[Any]:
 
 def _read_products() -> Iterator[list[Value]]:
     for one in _read_all(products.find_page):
-        yield [one.sku, one.barcode, one.name, one.price, one.category, one.low_stock_at, one.description]
+        yield [writing.cell_of(getattr(one, name)) for name in writing.COLUMNS["products"]]
 
 
 def _read_stock() -> Iterator[list[Value]]:

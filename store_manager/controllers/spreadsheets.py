@@ -16,6 +16,7 @@ from store_manager.controllers.batches import (
     ADJUSTMENT_BATCH,
     COUNT_BATCH,
     CUSTOMER_BATCH,
+    HISTORY_BATCH,
     PRICE_BATCH,
     PRODUCT_BATCH,
     require_operation,
@@ -27,7 +28,7 @@ from store_manager.http.html import Page
 from store_manager.http.operations import Answer, Contract, StoreResource, answer, operation
 from store_manager.http.representations import Query, Representation, given_field
 from store_manager.models import BatchLine
-from store_manager.models.batches import ADJUSTMENTS, COUNTS, CUSTOMERS, KINDS, MAX_LINES, PRICES, PRODUCTS
+from store_manager.models.batches import ADJUSTMENTS, COUNTS, CUSTOMERS, HISTORY, KINDS, MAX_LINES, PRICES, PRODUCTS
 from store_manager.services.access.roles import CLERK
 from store_manager.services.batches import runs
 from store_manager.spreadsheets import corrections, imports, kinds, reading
@@ -56,6 +57,7 @@ LIMITS = Limits(rows=5_000, file_bytes=2_000_000, unpacked_bytes=50_000_000, ele
 
 BODIES: dict[str, Input] = {
     PRODUCTS: PRODUCT_BATCH,
+    HISTORY: HISTORY_BATCH,
     PRICES: PRICE_BATCH,
     ADJUSTMENTS: ADJUSTMENT_BATCH,
     COUNTS: COUNT_BATCH,
@@ -274,7 +276,10 @@ def check_line(batch: str, values: dict[str, Any]) -> Iterator[tuple[str, str]]:
     errors: list[FieldError] = []
     BODIES[batch].read({"lines": [values]}, errors)
     for error in errors:
-        yield re.split(r"[.\[]", error.param.removeprefix("lines[0]").removeprefix("."))[0], error.message
+        yield (
+            re.split(r"[.\[]", error.param.removeprefix("lines[0]").removeprefix(".").removeprefix("items[0]."))[0],
+            error.message,
+        )
 
 
 def read_lines(batch: str, lines: list[dict[str, Any]]) -> list[dict[str, Any]]:

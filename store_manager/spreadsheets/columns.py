@@ -43,7 +43,10 @@ class Layout:
             self._match_names()
             self._find_price()
             self._guess_from_values()
-            self.kind = kinds.KINDS[hints.kind] if hints.kind else kinds.find_kind(self.fields.keys())
+            orders = {value for column in self.fields.get("order", ())[:1] for value in header.values_of(column)}
+            self.kind = (
+                kinds.KINDS[hints.kind] if hints.kind else kinds.find_kind(self.fields.keys(), orders=len(orders))
+            )
             self._fit_to_kind()
             self._choose_among_rivals()
             self._require_fields()
@@ -53,7 +56,7 @@ class Layout:
         if (hints.replace_stock or hints.counted_at or hints.negative_as_zero) and "on_hand" not in self.fields:
             raise Fault("no_counts")
         lost = [one for one in self._unread() if _NOT_KEPT.search(self._folded[one]) and header.values_of(one)]
-        if lost and self.kind.name == kinds.PRODUCTS:
+        if lost and self.kind.name in (kinds.PRODUCTS, kinds.HISTORY):
             self.notes.append(Fault("not_kept", columns=header.describe(*lost)))
 
     def describe(self) -> list[dict[str, str | None]]:
@@ -118,6 +121,8 @@ class Layout:
 
     def _find_price(self) -> None:
         """Find the columns that may be the price, if no column has one of its usual names."""
+        if {"order", "price", "unit_price"} <= self.fields.keys() and "price" not in self._declared:
+            self.fields["price"] += self.fields.pop("unit_price")  # in a sale, `Price` may be the total of the row
         if "price" in self.fields:
             return
         unknown = [one for one in self._unread() if read_header(self.header.names[one]).may_be_price]
@@ -154,13 +159,23 @@ class Layout:
             fields["name"] = fields.pop("description")
         if "quantity" in fields:
             fields.setdefault("received" if kind.name == kinds.DELIVERY else "on_hand", fields["quantity"])
+        self._drop_misleading()
+        self.fields = {field: columns for field, columns in fields.items() if field in kind.fields}
+
+    def _drop_misleading(self) -> None:
+        """Leave out the columns that have their usual meaning only beside certain others."""
+        fields = self.fields
         if "option" not in self._declared and not self._needs_options():
             fields.pop("option", None)
         if "unit" in fields.keys() - self._declared and _PACK_SIZE.search(self._folded[fields["unit"][0] - 1]):
             del fields["unit"]  # `5, kg` describes a bag, and its price is not per kilogram
+        if not {"family", "options"} <= fields.keys() or not all(
+            str(one).startswith("{") for one in self.header.values_of(fields["options"][0])
+        ):
+            fields.pop("family", None)
+            fields.pop("options", None)
         if "on_hand" not in fields:
             fields.pop("location", None)
-        self.fields = {field: columns for field, columns in fields.items() if field in kind.fields}
 
     def _needs_options(self) -> bool:
         """Tell whether only columns such as size and colour can tell products apart."""

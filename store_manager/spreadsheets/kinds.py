@@ -11,6 +11,7 @@ if TYPE_CHECKING:
     from collections.abc import KeysView
 
 PRODUCTS, PRICES, STOCK, DELIVERY, CUSTOMERS = "products", "prices", "stock", "delivery", "customers"
+HISTORY = "history"
 
 
 @dataclass(frozen=True)
@@ -26,12 +27,13 @@ class Kind:
     needs: tuple[tuple[str, ...], ...]
 
 
+_SALE_FIELDS = ("order", "sold_at", "quantity", "price")
 _CODES = ("sku", "barcode", "handle", "id")
 _PRODUCT_FIELDS = (
     *(*_CODES, "barcodes", "name", "category", "description", "supplier", "parent", "option", "option_name"),
     *("price", "currency", "cost", "sale_price", "sale_from", "sale_until", "open_price", "tax_class", "taxable"),
     *("on_hand", "counted_at", "location", "low_stock_at", "tracked", "by_weight", "unit", "price_per"),
-    *("goods_type", "active", "archived"),
+    *("goods_type", "active", "archived", "family", "options", "scale_code"),
 )
 KINDS = {
     kind.name: kind
@@ -40,6 +42,12 @@ KINDS = {
         Kind(PRICES, "prices", (*_CODES, "option", "price", "currency"), (_CODES, ("price",))),
         Kind(STOCK, "counts", (*_CODES, "option", "on_hand", "location", "counted_at"), (_CODES, ("on_hand",))),
         Kind(DELIVERY, "adjustments", (*_CODES, "option", "received"), (_CODES, ("received",))),
+        Kind(
+            HISTORY,
+            "history",
+            (*_SALE_FIELDS, "sku", "id", "name", "currency"),
+            (*((field,) for field in _SALE_FIELDS), ("sku", "name", "id")),
+        ),
         Kind(
             CUSTOMERS,
             "customers",
@@ -50,12 +58,16 @@ KINDS = {
 }
 
 
-def find_kind(fields: KeysView[str]) -> Kind:
-    """Return what a file with these fields is; raises Fault if that is not clear."""
+def find_kind(fields: KeysView[str], *, orders: int) -> Kind:
+    """Return what a file with these fields, and this many numbers of orders, is. Raises Fault if it is not clear."""
     if fields & {"email", "phone"} and not fields & {"price", "cost", "on_hand", "received", "quantity"}:
         return KINDS[CUSTOMERS]
     if "received" in fields:
         return KINDS[DELIVERY]
+    if {"quantity", "price"} <= fields and fields & {"order", "sold_at"}:
+        if orders > 1 and "supplier" not in fields:
+            return KINDS[HISTORY]
+        raise Fault("unclear_kind", sentence="unclear_kind_with_date")  # it may be a supplier's invoice
     # A delivery note has names, prices and quantities too. It has a code, and rarely a category or a minimum.
     is_catalogue = {"name", "price"} <= fields and (
         fields & {"category", "low_stock_at", "on_hand", "cost"} or not fields & {"sku", "barcode"}

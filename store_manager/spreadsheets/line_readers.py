@@ -16,8 +16,11 @@ from store_manager.spreadsheets.names import fold_name
 from store_manager.spreadsheets.rows import Row, Skip
 
 if TYPE_CHECKING:
+    from collections.abc import Iterator
+
     from store_manager.spreadsheets.columns import Layout
     from store_manager.spreadsheets.options import Hints, Target
+    from store_manager.spreadsheets.sheets import Line, Sheet
 
 NO_OPTION = frozenset({"default title", "default"})
 """What programs call the only variant of a product."""
@@ -41,6 +44,10 @@ class LineReader(ABC):
     @abstractmethod
     def read(self, row: Row) -> None:
         """Fill the line of a row. Raises Skip."""
+
+    def combine(self, rows: Iterator[Row], _sheet: Sheet, /) -> Iterator[Line]:
+        """Yield the lines of the rows that were read, by default one a row."""
+        return (row.line for row in rows)
 
     def first_row_of(self, row: Row, name: str, text: str) -> int:
         """Return the first row that has this value, which may be this row."""

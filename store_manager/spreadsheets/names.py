@@ -33,9 +33,9 @@ NAMES = {
     "first_name": "first name, prenom, given name",
     "price": (
         "price, prix, selling price, sell price, sales price, retail price, retail, our price, regular price, "
-        "current price, final price, prix de vente, prix vente, pv, tarif regulier, precio, precio de venta, "
-        "precio venta, precio normal, preis, verkaufspreis, preco, prezzo, regularer preis, prezzo di listino, "
-        "prijs, reguliere prijs, цена, базовая цена, prezzo di vendita, preco de venda, verkoopprijs"
+        "final price, prix de vente, prix vente, pv, tarif regulier, precio, precio de venta, precio venta, "
+        "precio normal, preis, verkaufspreis, preco, prezzo, regularer preis, prezzo di listino, prijs, "
+        "reguliere prijs, цена, базовая цена, prezzo di vendita, preco de venda, verkoopprijs"
     ),
     "currency": "currency, devise, monnaie",
     "category": (
@@ -76,7 +76,7 @@ NAMES = {
     "barcodes": "barcodes, other barcodes, additional barcodes, autres codes barres",
     "unit_price": (
         "unit price, price per unit, price each, list price, base price, public price, original price, "
-        "prix unitaire, prix public, pu, p u, tarif"
+        "prix unitaire, prix public, pu, p u, tarif, current price"
     ),
     "advised_price": "rrp, msrp, mrp, prix conseille",
     "cost": (
@@ -122,6 +122,9 @@ NAMES = {
     "sold_at": "sold at, invoice date, order date, sale date, transaction date, date de vente, date",
     "tax_exemption": "tax exemption, exemption de taxe",
     "exempt_from": "exempt from, exempte de",
+    "family": "family",
+    "options": "options",
+    "scale_code": "scale code, code balance",
 }
 """By field: the names of its column, without accents and signs. An earlier name wins over a later one."""
 

@@ -16,7 +16,7 @@ _SPACES = re.compile("[ \u00a0\u2009\u202f'\u2019]")
 _FORM = re.compile(
     r"(?P<before>[^\d.,+-]*)(?P<sign>[+-]?)(?P<between>[^\d.,+-]*)(?P<digits>[\d., ]*\d[., ]*)(?P<after>\D*)", re.ASCII
 )
-_EXPONENT = re.compile(r"-?\d(?:([.,])\d+)?[eE][+-]?\d")
+_EXPONENT = re.compile(r"-?\d(?:([.,])\d+)?[eE][+-]?0?\d")
 """Programs write small numbers so. Spreadsheets write those with more than eleven digits so, and lose some."""
 
 _PLAIN = re.compile(r"-?\d{1,15}(?:([.,])\d\d?)?", re.ASCII)

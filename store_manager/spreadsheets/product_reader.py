@@ -7,6 +7,8 @@ from decimal import Decimal
 from itertools import zip_longest
 from typing import TYPE_CHECKING, Any
 
+import orjson
+
 from store_manager.services.common import texts
 from store_manager.spreadsheets.cells import is_empty
 from store_manager.spreadsheets.faults import Fault
@@ -68,6 +70,7 @@ class ProductReader(GoodsReader):
         if "sku" not in row.values and not row.line.refused:
             row.require("sku", "name", "handle")
         self._read_name(row, shared, inherited)
+        self._read_family(row)
         self._read_prices(row)
         self._read_texts(row, shared)
         self._read_tax_class(row, shared.get("tax_class"))
@@ -78,6 +81,8 @@ class ProductReader(GoodsReader):
 
     def _read_shared(self, row: Row) -> Shared:
         shared = {field: row.get(field) for field in _SHARED if field in row.filled}
+        if shared.get("name") and self.layout.program.name:
+            shared["name"] = plain_text(shared["name"])
         if "name" in shared:
             shared["rows"] = (row.number,)
         if shared.get("tax_class") == "parent":
@@ -90,7 +95,11 @@ class ProductReader(GoodsReader):
     def _continued(self, row: Row) -> Shared:
         """Return what a row takes from the row above it, if both are about one product."""
         if "handle" in row.filled:
-            return self._above if row.raw("handle") == self._above.get("handle") else {}
+            return (
+                self._above
+                if texts.identity_of(row.raw("handle")) == texts.identity_of(self._above.get("handle", ""))
+                else {}
+            )
         return self._above if self.layout.program.continues_rows and "name" not in row.filled else {}
 
     def _skip_if_no_product(self, row: Row, shared: Shared, *, is_variant: bool) -> None:
@@ -130,7 +139,15 @@ class ProductReader(GoodsReader):
                 row.notes.append(Fault("same_variant"))
             elif fold_name(label) != "regular":
                 row.values |= {"family": family, "options": options}
-        row.put("name", plain_text(name) if name and self.layout.program.name else name)
+        row.put("name", name)
+
+    def _read_family(self, row: Row) -> None:
+        """Read a family as the store exports it, with its options as JSON."""
+        if (family := row.get("family")) and (options := row.get("options")):
+            try:
+                row.values |= {"family": family, "options": orjson.loads(options)}
+            except ValueError:
+                row.notes.append(Fault("no_options"))
 
     def _read_options(self, row: Row, names: list[str | None]) -> dict[str, str]:
         options: dict[str, str] = {}
@@ -156,7 +173,7 @@ class ProductReader(GoodsReader):
             return
         dates = {field: row.get(field) for field in ("sale_from", "sale_until") if field in row.filled}
         if None not in dates.values():  # without its dates, the sale would never end
-            row.values |= {"sale_price": sale, **dates}
+            row.values |= {"sale_price": sale, "sale_from": None, "sale_until": None, **dates}
 
     def _read_texts(self, row: Row, shared: Shared) -> None:
         category, description, program = shared.get("category"), shared.get("description"), self.layout.program
@@ -196,7 +213,7 @@ class ProductReader(GoodsReader):
         return 1000
 
     def _read_stock(self, row: Row, scale: int) -> None:
-        row.copy("tracked")
+        row.copy("tracked", "scale_code")
         if (minimum := row.get("low_stock_at")) is not None:
             row.put("low_stock_at", minimum * scale)
         is_service = not UNTRACKED_TYPES.isdisjoint(row.word("goods_type").split())

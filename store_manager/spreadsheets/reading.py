@@ -18,6 +18,7 @@ from store_manager.spreadsheets.columns import Layout
 from store_manager.spreadsheets.encodings import find_encoding
 from store_manager.spreadsheets.faults import Fault
 from store_manager.spreadsheets.headers import Table, find_header
+from store_manager.spreadsheets.history_reader import HistoryReader
 from store_manager.spreadsheets.options import COMMAND_LIMITS, Hints, Limits, Target
 from store_manager.spreadsheets.product_reader import ProductReader
 from store_manager.spreadsheets.rows import Row, Skip
@@ -25,7 +26,7 @@ from store_manager.spreadsheets.sheets import Sheet, SkippedRow
 from store_manager.spreadsheets.values import ValueReader
 
 if TYPE_CHECKING:
-    from collections.abc import Sequence
+    from collections.abc import Iterator, Sequence
 
 LAST_ROW = 1_048_576
 """The last row of a sheet in Excel."""
@@ -35,6 +36,7 @@ TOTALS = frozenset({"total", "totals", "grand total", "subtotal", "sous total", 
 
 _READERS: dict[str, type[line_readers.LineReader]] = {
     kinds.PRODUCTS: ProductReader,
+    kinds.HISTORY: HistoryReader,
     kinds.PRICES: line_readers.PriceReader,
     kinds.STOCK: line_readers.CountReader,
     kinds.DELIVERY: line_readers.DeliveryReader,
@@ -65,7 +67,9 @@ def read(
             sheet = on_failure.enter_context(Sheet(layout, encoding, language))
             values = ValueReader(layout, target, hints.decimal_sign)
             _copy_rows(sheet, values, limits)
-            _read_lines(sheet, values, _READERS[layout.kind.name](layout, hints, target))
+            reader = _READERS[layout.kind.name](layout, hints, target)
+            for line in reader.combine(_read_rows(sheet, values, reader), sheet):
+                sheet.add(line)
             on_failure.pop_all()
     except Fault as fault:
         raise fault.as_error(language) from fault
@@ -102,7 +106,7 @@ def _copy_rows(sheet: Sheet, values: ValueReader, limits: Limits) -> None:
             values.observe(cells)
 
 
-def _read_lines(sheet: Sheet, values: ValueReader, reader: line_readers.LineReader) -> None:
+def _read_rows(sheet: Sheet, values: ValueReader, reader: line_readers.LineReader) -> Iterator[Row]:
     if sheet.layout.fields.keys() & {"parent", "location", "option"}:
         for number, cells in sheet.cells:
             reader.survey(Row(sheet, values, number, cells))
@@ -121,7 +125,9 @@ def _read_lines(sheet: Sheet, values: ValueReader, reader: line_readers.LineRead
             row.report(name, Fault("invalid", message=message))
             for other in _TOGETHER.get(name, ()):
                 row.values.pop(other, None)
-        sheet.add(row.line, row.notes)
+        if not row.line.refused:
+            sheet.add_notes(number, row.notes)
+        yield row
 
 
 def _skip_if_no_data(row: Row, layout: Layout) -> None:

@@ -27,6 +27,8 @@ MAX_ROWS_NAMED = 10
 SOURCES = {
     "quantity": "on_hand",
     "initial_quantity": "on_hand",
+    "number": "order",
+    "unit_price": "price",
     "delta": "received",
     "options": "option",
     "family": "option",
@@ -43,16 +45,23 @@ class Spool(Generic[T]):
         self._file = SpooledTemporaryFile(SPOOLED)  # noqa: SIM115 - `close` ends it
         self.count = 0
 
-    def add(self, item: T) -> None:
-        """Append an item."""
+    def add(self, item: T) -> int:
+        """Append an item, and return its position."""
+        position = self._file.tell()
         self._file.write(pickle.dumps(item))
         self.count += 1
+        return position
+
+    def get(self, position: int) -> T:
+        """Return the item at a position."""
+        self._file.seek(position)
+        item: T = pickle.load(self._file)  # noqa: S301 - only `add` writes this file
+        return item
 
     def __iter__(self) -> Iterator[T]:
         position = 0
         for _ in range(self.count):
-            self._file.seek(position)
-            item = pickle.load(self._file)  # noqa: S301 - only `add` writes this file
+            item = self.get(position)
             position = self._file.tell()
             yield item
 
@@ -122,15 +131,17 @@ class Sheet:
         """How many lines are sent to the store."""
         return self.lines.count - self.refused
 
-    def add(self, line: Line, notes: list[Fault]) -> None:
-        """Keep a line, and the notes on how it was read."""
+    def add(self, line: Line) -> None:
+        """Keep a line."""
         self.lines.add(line)
         self._digest.update(orjson.dumps(line.values, option=orjson.OPT_SORT_KEYS))
         self.refused += line.refused
-        if not line.refused:
-            self.incomplete += bool(line.wrong)
-            for sentence in dict.fromkeys(note.say(self.language) for note in notes):
-                self._notes.setdefault(sentence, []).append(line.row)
+        self.incomplete += bool(line.wrong) and not line.refused
+
+    def add_notes(self, row: int, notes: list[Fault]) -> None:
+        """Keep the notes on how a row was read."""
+        for sentence in dict.fromkeys(note.say(self.language) for note in notes):
+            self._notes.setdefault(sentence, []).append(row)
 
     def notes(self) -> list[str]:
         """Return what was guessed, converted or left out, each with its rows."""

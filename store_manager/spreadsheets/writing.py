@@ -8,9 +8,10 @@ import json
 import re
 from abc import ABC, abstractmethod
 from dataclasses import dataclass
+from datetime import datetime
 from decimal import Decimal
 from tempfile import SpooledTemporaryFile
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, cast
 
 from store_manager.spreadsheets.cells import needs_apostrophe, trim
 from store_manager.spreadsheets.escapes import escape
@@ -23,7 +24,22 @@ if TYPE_CHECKING:
 Value = str | int | Decimal | None
 
 COLUMNS: dict[str, tuple[str, ...]] = {
-    "products": ("sku", "barcode", "name", "price", "category", "low_stock_at", "description"),
+    "products": (
+        *(
+            "sku",
+            "barcode",
+            "name",
+            "price",
+            "category",
+            "low_stock_at",
+            "description",
+            "tax_class",
+            "cost",
+            "supplier",
+        ),
+        *("sale_price", "sale_from", "sale_until", "family", "options", "unit", "price_per", "tracked", "open_price"),
+        *("barcodes", "scale_code"),
+    ),
     "stock": ("sku", "barcode", "name", "stock"),
     "prices": ("sku", "barcode", "price"),
     "customers": ("name", "email", "phone"),
@@ -117,6 +133,20 @@ class WorkbookWriter(Writer):
     def finish(self) -> None:
         """Write the file."""
         self._book.save(self._file)
+
+
+def cell_of(value: Any) -> Value:
+    """Return any value of a product as the cell that is read back to it."""
+    match value:
+        case bool():
+            return "yes" if value else "no"
+        case datetime():
+            return f"{value.isoformat()}Z"
+        case dict():
+            return json.dumps(value, ensure_ascii=False)
+        case list() | tuple():
+            return "; ".join(value)
+    return cast("Value", value)
 
 
 def open_writer(file: BinaryIO, what: str, *, is_workbook: bool) -> Writer:

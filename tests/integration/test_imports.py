@@ -189,3 +189,42 @@ def test_the_api_lists_unknown_columns_and_remembers_their_fields_on_request(set
     assert [send(**query).status_code for query in ({}, {"columns": "[1]"}, {"remember": "true"})] == [422, 400, 400]
     send(columns=columns, remember="true")
     assert "no such,5,There is no product" in send(corrections="true").json["corrections"]
+
+
+def test_a_catalogue_arrives_in_one_pass_survives_its_export_and_is_undone(run, settings, database):
+    key = shops.new_key()
+    content = (
+        "Handle,Title,Option1 Name,Option1 Value,Variant SKU,Variant Price,Variant Inventory Qty,Cost per item,"
+        f"Unit,Barcode,Sale price,Sale end¶b,Brie {key},Age,Young,{key},15,1.5,6,kg,A{key};B{key},9,2026-01-31¶"
+        f"b,,,Old,{key}2,17,3,7,kg,,,"
+    )
+
+    def described():
+        brie = find(key)
+        return brie.options, brie.cost, brie.unit, len(brie.barcodes), brie.sale_price, brie.sale_until.month
+
+    expected = ({"Age": "Young"}, 6, "g", 1, 9, 2)
+    assert "Done: 2 new" in bring(run, content).stdout
+    assert (described(), balances.get(find(key).product_id).on_hand) == (expected, 1500)
+    table = create_app(settings, database).test_client().get(f"/products?sku={key}", headers={"Accept": "text/csv"})
+    assert bring(run, table.text).stdout.endswith("Would be 1 unchanged\n")
+    assert "Would be 2 unchanged" in bring(run, content).stdout
+    header, *rows = run("export", "products").stdout.splitlines()
+    assert (run("import", "file.csv", "--undo").exit_code, is_sold(key)) == (0, False)
+    assert bring(run, "¶".join([header, *(row for row in rows if key in row)])).exit_code == 0
+    assert described() == expected
+
+
+def test_a_customer_with_only_a_phone_is_imported_once(run):
+    content = f"First Name,Last Name,Email,Phone¶Customer,{shops.new_key()},,514-555-0100"
+    assert "Done: 1 new" in bring(run, content).stdout
+    assert "1 unchanged" in bring(run, content).stdout
+
+
+def test_past_sales_come_in_once_and_leave_the_stock_alone(run):
+    mug, number = shops.new_product(5), shops.new_key()[:12]
+    content = f"Invoice,SKU,Qty,Date,Price¶{number},{mug.sku},2,2009-03-04,3¶C{number},{mug.sku},-1,2009-03-04,3"
+    assert "Done: 2 new" in bring(run, content).stdout
+    assert "2 unchanged" in bring(run, content).stdout
+    assert balances.get(mug.product_id).on_hand == 5
+    assert "2 rows taken back" in run("import", "file.csv", "--undo").stdout

@@ -256,3 +256,21 @@ def test_every_row_is_a_line_or_skipped(random):
         assert all(
             line.wrong if line.refused else line.values.keys() & {"sku", "barcode", "phone"} for line in sheet.lines
         )
+
+
+SALES = "InvoiceNo,StockCode,Description,Quantity,InvoiceDate,UnitPrice¶7,A,Mug,2,2011-06-26,1.5¶C8,A,,-1,2011-06-26,1¶"
+
+
+def test_the_rows_of_a_sale_become_one_line_wherever_they_stand():
+    sale, credit = values_of(f"{SALES}7,B,Cup,1,2011-06-26,3")
+    assert (sale["number"], [item["sku"] for item in sale["items"]]) == ("7", ["A", "B"])
+    assert credit["items"] == [{"sku": "A", "quantity": -1, "unit_price": "1"}]
+
+
+@pytest.mark.parametrize("row", ["7,B,Cup,1,2011-06-26,ask", "7,B,Cup,1,2011-06-26,3,50", "7,B,Cup,1,2012-06-26,3"])
+def test_a_sale_with_a_wrong_row_is_refused_and_returned_whole(row):
+    file = io.StringIO()
+    with read(SALES + row) as sheet:
+        assert [line.refused for line in sheet.lines] == [True, False]
+        corrections.write(sheet, {}, file)
+    assert [line[:3] for line in file.getvalue().splitlines()[1:]] == ["7,A", "7,B"]

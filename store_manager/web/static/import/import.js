@@ -194,12 +194,12 @@ function table(title, names, rows) {
   );
 }
 
-const nameOf = ({ values }) => values.sku ?? values.barcode ?? values.email ?? values.phone;
+const nameOf = ({ values }) => values.sku ?? values.barcode ?? values.email ?? values.phone ?? values.number;
 
 function describe(row) {
   if (row.from === null) {
     const stock = "quantity" in row.to && `${number(row.to.quantity)} ${say("quantity")}`;
-    const values = [row.to.name, row.to.price, row.to.category, row.to.phone, stock].filter(Boolean);
+    const values = [row.to.name, row.to.price, row.to.category, row.to.phone, row.to.total, stock].filter(Boolean);
     return `${nameOf(row)} · ${say("new_row", { values: values.join(", ") })}`;
   }
   const changes = Object.keys(row.to).map((field) => {
