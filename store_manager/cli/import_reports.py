@@ -67,7 +67,9 @@ def describe_outcome(sheet: Sheet, line: Line, done: runs.Line) -> str:
         return f"{sheet.place_of(line.row, param)} {name}: {done.problem.message}"
     after = done.after or {}
     if done.before is None:
-        values = [_show(after[field]) for field in ("name", "price", "category", "phone", "total") if field in after]
+        values = [_show(after[field]) for field in ("name", "price", "category", "phone") if field in after]
+        if "items" in line.values:
+            values = [line.values["sold_at"], count_rows(len(line.values["items"]))]
         stock = [f"{after['quantity']} in stock"] if "quantity" in after else []
         return f"row {line.row} {name}: {', '.join(['new', *values, *stock])}"
     changes = (f"{field} {_show(done.before[field])} -> {_show(value)}" for field, value in after.items())

@@ -44,7 +44,11 @@ def test_a_workbook_beyond_a_limit_is_refused(row, times, reason):
     source, file = zipfile.ZipFile(io.BytesIO(workbook(["sku", "price"], ["A1", 5]))), io.BytesIO()
     with zipfile.ZipFile(file, "w", zipfile.ZIP_DEFLATED) as changed:
         for name in source.namelist():
-            changed.writestr(name, source.read(name).replace(b"</sheetData>", row * times + b"</sheetData>"))
+            content = source.read(name).replace(b"sheet1.xml", b"sheet1.bin")  # any name is allowed
+            changed.writestr(
+                name.replace("sheet1.xml", "sheet1.bin"),
+                content.replace(b"</sheetData>", row * times + b"</sheetData>"),
+            )
     assert refusal_of(file.getvalue(), limits=LIMITS) == reason
 
 

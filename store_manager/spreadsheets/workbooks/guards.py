@@ -24,13 +24,13 @@ MAX_PART_ELEMENTS = {"xl/styles.xml": 150_000, "content.xml": 400_000}
 """The limits of the parts that a library holds in memory as a whole."""
 
 _CHUNK = 1 << 20
-_ROW = re.compile(rb"<(?:row|x:row|table:table-row)[ >/]")
+_ROW = re.compile(rb"<(?:row|\w++:(?:table-)?row)[ >/]")
 _VALUE = re.compile(rb"v>|is>|value-type")
 
 
 def check_size(archive: ZipFile, limits: Limits) -> None:
     """Raise Fault for a workbook beyond the limits. Counting its tags is far quicker than parsing them."""
-    parts = [entry for entry in archive.infolist() if entry.filename.endswith((".xml", ".rels"))]
+    parts = archive.infolist()  # a sheet may have any name
     # No entry is read beyond the size that it is declared to have.
     if sum(entry.file_size for entry in parts) > limits.unpacked_bytes:
         raise Fault("too_large_inside", limit=limits.unpacked_bytes >> 20)
@@ -47,6 +47,8 @@ def _count_elements(archive: ZipFile, entry: ZipInfo, limits: Limits) -> Iterato
     """Yield how many elements a part has so far. Raises Fault once it has too many rows."""
     elements = rows = filled = 0
     with archive.open(entry) as part:
+        if part.read(8).lstrip(b"\xef\xbb\xbf\xff\xfe\0 \t\r\n")[:1] not in b"<":  # a picture, for example
+            return
         while chunk := part.read(_CHUNK):
             if b"<!ENTITY" in chunk:  # an entity could stand for any number of elements
                 raise Fault("damaged")

@@ -199,7 +199,7 @@ const nameOf = ({ values }) => values.sku ?? values.barcode ?? values.email ?? v
 function describe(row) {
   if (row.from === null) {
     const stock = "quantity" in row.to && `${number(row.to.quantity)} ${say("quantity")}`;
-    const values = [row.to.name, row.to.price, row.to.category, row.to.phone, row.to.total, stock].filter(Boolean);
+    const values = [row.to.name, row.to.price, row.to.category, row.to.phone, row.values.sold_at, stock].filter(Boolean);
     return `${nameOf(row)} · ${say("new_row", { values: values.join(", ") })}`;
   }
   const changes = Object.keys(row.to).map((field) => {
