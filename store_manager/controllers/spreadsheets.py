@@ -3,8 +3,10 @@
 from __future__ import annotations
 
 import io
+import json
 import re
 from contextlib import suppress
+from decimal import Decimal
 from types import SimpleNamespace
 from typing import TYPE_CHECKING, Any
 
@@ -274,7 +276,7 @@ class Spreadsheets(StoreResource):
 def check_line(batch: str, values: dict[str, Any]) -> Iterator[tuple[str, str]]:
     """Yield what such a batch refuses of a line: the names of the values, and why."""
     errors: list[FieldError] = []
-    BODIES[batch].read({"lines": [values]}, errors)
+    BODIES[batch].read(_body_of([values]), errors)
     for error in errors:
         yield (
             re.split(r"[.\[]", error.param.removeprefix("lines[0]").removeprefix(".").removeprefix("items[0]."))[0],
@@ -284,8 +286,13 @@ def check_line(batch: str, values: dict[str, Any]) -> Iterator[tuple[str, str]]:
 
 def read_lines(batch: str, lines: list[dict[str, Any]]) -> list[dict[str, Any]]:
     """Return checked lines as the services take them."""
-    values: list[dict[str, Any]] = BODIES[batch].read({"lines": lines}, [])["lines"]
+    values: list[dict[str, Any]] = BODIES[batch].read(_body_of(lines), [])["lines"]
     return values
+
+
+def _body_of(lines: list[dict[str, Any]]) -> Any:
+    """Return lines as they would arrive in a request, whose numbers are exact."""
+    return json.loads(orjson.dumps({"lines": lines}), parse_float=Decimal)
 
 
 def register(app: Flask) -> None:

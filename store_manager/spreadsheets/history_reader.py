@@ -25,7 +25,9 @@ class HistoryReader(GoodsReader):
         for group in self.layout.kind.needs:
             row.require(*group)
         row.put("sku", self.read_sku(row, name=row.raw("name")))
-        row.copy("name", "quantity")
+        row.copy("name")
+        if (quantity := row.get("quantity")) is not None:
+            row.put("quantity", float(quantity) if quantity % 1 else quantity)  # such as 0.25 kg
         self.read_price(row)
         item = {"unit_price" if name == "price" else name: row.values.pop(name) for name in list(row.values)}
         row.values |= {"number": row.get("order"), "sold_at": row.get("sold_at"), "items": [item]}

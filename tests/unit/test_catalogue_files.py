@@ -262,7 +262,8 @@ SALES = "InvoiceNo,StockCode,Description,Quantity,InvoiceDate,UnitPrice¶7,A,Mug
 
 
 def test_the_rows_of_a_sale_become_one_line_wherever_they_stand():
-    sale, credit = values_of(f"{SALES}7,B,Cup,1,2011-06-26,3")
+    sale, credit = values_of(f"{SALES}7,B,Tea,0.25,2011-06-26,3", target=Target("CAD", check=check_line))
+    assert sale["items"][1]["quantity"] == 0.25
     assert (sale["number"], [item["sku"] for item in sale["items"]]) == ("7", ["A", "B"])
     assert credit["items"] == [{"sku": "A", "quantity": -1, "unit_price": "1"}]
 
