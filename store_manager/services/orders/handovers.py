@@ -9,15 +9,11 @@ money comes back than they had cost. What is ordered and not handed over stays r
 
 from __future__ import annotations
 
-from contextlib import suppress
 from dataclasses import replace
 from typing import TYPE_CHECKING
 
 from store_manager.dao import orders as order_rows
-from store_manager.errors import (
-    OrderStateConflict,
-    VersionStale,
-)
+from store_manager.errors import OrderStateConflict
 from store_manager.models.handovers import GIVEN_UP, HANDED_OVER, RETURNED, Handover, HandoverItem
 from store_manager.models.orders import CANCELLED, FULFILLED, PAID
 from store_manager.services.common import clocks
@@ -53,9 +49,7 @@ def hand_over(
         lifecycle.check_allowed(order, FULFILLED)
         chosen = refunds.choose(order, [ReturnedItem(item.product_id, item.quantity) for item in items], HANDED_OVER)
         if _leaves_nothing(order, chosen):
-            with suppress(VersionStale):  # then what is left may have changed
-                return lifecycle.fulfil(order_id, order.head.version, key)
-            return None
+            return lifecycle.end(order, FULFILLED, make_stamp(None, key))
         moved = [HandoverItem(line.row.line, line.row.product_id, quantity) for _, line, quantity in chosen]
         return add_transfer(order, HANDED_OVER, moved, make_stamp(None, key))
 
@@ -113,9 +107,7 @@ def give_up(
         chosen = refunds.choose(order, [replace(item, restock=False) for item in wanted], GIVEN_UP)
         is_last = _leaves_nothing(order, chosen)
         if is_last and not is_begun:
-            with suppress(VersionStale):
-                return lifecycle.cancel(order_id, order.head.version, key, ways=ways, till=till)
-            return None
+            return lifecycle.end(order, CANCELLED, make_stamp(till, key), ways)
         moved = refunds.for_units(order, chosen)
         return add_transfer(order, GIVEN_UP, moved, make_stamp(till, key), ways=ways, fulfils=is_last)
 

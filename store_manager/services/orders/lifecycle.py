@@ -10,7 +10,7 @@ from __future__ import annotations
 
 import time
 from contextlib import contextmanager
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from datetime import datetime, timedelta
 from functools import partial
 from typing import TYPE_CHECKING, Any
@@ -166,7 +166,10 @@ def pay(
             raise OrderStateConflict("Cards were tried too often; pay in another way.", order_status=CONFIRMED)
         with changing(order, stamp.at, changes.additions_of_order(order_id, stamp.at, stamp.by)):
             ready = _debit_card(order, payment) if payment.card_id else order
-            return ready and _add_payment(ready, replace(payment, version=ready.head.version + 1))
+            paid = ready and _add_payment(ready, replace(payment, version=ready.head.version + 1))
+            if ready and not paid:  # the call that came first may die before it undoes this debit, and has no intent
+                entries.undo_unused_debits(ready)
+            return paid
 
     return advance(order_id, version, key, step)
 
@@ -196,75 +199,51 @@ def _add_payment(order: Order, payment: Entry) -> Order | None:
 
 def fulfil(order_id: UUID, version: int | None = None, key: IdempotencyKey | None = None) -> Order:
     """Hand over a paid order: its units leave the stock. Raises as `pay`."""
-    return _change_status(_Transition(order_id, FULFILLED, version, key))
+    return _end_once(order_id, FULFILLED, version, key)
 
 
-def cancel(
-    order_id: UUID,
-    version: int | None = None,
-    key: IdempotencyKey | None = None,
-    *,
-    ways: Sequence[Tender] = (),
-    till: str | None = None,
-) -> Order:
+def cancel(order_id: UUID, version: int | None = None, key: IdempotencyKey | None = None) -> Order:
     """Cancel an order that is not fulfilled: release its reservations and refund its payments. Raises as `pay`.
 
-    An order that is already cancelled is returned as it is. `ways` are those of `entries.plan_refunds`.
+    An order that is already cancelled is returned as it is.
     """
-    return _change_status(_Transition(order_id, CANCELLED, version, key, ways, till))
+    return _end_once(order_id, CANCELLED, version, key)
 
 
-@dataclass(frozen=True)
-class _Transition:
-    """A request to end an order."""
-
-    order_id: UUID
-    status: str
-    version: int | None
-    key: IdempotencyKey | None = None
-    ways: Sequence[Tender] = ()
-    till: str | None = None
-
-
-def _change_status(transition: _Transition) -> Order:
+def _end_once(order_id: UUID, status: str, version: int | None, key: IdempotencyKey | None) -> Order:
     for _ in conditional.attempts():
-        order = get(transition.order_id, serial=True)
-        if _is_already_done(order, transition):
+        order = get(order_id, serial=True)
+        if is_repeated(key, order.head.step_keys.get(status)) or _is_already_done(order, status, version):
             return finish(order)
-        check_version(order.head.version, transition.version)
-        check_allowed(order, transition.status)
+        check_version(order.head.version, version)
+        check_allowed(order, status)
         if not order.head.settled:
             finish(order)
-            continue
-        stamp = entries.make_stamp(clocks.now(), transition.till, step_key_of(transition.key))
-        refunds = entries.plan_cancellation(order, transition.ways, stamp) if transition.status == CANCELLED else []
-        change = changes.additions_of_order(transition.order_id, stamp.at, stamp.by)
-        Intent(ADVANCING, transition.order_id, stamp.at).write(others=change)
-        with outcomes.unknown_at(f"/orders/{transition.order_id}"):
-            changed = orders.change_status(
-                order,
-                transition.status,
-                at=stamp.at,
-                by=stamp.by,
-                settled=False,
-                entries=refunds,
-                step_key=stamp.step_key,
-            )
-        if changed is not None:
-            return finish(changed)
+        elif ended := end(order, status, entries.make_stamp(clocks.now(), None, step_key_of(key))):
+            return ended
     raise Contended("Other requests keep changing this order; nothing was changed.")
 
 
-def _is_already_done(order: Order, transition: _Transition) -> bool:
-    """Tell whether the order made this transition for the same request, or for one that a crash interrupted.
+def end(order: Order, status: str, stamp: entries.Stamp, ways: Sequence[Tender] = ()) -> Order | None:
+    """Fulfil or cancel a settled order. Return None if it has changed. `ways` are those of `entries.plan_refunds`."""
+    order_id = order.head.order_id
+    refunds = entries.plan_cancellation(order, ways, stamp) if status == CANCELLED else []
+    Intent(ADVANCING, order_id, stamp.at).write(others=changes.additions_of_order(order_id, stamp.at, stamp.by))
+    with outcomes.unknown_at(f"/orders/{order_id}"):
+        changed = orders.change_status(
+            order, status, at=stamp.at, by=stamp.by, settled=False, entries=refunds, step_key=stamp.step_key
+        )
+    return changed and finish(changed)
+
+
+def _is_already_done(order: Order, status: str, version: int | None) -> bool:
+    """Tell whether the order got this status by a request that a crash interrupted.
 
     An order that is already cancelled counts as done for every request to cancel it. A request for a version of the
     order is for no later one.
     """
-    if is_repeated(transition.key, order.head.step_keys.get(transition.status)):
-        return True
-    is_interrupted = transition.version is None and not order.head.settled and order.unsettled_transfer is None
-    return bool(order.head.status == transition.status and (transition.status == CANCELLED or is_interrupted))
+    is_interrupted = version is None and not order.head.settled and order.unsettled_transfer is None
+    return bool(order.head.status == status and (status == CANCELLED or is_interrupted))
 
 
 def step_key_of(key: IdempotencyKey | None) -> str:

@@ -70,9 +70,10 @@ def draft(sale: OfflineSale, order_id: UUID, now: datetime) -> baskets.Draft:
     found, user = baskets.read_references(basket)
     if basket.user_id and user is None:
         flags.append(Flag(Difference.CUSTOMER, actual=str(basket.user_id)))
-    flags += _compare_items(basket.items, found, stamp.at)
+    # The seller chooses the time of the sale, and could choose one at which a price was reduced.
+    flags += _compare_items(basket.items, found, stamp.at, stamp.at if sale.may_discount else now)
     for item in basket.items:
-        if not is_on_sale(product := found.get(item.product_id)):
+        if not _can_be_sold(product := found.get(item.product_id)):
             found[item.product_id] = _stand_in(item.product_id, product)
     order = baskets.build_order(basket, order_id, stamp.at, found, user)
     flags += [
@@ -109,10 +110,12 @@ def _without_unknown_cards(basket: baskets.Basket, flags: list[Flag]) -> baskets
     return replace(basket, items=items, gift_cards=known)
 
 
-def _compare_items(items: Sequence[baskets.Item], found: dict[UUID, Product], at: datetime) -> Iterator[Flag]:
+def _compare_items(
+    items: Sequence[baskets.Item], found: dict[UUID, Product], at: datetime, trusted_at: datetime
+) -> Iterator[Flag]:
     for line, item in enumerate(items):
         product = found.get(item.product_id)
-        if not is_on_sale(product):
+        if not _can_be_sold(product):
             yield Flag(Difference.PRODUCT, line, actual=str(item.product_id))
         if product is None:
             continue
@@ -122,10 +125,20 @@ def _compare_items(items: Sequence[baskets.Item], found: dict[UUID, Product], at
             yield Flag(
                 Difference.PRICE, line, str(product.price_at(at)), None if item.price is None else str(item.price)
             )
+        elif not product.open_price and product.price_at(at) < product.price_at(trusted_at):
+            yield Flag(Difference.PRICE, line, str(product.price_at(trusted_at)), str(product.price_at(at)))
+
+
+def _can_be_sold(product: Product | None) -> bool:
+    try:
+        shop.current([product.tax_class] if product and product.tax_class else [])
+    except RequestInvalid:  # the product got its tax class while the shop was removing it
+        return False
+    return is_on_sale(product)
 
 
 def _stand_in(product_id: UUID, retired: Product | None) -> Product:
-    """Return what to sell for a product that is unknown, or retired: the shop may have removed its tax class since."""
+    """Return what to sell for a product that is unknown or retired, or whose tax class the shop has removed."""
     if retired is None or retired.price is None:
         return Product(product_id=product_id, sku="UNKNOWN", name="Unknown product", price=ZERO)
     return retired if shop.current().find_class(retired.tax_class or "") else retired.replace(tax_class=None)

@@ -11,8 +11,8 @@ from typing import TYPE_CHECKING
 from uuid import uuid5
 
 from store_manager.dao import orders as order_rows
-from store_manager.errors import Contended, InsufficientBalance, KeySpent, StockShort
-from store_manager.models.orders import REJECTED, VOID, Order
+from store_manager.errors import Contended, InsufficientBalance, KeyReused, KeySpent, StockShort
+from store_manager.models.orders import PENDING, REJECTED, VOID, Order
 from store_manager.money import ZERO
 from store_manager.services.common import outcomes, parallel
 from store_manager.services.money import books
@@ -81,6 +81,11 @@ def book_offline(sale: offline.OfflineSale, key: IdempotencyKey | None = None) -
         return _settle(placing.submit(partial(offline.draft, sale), key))
     except (StockShort, InsufficientBalance, KeySpent) as error:
         raise Contended("An earlier attempt has failed just now; send the sale again.") from error
+    except KeyReused as error:
+        if first and (first.head.status != PENDING or first.terms.received_at):
+            raise
+        # The online attempt may still be rejected. After a final refusal, the till would drop this sale as well.
+        raise Contended("An earlier attempt with this key is not decided yet; send the sale again.") from error
 
 
 def skip_failed_attempts(key: IdempotencyKey) -> Order | None:
