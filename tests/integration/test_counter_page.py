@@ -16,6 +16,7 @@ from selenium.webdriver.common.keys import Keys
 from store_manager.app import create_app
 from tests.support.browsers import find_barriers, served, start_chrome
 from tests.support.ring_page import one, texts, until
+from tests.support.tills import configured_shop
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterable, Iterator
@@ -198,6 +199,38 @@ def test_a_day_of_the_shop(page: Chrome, client: FlaskClient, product: dict[str,
     revenue = float(client.get("/orders/reports/sales-by-day").json["days"][-1]["revenue"])
     until(lambda: text_of(page, "#today") == f"${revenue:,.2f}")
     assert revenue >= 21.75
+
+
+def test_a_shop_with_taxes_books_only_the_total_that_it_showed(
+    page: Chrome, line: Line, client: FlaskClient, product: dict[str, Any]
+) -> None:
+    with configured_shop():
+        scan(page, product["barcode"])
+        until(lambda: text_of(page, "#sum") == "$5.00")
+        client.patch(f"/products/{product['product_id']}", json={"price": "10.00"})
+        click(page, "#card")
+        until(lambda: "total has changed" in text_of(page, "#said") and text_of(page, "#sum") == "$11.50")
+
+        line.is_cut = True
+        click(page, "#slip [id^=plus]")
+        click(page, "#card")
+        until(lambda: "Nothing was sold" in text_of(page, "#said"))
+        assert on_hand(client, product) == (10, 0)
+
+        line.mend()
+        until(lambda: text_of(page, "#sum") == "$23.00")
+        click(page, "#card")
+        until(lambda: text_of(page, "#sale-title") == "Paid and handed over")
+        assert " ".join(text_of(page, "#slip .sum").split()) == "GST $1.00 QST $2.00 Total $23.00"
+        assert text_of(page, "#slip .notice") == ""
+
+
+def test_an_order_with_a_deposit_shows_what_is_due(page: Chrome, client: FlaskClient, product: dict[str, Any]) -> None:
+    order = client.post("/orders", json={"items": [{"product_id": product["product_id"], "quantity": 1}]}).json
+    client.post(f"/orders/{order['order_id']}/payment", json={"amount": "3.00"})
+    click(page, "#tab-orders")
+    scan(page, order["number"])
+    until(lambda: "Still to pay: $1.35" in text_of(page, "#found-orders"))
 
 
 def test_a_lost_connection_neither_doubles_nor_loses_a_sale(

@@ -131,7 +131,17 @@ function drawHandOver(order) {
   return units > 1 ? drawPart(order, "partly", (line) => line.quantity - line.handed_over, handOver) : "";
 }
 
+/** Return what is due after a deposit, if there is one. Lists lack it, so an unpaid order that has changed is read. */
+async function dueAfterDeposit({ order_id, status, updated_at, history }) {
+  if (status !== "CONFIRMED" || updated_at === history.at(-1).at) {
+    return null;
+  }
+  const { due, entries } = await get(`/orders/${order_id}`);
+  return entries.length ? due : null;
+}
+
 async function drawOrder(order) {
+  const due = await dueAfterDeposit(order);
   const time = new Intl.DateTimeFormat(language, { dateStyle: "short", timeStyle: "short" });
   const pickup = order.pickup_at && say("pickup_at", { time: time.format(new Date(order.pickup_at)) });
   const about = [time.format(new Date(order.created_at)), await nameOf(order.user_id)].filter(Boolean);
@@ -157,6 +167,7 @@ async function drawOrder(order) {
     pickup ? html("p", {}, html("strong", {}, pickup)) : "",
     order.note ? html("p", {}, order.note) : "",
     html("ul", { class: "items" }, lines),
+    due ? html("p", { class: "notice warn" }, say("still_due", { due: money(due, order.currency) })) : "",
     html("div", { class: "buttons" }, stepsOf(order)),
   );
 }

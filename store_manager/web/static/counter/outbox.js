@@ -41,10 +41,10 @@ function note(sale, progress) {
  * Keep a sale, and send it at once. `method` is how it was paid, null if it was not; `leaves` tells whether the goods
  * are handed over.
  */
-export function sell({ lines, customer, note: text, pickup_at }, method, leaves) {
+export function sell({ lines, customer, note: text, pickup_at, expected_total }, method, leaves) {
   const at = new Date().toISOString();
   const buyer = { customer, note: text, pickup_at };
-  const sale = { id: newKey(), key: newKey(), at, lines, ...buyer, method, leaves, order: null, problem: null };
+  const sale = { id: newKey(), key: newKey(), at, lines, expected_total, ...buyer, method, leaves, order: null, problem: null };
   localStorage.setItem(PREFIX + sale.id, JSON.stringify(sale));
   sendAll();
   return sale;
@@ -52,10 +52,10 @@ export function sell({ lines, customer, note: text, pickup_at }, method, leaves)
 
 /** Do the steps of a sale that were not answered yet. */
 async function send(sale) {
-  const { key, customer, note: text, pickup_at, method, leaves } = sale;
+  const { key, customer, note: text, pickup_at, expected_total, method, leaves } = sale;
   if (!sale.order) {
     const items = sale.lines.map(({ product_id, quantity }) => ({ product_id, quantity }));
-    const details = { user_id: customer?.user_id, note: text || undefined, pickup_at: pickup_at || undefined };
+    const details = { user_id: customer?.user_id, note: text || undefined, pickup_at: pickup_at || undefined, expected_total };
     note(sale, { order: await call("POST", "/orders", { body: { items, ...details }, key: `${key}.order` }) });
   }
   const path = `/orders/${sale.order.order_id}`;

@@ -10,6 +10,7 @@ import { isScanned, take as takeCode } from "./field.js";
 import { changeFor, money, priceOf, totalOf } from "./money.js";
 import { forget, keptSales, sell, sendAll } from "./outbox.js";
 import { explain } from "./session.js";
+import { readShop, totalOfBasket, watchTotal } from "./total.js";
 import { button, draw, find, focusField, hush, icon, tell } from "./widgets.js";
 
 const PICKS = 12;
@@ -21,6 +22,8 @@ let last = null;
 let away = null;
 
 const sum = (lines) => money(totalOf(lines), lines[0].currency);
+const chargedFor = (sale) => sale.expected_total ?? totalOf(sale.lines);
+const charged = (sale) => money(chargedFor(sale), sale.lines[0].currency);
 const unitsOf = (lines) => lines.reduce((units, line) => units + line.quantity, 0);
 
 /** Put a product into the basket. */
@@ -30,6 +33,9 @@ export function take(product, quantity) {
     return;
   }
   last = null;
+  if (!basket.lines.length) {
+    readShop();
+  }
   basket.add(product, quantity);
   remember(product);
   const line = find(`line-${product.product_id}`);
@@ -109,10 +115,11 @@ const lastLines = () =>
 
 function drawLast() {
   const lines = lastLines();
-  const before = totalOf(last.lines);
+  const before = chargedFor(last);
+  const taxes = last.order?.prices_include_tax ? [] : (last.order?.taxes ?? []);
   const outcome = last.outcome ?? away; // behind a sale that waits, this one was not even tried
   const title = { waiting: "kept", locked: "kept", done: last.leaves ? "sold" : "reserved" }[outcome] ?? "booking";
-  const total = last.order ? money(last.order.total, last.order.currency) : sum(lines);
+  const total = last.order ? money(last.order.total, last.order.currency) : charged(last);
   draw(
     find("slip"),
     html("h2", { id: "sale-title", class: outcome === "done" ? "good" : "" }, say(title)),
@@ -130,8 +137,11 @@ function drawLast() {
         ),
       ),
     ),
-    html("p", { class: "sum" }, html("span", {}, say("total")), html("strong", { class: "number" }, total)),
-    last.order && last.order.total !== before && html("p", { class: "notice warn" }, say("price_changed", { total: sum(last.lines) })),
+    taxes.map(({ code, amount }) =>
+      html("p", { class: "sum soft" }, html("span", {}, `${code} `), html("span", { class: "number" }, money(amount, last.order.currency))),
+    ),
+    html("p", { class: "sum" }, html("span", {}, `${say("total")} `), html("strong", { class: "number" }, total)),
+    last.order && last.order.total !== before && html("p", { class: "notice warn" }, say("price_changed", { total: charged(last) })),
     last.method === "CASH" && drawChange(last),
     outcome === "done" &&
       html(
@@ -144,8 +154,9 @@ function drawLast() {
   );
 }
 
-function drawChange({ order, lines }) {
-  const amount = order?.total ?? totalOf(lines);
+function drawChange(sale) {
+  const { order, lines } = sale;
+  const amount = order?.total ?? chargedFor(sale);
   const rows = changeFor(amount).map(({ given, change }) =>
     html(
       "div",
@@ -181,14 +192,23 @@ export function refresh() {
   find("view-sale").classList.toggle("empty", lines.length === 0);
   if (lines.length) {
     drawBasket();
-    find("sum").textContent = sum(lines);
-    find("units").textContent = say(unitsOf(lines) === 1 ? "one_unit" : "some_units", { count: number(unitsOf(lines)) });
   } else if (last) {
     drawLast();
   } else {
     drawEmpty();
   }
+  drawTotal();
   drawKept();
+}
+
+function drawTotal() {
+  const { lines } = basket;
+  const { total, problem } = totalOfBasket();
+  if (lines.length) {
+    const count = unitsOf(lines);
+    find("sum").textContent = total ? money(total, lines[0].currency) : "…";
+    find("units").textContent = problem ?? say(count === 1 ? "one_unit" : "some_units", { count: number(count) });
+  }
 }
 
 // What waits for the store
@@ -221,7 +241,7 @@ function putBack(sale) {
 }
 
 function drawRefused(sale) {
-  const about = { time: clockTime(new Date(sale.at)), total: sum(sale.lines) };
+  const about = { time: clockTime(new Date(sale.at)), total: charged(sale) };
   return html(
     "div",
     { class: "notice bad" },
@@ -258,7 +278,12 @@ export function follow(sale) {
 }
 
 function pay(method, leaves) {
-  last = sell(basket.content, method, leaves);
+  const { total, isQuoted } = totalOfBasket();
+  if (!total) {
+    tell(say("total_unknown"), "bad");
+    return;
+  }
+  last = sell({ ...basket.content, expected_total: isQuoted ? total : undefined }, method, leaves);
   hush();
   basket.clear();
   find("main").scrollTo({ top: 0 });
@@ -297,6 +322,7 @@ async function save() {
 /** Let the buttons of the view work. */
 export function start() {
   basket.watch(refresh);
+  watchTotal(drawTotal);
   find("cash").addEventListener("click", () => pay("CASH", true));
   find("card").addEventListener("click", () => pay("CARD", true));
   find("save").addEventListener("click", save);
