@@ -2,27 +2,31 @@
 
 from __future__ import annotations
 
+from functools import partial
 from typing import TYPE_CHECKING, Any, NamedTuple
 from uuid import UUID, uuid4
 
 from flask_restx import Namespace
 
 from store_manager.controllers.money_fields import PositiveAmountField, amount, list_of, text
+from store_manager.controllers.receipts import PAYOUT_RECEIPT, PRINT_OPTIONS, answer_page
 from store_manager.errors import (
     FieldError,
     GiftCardNotFound,
     InsufficientBalance,
+    NotFound,
     OrderNotFound,
     RequestInvalid,
     UserNotFound,
 )
+from store_manager.http.contexts import store
 from store_manager.http.fields import IdField, TimeField, WholeField
 from store_manager.http.operations import READS_OTHER, Answer, Contract, StoreResource, answer, operation, path_id
-from store_manager.http.representations import Input, Representation, shown_fields
+from store_manager.http.representations import Input, Query, Representation, shown_fields
 from store_manager.models.gift_cards import CardOperation, GiftCard
 from store_manager.services.access.roles import CLERK, MANAGER
 from store_manager.services.customers import users
-from store_manager.services.money import gift_cards, payouts
+from store_manager.services.money import gift_cards, payouts, receipts
 from store_manager.services.orders import lifecycle
 
 if TYPE_CHECKING:
@@ -39,13 +43,23 @@ ISSUED = Representation(
     "IssuedGiftCard",
     {**shown_fields(GiftCard, under="card"), "code": text("Its code, shown only now", _CODE, required=True)},
 )
+OPERATION = Representation(
+    "GiftCardOperation",
+    {
+        **shown_fields(CardOperation),
+        "payout_id": IdField(
+            attribute=lambda one: one.payout and UUID(one.operation),
+            description="The payout; null for an order",
+            required=True,
+            nullable=True,
+        ),
+    },
+)
 HISTORY = Representation(
     "GiftCardHistory",
     {
         **shown_fields(GiftCard, under="card"),
-        "operations": list_of(
-            Representation("GiftCardOperation", shown_fields(CardOperation)), "Its credits and debits, newest first"
-        ),
+        "operations": list_of(OPERATION, "Its credits and debits, newest first"),
     },
 )
 LOOKUP = Input(
@@ -69,6 +83,7 @@ PAYOUT_NEW = Input(
 PAYOUT = Representation(
     "Payout",
     {
+        "payout_id": IdField(description="The id by which to ask for its receipt", required=True),
         "at": TimeField(attribute="entry.at", description="When it was paid out, UTC", required=True),
         "method": text("How it was paid out", "CASH", attribute="entry.method", required=True),
         "amount": amount("What was taken off the card", attribute="entry.amount"),
@@ -181,3 +196,33 @@ class Payouts(StoreResource):
         if key and payout.replayed:
             key.mark_replayed()
         return answer(PAYOUT, payout, status=201)
+
+
+PRINT_QUERY = Query("PayoutPrintQuery", {**PRINT_OPTIONS})
+_PAYOUT_PATH = path_id("card_id", "The card's id") | path_id("payout_id", "The payout's id")
+_receipt_contract = partial(Contract, needs=CLERK, refuses=(GiftCardNotFound, NotFound), reads=READS_OTHER)
+
+
+@ns.route("/<card_id>/payouts/<payout_id>/receipt")
+@ns.doc(params=_PAYOUT_PATH)
+class PayoutReceipt(StoreResource):
+    """The receipt of a payout as data."""
+
+    @operation(ns, _receipt_contract("get_payout_receipt", {200: Answer("The receipt", PAYOUT_RECEIPT)}))
+    def get(self, card_id: UUID, payout_id: UUID) -> Response:
+        """Read the receipt of a payout."""
+        return answer(PAYOUT_RECEIPT, receipts.build_for_payout(card_id, payout_id, store().settings.store_currency))
+
+
+@ns.route("/<card_id>/payouts/<payout_id>/receipt.html")
+@ns.doc(params=_PAYOUT_PATH)
+class PrintedPayoutReceipt(StoreResource):
+    """The receipt of a payout as a page."""
+
+    @operation(
+        ns,
+        _receipt_contract("print_payout_receipt", {200: Answer("The page")}, query=PRINT_QUERY, media_type="text/html"),
+    )
+    def get(self, card_id: UUID, payout_id: UUID, query: dict[str, Any]) -> Response:
+        """Show the receipt of a payout as a page to print."""
+        return answer_page(receipts.build_for_payout(card_id, payout_id, store().settings.store_currency), query)

@@ -87,7 +87,7 @@ RECEIPT = Representation(
         "kind": text("SALE, DEPOSIT, REFUND or CORRECTION", "SALE", required=True),
         "shop": restx.Nested(
             Representation("ReceiptShop", letterhead_fields(required=True)).model,
-            description="The shop as it was when the order was placed",
+            description="The shop as it was when the order was placed or the payout was made",
             required=True,
         ),
         **shown_fields(OrderRow, only=("order_id", "currency"), under="order.head"),
@@ -117,19 +117,25 @@ RECEIPT = Representation(
         "due": amount("What was still to pay after a deposit"),
     },
 )
+PAYOUT_RECEIPT = Representation(
+    "PayoutReceipt",
+    {
+        "kind": text("Always PAYOUT", "PAYOUT", required=True),
+        "reference": text("The payout's number in the journal", "7KQ4-M2XD", required=True),
+        **shown_fields(OrderRow, only=("currency",)),
+        **{name: RECEIPT.model[name] for name in ("shop", "at", "till", "number", "total", "rounding", "payments")},
+    },
+)
 
 _ENTRY = {
     "entry": WholeField(description="The number of a payment or refund; by default, the sale", limits={"minimum": 1})
 }
 RECEIPT_QUERY = Query("ReceiptQuery", _ENTRY)
-PRINT_QUERY = Query(
-    "ReceiptPrintQuery",
-    {
-        **_ENTRY,
-        "paper": TextField(description="The paper", limits={"enum": ["58mm", "80mm", "a4"]}, default="80mm"),
-        "lang": TextField(description="The language; by default, the shop's", limits={"enum": list(TEXTS)}),
-    },
-)
+PRINT_OPTIONS = {
+    "paper": TextField(description="The paper", limits={"enum": ["58mm", "80mm", "a4"]}, default="80mm"),
+    "lang": TextField(description="The language; by default, the shop's", limits={"enum": list(TEXTS)}),
+}
+PRINT_QUERY = Query("ReceiptPrintQuery", {**_ENTRY, **PRINT_OPTIONS})
 _contract = partial(Contract, needs=CLERK, refuses=(OrderNotFound, NotFound, OrderStateConflict), reads=READS_OTHER)
 
 
@@ -155,16 +161,20 @@ class PrintedReceipt(StoreResource):
     @operation(ns, _contract("print_receipt", {200: Answer("The page")}, query=PRINT_QUERY, media_type="text/html"))
     def get(self, order_id: UUID, query: dict[str, Any]) -> Response:
         """Show a receipt as a page to print, with a QR code of the order number."""
-        receipt = receipts.build(lifecycle.get(order_id), query["entry"])
-        language = query["lang"] or receipt.shop.language
-        headers = {"Content-Language": language, "Content-Security-Policy": POLICY, "X-Frame-Options": "SAMEORIGIN"}
-        return Response(_render(receipt, language, query["paper"]), headers=headers, mimetype="text/html")
+        return answer_page(receipts.build(lifecycle.get(order_id), query["entry"]), query)
+
+
+def answer_page(receipt: receipts.Receipt, query: dict[str, Any]) -> Response:
+    """Return a receipt as a page. `query` has the `PRINT_OPTIONS`."""
+    language = query["lang"] or receipt.shop.language
+    headers = {"Content-Language": language, "Content-Security-Policy": POLICY, "X-Frame-Options": "SAMEORIGIN"}
+    return Response(_render(receipt, language, query["paper"]), headers=headers, mimetype="text/html")
 
 
 def _render(receipt: receipts.Receipt, language: str, paper: str) -> str:
     import segno  # noqa: PLC0415 - a store that prints no receipts starts faster without it
 
-    texts, places = TEXTS[language], money.decimal_places(receipt.order.head.currency)
+    texts, places = TEXTS[language], money.decimal_places(receipt.currency)
     separators = _FRENCH_NUMBERS if language == "fr" else {}
 
     def write_amount(value: Decimal) -> str:
@@ -177,7 +187,7 @@ def _render(receipt: receipts.Receipt, language: str, paper: str) -> str:
         paper=paper,
         texts=texts,
         time=receipt.at.replace(tzinfo=UTC).astimezone(store().settings.timezone).strftime("%Y-%m-%d %H:%M"),
-        code=segno.make_qr(receipt.order.number, error="q").svg_data_uri(scale=4, border=4, light="white"),
+        code=segno.make_qr(receipt.reference, error="q").svg_data_uri(scale=4, border=4, light="white"),
         marks={one.tax.code: mark for one, mark in zip(receipt.taxes, ascii_uppercase, strict=False)},
         money=write_amount,
         percent=lambda rate: texts["percent"].format(rate=write_rate(rate).translate(separators)),

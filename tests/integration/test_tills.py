@@ -181,6 +181,19 @@ def test_a_card_is_found_as_people_type_it_and_its_rest_is_paid_out_once(counter
     assert pick(counter.get(counter.shift()), "expected sales gift_cards_sold") == ["11.52", "10.00", "15.02"]
 
 
+def test_a_payout_has_a_receipt_that_never_changes(counter):
+    counter.call("PATCH", "/shop", {"name": "Chez Zoé"})
+    card = f"/gift-cards/{counter.sell_card('3.52')['card_id']}"
+    payout = counter.post(f"{card}/payouts", {"method": "CASH", "till": counter.till})
+    assert [one["payout_id"] for one in counter.get(card)["operations"]] == [payout["payout_id"], None]
+    counter.call("PATCH", "/shop", {"name": "Other"})
+    path = f"{card}/payouts/{payout['payout_id']}/receipt"
+    assert pick(counter.get(path), "kind number total rounding") == ["PAYOUT", 2, "3.52", "-0.02"]
+    page = counter.call("GET", f"{path}.html?lang=fr").text
+    assert [text for text in ("Chez Zoé", "Remboursement du solde", "3,52", "3,50") if text not in page] == []
+    counter.get(f"{card}/payouts/{card[-36:]}/receipt", status=404)
+
+
 def test_store_credit_is_found_by_its_customer_or_order(counter):
     for customer in ({}, {"user_id": str(shops.new_user().user_id)}):
         order = counter.take_back(counter.sell(**customer), method="STORE_CREDIT")

@@ -6,7 +6,7 @@ recovery books a payout whose process died.
 
 from __future__ import annotations
 
-from dataclasses import replace
+from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING, NamedTuple
 from uuid import UUID, uuid4
 
@@ -29,9 +29,17 @@ PAYING_OUT = "paying out"
 """The scope of the intents of payouts. Their keys are the ids of cards."""
 
 
+@dataclass
+class PayoutEntry(Entry):
+    """The refund of a payout, with the version of the shop's settings that its receipt shows."""
+
+    shop_version: int = 0
+
+
 class Payout(NamedTuple):
     """The refund of a payout, its posting at a till, and whether an earlier request had made it."""
 
+    payout_id: UUID
     entry: Entry
     posting: Posting | None
     replayed: bool
@@ -63,7 +71,7 @@ def pay_out(
         if not taken:
             raise InsufficientBalance("There is nothing to pay out.", balance=str(card.balance))
         rounding, by = pricing.cash_out(ZERO, taken, step) - taken, callers.caller_name()
-        entry = Entry(
+        entry = PayoutEntry(
             1,
             REFUND,
             1,
@@ -76,6 +84,7 @@ def pay_out(
             shift=shift,
             operation=str(call_id),
             step_key=digest,
+            shop_version=shop.current().version,
         )
         return CardOperation(amount=-taken, payout=entry.encode())
 
@@ -87,7 +96,7 @@ def pay_out(
         raise KeyReused("This idempotency key was used for another payout; use a new key.")
     with outcomes.unknown_at(f"/gift-cards/{card_id}"):
         posting = books.record_document(document_of(known, debit))
-    return Payout(entry, posting, entry.operation != str(call_id))
+    return Payout(key, entry, posting, entry.operation != str(call_id))
 
 
 def document_of(card: GiftCard, debit: CardOperation) -> documents.Document:

@@ -5,15 +5,18 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, NamedTuple
 
+from store_manager.dao import gift_cards as card_rows
 from store_manager.errors import NotFound, OrderStateConflict
-from store_manager.models.order_money import REFUND, Discount, Entry, LinePricing, read_pricing, sum_taxes
+from store_manager.models.order_money import REFUND, Discount, Entry, LinePricing, Terms, read_pricing, sum_taxes
+from store_manager.models.orders import number_of
 from store_manager.money import ZERO
-from store_manager.services.money import documents, shifts, shop
+from store_manager.services.money import documents, gift_cards, payouts, shifts, shop
 from store_manager.services.money.documents import DEPOSIT, SALE
 
 if TYPE_CHECKING:
     from datetime import datetime
     from decimal import Decimal
+    from uuid import UUID
 
     from store_manager.models.orders import Order, OrderRow
 
@@ -40,10 +43,16 @@ class ReceiptTax(NamedTuple):
 
 @dataclass(frozen=True)
 class Receipt:
-    """What a receipt shows. `payments` of a sale include its earlier deposits."""
+    """What a receipt shows. `payments` of a sale include its earlier deposits.
+
+    A payout has no order. `reference` is the number by which the journal names the order or the payout.
+    """
 
     kind: str
-    order: Order
+    order: Order | None
+    reference: str
+    currency: str
+    terms: Terms
     shop: shop.Shop
     entry: int
     at: datetime
@@ -64,7 +73,7 @@ class Receipt:
     @property
     def tax_taken_off(self) -> Decimal:
         """The included tax that an exempt customer did not pay."""
-        if self.kind != SALE or not self.order.terms.prices_include_tax:
+        if self.kind != SALE or not self.terms.prices_include_tax:
             return ZERO
         return sum(line.amount for line in self.lines) - sum(one.applied for one in self.discounts) - self.total
 
@@ -95,6 +104,9 @@ def build(order: Order, entry: int | None = None) -> Receipt:
     return Receipt(
         kind=document.kind,
         order=order,
+        reference=order.number,
+        currency=order.head.currency,
+        terms=order.terms,
         shop=settings,
         entry=document.entries[0].number,
         at=document.position.at,
@@ -106,6 +118,33 @@ def build(order: Order, entry: int | None = None) -> Receipt:
         total=total,
         payments=payments,
         due=total - paid,
+    )
+
+
+def build_for_payout(card_id: UUID, payout_id: UUID, currency: str) -> Receipt:
+    """Return the receipt of a payout. Raises `GiftCardNotFound`, and `NotFound` for an unknown payout."""
+    card, debit = gift_cards.get(card_id), card_rows.find_operation(card_id, str(payout_id))
+    if debit is None:
+        raise NotFound(f"The card has no payout {payout_id}.")
+    document, refund = payouts.document_of(card, debit), payouts.PayoutEntry.decode(debit.payout)
+    posting = shifts.find_posting(document) or shifts.post(document)
+    return Receipt(
+        kind=document.kind,
+        order=None,
+        reference=number_of(payout_id),
+        currency=currency,
+        terms=Terms(),
+        shop=shop.at_version(refund.shop_version),
+        entry=refund.number,
+        at=refund.at,
+        till=refund.till,
+        number=posting.number if posting else None,
+        lines=[],
+        discounts=(),
+        taxes=[],
+        total=refund.amount,
+        payments=[refund],
+        due=ZERO,
     )
 
 

@@ -178,6 +178,13 @@ def print_receipt(shop):
     return Call(f"{refunded_sale(shop)}/receipt.html", vary={"?entry": 2, "?lang": "fr", "?paper": "a4"})
 
 
+@case("print_payout_receipt")
+def print_payout_receipt(shop):
+    url = f"/gift-cards/{gift_card(shop, 9)['card_id']}/payouts"
+    payout_id = shop.send("POST", url, {"method": "CASH"})["payout_id"]
+    return Call(f"{url}/{payout_id}/receipt.html", vary={"?lang": "fr", "?paper": "a4"})
+
+
 def books(shop, name, more):
     open_till(shop)
     refunded_sale(shop)
