@@ -72,6 +72,7 @@ THE_PRODUCT = {"product_id": "{{product_id}}"}
 THE_ORDER = {"order_id": "{{order_id}}"}
 THE_USER = {"user_id": "{{user_id}}"}
 THE_CARD = {"card_id": "{{card_id}}"}
+NO_PAYOUT = {**THE_CARD, "payout_id": "{{card_id}}"}
 NO_SHIFT = {"till": "no-such-till", "shift": "1"}
 """The collection may run against a shop in use, so it closes no till and changes no setting."""
 TWO_UNITS = {"user_id": "{{user_id}}", "items": [{"product_id": "{{product_id}}", "quantity": 2}]}
@@ -464,6 +465,8 @@ FOLDERS: dict[str, tuple[Step, ...]] = {
         Step("find_gift_card", 200, body={"code": "{{card_code}}"}, checks=("Number(answer.balance) === 0",)),
         Step("get_gift_card", 200, path=THE_CARD),
         Step("pay_out_gift_card", 409, name="Pay out an empty card", path=THE_CARD, body={"method": "CASH"}),
+        Step("get_payout_receipt", 404, name="Read the receipt of an unknown payout", path=NO_PAYOUT),
+        Step("print_payout_receipt", 404, name="Print the receipt of an unknown payout", path=NO_PAYOUT),
     ),
     "11 Tidying up": (
         Step("delete_user", 204, path=THE_USER),

@@ -15,7 +15,12 @@ if TYPE_CHECKING:
 
 WHO_ANSWERED = {"Coordinator-Node", "Coordinator-Attempts", "Consistency-Level"}
 METHODS = {"get", "post", "put", "patch", "delete"}
-NOT_JSON = {"GET /metrics": "text/plain", "GET /orders/{order_id}/receipt.html": "text/html"}
+PAYOUT_RECEIPT = "GET /gift-cards/{card_id}/payouts/{payout_id}/receipt"
+NOT_JSON = {
+    "GET /metrics": "text/plain",
+    "GET /orders/{order_id}/receipt.html": "text/html",
+    f"{PAYOUT_RECEIPT}.html": "text/html",
+}
 SHIFT = "/tills/{till}/shifts/{shift}"
 WITHOUT_DATABASE = {
     "GET /health": "Health",
@@ -72,7 +77,7 @@ def test_every_call_of_the_table_is_documented(operations: dict[str, Any]) -> No
         *("GET /tills", "GET /tills/{till}", "GET /tills/{till}/shifts", f"GET {SHIFT}", f"GET {SHIFT}/receipts"),
         *(f"GET {SHIFT}/cash-movements", f"POST {SHIFT}/cash-movements", f"POST {SHIFT}/closing"),
         *("POST /gift-cards", "POST /gift-cards/lookup"),
-        *("GET /gift-cards/{card_id}", "POST /gift-cards/{card_id}/payouts"),
+        *("GET /gift-cards/{card_id}", "POST /gift-cards/{card_id}/payouts", PAYOUT_RECEIPT, f"{PAYOUT_RECEIPT}.html"),
         *("POST /orders/quote", "POST /sales", "GET /sales/flagged", "POST /returns"),
         *(f"POST /orders/{{order_id}}/{step}" for step in ("cancellations", "exchanges", "review")),
         "PATCH /orders/{order_id}/payment",
