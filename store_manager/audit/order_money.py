@@ -70,9 +70,9 @@ def _check_refunds(order: Order) -> Iterator[str]:
     for payment in (entry for entry in order.entries if entry.kind == PAYMENT):
         if (back := sum(one.amount for one in refunds if one.payment == payment.number)) > payment.amount:
             yield f"payment {payment.number} is {payment.amount}, but {back} of it was paid back"
-    for transfer in order.returns:
-        if _sum(one.taxes for one in refunds if one.transfer == transfer.number) != _sum([transfer.taxes]):
-            yield f"return {transfer.number} and its refunds have different taxes"
+    for handover in order.returns:
+        if _sum(one.taxes for one in refunds if one.transfer == handover.number) != _sum([handover.taxes]):
+            yield f"return {handover.number} and its refunds have different taxes"
     is_reversed = order.paid_back and order.paid_back == order.head.order_total
     if is_reversed and _sum(one.taxes for one in refunds) != _sum([order.taxes]):
         yield "all was paid back, but not exactly its taxes"
@@ -80,8 +80,8 @@ def _check_refunds(order: Order) -> Iterator[str]:
 
 def _check_returned_lines(order: Order) -> Iterator[str]:
     by_line: dict[int, list[HandoverItem]] = {}
-    for transfer in order.returns:
-        for item in transfer.items:
+    for handover in order.returns:
+        for item in handover.items:
             by_line.setdefault(item.line, []).append(item)
     for line in order.present_lines:
         if line.row.quantity and line.row.line in by_line:  # a return without an order has nothing to compare with

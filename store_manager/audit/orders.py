@@ -188,9 +188,9 @@ def _expect(order: Order) -> Iterator[Expected]:
         # A return without an order has lines without units, which were never reserved.
         if product_id in tracked and (quantity or not order.terms.is_sale):
             yield Expected(order, product_id, reservations.operation_id_of(order_id, product_id), state, quantity)
-    for transfer in order.returns:
-        for product_id, quantity in transfer.restocked.items():
-            operation_id = reservations.return_id_of(order_id, product_id, transfer.number)
+    for handover in order.returns:
+        for product_id, quantity in handover.restocked.items():
+            operation_id = reservations.return_id_of(order_id, product_id, handover.number)
             yield Expected(order, product_id, operation_id, DONE, quantity)
 
 

@@ -88,13 +88,13 @@ def _follow_sale(order: Order, product_id: UUID, held: int | None) -> None:
     elif held != units and not order.terms.is_sale:
         version = order.transfers[0].version - 1 if order.transfers else head.version
         reservations.change(order.replace(version=version), {product_id: units})
-    for transfer in order.transfers:
-        items = tuple(item for item in transfer.items if item.product_id == product_id)
-        if items and transfer.kind in (HANDED_OVER, GIVEN_UP):
+    for handover in order.transfers:
+        items = tuple(item for item in handover.items if item.product_id == product_id)
+        if items and handover.kind in (HANDED_OVER, GIVEN_UP):
             units -= sum(item.quantity for item in items)
-            if transfer.kind == HANDED_OVER:
-                reservations.hand_over(head.order_id, replace(transfer, items=items), {product_id: units})
+            if handover.kind == HANDED_OVER:
+                reservations.hand_over(head.order_id, replace(handover, items=items), {product_id: units})
             else:
-                reservations.change(order.replace(version=transfer.version), {product_id: units}, transfer.by)
+                reservations.change(order.replace(version=handover.version), {product_id: units}, handover.by)
     if head.status == FULFILLED:
         reservations.fulfil(head.order_id, [product_id], order.name_for(FULFILLED))

@@ -184,18 +184,18 @@ def fence(order: Order) -> bool:
 
 
 def add_transfer(
-    order: Order, transfer: Handover, refunds: Sequence[Entry] = (), *, fulfils: bool = False
+    order: Order, handover: Handover, refunds: Sequence[Entry] = (), *, fulfils: bool = False
 ) -> Order | None:
-    """Note a transfer that makes the next version of an order, if the order still has the version that was read.
+    """Note a handover that makes the next version of an order, if the order still has the version that was read.
 
-    Returns the new order, else None. It is not settled: the stock has yet to follow. With `fulfils` the transfer
+    Returns the new order, else None. It is not settled: the stock has yet to follow. With `fulfils` the handover
     leaves nothing to hand over.
 
     Consistency: LWT on `version`. Safe to send again. Partition: (order_id).
     """
-    changed = {"updated_at": transfer.at, "status": FULFILLED if fulfils else order.head.status}
-    added = _reach([FULFILLED] if fulfils else [], transfer.at, transfer.by)
-    return _advance(order, changed, added | {"transfers": {transfer.number: transfer.encode()}}, refunds)
+    changed = {"updated_at": handover.at, "status": FULFILLED if fulfils else order.head.status}
+    added = _reach([FULFILLED] if fulfils else [], handover.at, handover.by)
+    return _advance(order, changed, added | {"transfers": {handover.number: handover.encode()}}, refunds)
 
 
 def change_lines(order: Order, lines: Sequence[OrderRow], *, at: datetime) -> Order | None:

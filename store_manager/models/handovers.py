@@ -1,4 +1,4 @@
-"""Transfers: units of an order that left the shop before the others, or came back. Its row keeps each one as JSON."""
+"""Handovers: units of an order that left the shop before the others, or came back. Its row keeps each one as JSON."""
 
 from __future__ import annotations
 
@@ -16,10 +16,10 @@ if TYPE_CHECKING:
     from collections.abc import Iterable
 
 HANDED_OVER, RETURNED, GIVEN_UP = "HANDED_OVER", "RETURNED", "GIVEN_UP"
-"""The kinds of transfers. Units that are given up were paid, but never handed over."""
+"""The kinds of handovers. Units that are given up were paid, but never handed over."""
 
 NOTHING = (0, Decimal(0))
-"""The sum of a line without transfers."""
+"""The sum of a line without handovers."""
 
 
 @dataclass(frozen=True)
@@ -42,7 +42,7 @@ class HandoverItem:
 class Handover:
     """One hand-over or return; `number` counts those of the order from 1.
 
-    `version` is that of the order which the transfer made: the order is settled when the stock has followed. `at` is
+    `version` is that of the order which the handover made: the order is settled when the stock has followed. `at` is
     naive UTC, `by` the name of the caller, `step_key` the idempotency key of the request with its digest, or "".
     """
 
@@ -85,7 +85,7 @@ class Handover:
 
     @classmethod
     def decode(cls, number: int, text: str) -> Self:
-        """Return the transfer that was stored under this number."""
+        """Return the handover that was stored under this number."""
         kind, version, at, by, rows, note, step_key, *_ = orjson.loads(text)
         items = (
             HandoverItem(line, UUID(product_id), quantity, restock, Decimal(refund), *map(read_amounts, more[:1]))
@@ -94,11 +94,11 @@ class Handover:
         return cls(number, kind, version, datetime.fromisoformat(at), by, tuple(items), note, step_key)
 
 
-def sum_by_line(transfers: Iterable[Handover]) -> dict[int, tuple[int, Decimal]]:
-    """Return the units of each line in these transfers, and the money that was paid back for them."""
+def sum_by_line(handovers: Iterable[Handover]) -> dict[int, tuple[int, Decimal]]:
+    """Return the units of each line in these handovers, and the money that was paid back for them."""
     sums: dict[int, tuple[int, Decimal]] = {}
-    for transfer in transfers:
-        for item in transfer.items:
+    for handover in handovers:
+        for item in handover.items:
             units, refund = sums.get(item.line, NOTHING)
             sums[item.line] = units + item.quantity, refund + item.refund
     return sums

@@ -196,9 +196,9 @@ class Order:
     def remaining(self) -> dict[UUID, int]:
         """The units of each product that were neither handed over in parts nor given up."""
         remaining = self.demand
-        for transfer in self.transfers:
-            if transfer.kind != RETURNED:
-                for item in transfer.items:
+        for handover in self.transfers:
+            if handover.kind != RETURNED:
+                for item in handover.items:
                     remaining[item.product_id] -= item.quantity
         return remaining
 
@@ -229,19 +229,19 @@ class Order:
 
     @property
     def unsettled_transfer(self) -> Handover | None:
-        """The transfer that made this version of the order, if the stock may not have followed yet."""
+        """The handover that made this version of the order, if the stock may not have followed yet."""
         last = self.transfers[-1] if self.transfers and not self.head.settled else None
         return last if last and last.version == self.head.version else None
 
     @property
     def returns(self) -> list[Handover]:
         """The transfers with a refund, in their order: returns, and units that were given up."""
-        return [transfer for transfer in self.transfers if transfer.kind != HANDED_OVER]
+        return [handover for handover in self.transfers if handover.kind != HANDED_OVER]
 
     @property
     def refunded(self) -> Decimal:
         """The money that was paid back for returned units."""
-        return sum((transfer.refund for transfer in self.returns), Decimal(0))
+        return sum((handover.refund for handover in self.returns), Decimal(0))
 
     @property
     def present_lines(self) -> list[OrderLine]:
@@ -254,7 +254,7 @@ class Order:
                 if row.quantity
             ]
         sums = [
-            sum_by_line(transfer for transfer in self.transfers if transfer.kind == kind)
+            sum_by_line(handover for handover in self.transfers if handover.kind == kind)
             for kind in (HANDED_OVER, RETURNED, GIVEN_UP)
         ]
         lines = []
@@ -308,7 +308,7 @@ class Order:
     def _imply_entries(self) -> tuple[Entry, ...]:
         """Return the entries of an order that stores none: one payment of the total, and refunds by the same method.
 
-        The versions of the payment and the cancellation are not known. They count as 1 and 2, before every transfer.
+        The versions of the payment and the cancellation are not known. They count as 1 and 2, before every handover.
         """
         head = self.head
         if PAID not in head.reached:

@@ -145,14 +145,14 @@ def _changes_of(order: Order) -> list[Change]:
         for one in order.history
         if one.status in LISTED_STATUSES
     ]
-    made += [(transfer.at, transfer.kind, transfer.by) for transfer in order.transfers]
+    made += [(handover.at, handover.kind, handover.by) for handover in order.transfers]
     return [_change_of(order, at, action, made_by) for at, action, made_by in made] + [
         _change_of(order, at, CHANGED, made_by, details=details) for at, made_by, details in _money_changes_of(order)
     ]
 
 
 def _money_changes_of(order: Order) -> Iterator[tuple[datetime, str | None, str]]:
-    """Yield the time, the caller and a description of each change of money that made no status and no transfer."""
+    """Yield the time, the caller and a description of each change of money that made no status and no handover."""
     corrections = [entry for entry in order.entries if entry.kind == CORRECTION]
     for wrong, right in zip(corrections[::2], corrections[1::2], strict=True):
         yield right.at, right.by, f"payment_method: {wrong.method or 'none'} → {right.method}"

@@ -65,8 +65,8 @@ def tally_order(order: Order, placed_at: datetime) -> dict[Dimension, Tally]:
     products: Tally = {}
     pieces = 0
     taxes_refunded: dict[int, Decimal] = defaultdict(Decimal)
-    for transfer in order.returns:
-        for item in transfer.items:
+    for handover in order.returns:
+        for item in handover.items:
             taxes_refunded[item.line] += sum(item.taxes.values())
     for line in order.present_lines:
         if line.pricing.card_id:

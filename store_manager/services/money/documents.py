@@ -116,11 +116,11 @@ def sum_entries(entries: tuple[Entry, ...]) -> Figures:
     return figures
 
 
-def _list_refunded(order: Order, transfer: int | None) -> list[Item]:
+def _list_refunded(order: Order, handover: int | None) -> list[Item]:
     """Return the items of a return. Without one, the order was cancelled: return all that was not refunded before."""
-    if transfer is not None:
+    if handover is not None:
         rows = {row.line: row for row in order.lines}
-        returned = next(one for one in order.transfers if one.number == transfer)
+        returned = next(one for one in order.transfers if one.number == handover)
         return [Item(rows[item.line], item.quantity, item.refund, item.taxes) for item in returned.items]
     items = []
     for line in order.present_lines:

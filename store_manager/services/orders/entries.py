@@ -134,7 +134,7 @@ def present_payments(order: Order) -> dict[int, Entry]:
 
 
 def plan_refunds(
-    order: Order, refund: pricing.Refund, ways: Sequence[Tender], stamp: Stamp, transfer: int | None = None
+    order: Order, refund: pricing.Refund, ways: Sequence[Tender], stamp: Stamp, handover: int | None = None
 ) -> list[Entry]:
     """Return the entries of a refund. It counts against the payments, newest first, each up to its amount.
 
@@ -152,7 +152,7 @@ def plan_refunds(
         wanted = wanted if way is None or way.amount is None else min(wanted, way.amount)
         for source, unrefunded in left.items():
             if amount := min(wanted, unrefunded):
-                entry = replace(stamp.entry(order, planned, REFUND, amount), transfer=transfer, payment=source)
+                entry = replace(stamp.entry(order, planned, REFUND, amount), transfer=handover, payment=source)
                 paid = payments.get(source or 0)
                 entry = _with_way(entry, way, paid, order.head.user_id or order.head.order_id)
                 entry.rounding = _round_refund(entry, paid, [*order.entries, *planned], is_chosen=way is not None)

@@ -57,13 +57,13 @@ def exchange(
     _, user = baskets.read_references(replace(basket, items=(), user_id=customer))
     basket = replace(basket, user_id=customer if user else None)
 
-    def take_back(order: Order) -> Order | None:
+    def return_items(order: Order) -> Order | None:
         items, stamp = _choose_returned(order, returned), handovers.make_stamp(till, key)
         amount = _check_sale(basket, items, tenders, stamp)
         credit = Tender(methods.STORE_CREDIT, EXCHANGE, amount)
         return handovers.add_transfer(order, RETURNED, items, stamp, ways=[credit, *ways])
 
-    order = lifecycle.advance(order_id, None, key, take_back)
+    order = lifecycle.advance(order_id, None, key, return_items)
     own = [one for one in order.transfers if key is None or one.step_key.startswith(key.ids)][-1]
     credit = sum((one.amount for one in order.entries if (one.transfer, one.reference) == (own.number, EXCHANGE)), ZERO)
     from_credit = [Tender(amount=credit, store_credit=owner)] if credit else []
@@ -129,15 +129,15 @@ def return_without_order(
             )
             for line, is_restocked in zip(priced.present_lines, restock, strict=True)
         )
-        transfer = Handover(1, RETURNED, baskets.FIRST_VERSION, at, stamp.by, items)
-        refund = pricing.Refund(transfer.refund, transfer.taxes)
-        paid_back = entries.plan_refunds(priced.replace(version=0), refund, [way], stamp, transfer.number)
+        handover = Handover(1, RETURNED, baskets.FIRST_VERSION, at, stamp.by, items)
+        refund = pricing.Refund(handover.refund, handover.taxes)
+        paid_back = entries.plan_refunds(priced.replace(version=0), refund, [way], stamp, handover.number)
         empty = [row.replace(quantity=0) for row in priced.lines]
         order = baskets.price(empty, replace(priced.terms, is_sale=True), basket.currency).replace(
             status=FULFILLED,
             reached={PENDING: at, FULFILLED: at},
             reached_by=dict.fromkeys((PENDING, FULFILLED), stamp.by) if stamp.by else {},
-            transfers={transfer.number: transfer.encode()},
+            transfers={handover.number: handover.encode()},
             entries={entry.number: entry.encode() for entry in paid_back},
         )
         return baskets.Draft(order, found)

@@ -45,7 +45,7 @@ class Units(NamedTuple):
 
 
 def choose(order: Order, items: Sequence[ReturnedItem], kind: str, *, skip_cheapest: int | None = None) -> list[Units]:
-    """Return the lines that give the units for a transfer of this kind. A product may have several lines.
+    """Return the lines that give the units for a handover of this kind. A product may have several lines.
 
     The first lines are taken first. With `skip_cheapest` the cheapest are, after up to that many units were skipped.
     Raises `ReferenceInvalid` for items that are not in the order, `OrderStateConflict` if there are too few units.
@@ -148,8 +148,8 @@ def _find_refundable(order: Order) -> dict[int, pricing.Refund]:
     """Return what can still be paid back for each line. A gift card is paid out by its own balance instead."""
     lines = [line for line in order.present_lines if line.row.quantity and not line.pricing.card_id]
     left = {line.row.line: pricing.Refund(line.payable, line.pricing.taxes) for line in lines}
-    for transfer in order.returns:
-        for item in transfer.items:
+    for handover in order.returns:
+        for item in handover.items:
             if item.line in left:
                 left[item.line] = _subtract(left[item.line], item)
     return left

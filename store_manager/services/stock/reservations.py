@@ -48,7 +48,7 @@ def operation_id_of(order_id: UUID, product_id: UUID) -> UUID:
 
 
 def return_id_of(order_id: UUID, product_id: UUID, number: int) -> UUID:
-    """Return the id by which the units of a product go back into the stock with an order's transfer of this number."""
+    """Return the id by which the units of a product go back into the stock with an order's handover of this number."""
     return uuid5(order_id, f"{product_id} {number}")
 
 
@@ -144,7 +144,7 @@ def take_sold(order_id: UUID, demand: Mapping[UUID, int], made_by: str | None) -
     _run_operations({key: replace(one, is_sale=True) for key, one in operations.items()})
 
 
-def hand_over(order_id: UUID, transfer: Handover, remaining: Mapping[UUID, int]) -> None:
+def hand_over(order_id: UUID, handover: Handover, remaining: Mapping[UUID, int]) -> None:
     """Take the units of a hand-over from the stock on hand, so that of its products these units stay reserved.
 
     Idempotent.
@@ -156,10 +156,10 @@ def hand_over(order_id: UUID, transfer: Handover, remaining: Mapping[UUID, int])
                 operation_id_of(order_id, item.product_id),
                 remaining[item.product_id],
                 order_id=order_id,
-                made_by=transfer.by,
-                order_version=transfer.version,
+                made_by=handover.by,
+                order_version=handover.version,
             )
-            for item in transfer.items
+            for item in handover.items
         }
     )
 
