@@ -284,3 +284,14 @@ def test_axe_finds_nothing_and_nothing_is_cut_off_on_a_phone(page: Chrome, store
         assert find_barriers(page) == [], scheme
     page.get(store)
     assert find_barriers(page) == []
+
+
+def test_the_counter_takes_a_sale_price_and_refuses_what_it_cannot_measure(page, client, product):
+    client.patch(f"/products/{product['product_id']}", json={"sale_price": "3.00"})
+    for name, details in (("Brie", {"unit": "g"}), ("Repair", {"open_price": True})):
+        sku = product["sku"] + name
+        client.post("/products", json={"sku": sku, "name": name, "price": 32} | details)
+        scan(page, sku)
+        until(lambda name=name: f"“{name}” needs a weight" in text_of(page, "body"))
+    scan(page, product["barcode"])
+    until(lambda: text_of(page, "#sum") == "$3.00")

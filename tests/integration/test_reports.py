@@ -106,10 +106,10 @@ def test_an_order_of_a_moment_ago_is_in_the_next_report() -> None:
     product, user, today = shops.new_product(9), shops.new_user(), clocks.now().date()
     for number in (1, 2):
         order = placing.place(user.user_id, [Item(product.product_id, 1)], shops.CURRENCY)
-        sold = sales._sum(Dimension.PRODUCT, DayRange(today, clocks.now().date(), UTC))
+        sold = sales.sum_sales(Dimension.PRODUCT, DayRange(today, clocks.now().date(), UTC))
         assert sold[product.product_id.hex][1] == number
     lifecycle.cancel(order.head.order_id)
-    sold = sales._sum(Dimension.PRODUCT, DayRange(today, clocks.now().date(), UTC))
+    sold = sales.sum_sales(Dimension.PRODUCT, DayRange(today, clocks.now().date(), UTC))
     assert sold[product.product_id.hex][1] == 1
 
 

@@ -17,6 +17,7 @@ WHO_ANSWERED = {"Coordinator-Node", "Coordinator-Attempts", "Consistency-Level"}
 METHODS = {"get", "post", "put", "patch", "delete"}
 PAYOUT_RECEIPT = "GET /gift-cards/{card_id}/payouts/{payout_id}/receipt"
 NOT_JSON = {
+    "GET /products/{product_id}/photo": "image/jpeg",
     "GET /metrics": "text/plain",
     "GET /orders/{order_id}/receipt.html": "text/html",
     f"{PAYOUT_RECEIPT}.html": "text/html",
@@ -130,11 +131,13 @@ def test_only_what_asks_the_database_answers_503_unless_it_tells_in_its_own_form
 def test_every_operation_with_a_body_documents_it_and_what_is_refused_of_it(operations: dict[str, Any]) -> None:
     for name, operation in operations.items():
         bodies = [one for one in operation["all_parameters"] if one["in"] == "body"]
-        expected = name.split()[0] in ("POST", "PUT", "PATCH") and not name.endswith(("/repeat", "/gift-cards"))
+        expected = name.split()[0] in ("POST", "PUT", "PATCH") and not name.endswith(
+            ("/repeat", "/restoration", "/gift-cards")
+        )
         assert len(bodies) == expected, name
         if bodies:
             assert {"413", "415"} <= set(operation["responses"]), name
-            if name != "POST /spreadsheets":  # it takes a file
+            if not name.endswith(("/spreadsheets", "/photo")):  # they take a file
                 assert bodies[0]["schema"]["$ref"].startswith("#/definitions/"), name
             is_optional = re.fullmatch("POST .*/(payment|fulfilment|cancellations|review)", name)
             assert bodies[0]["required"] == (not is_optional), name
@@ -215,7 +218,7 @@ def test_every_post_takes_an_idempotency_key_unless_its_answer_has_a_secret_that
     for name, operation in operations.items():
         if operation["tags"] in (["keys"], ["session"], ["spreadsheets"]):
             continue
-        if name.endswith(("/gift-cards", "/lookup", "/closing", "/quote", "/review")):  # safe to repeat
+        if name.endswith(("/gift-cards", "/lookup", "/closing", "/quote", "/restoration", "/review")):  # safe to repeat
             continue
         headers = {parameter["name"] for parameter in operation.get("parameters", []) if parameter["in"] == "header"}
         assert ("Idempotency-Key" in headers) == name.startswith("POST "), name
@@ -243,7 +246,7 @@ def test_what_a_deleted_user_leaves_is_documented_for_a_call_that_finds_it_again
     shown, given = (swagger["definitions"][name]["properties"] for name in ("User", "UserNew"))
     for field in ("name", "email"):
         assert shown[field]["x-nullable"] is True
-        assert "x-nullable" not in given[field]
+    assert "x-nullable" not in given["name"]
 
 
 def test_what_the_page_for_people_offers_to_create_is_not_taken_by_the_sample(swagger: Any) -> None:

@@ -57,6 +57,11 @@ function stepsOf(order) {
   });
   const repeat = step(async () => say("order_repeated", await postOnce(`${path}/repeat`)));
   const change = () => {
+    const measured = order.lines.find((line) => line.unit);
+    if (measured) {
+      tell(say("needs_measure", { name: measured.name }), "bad");
+      return;
+    }
     basket.open(order);
     location.hash = "#sale";
   };
@@ -151,7 +156,7 @@ async function drawOrder(order) {
       isPartly ? say("left_already", { count: number(line.handed_over) }) : "",
       line.returned ? say("came_back", { count: number(line.returned) }) : "",
     ];
-    return html("li", {}, [`${number(line.quantity)} × ${line.name}`, ...notes].filter(Boolean).join(" "));
+    return html("li", {}, [`${number(line.quantity)} ${line.unit ?? "×"} ${line.name}`, ...notes].filter(Boolean).join(" "));
   });
   return html(
     "li",
