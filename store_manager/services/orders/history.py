@@ -90,8 +90,6 @@ def add(order_id: UUID, sale: PastSale, currency: str) -> Order:
     )
     key = IdempotencyKey(order_id, sale.digest, timedelta(0))
     order = placing.submit(lambda _id, _at: Draft(order, {}), key)
-    order_listings.SOURCE.add(order)
-    sales_sums.note_change(sale.sold_at)
     return lifecycle.finish(order)
 
 

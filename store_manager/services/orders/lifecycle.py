@@ -122,6 +122,9 @@ def advance(
         check_version(head.version, version)
         if head.status == PENDING:
             raise OrderStateConflict("The order is PENDING; it is still being placed.", order_status=PENDING)
+        if order.terms.imported_number:
+            message = "This sale was imported, so the store has no payment of it. Take goods back with POST /returns."
+            raise OrderStateConflict(message, order_status=head.status)
         if head.settled:
             if changed := step(order):
                 return changed
@@ -294,6 +297,9 @@ def settle(order: Order, product_ids: Iterable[UUID]) -> bool:
     money = [partial(entries.apply, order)] if order.latest_entries else []
     if transfer := order.unsettled_transfer:
         parallel.run(partial(_apply_transfer, order, transfer), *money)
+    elif order.terms.imported_number:
+        order_listings.SOURCE.add(order)
+        sales_sums.note_change(head.created_at)
     elif is_just_sold(order):
         apply_sale(order)
     elif head.status == CONFIRMED and not money:
@@ -431,7 +437,7 @@ def _find_by_number(typed: str) -> list[Order]:
     order_id, number = read_id(typed), read_number(typed)
     if order_id is not None:
         return list(orders.find_many([order_id]).values())
-    rows = order_numbers.find([number]) if number else []
+    rows = order_numbers.find({one for one in (number, typed.strip().upper()) if one})  # an imported one has any form
     return list(orders.find_many(row.order_id for row in rows).values())
 
 
