@@ -1,5 +1,6 @@
 """Taxes, discounts, payments and refunds of orders, through the API."""
 
+import csv
 from datetime import timedelta
 from uuid import UUID, uuid4
 
@@ -49,7 +50,7 @@ def test_a_quote_reserves_nothing_and_equals_the_order(api):
     assert quote.items() <= order.items()
     assert revenue_of(order) == (1, 15)
     table = api.app.test_client().get(f"/orders?search={order['number']}", headers={"Accept": "text/csv"}).text
-    assert [row.split(",")[-3] for row in table.splitlines()] == ["lines.payable", "17.25"]
+    assert [row["lines.payable"] for row in csv.DictReader(table.splitlines())] == ["17.25"]
 
 
 def test_an_exempt_customer_pays_the_shelf_price_less_its_tax(api):
