@@ -110,6 +110,9 @@ CARD_LOAD = Input(
 GIFT_CARDS = restx.List(
     restx.Nested(CARD_LOAD.model), max_items=MAX_GIFT_CARDS, description="Gift cards to sell, without tax or discount"
 )
+SALE_ITEMS = restx.List(
+    restx.Nested(NEW_ITEM.model), max_items=MAX_LINES, description="The products; may be empty if gift cards are sold"
+)
 TENDER = Input(
     "Tender",
     {
@@ -186,13 +189,13 @@ def read_basket(body: dict[str, Any], *, is_offline: bool = False) -> Basket:
 _METHOD_OF = {"tendered": methods.CASH, "gift_card": methods.GIFT_CARD, "store_credit": methods.STORE_CREDIT}
 
 
-def read_tender(given: dict[str, Any], place: str = "") -> Tender:
+def read_tender(given: dict[str, Any], place: str = "", *, is_offline: bool = False) -> Tender:
     """Return a payment of a request. Raises `RequestInvalid` if its fields contradict each other."""
     method, sources = given.get("payment_method"), {name: given[name] for name in _METHOD_OF if name in given}
-    if not sources:
+    if not sources and not is_offline:
         require_plain_method(method, f"{place}method", "name the card in `gift_card` or `store_credit`")
     for name in sources:
-        method = method or _METHOD_OF[name]
+        method = methods.card_method(method) or method or _METHOD_OF[name]
         if methods.key(method) != _METHOD_OF[name]:
             raise field_error(place + name, f"goes only with the method {_METHOD_OF[name]}")
     return Tender(method, given.get("payment_reference"), given.get("amount"), **sources)
@@ -200,18 +203,21 @@ def read_tender(given: dict[str, Any], place: str = "") -> Tender:
 
 def read_tenders(body: dict[str, Any]) -> list[Tender]:
     """Return the `payments` of a request."""
-    return [read_tender(given, f"payments[{number}].") for number, given in enumerate(body.get("payments", ()))]
+    return [
+        read_tender(given, f"payments[{number}].", is_offline="sold_at" in body)
+        for number, given in enumerate(body.get("payments", ()))
+    ]
 
 
 def require_plain_method(method: str | None, param: str, advice: str) -> None:
     """Raise `RequestInvalid` for a method that would claim money of a card without debiting it."""
-    if methods.key(method) in (methods.GIFT_CARD, methods.STORE_CREDIT):
-        raise field_error(param, f"can't be {methods.key(method)} here: {advice}")
+    if card_method := methods.card_method(method):
+        raise field_error(param, f"can't be {card_method} here: {advice}")
 
 
 def read_ways(body: dict[str, Any]) -> list[Tender]:
     """Return the way in which a request wants a refund paid out, if it names one."""
-    method, code = body.get("method"), body.get("gift_card")
+    method, code = methods.card_method(body.get("method")) or body.get("method"), body.get("gift_card")
     if method and (methods.key(method) == methods.GIFT_CARD) != bool(code):
         raise field_error("gift_card", f"goes with the method {methods.GIFT_CARD}, and only with it")
     return [Tender(method, gift_card=code)] if method or code else []

@@ -14,6 +14,7 @@ from store_manager.controllers.order_inputs import (
     ITEM,
     MAX_LINES,
     PRICING,
+    SALE_ITEMS,
     TENDER,
     TILL,
     USER_ID,
@@ -84,7 +85,7 @@ QUOTE_NEW = Input(
     "QuoteNew",
     {
         "user_id": USER_ID,
-        "items": items_field(required=False),
+        "items": SALE_ITEMS,
         "gift_cards": GIFT_CARDS,
         "discounts": PRICING["discounts"],
     },

@@ -60,7 +60,7 @@ NOTE = given_field(OrderRow.column("note"), required=False)
 SALE_NEW = Input(
     "SaleNew",
     {
-        "items": inputs.items_field(description="The products to sell", required=False),
+        "items": inputs.SALE_ITEMS,
         "gift_cards": inputs.GIFT_CARDS,
         "payments": inputs.PAYMENTS,
         **inputs.PRICING,

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from typing import TYPE_CHECKING, Any
 
 from flask_restx import Namespace
@@ -35,11 +36,22 @@ ns = Namespace("shop", path="/shop", description="The shop's name, taxes, cash r
 TILL_CODE = "[a-z0-9][a-z0-9_-]{0,31}"
 
 
-def _code(description: str, example: str, pattern: str) -> TextField:
-    return text(description, example, required=True, limits={"format": "code", "pattern": f"^({pattern})$"})
+class _CodeField(TextField):
+    """A code of a fixed form, which its description and its error message explain in words."""
+
+    def __init__(self, form: str, example: str, pattern: str) -> None:
+        limits = {"minLength": 1, "maxLength": 200, "format": "code", "pattern": f"^({pattern})$"}
+        super().__init__(description=f"Must be {form}", example=example, required=True, limits=limits)
+        self._form = form
+
+    def convert(self, given: Any) -> str:
+        code = super().convert(given)
+        if not re.search(self.limits["pattern"], code):
+            raise ValueError(f"must be {self._form}, such as {self.example}")
+        return code
 
 
-_TAX_CODE = _code("The code of a tax: capitals, digits, dots and hyphens", "QST", "[A-Z][A-Z0-9._-]{0,15}")
+_TAX_CODE = _CodeField("a tax code of up to 16 capitals, digits, dots and hyphens", "QST", "[A-Z][A-Z0-9._-]{0,15}")
 RATE = Input(
     "ShopTaxRate",
     {
@@ -67,15 +79,17 @@ TAX_CLASS = Input(
 TILL = Input(
     "ShopTill",
     {
-        "till": _code("The till's code: small letters, digits and hyphens", "front", TILL_CODE),
+        "till": _CodeField("a code of up to 32 small letters, digits and hyphens", "front", TILL_CODE),
         "name": text("Its name for people", "Front counter", 64, nullable=True),
     },
 )
 ACCOUNT = Input(
     "ShopAccount",
     {
-        "account": _code(
-            "An account, as the journal names it", "sales", "|".join([*FIXED_ACCOUNTS, "(payments|tax):[^a-z]+"])
+        "account": _CodeField(
+            f"one of {', '.join(FIXED_ACCOUNTS)}, or `tax:` or `payments:` with a name in capitals",
+            "payments:CASH",
+            "|".join([*FIXED_ACCOUNTS, "(payments|tax):[^a-z]+"]),
         ),
         "number": text("Its number in the shop's books", "4000", 40, required=True),
     },

@@ -15,7 +15,7 @@ from flask import Response, request
 from werkzeug.datastructures import MIMEAccept
 
 from store_manager.database import context
-from store_manager.http.fields import TextField
+from store_manager.http.fields import MoneyField, TextField
 from store_manager.http.pagination import MAX_ENTRIES, NEXT
 from store_manager.spreadsheets.escapes import escape
 
@@ -112,8 +112,8 @@ def _list_rows(
         for item in content[inner]:
             for row in _list_rows(fields[inner].container.model, rows[1:], item, _prefix_inside(inner, prefix)):
                 yield cells | row
-    elif prefix is not None or inner not in fields:  # an entry without lines still has a row
-        yield cells
+    elif prefix is not None or inner not in fields or any(isinstance(one, MoneyField) for one in fields.values()):
+        yield cells  # an entry without lines still has a row, and so has a report with totals of its own
 
 
 def _write_cell(field: restx.Raw, value: Any) -> Any:

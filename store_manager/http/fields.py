@@ -246,7 +246,7 @@ class PercentField(ColumnField):
         number = Decimal(given) if is_number else None
         if number is not None and abs(number) < MAX_WHOLE and round(number, 2) == number:
             return number
-        raise ValueError("must be a number with at most two decimal places, such as -20 or 12.5")
+        raise ValueError("must be a number with at most two decimal places and without quotes, such as 12.5")
 
 
 class QuantityField(ColumnField):

@@ -127,6 +127,10 @@ class StoreModel(Model, metaclass=_ModelType):
     def __bool__(self) -> bool:
         return True
 
+    def __str__(self) -> str:
+        # cqlengine prints the primary key, which `only()` may have left out.
+        return str(super().__str__()) if self._primary_keys.keys() <= vars(self).keys() else repr(self)
+
     def __repr__(self) -> str:
         return f"{type(self).__name__}({', '.join(f'{name}={value!r}' for name, value in vars(self).items())})"
 

@@ -13,3 +13,8 @@ def key(method: str | None) -> str:
 def is_cash(method: str | None) -> bool:
     """Tell whether money that is paid by this method goes into the drawer of a till."""
     return key(method) == CASH
+
+
+def card_method(method: str | None) -> str | None:
+    """Return GIFT_CARD or STORE_CREDIT if the method is a spelling of it, such as `Store credit`."""
+    return {"GIFTCARD": GIFT_CARD, "STORECREDIT": STORE_CREDIT}.get("".join(filter(str.isalnum, key(method))))

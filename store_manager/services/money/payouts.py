@@ -59,7 +59,7 @@ def pay_out(
     `digest` identifies the request and its caller.
     Raises `GiftCardNotFound`, `InsufficientBalance`, `KeyReused`, `RequestInvalid`.
     """
-    if methods.key(method) in (methods.GIFT_CARD, methods.STORE_CREDIT):
+    if methods.card_method(method):
         raise RequestInvalid("1 field is not valid", [FieldError("method", "can't be a gift card or store credit")])
     known = gift_cards.get(card_id)
     shift = shifts.current_number(till) if till else None

@@ -167,8 +167,9 @@ def _plan_payments(order: Order, sale: OfflineSale, stamp: entries.Stamp, flags:
         try:
             payments.append(entries.with_tender(entry, tender))
         except GiftCardNotFound:
-            flags.append(Flag(Difference.CARD, actual=str(collected)))
             payments.append(replace(entry, method=methods.GIFT_CARD))
+        if methods.card_method(payments[-1].method) and payments[-1].card_id is None:
+            flags.append(Flag(Difference.CARD, actual=str(collected)))
     if total != covered or total != charged:
         flags.append(Flag(Difference.TOTAL, None, str(total), str(charged if covered == total else covered)))
     return payments
