@@ -221,6 +221,7 @@ def test_the_api_has_the_length_limit_of_a_column():
     assert given_field(GuestNote.column("text")).__schema__["maxLength"] == 60
 
 
-def test_a_row_that_was_read_without_its_key_can_be_printed(database):
+@pytest.mark.usefixtures("database")
+def test_a_row_that_was_read_without_its_key_can_be_printed():
     product = shops.new_product(1)
     assert product.sku in str(Product.objects(product_id=product.product_id).only(["sku"]).get())
