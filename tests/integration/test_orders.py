@@ -14,6 +14,7 @@ from uuid import UUID, uuid4
 
 import pytest
 
+from store_manager.dao import indexes
 from store_manager.dao import listings as listing_rows
 from store_manager.dao import orders as order_rows
 from store_manager.dao import recovery as checkpoints
@@ -296,7 +297,7 @@ def test_a_paid_order_that_waits_is_found_at_once_in_both_directions(
         place(user.user_id, (product.product_id, 1))
     table = listing_rows.OPEN_ORDERS
     for days in (*range(-12, 0), *range(1, 12)):
-        table.announce.run("PAID", (long_ago + timedelta(days=days)).date(), 0)
+        table.announce.run(scope="PAID", day=(long_ago + timedelta(days=days)).date(), shard=0)
     monkeypatch.setattr(listing_rows, "ANNOUNCED_BEFORE", timedelta(0))
     order_listings.forget_past_days()
     around = long_ago - timedelta(days=12), long_ago + timedelta(days=12)
@@ -353,13 +354,11 @@ def test_pending_orders_are_looked_for_only_where_recovery_has_not_finished_yet(
 def test_a_day_that_was_forgotten_is_announced_again_by_the_next_row(long_ago: datetime) -> None:
     key, table = uuid4(), listing_rows.OPEN_ORDERS
     for _ in range(2):
-        listing_rows.add(table, "PAID", key, long_ago)
+        indexes.add([table.row("PAID", key, long_ago)])
         assert ids_with("PAID", long_ago) == [key]
-        listing_rows._FORGET_OPEN_BUCKET.run(
-            listing_rows.microseconds_of(datetime.now(UTC).replace(tzinfo=None)),
-            "PAID",
-            *listing_rows.bucket_of(table, key, long_ago),
-        )
+        day, shard = listing_rows.bucket_of(table, key, long_ago)
+        now = indexes.microseconds_of(datetime.now(UTC).replace(tzinfo=None))
+        listing_rows._FORGET_OPEN_BUCKET.run(scope="PAID", day=day, shard=shard, timestamp=now)
         assert ids_with("PAID", long_ago) == []
 
 
@@ -453,7 +452,7 @@ def test_an_order_is_placed_though_its_stock_could_not_be_looked_at(monkeypatch:
 
 def test_a_listing_row_without_its_order_is_left_out() -> None:
     user_id, now = uuid4(), datetime.now(UTC).replace(tzinfo=None)
-    listing_rows.add(listing_rows.USER_ORDERS, str(user_id), uuid4(), now)
+    indexes.add([listing_rows.USER_ORDERS.row(str(user_id), uuid4(), now)])
     assert lifecycle.find_page(user_id=user_id, limit=9, cursor=None).items == []
 
 
