@@ -43,7 +43,8 @@ class VersionedRows(Generic[RowT]):
         (self._key,) = model.partition_key_names()
         self._one = model.objects.filter(**params(self._key))
         reads = model.objects.per_partition_limit(max_rows) if max_rows else model.objects
-        self.find_query = prepare(reads.filter(**params(self._key)))
+        # With several replicas, Cassandra 4.1 fails a SERIAL read that has a PER PARTITION LIMIT. A LIMIT works.
+        self.find_query = prepare(self._one.limit(max_rows) if max_rows else self._one)
         self.find_many_query = prepare(reads.filter(**{f"{self._key}__in": param("keys")}).defer([*unlisted]))
         self.insert_query = prepare(model.objects.if_not_exists().insert())
         self.change_query = self.prepare_change(*changeable_columns(model), *also_changes)
