@@ -10,6 +10,7 @@ Stocks, cards, shifts and the journal *follow* the orders. The copy keeps two in
 from __future__ import annotations
 
 from collections import Counter, defaultdict
+from decimal import Decimal
 from functools import partial
 from itertools import count
 from typing import TYPE_CHECKING, Any, NamedTuple
@@ -27,7 +28,6 @@ from store_manager.services.money.documents import CARD, Position
 
 if TYPE_CHECKING:
     from collections.abc import Callable
-    from decimal import Decimal
 
     from store_manager.audit.claims import Holders
     from store_manager.backups.files import Writer
@@ -186,7 +186,7 @@ class StoreCopy:
 
     def _copy_card(self, card_id: UUID) -> None:
         rows = self._copy_again("gift_cards", card_id)
-        balance = rows[0].values.get("balance", 0) if rows else 0
+        balance = rows[0].values.get("balance", Decimal(0)) if rows else Decimal(0)
         self._cards[card_id] = balance, {row.values["operation"] for row in rows}
         self._stale_orders |= {
             row.values["order_id"] for row in filter(self._is_recent, rows) if "order_id" in row.values

@@ -11,6 +11,7 @@ from store_manager.schema.tables import declared_tables
 
 if TYPE_CHECKING:
     from store_manager.database.connections import Database
+    from store_manager.models import StoreModel
 
 UPKEEP = frozenset({"store_facts", "recovery_marks", "sales_sums", "journal_sums", "repairs", "schema_migrations"})
 """The tables that have rows even in a store that nobody has used."""
@@ -18,7 +19,7 @@ UPKEEP = frozenset({"store_facts", "recovery_marks", "sales_sums", "journal_sums
 
 def list_copiers(present: dict[str, set[str]] | None = None) -> dict[str, TableCopier]:
     """Return the tables by name, limited to the `present` columns if they are given. Repairs stay with the cluster."""
-    models = (*(model for model in MODELS if model is not Repair), SchemaMigration)
+    models: tuple[type[StoreModel], ...] = (*(model for model in MODELS if model is not Repair), SchemaMigration)
     owned = {model.table_name() for model in models if model.__written_by__}
     return {
         table.name: TableCopier(table.model, names, is_owned=table.model.table_name() in owned)

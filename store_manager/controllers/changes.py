@@ -28,7 +28,7 @@ CHANGE = Representation(
     {
         "at": TimeField(description="When it was done, UTC", required=True),
         **shown_fields(Change, only=("kind", "action")),
-        "by": StaffField(attribute="made_by", description=exposure_of(Change.column("made_by")).description),
+        "by": StaffField(attribute="made_by", description=str(exposure_of(Change.column("made_by")).description)),
         "id": IdField(
             attribute="key",
             description="The order, product, user or access key; for a stock, its product",

@@ -171,7 +171,7 @@ class ProductReader(GoodsReader):
         if not self._is_own and not 0 < Decimal(sale) < Decimal(row.values.get("price", "Infinity")):
             row.notes.append(Fault("no_reduction"))
             return
-        dates = {field: row.get(field) for field in ("sale_from", "sale_until") if field in row.filled}
+        dates: dict[str, Any] = {field: row.get(field) for field in ("sale_from", "sale_until") if field in row.filled}
         if None not in dates.values():  # without its dates, the sale would never end
             row.values |= {"sale_price": sale, "sale_from": None, "sale_until": None, **dates}
 

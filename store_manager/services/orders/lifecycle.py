@@ -294,7 +294,7 @@ def settle(order: Order, product_ids: Iterable[UUID]) -> bool:
     """
     head, tracked = order.head, order.stock_demand
     demand = {product_id: tracked[product_id] for product_id in product_ids if product_id in tracked}
-    money = [partial(entries.apply, order)] if order.latest_entries else []
+    money: list[Callable[[], object]] = [partial(entries.apply, order)] if order.latest_entries else []
     if transfer := order.unsettled_transfer:
         parallel.run(partial(_apply_transfer, order, transfer), *money)
     elif order.terms.imported_number:
