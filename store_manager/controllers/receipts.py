@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
+import re
 from datetime import UTC
 from functools import partial
 from string import ascii_uppercase
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, NamedTuple
+from urllib.parse import quote
 
 from flask import Response, render_template
 from flask_restx import Namespace
@@ -39,6 +41,15 @@ POLICY = "default-src 'none'; style-src 'self'; img-src data:; base-uri 'none'; 
 
 _FRENCH_NUMBERS = str.maketrans({",": "\N{NO-BREAK SPACE}", ".": ","})
 _OR_NULL: dict[str, Any] = {"required": True, "nullable": True}
+_FITS_BARCODE = re.compile(r"[ -~]{1,10}")
+_BARCODE_MODULES = 176
+"""The width of a barcode with its quiet zones. The style sheet gives a module 2 or 3 whole dots of a 203 dpi printer."""
+
+
+class _Code(NamedTuple):
+    shape: str
+    image: str
+
 
 LINE = Representation(
     "ReceiptLine",
@@ -160,7 +171,7 @@ class PrintedReceipt(StoreResource):
 
     @operation(ns, _contract("print_receipt", {200: Answer("The page")}, query=PRINT_QUERY, media_type="text/html"))
     def get(self, order_id: UUID, query: dict[str, Any]) -> Response:
-        """Show a receipt as a page to print, with a QR code of the order number."""
+        """Show a receipt as a page to print, with a barcode of the order number."""
         return answer_page(receipts.build(lifecycle.get(order_id), query["entry"]), query)
 
 
@@ -171,9 +182,27 @@ def answer_page(receipt: receipts.Receipt, query: dict[str, Any]) -> Response:
     return Response(_render(receipt, language, query["paper"]), headers=headers, mimetype="text/html")
 
 
-def _render(receipt: receipts.Receipt, language: str, paper: str) -> str:
-    import segno  # noqa: PLC0415 - a store that prints no receipts starts faster without it
+def _draw_code(number: str) -> _Code:
+    """Return an order number as Code 128, which every scanner reads. An imported number may need a QR code."""
+    # A store that prints no receipts starts faster without these libraries.
+    if not _FITS_BARCODE.fullmatch(number):
+        import segno  # noqa: PLC0415
 
+        return _Code("square", segno.make_qr(number, error="q").svg_data_uri(scale=4, border=4, light="white"))
+    from barcode import Code128  # noqa: PLC0415
+
+    symbol = Code128(number)
+    symbol._charset = "B"  # noqa: SLF001 - python-barcode 0.16.1 drops a leading "99" if it starts in code set C
+    modules = symbol.build()[0].center(_BARCODE_MODULES, "0")
+    bars = "".join(f"M{bar.start()} 0h{len(bar[0])}v1h-{len(bar[0])}z" for bar in re.finditer("1+", modules))
+    svg = (
+        f'<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 {len(modules)} 1" preserveAspectRatio="none" '
+        f'shape-rendering="crispEdges"><path d="{bars}"/></svg>'
+    )
+    return _Code("bars", f"data:image/svg+xml,{quote(svg)}")
+
+
+def _render(receipt: receipts.Receipt, language: str, paper: str) -> str:
     texts, places = TEXTS[language], money.decimal_places(receipt.currency)
     separators = _FRENCH_NUMBERS if language == "fr" else {}
 
@@ -187,7 +216,7 @@ def _render(receipt: receipts.Receipt, language: str, paper: str) -> str:
         paper=paper,
         texts=texts,
         time=receipt.at.replace(tzinfo=UTC).astimezone(store().settings.timezone).strftime("%Y-%m-%d %H:%M"),
-        code=segno.make_qr(receipt.reference, error="q").svg_data_uri(scale=4, border=4, light="white"),
+        code=_draw_code(receipt.reference),
         marks={one.tax.code: mark for one, mark in zip(receipt.taxes, ascii_uppercase, strict=False)},
         money=write_amount,
         percent=lambda rate: texts["percent"].format(rate=write_rate(rate).translate(separators)),
