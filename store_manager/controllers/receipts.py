@@ -43,7 +43,7 @@ _FRENCH_NUMBERS = str.maketrans({",": "\N{NO-BREAK SPACE}", ".": ","})
 _OR_NULL: dict[str, Any] = {"required": True, "nullable": True}
 _FITS_BARCODE = re.compile(r"[ -~]{1,10}")
 _BARCODE_MODULES = 176
-"""The width of a barcode with its quiet zones. The style sheet gives a module 2 or 3 whole dots of a 203 dpi printer."""
+"""The width of a barcode with its quiet zones. The style sheet gives a module 2 or 3 dots of a 203 dpi printer."""
 
 
 class _Code(NamedTuple):
