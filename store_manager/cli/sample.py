@@ -9,17 +9,24 @@ import click
 from store_manager import logs
 from store_manager.database import connections
 from store_manager.services.indexes import former_words
-from store_manager.services.upkeep import samples
+from store_manager.services.upkeep import sample_shop, samples
 from store_manager.settings import load
 
 
 @click.command()
-def sample() -> None:
-    """Load a few products, their stock and a customer; existing ones are not changed."""
+@click.option(
+    "--full",
+    is_flag=True,
+    help="Load a whole shop: taxes, a till, 60 products with variants and costs, and four weeks of sales. "
+    "The store must have no settings, products or orders of its own.",
+)
+def sample(*, full: bool) -> None:
+    """Load five products, their stock and a customer. Existing data is not changed."""
     logs.configure("WARNING", "console")
     settings = load()
     with closing(connections.connect(settings)) as database:
         database.prepare()
         former_words.read_state()
-        for line in samples.load(settings.store_currency):
+        currency = settings.store_currency
+        for line in sample_shop.load(currency, settings.timezone) if full else samples.load(currency):
             click.echo(line)

@@ -14,6 +14,8 @@ from store_manager.services.stock import balances
 if TYPE_CHECKING:
     from collections.abc import Iterator
 
+    from store_manager.models.products import Product
+
 PRODUCTS: tuple[tuple[dict[str, Any], int], ...] = (
     ({"sku": "MOUSE-1", "name": "Wireless mouse", "price": Decimal("24.95"), "category": "peripherals"}, 40),
     ({"sku": "KEYS-FR", "name": "Clavier mécanique", "price": Decimal("119.00"), "category": "peripherals"}, 12),
@@ -29,7 +31,8 @@ USER = {"name": "John Roe", "email": "jr@example.ca"}
 def load(currency: str) -> Iterator[str]:
     """Create the sample data, and yield a line after each step; after an interruption, run it again."""
     for values, quantity in PRODUCTS:
-        yield _load_product(values, quantity, currency)
+        product, is_new = load_product(values, quantity, currency)
+        yield f"product {product.sku}, {quantity} in stock" if is_new else f"product {product.sku}: exists already"
     try:
         users.create(USER)
     except EmailTaken:
@@ -38,13 +41,13 @@ def load(currency: str) -> Iterator[str]:
         yield f"user {USER['email']}"
 
 
-def _load_product(values: dict[str, Any], quantity: int, currency: str) -> str:
+def load_product(values: dict[str, Any], quantity: int | None, currency: str) -> tuple[Product, bool]:
+    """Create and count a product, unless that is done. Return it, and whether this call has counted it."""
     try:
-        price = round_amount(values["price"], currency)
-        product = products.create(values | {"price": price}, currency)
+        product = products.create(values | {"price": round_amount(values["price"], currency)}, currency)
     except SkuTaken:
         product = products.find_page(limit=1, cursor=None, sku=values["sku"]).items[0]
-    if balances.find(product.product_id) is not None:
-        return f"product {product.sku}: exists already"
+    if quantity is None or balances.find(product.product_id) is not None:
+        return product, False
     balances.count(product.product_id, quantity, None)
-    return f"product {product.sku}, {quantity} in stock"
+    return product, True

@@ -1,0 +1,163 @@
+"""A whole sample shop: taxes, a till, some 60 products, customers, and the sales of the last four weeks.
+
+Each step first looks whether it is done, and each sale has a fixed id. So a second run changes nothing, also on another
+day, and it finishes a run that was interrupted.
+"""
+
+from __future__ import annotations
+
+from collections import Counter
+from datetime import timedelta
+from decimal import Decimal
+from functools import partial
+from random import Random
+from typing import TYPE_CHECKING, NamedTuple
+
+from store_manager.dao import orders, scans
+from store_manager.errors import Conflict, EmailTaken
+from store_manager.models.orders import FULFILLED
+from store_manager.money import round_amount
+from store_manager.services.catalogue import products
+from store_manager.services.common import clocks, parallel
+from store_manager.services.common.idempotency_keys import IdempotencyKey, derive_id
+from store_manager.services.customers import users
+from store_manager.services.money import presets, shop
+from store_manager.services.orders import sales
+from store_manager.services.orders.baskets import Basket, Item
+from store_manager.services.orders.entries import Tender
+from store_manager.services.orders.offline import OfflineSale
+from store_manager.services.upkeep import samples
+from store_manager.services.upkeep.sample_catalogue import CUSTOMERS, Article, list_articles
+
+if TYPE_CHECKING:
+    from collections.abc import Iterator
+    from datetime import datetime, tzinfo
+    from uuid import UUID
+
+    from store_manager.models.products import Product
+
+DAYS = 28
+"""An offline sale, by which the sample books its past, may be at most 30 days old."""
+
+SETTINGS = {
+    "preset": "quebec",
+    "language": "en",
+    "name": "Paper & Bean",
+    "address": "120, rue de l'Exemple, Montréal",
+    "phone": "514-555-0100",
+    "receipt_footer": "Thank you! Merci !",
+    "tills": [{"till": "front", "name": "Front till"}],
+}
+
+OPENS_AT, OPEN_FOR = timedelta(hours=9), timedelta(hours=9)
+AT_ONCE = 4
+
+
+class PlannedSale(NamedTuple):
+    """A sale of the sample. `progress` is the part of the opening hours that has passed; `units` is by SKU."""
+
+    number: int
+    days_ago: int
+    progress: float
+    units: dict[str, int]
+    method: str
+    customer: int | None
+
+
+def load(currency: str, timezone: tzinfo) -> Iterator[str]:
+    """Create the sample shop, and yield a line after each step. Raises `Conflict` in a store that has its own data."""
+    yield _set_up_shop(currency)
+    yield from samples.load(currency)
+    articles = list_articles()
+    planned = plan_sales(articles)
+    sold = sum((Counter(sale.units) for sale in planned), Counter[str]())
+    found: dict[str, Product] = {}
+    for start in range(0, len(articles), AT_ONCE):
+        loads = (partial(_load_article, one, sold, currency) for one in articles[start : start + AT_ONCE])
+        found |= {product.sku: product for product in parallel.run(*loads, pool="sample")}
+    yield f"{len(found)} more products"
+    customers = [_load_customer(values) for values in CUSTOMERS]
+    yield f"{len(customers)} more customers"
+    book, now, booked = partial(_book, found, customers, currency, timezone), clocks.now(), 0
+    for start in range(0, len(planned), AT_ONCE):
+        bookings = (partial(book, sale, now) for sale in planned[start : start + AT_ONCE])
+        booked += sum(parallel.run(*bookings, pool="sample"))
+    yield f"{len(planned)} sales of the last {DAYS} days" + ("" if booked else ": exist already")
+
+
+def plan_sales(articles: list[Article]) -> list[PlannedSale]:
+    """Return the same sales at every call, oldest first. Cheap products sell more often."""
+    random, planned = Random(1), list[PlannedSale]()  # noqa: S311 - sample data
+    on_offer = [one.values for one in articles if not one.values.get("open_price")]
+    weights = [1 / float(values["price"] + 10) for values in on_offer]
+    for days_ago in range(DAYS, -1, -1):
+        for progress in sorted(random.random() for _ in range(random.randint(3, 7))):
+            units = {
+                values["sku"]: 250 * random.randint(1, 3) if "unit" in values else random.choice((1, 1, 1, 2, 3))
+                for values in random.choices(on_offer, weights, k=random.randint(1, 4))
+            }
+            customer = random.randrange(len(CUSTOMERS)) if random.randrange(4) == 0 else None
+            method = random.choice(("CARD", "CARD", "CASH"))
+            planned.append(PlannedSale(len(planned), days_ago, progress, units, method, customer))
+    return planned
+
+
+def _set_up_shop(currency: str) -> str:
+    """Store the settings. As the store's first version, they also mark it as the sample shop."""
+    is_set_up = shop.read(serial=True).version > 0
+    if shop.at_version(1).name != SETTINGS["name"] if is_set_up else _has_own_data():
+        raise Conflict(
+            "This store has its own settings, products or orders, and sample sales can't be removed from its accounts. "
+            "Load the full sample into an empty store."
+        )
+    if is_set_up:
+        return f"shop {SETTINGS['name']}: exists already"
+    shop.change(presets.expand(SETTINGS | ({} if currency == "CAD" else {"cash_step": None}), currency), 0)
+    return f"shop {SETTINGS['name']}, with the taxes of Quebec and one till"
+
+
+def _has_own_data() -> bool:
+    skus = {values["sku"] for values, _ in samples.PRODUCTS}
+    own_products = (one for page in scans.scan_products() for one in page.items if one.sku not in skus)
+    return any(map(products.is_on_sale, own_products)) or any(page.items for page in scans.scan_orders())
+
+
+def _load_article(article: Article, sold: Counter[str], currency: str) -> Product:
+    values = {
+        name: round_amount(value, currency) if isinstance(value, Decimal) else value
+        for name, value in article.values.items()
+    }
+    first_count = None if article.stock is None else article.stock + sold[values["sku"]]
+    return samples.load_product(values, first_count, currency)[0]
+
+
+def _load_customer(values: dict[str, str]) -> UUID:
+    try:
+        user = users.create(values)
+    except EmailTaken:
+        user = users.find_page(limit=1, cursor=None, email=values["email"]).items[0]
+    user_id: UUID = user.user_id
+    return user_id
+
+
+def _book(
+    found: dict[str, Product], customers: list[UUID], currency: str, timezone: tzinfo, sale: PlannedSale, now: datetime
+) -> bool:
+    """Book a sale on its day; return False if an earlier run has done so."""
+    key = IdempotencyKey(derive_id("sample", str(sale.number)), "sample", timedelta(0))
+    first = orders.find(key.resource_id)
+    if first and first.head.status == FULFILLED and first.head.settled:
+        return False
+    items = [Item(found[sku].product_id, units, unit=found[sku].unit) for sku, units in sale.units.items()]
+    basket = Basket(items, currency, timezone, None if sale.customer is None else customers[sale.customer])
+    sold_at = _time_of(sale, now, timezone)
+    sales.book_offline(OfflineSale(basket, [Tender(sale.method)], sold_at, may_discount=True), key)
+    return True
+
+
+def _time_of(sale: PlannedSale, now: datetime, timezone: tzinfo) -> datetime:
+    """Return a time in the opening hours of the sale's day. Today's sales are moved before the present time."""
+    midnight, _ = clocks.bounds_of_day(clocks.day_of(now, timezone) - timedelta(days=sale.days_ago), timezone)
+    end = min(midnight + OPENS_AT + OPEN_FOR, now)
+    start = midnight + OPENS_AT if midnight + OPENS_AT < end else midnight
+    return (start + (end - start) * sale.progress).replace(microsecond=0)

@@ -1,0 +1,43 @@
+"""`store-manager sample --full`: a whole shop with a clean audit, which a second run leaves as it is."""
+
+from collections import Counter
+from datetime import UTC
+
+import pytest
+
+from store_manager.dao import scans
+from store_manager.errors import Conflict
+from store_manager.services.catalogue import products
+from store_manager.services.money import shop
+from store_manager.services.stock import balances
+from store_manager.services.upkeep import sample_catalogue, sample_shop
+from tests.support import audits, backups, shops
+from tests.support.keyspaces import own_keyspace, used
+
+TABLES = (*backups.SOURCES, "shop_versions")
+
+
+def test_the_full_sample_is_loaded_once_and_never_into_a_real_shop(database, settings, cassandra):
+    with own_keyspace(database, settings, kept=cassandra.temporary) as own, used(own):
+        real = shops.new_product(1)
+        with pytest.raises(Conflict, match="its own settings, products or orders"):
+            list(sample_shop.load("CAD", UTC))
+        assert shop.read().version == 0
+        products.retire(real.product_id, None)
+
+        interrupted = sample_shop.load("CAD", UTC)
+        next(line for line in interrupted if "more products" in line)
+        backups.run(own, "sample", "--full")
+
+        orders = [order for page in scans.scan_orders() for order in page.items]
+        assert len(Counter(order.head.created_at.date() for order in orders)) > sample_shop.DAYS
+        assert {(order.head.status, order.terms.flags) for order in orders} == {("FULFILLED", ())}
+        assert any(row.pricing and "QST" in row.pricing for order in orders for row in order.lines)
+        for values, stock in sample_catalogue.list_articles():
+            [product] = products.find_page(limit=1, cursor=None, sku=values["sku"]).items
+            assert getattr(balances.find(product.product_id), "quantity", None) == stock
+        assert audits.find_wrong() == []
+
+        before = backups.dump(database, own, TABLES)
+        assert "exist already" in backups.run(own, "sample", "--full")
+        assert backups.dump(database, own, TABLES) == before
