@@ -26,7 +26,7 @@ def test_the_full_sample_is_loaded_once_and_never_into_a_real_shop(database, set
         products.retire(real.product_id, None)
 
         interrupted = sample_shop.load("CAD", UTC)
-        next(line for line in interrupted if "more products" in line)
+        next(line for line in interrupted if "catalogue" in line)
         backups.run(own, "sample", "--full")
 
         orders = [order for page in scans.scan_orders() for order in page.items]

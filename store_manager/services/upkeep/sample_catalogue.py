@@ -57,7 +57,14 @@ _SECTIONS: tuple[tuple[dict[str, Any], tuple[tuple[Any, ...], ...]], ...] = (
     (
         {"category": "Coffee and tea", "supplier": "Brûlerie du Canal", "tax_class": "zero"},
         (
-            ("COFFEE-BULK", "Coffee beans, by weight", "38.00", "21.00", 14_500, {"unit": "g", "scale_code": "2100042"}),
+            (
+                "COFFEE-BULK",
+                "Coffee beans, by weight",
+                "38.00",
+                "21.00",
+                14_500,
+                {"unit": "g", "scale_code": "2100042"},
+            ),
             ("TEA-BULK", "Green tea, by weight", "72.00", "36.00", 4_200, {"unit": "g"}),
             ("COFFEE-340", "Ground coffee, 340 g", "15.50", "8.90", 28),
             ("TEA-EARL", "Earl Grey, 20 bags", "7.25", "3.60", 35),

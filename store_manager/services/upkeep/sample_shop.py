@@ -14,13 +14,12 @@ from random import Random
 from typing import TYPE_CHECKING, NamedTuple
 
 from store_manager.dao import orders, scans
-from store_manager.errors import Conflict, EmailTaken
+from store_manager.errors import Conflict
 from store_manager.models.orders import FULFILLED
 from store_manager.money import round_amount
 from store_manager.services.catalogue import products
 from store_manager.services.common import clocks, parallel
 from store_manager.services.common.idempotency_keys import IdempotencyKey, derive_id
-from store_manager.services.customers import users
 from store_manager.services.money import presets, shop
 from store_manager.services.orders import sales
 from store_manager.services.orders.baskets import Basket, Item
@@ -75,9 +74,9 @@ def load(currency: str, timezone: tzinfo) -> Iterator[str]:
     for start in range(0, len(articles), AT_ONCE):
         loads = (partial(_load_article, one, sold, currency) for one in articles[start : start + AT_ONCE])
         found |= {product.sku: product for product in parallel.run(*loads, pool="sample")}
-    yield f"{len(found)} more products"
-    customers = [_load_customer(values) for values in CUSTOMERS]
-    yield f"{len(customers)} more customers"
+    yield f"catalogue of {len(found) + len(samples.PRODUCTS)} products"
+    customers = [samples.load_user(values)[0].user_id for values in CUSTOMERS]
+    yield f"{len(customers) + 1} customers"
     book, now, booked = partial(_book, found, customers, currency, timezone), clocks.now(), 0
     for start in range(0, len(planned), AT_ONCE):
         bookings = (partial(book, sale, now) for sale in planned[start : start + AT_ONCE])
@@ -129,15 +128,6 @@ def _load_article(article: Article, sold: Counter[str], currency: str) -> Produc
     }
     first_count = None if article.stock is None else article.stock + sold[values["sku"]]
     return samples.load_product(values, first_count, currency)[0]
-
-
-def _load_customer(values: dict[str, str]) -> UUID:
-    try:
-        user = users.create(values)
-    except EmailTaken:
-        user = users.find_page(limit=1, cursor=None, email=values["email"]).items[0]
-    user_id: UUID = user.user_id
-    return user_id
 
 
 def _book(

@@ -5,7 +5,6 @@ from __future__ import annotations
 from decimal import Decimal
 from typing import TYPE_CHECKING, Any
 
-from store_manager.errors import EmailTaken, SkuTaken
 from store_manager.money import round_amount
 from store_manager.services.catalogue import products
 from store_manager.services.customers import users
@@ -15,6 +14,7 @@ if TYPE_CHECKING:
     from collections.abc import Iterator
 
     from store_manager.models.products import Product
+    from store_manager.models.users import User
 
 PRODUCTS: tuple[tuple[dict[str, Any], int], ...] = (
     ({"sku": "MOUSE-1", "name": "Wireless mouse", "price": Decimal("24.95"), "category": "peripherals"}, 40),
@@ -33,20 +33,21 @@ def load(currency: str) -> Iterator[str]:
     for values, quantity in PRODUCTS:
         product, is_new = load_product(values, quantity, currency)
         yield f"product {product.sku}, {quantity} in stock" if is_new else f"product {product.sku}: exists already"
-    try:
-        users.create(USER)
-    except EmailTaken:
-        yield f"user {USER['email']}: exists already"
-    else:
-        yield f"user {USER['email']}"
+    _, is_new = load_user(USER)
+    yield f"user {USER['email']}" if is_new else f"user {USER['email']}: exists already"
+
+
+def load_user(values: dict[str, str]) -> tuple[User, bool]:
+    """Create a user unless the e-mail address is taken. Return the user, and whether this call has created it."""
+    found = users.find_page(limit=1, cursor=None, email=values["email"]).items
+    return (found[0], False) if found else (users.create(values), True)
 
 
 def load_product(values: dict[str, Any], quantity: int | None, currency: str) -> tuple[Product, bool]:
     """Create and count a product, unless that is done. Return it, and whether this call has counted it."""
-    try:
-        product = products.create(values | {"price": round_amount(values["price"], currency)}, currency)
-    except SkuTaken:
-        product = products.find_page(limit=1, cursor=None, sku=values["sku"]).items[0]
+    found = products.find_page(limit=1, cursor=None, sku=values["sku"]).items
+    price = round_amount(values["price"], currency)
+    product = found[0] if found else products.create(values | {"price": price}, currency)
     if quantity is None or balances.find(product.product_id) is not None:
         return product, False
     balances.count(product.product_id, quantity, None)
