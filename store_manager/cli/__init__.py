@@ -14,6 +14,7 @@ from typing import TYPE_CHECKING
 
 import click
 
+from store_manager import __version__
 from store_manager.errors import StoreError
 
 if TYPE_CHECKING:
@@ -25,7 +26,7 @@ COMMANDS: Mapping[str, tuple[str, str]] = {
     "serve": ("serve", "Serve the API on a Cassandra that runs elsewhere."),
     "schema": ("schema", "Bring a keyspace in line with the Models."),
     "keys": ("keys", "Create, list and revoke access keys."),
-    "sample": ("sample", "Load a few products, their stock and a customer."),
+    "sample": ("sample", "Load sample data: five products, or a whole shop."),
     "import": ("spreadsheets", "Bring in products, stock, prices or customers from a spreadsheet."),
     "export": ("spreadsheets", "Write products, stock, prices or customers into a spreadsheet."),
     "recover": ("recover", "Finish orders that a crash interrupted."),
@@ -91,7 +92,7 @@ class Commands(click.Group):
 
 
 @click.command(cls=Commands)
-@click.version_option(package_name="store-manager")
+@click.version_option(__version__)
 def main() -> None:
     """Store Manager: the API of a store on Apache Cassandra."""
 

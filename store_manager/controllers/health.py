@@ -109,7 +109,7 @@ SUMMARY = Representation(
     "Health",
     {
         "status": _STATUS,
-        "version": TextField(description="The service's version", required=True, example="0.1.0"),
+        "version": TextField(description="The service's version", required=True, example=__version__),
         "build": TextField(
             description="The commit of its build, or a digest of its files: two builds of a version differ in it",
             required=True,
