@@ -46,7 +46,7 @@ POLL_S = 0.05
 STOP_REASONS = (
     "The schema lock was lost",
     "The outcome of this step is unknown",
-    "The database did not answer",
+    "The database did not respond",
     "The database did not say whether this was written",
     "so nothing more was run",
 )

@@ -147,6 +147,6 @@ def require_key(settings: Settings) -> None:
         if not keys.are_made():
             raise SettingError(
                 "Other machines reach this service (HTTP_HOST, HTTP_TRUSTED_PROXIES), but there is no access key yet: "
-                "make the first one by `store-manager keys create NAME --role owner`",
+                "create the first one with `store-manager keys create NAME --role owner`",
                 setting="HTTP_HOST",
             )

@@ -25,15 +25,13 @@ UNKNOWN = "unknown"
 
 _REQUESTS = Histogram("store_http_request_duration_seconds", "Duration of HTTP requests", ["method", "route", "status"])
 _STATEMENTS = Counter("store_cql_statements", "Statements sent to Cassandra", ["method", "route"])
-_COORDINATED = Counter(
-    "store_cql_coordinated", "Statements that a node answered as their coordinator", ["coordinator", "kind"]
-)
+_COORDINATED = Counter("store_cql_coordinated", "Statements that a node coordinated", ["coordinator", "kind"])
 _STATEMENT_SECONDS = Counter("store_cql_statement_seconds", "Time spent waiting for Cassandra", ["method", "route"])
 
 GAUGES: dict[str, tuple[str, tuple[str, ...]]] = {
     "store_readable": ("Which rows can be read: 1 all, 0.5 some, 0 none", ()),
     "store_writable": ("Which rows can be written: 1 all, 0.5 some, 0 none", ()),
-    "store_node_up": ("1 if the node answers", ("node",)),
+    "store_node_up": ("1 if the node responds", ("node",)),
     "store_node_clock_skew_seconds": ("The node's clock minus the server's", ("node",)),
     "store_node_unsafe_setting": ("1 for each unsafe setting", ("node", "setting")),
     "store_repairs_overdue": ("How many kinds of repair are overdue", ()),

@@ -7,7 +7,7 @@ groups:
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: "No server of the store can answer requests."
+          summary: "No server of the store can serve requests."
 
       - alert: StoreNotWritable
         expr: max(store_writable) < 1
@@ -35,14 +35,14 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "Server {{ $labels.instance }} does not answer, or refuses the key of Prometheus."
+          summary: "Server {{ $labels.instance }} does not respond, or refuses the key of Prometheus."
 
       - alert: StoreNodeDown
         expr: min by (node) (store_node_up) == 0
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "Node {{ $labels.node }} does not answer. Start it within 3 hours, or repair afterwards."
+          summary: "Node {{ $labels.node }} does not respond. Start it within 3 hours, or repair afterwards."
 
       - alert: StoreNodeUnsafe
         expr: max by (node, setting) (store_node_unsafe_setting) > 0

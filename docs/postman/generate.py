@@ -78,7 +78,7 @@ NO_SHIFT = {"till": "no-such-till", "shift": "1"}
 TWO_UNITS = {"user_id": "{{user_id}}", "items": [{"product_id": "{{product_id}}", "quantity": 2}]}
 
 FOLDERS: dict[str, tuple[Step, ...]] = {
-    "1 Is the store there?": (
+    "1 Health": (
         Step("get_liveness", 200, checks=("answer.status === 'alive'",)),
         Step("get_readiness", 200),
         Step("get_health", 200, checks=("answer.nodes.length > 0",)),
@@ -177,7 +177,7 @@ FOLDERS: dict[str, tuple[Step, ...]] = {
         Step("list_movements", 200, path=THE_PRODUCT, checks=("answer.movements.length > 0",)),
         Step("list_stocks", 200, query={"limit": "20"}, checks=("answer.stocks.length > 0",)),
     ),
-    "4 Many at once": (
+    "4 Batches and spreadsheets": (
         Step(
             "batch_products",
             200,
@@ -257,7 +257,7 @@ FOLDERS: dict[str, tuple[Step, ...]] = {
             checks=("answer.lines[0].taken_back === 'changed'",),
         ),
     ),
-    "5 Where the product lives": (
+    "5 Replicas and consistency": (
         Step(
             "trace_product",
             200,
@@ -423,7 +423,7 @@ FOLDERS: dict[str, tuple[Step, ...]] = {
         Step("report_highest_spenders", 200, query={"limit": "20"}, checks=("answer.highest_spenders.length > 0",)),
         Step("list_changes", 200, query={"kind": "ORDER"}, checks=("answer.changes.length > 0",)),
     ),
-    "9 Who is let in": (
+    "9 Access keys and sign-in": (
         Step("list_keys", 200),
         Step(
             "create_key",
@@ -468,7 +468,7 @@ FOLDERS: dict[str, tuple[Step, ...]] = {
         Step("get_payout_receipt", 404, name="Read the receipt of an unknown payout", path=NO_PAYOUT),
         Step("print_payout_receipt", 404, name="Print the receipt of an unknown payout", path=NO_PAYOUT),
     ),
-    "11 Tidying up": (
+    "11 Clean-up": (
         Step("delete_user", 204, path=THE_USER),
         Step("scan_product", 200, query={"code": "{{product_sku}}"}, checks=("answer.quantity === 1",)),
         Step("set_photo", 400, name="Upload a photo that is no image", path=THE_PRODUCT, file="Choose a file here"),

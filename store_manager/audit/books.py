@@ -76,16 +76,18 @@ def judge_booking(booked: list[Document], stored: dict[str, str] | None = None) 
         yield from judge_copy(document.position, document.figures, stored)
         if document.first_shift and shifts.find_posting(document) is None:
             where = f"shifts {document.first_shift[0]}, {document.position}"
-            yield Finding(Code.POSTING_MISSING, "No shift has it", where, repair=partial(shifts.post, document))
+            yield Finding(
+                Code.POSTING_MISSING, "No shift contains this document", where, repair=partial(shifts.post, document)
+            )
 
 
 def judge_copy(position: Position, figures: Figures, stored: dict[str, str]) -> Iterator[Finding]:
     """Yield a finding unless the journal has a document with these figures."""
     where, repair = f"journal {position}", partial(journal.add, position, figures)
     if str(position) not in stored:
-        yield Finding(Code.JOURNAL_MISSING, "The journal lacks it", where, repair=repair)
+        yield Finding(Code.JOURNAL_MISSING, "The document is missing from the journal", where, repair=repair)
     elif Figures.decode(stored[str(position)]) != figures:
-        yield Finding(Code.JOURNAL_WRONG, "Its source has other figures", where, repair=repair)
+        yield Finding(Code.JOURNAL_WRONG, "The journal's amounts differ from those of the source", where, repair=repair)
 
 
 def card_operations_of(order: Order) -> dict[tuple[UUID, str], Decimal]:
@@ -133,7 +135,15 @@ class JournalCheck(Check[JournalDocument, Position]):
             return [Finding(Code.JOURNAL_DEAD, f"The {key.source} has no such document", f"journal {key}")]
         if _is_skipped(key):
             severity, repair = self.grace.judge_severity(key.at), partial(journal.note_change, key.at)
-            return [Finding(Code.JOURNAL_MISSING, "Readers skip its day", f"journal {key}", severity, repair)]
+            return [
+                Finding(
+                    Code.JOURNAL_MISSING,
+                    "Its day is not in the directory, so readers skip it",
+                    f"journal {key}",
+                    severity,
+                    repair,
+                )
+            ]
         return []
 
 
@@ -176,7 +186,7 @@ def _judge_sums(day: Period) -> list[Finding]:
     return [
         Finding(
             Code.JOURNAL_SUM_WRONG,
-            "Its documents add up to something else",
+            "The stored sum differs from the sum of its documents",
             f"journal_sums {period.length} from {period.start.isoformat()}",
             repair=partial(journal.note_change, period.start),
         )

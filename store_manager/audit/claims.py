@@ -179,7 +179,7 @@ class HolderCheck(Check[Any, UUID]):
             repair = partial(self._claim_again, holders.id_of(row), key)
             return Finding(Code.CLAIM_FOREIGN, text, where, repair=repair)
         if key.kind == SKU and other.sku != row.sku:
-            text = f"Its SKU {row.sku!r} is {other.sku!r} of product {other_id} but for the way it is typed"
+            text = f"Its SKU {row.sku!r} is {other.sku!r} of product {other_id} except for case or punctuation"
             return Finding(Code.SKU_ALIKE, text, where)
         return Finding(Code.CLAIM_FOREIGN, f"{other_id} has the claim of {key.value}", where)
 

@@ -39,7 +39,7 @@ class SalesSumCheck(Check[Place, Place]):
         return [
             Finding(
                 Code.SALES_SUM_WRONG,
-                "Its orders add up to something else",
+                "The stored sum differs from the sum of its orders",
                 f"sales_sums by {dimension}, {period.length} from {listings.time_of(period.start)}",
                 repair=partial(sales_sums.note_change, period.start),
             )

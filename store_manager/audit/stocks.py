@@ -194,7 +194,7 @@ def _check_movements(product_id: UUID, head: _Head) -> Iterator[Finding]:
         sums.add(movement, head.drained)
     sums.finish()
     if sums.returned:
-        text = f"has movements again that were moved to the ledger: versions {_join_names(sums.returned)}"
+        text = f"has deleted movements that have reappeared: versions {_join_names(sums.returned)}"
         yield _finding(Code.MOVEMENT_RETURNED, product_id, text)
     if sums.doubles:
         text = f"has several movements for the versions {_join_names(sums.doubles)}"

@@ -56,7 +56,7 @@ def _judge_sums(shift: Shift, where: str) -> Iterator[Finding]:
     for posting in (*receipts, *movements):
         sums.add_all(Figures.decode(posting.figures))
     if sums != Figures.decode(shift.figures):
-        yield Finding(Code.SHIFT_SUM_WRONG, "Its postings add up to something else", where)
+        yield Finding(Code.SHIFT_SUM_WRONG, "The stored sums differ from the sums of its postings", where)
     previous = shift_rows.find(shift.till, shift.shift - 1)
     cash, before = (previous.left_in_drawer, previous.last_number) if previous else (0, 0)
     if shift.opening_cash != cash:
@@ -79,7 +79,7 @@ def _find_fault(posting: Posting, document: Document | None) -> str | None:
         return "No order or card has this receipt"
     figures = Figures.decode(posting.figures)
     if figures.add(Figure.LATE_CASH, -figures.of(Figure.LATE_CASH)) != document.figures:
-        return "Its order or card has other figures"
+        return "Its amounts differ from those of its order or card"
     if document.first_shift != (posting.till, posting.shift) and shifts.find_posting(document) != posting:
         return "It belongs to another shift"
     return None

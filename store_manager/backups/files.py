@@ -114,7 +114,7 @@ def verify(path: Path) -> Manifest:
     try:
         return Manifest(**orjson.loads(b"".join(deque(_read_lines(path), maxlen=1))))
     except (TypeError, ValueError) as error:
-        raise BackupInvalid(f"{path} is cut short: its last line is missing. Use another backup") from error
+        raise BackupInvalid(f"{path} is truncated: its last line is missing. Use another backup") from error
 
 
 def read(path: Path, manifest: Manifest) -> Iterator[tuple[str, list[Any]]]:
@@ -135,6 +135,6 @@ def _read_lines(path: Path) -> Iterator[bytes]:
                 raise BackupInvalid(f"{path} {reason} of Store Manager")
             yield from stream
     except (EOFError, zlib.error, gzip.BadGzipFile) as error:
-        raise BackupInvalid(f"{path} is cut short, damaged, or not a backup ({error}). Use another backup") from error
+        raise BackupInvalid(f"{path} is truncated, damaged, or not a backup ({error}). Use another backup") from error
     except OSError as error:
         raise BackupInvalid(f"{path} can't be read: {error.strerror or error}") from error

@@ -21,23 +21,23 @@ if TYPE_CHECKING:
     from collections.abc import Iterator, Mapping
 
 COMMANDS: Mapping[str, tuple[str, str]] = {
-    "run": ("run", "Start the store on this machine, on a Cassandra of its own."),
+    "run": ("run", "Start the store on this machine, with its own Cassandra."),
     "reset": ("run", "Remove all data of `run`."),
-    "serve": ("serve", "Serve the API on a Cassandra that runs elsewhere."),
-    "schema": ("schema", "Bring a keyspace in line with the Models."),
+    "serve": ("serve", "Serve the API on an existing Cassandra cluster."),
+    "schema": ("schema", "Synchronize a keyspace with the Models."),
     "keys": ("keys", "Create, list and revoke access keys."),
     "sample": ("sample", "Load sample data: five products, or a whole shop."),
-    "import": ("spreadsheets", "Bring in products, stock, prices or customers from a spreadsheet."),
-    "export": ("spreadsheets", "Write products, stock, prices or customers into a spreadsheet."),
+    "import": ("spreadsheets", "Import products, stock, prices or customers from a spreadsheet."),
+    "export": ("spreadsheets", "Export products, stock, prices or customers to a spreadsheet."),
     "recover": ("recover", "Finish orders that a crash interrupted."),
-    "audit": ("audit", "Check every invariant of a store while it sells."),
-    "backup": ("backups", "Write the whole store into one file, while it sells."),
+    "audit": ("audit", "Check every invariant of a running store."),
+    "backup": ("backups", "Back up a running store into one file."),
     "restore": ("backups", "Restore a backup into an empty keyspace."),
     "cluster": ("cluster", "Show and maintain the nodes of a cluster."),
     "shell": ("shell", "Open Python with the Models imported and connected."),
     "machines": ("machines", "Set up a shop on three machines."),
-    "settings": ("settings", "Print the settings in force."),
-    "lab": ("lab", "Run a Cassandra cluster on this machine, to break it."),
+    "settings": ("settings", "Print the effective settings."),
+    "lab": ("lab", "Run a local Cassandra cluster for failure experiments."),
 }
 """Each verb: the module of this package that has it under its name, and what it does."""
 

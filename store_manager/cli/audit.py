@@ -86,18 +86,18 @@ def _state(finding: Finding) -> str:
 
 
 @click.command()
-@click.option("--repair", is_flag=True, help="Repair each finding that has only one right answer, as recovery would.")
+@click.option("--repair", is_flag=True, help="Repair each finding that has only one correct fix, as recovery would.")
 @click.option(
-    "--finish-upgrade", is_flag=True, help="No old server runs any more: repair, and empty their search index."
+    "--finish-upgrade", is_flag=True, help="After the last old server has stopped: repair, and empty the old index."
 )
-@click.option("--json", "as_json", is_flag=True, help="Print one JSON object instead, for machines.")
+@click.option("--json", "as_json", is_flag=True, help="Print the result as one JSON object.")
 def audit(*, repair: bool, finish_upgrade: bool, as_json: bool) -> None:
-    """Check every invariant of the whole store while it sells; exit with 1 if anything is wrong and was not repaired.
+    """Check every invariant of a running store; exit with 1 if anything is wrong and was not repaired.
 
     A row that changed within the last ORDER_PENDING_LIMIT_S may belong to a running request, so a difference counts as
-    in flight, not as wrong. So does an order that a crash interrupted, until recovery has had its time.
+    in flight, not as wrong. So does an order that a crash interrupted, until recovery is due to have finished it.
 
-    Exit status 3 means that it could not be checked, for example because the database does not answer.
+    Exit status 3 means that it could not be checked, for example because the database does not respond.
     """
     logs.configure("WARNING", "console")
     with checking(), closing(connections.connect(settings := load())) as database:

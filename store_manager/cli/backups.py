@@ -41,7 +41,7 @@ MAX_SHOWN = 20
 @click.option("--keep", type=click.IntRange(1), help="In a folder, delete all but this many backups afterwards.")
 @click.option("--every-hours", type=click.IntRange(1, 8760), help="Keep running, and back up into a folder this often.")
 def backup(target: Path, keep: int | None, every_hours: int | None) -> None:
-    """Write the whole store into one verified file, while it sells.
+    """Back up a running store into one verified file.
 
     If FILE is a folder, the backup gets a name with the date and time. It contains the customers' data, unencrypted.
     """
@@ -99,12 +99,14 @@ def restore(file: Path, confirm: tuple[str, ...], *, yes: bool, keep_keys: bool)
     if names and keep_keys:
         click.echo(f"These access keys are valid, even if they were revoked after {began}: {names}")
     elif names:
-        click.echo(f"These access keys were revoked: {names}. Make new ones with `store-manager keys create`")
+        click.echo(f"These access keys were revoked: {names}. Create new ones with `store-manager keys create`")
     click.echo(f"Enter the sales since {began} again, and delete the customers who were deleted since")
     for finding in restored.wrong[:MAX_SHOWN]:
         click.echo(f"{finding.code} {finding.where}: {finding.what}", err=True)
     if restored.wrong:
-        raise click.ClickException("The store is restored, but has faults. `store-manager audit` lists them")
+        raise click.ClickException(
+            "The store is restored, but the audit found errors. `store-manager audit` lists them"
+        )
 
 
 def _load_settings() -> Settings:

@@ -40,10 +40,10 @@ err = Console(stderr=True, highlight=False, soft_wrap=True)
 
 REPAIR_NOW = (
     "Now run `store-manager cluster repair` or, without Java, as in the service's image, `nodetool repair -full -pr "
-    "KEYSPACE` for each of them on each node: the new copies are empty until then"
+    "KEYSPACE` for each of them on each node: the new replicas are empty until then"
 )
 
-as_json = click.option("--json", "as_json", is_flag=True, help="Print one JSON object instead, for machines.")
+as_json = click.option("--json", "as_json", is_flag=True, help="Print the result as one JSON object.")
 
 
 @click.group()
@@ -75,10 +75,10 @@ def status(*, as_json: bool) -> None:
 
 
 @cluster.command()
-@click.option("--paxos", is_flag=True, help="Only the state of conditional writes: quick, for every hour.")
+@click.option("--paxos", is_flag=True, help="Repair only the Paxos state. This is quick; run it every hour.")
 @as_json
 def repair(*, paxos: bool, as_json: bool) -> None:
-    """Let one node after the other repair its ranges, and record the repair; a full one includes that of Paxos.
+    """Repair the nodes one at a time, and record the repair. A full repair includes a Paxos repair.
 
     Schedule it so that it runs more often than every gc_grace_seconds. It covers the store's keyspace and Cassandra's
     replicated keyspaces. Every node has to be up.
@@ -106,7 +106,7 @@ def repair(*, paxos: bool, as_json: bool) -> None:
 
 @cluster.command("note-repair")
 @click.option("--began", required=True, type=click.DateTime(["%Y-%m-%dT%H:%M:%S%z"]), help="2026-11-22T03:00:00Z")
-@click.option("--paxos", is_flag=True, help="The repair covered only the state of conditional writes.")
+@click.option("--paxos", is_flag=True, help="The repair covered only the Paxos state.")
 def note_repair(*, began: datetime, paxos: bool) -> None:
     """Record a repair of every range that was made by other means, such as nodetool on each node."""
     started_at = began.astimezone(UTC).replace(tzinfo=None)
@@ -126,7 +126,7 @@ def _record_repair(kinds: Iterable[str], started_at: datetime, nodes: int) -> No
 @cluster.command()
 @as_json
 def healing(*, as_json: bool) -> None:
-    """Show the counters of each node that answers, since its start: hints, and rows that reads have repaired."""
+    """Show each reachable node's counts of hints and read repairs since it started."""
     with _connected() as (database, settings), _managed(database, settings, require_all=False) as nodes:
         found = {node.address: counters.read(one) for node, one in nodes}
     if as_json:
@@ -142,7 +142,7 @@ def healing(*, as_json: bool) -> None:
 @cluster.command()
 @click.argument("wanted", metavar="on|off", type=click.Choice(["on", "off"]))
 def handoff(wanted: str) -> None:
-    """Let the nodes that answer store hints for nodes that are down, or not, until they restart.
+    """Turn hinted handoff on or off on all reachable nodes, until they restart.
 
     Without hints, a node gets the writes that it missed only by reads and repairs.
     """
@@ -154,7 +154,7 @@ def handoff(wanted: str) -> None:
 
 @cluster.command()
 def cleanup() -> None:
-    """Let each node remove the data that it no longer owns, after another node has joined."""
+    """Remove from each node the data that it no longer owns, after another node has joined."""
     timeout_s = management.WORK_TIMEOUT_S
     with _connected() as (database, settings), _managed(database, settings, timeout_s=timeout_s) as nodes:
         for node, one in nodes:
@@ -165,11 +165,17 @@ def cleanup() -> None:
 
 @cluster.command()
 @click.argument("datacenter")
-@click.option("--replicas", type=click.IntRange(1, 9), default=3, show_default=True, help="Replicas of each row there.")
+@click.option(
+    "--replicas",
+    type=click.IntRange(1, 9),
+    default=3,
+    show_default=True,
+    help="Replication factor in the new data centre.",
+)
 def extend(datacenter: str, replicas: int) -> None:
     """Give a new data centre replicas of all keyspaces, and stream the data to it from CASSANDRA_DATACENTER.
 
-    If it breaks off, run it again. Afterwards, run `cluster repair`.
+    If it is interrupted, run it again. Afterwards, run `cluster repair`.
     """
     timeout_s = management.WORK_TIMEOUT_S
     with _connected() as (database, settings), _managed(database, settings, timeout_s=timeout_s) as nodes:
@@ -200,7 +206,7 @@ def replicate_system(*, dry_run: bool) -> None:
     """Give Cassandra's own keyspaces (system_auth, system_traces ...) the replication of the store's.
 
     Run `cluster repair` right afterwards, or `nodetool repair -full -pr KEYSPACE` for each of them on each node: the
-    new copies are empty until then.
+    new replicas are empty until then.
     """
     with _connected() as (database, settings):
         changes = replication.plan(database, settings.cassandra_keyspace)

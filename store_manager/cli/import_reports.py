@@ -45,7 +45,7 @@ def describe_file(sheet: Sheet, name: str, shown: int) -> None:
         out.print(f"{count_rows(sheet.refused)} with a wrong cell left out:")
         _list_cells(sheet, shown, refused=True)
     if sheet.incomplete:
-        out.print(f"{count_rows(sheet.incomplete)} taken without a wrong optional cell:")
+        out.print(f"{count_rows(sheet.incomplete)} imported without a wrong optional cell:")
         _list_cells(sheet, shown, refused=False)
 
 

@@ -50,7 +50,7 @@ def _check(settings: Settings, name: str, role: str) -> str:
 
 @click.group()
 def keys() -> None:
-    """Create, list and revoke access keys. Once the store has one, every call needs a key."""
+    """Create, list and revoke access keys. Once the store has one, every request needs a key."""
 
 
 @keys.command()
@@ -61,7 +61,7 @@ def keys() -> None:
     type=click.IntRange(1, access_keys.MAX_DAYS),
     default=access_keys.DEFAULT_DAYS,
     show_default=True,
-    help="How many days it works.",
+    help="Days until it expires.",
 )
 def create(name: str, role: str, days: int) -> None:
     """Print a new key for a program or person.
@@ -72,7 +72,7 @@ def create(name: str, role: str, days: int) -> None:
     name = _check(settings, name, role)
     with _connected(settings):
         new = access_keys.create(name, role, days)
-    click.echo(f"{name} is let in as {role} until {new.key.ends_at:%Y-%m-%d}, with this key:", err=True)
+    click.echo(f"{name} has access as {role} until {new.key.ends_at:%Y-%m-%d}, with this key:", err=True)
     click.echo(new.secret)
 
 
@@ -100,7 +100,7 @@ def link(name: str, role: str, url: str | None) -> None:
 
 
 @keys.command("list")
-@click.option("--json", "as_json", is_flag=True, help="Print JSON instead, for machines.")
+@click.option("--json", "as_json", is_flag=True, help="Print the result as JSON.")
 def list_keys(*, as_json: bool) -> None:
     """Show every key, without its secret."""
     with _connected(load()):

@@ -152,7 +152,7 @@ def kill(location: _Location, number: int) -> None:
 @click.argument("number", type=int)
 @click.pass_obj
 def freeze(location: _Location, number: int) -> None:
-    """Suspend a node (SIGSTOP): it hangs, which is worse for the others than a dead node."""
+    """Suspend a node (SIGSTOP), so that it hangs with its connections open."""
     location.load().freeze(number)
 
 
@@ -180,7 +180,7 @@ def cut(location: _Location, sides: str) -> None:
 @lab.command()
 @click.pass_obj
 def heal(location: _Location) -> None:
-    """End a cut, and wait until all running nodes see each other again."""
+    """End a network partition, and wait until all running nodes see each other again."""
     if not location.load().heal(console.print):
         console.print("The cluster is not cut.")
 

@@ -30,4 +30,4 @@ def recover() -> None:
             )
             left += not order.finished
     if left:
-        raise click.ClickException(f"{left} orders could not be finished; run it again once the database answers")
+        raise click.ClickException(f"{left} orders could not be finished; run it again once the database responds")

@@ -41,9 +41,9 @@ console = Console(stderr=True, highlight=False)
 @click.option(
     "--nodes", type=click.IntRange(1, MAX_NODES), default=1, show_default=True, help="Number of Cassandra nodes."
 )
-@click.option("--die-with-parent", is_flag=True, help="End at once when the process that started this one ends.")
+@click.option("--die-with-parent", is_flag=True, help="Exit when the parent process exits.")
 def run(nodes: int, *, die_with_parent: bool) -> None:
-    """Start the store on real Cassandra nodes of its own; Ctrl-C stops everything.
+    """Start the store with its own Cassandra nodes; Ctrl-C stops everything.
 
     If CASSANDRA_HOSTS is set in the environment, the store uses that cluster instead, loads no sample data into it,
     and leaves it running. LAB_CASSANDRA=5.0 chooses Cassandra 5.0 for new nodes.

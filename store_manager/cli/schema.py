@@ -44,7 +44,7 @@ PRINT_EVERY_S = 10.0
 out = Console(highlight=False, soft_wrap=True)
 err = Console(stderr=True, highlight=False, soft_wrap=True)
 
-as_json = click.option("--json", "as_json", is_flag=True, help="Print one JSON object instead, for machines.")
+as_json = click.option("--json", "as_json", is_flag=True, help="Print the result as one JSON object.")
 
 migrations_option = click.option(
     "--migrations",
@@ -64,7 +64,7 @@ class _CommandsInOrder(click.Group):
 
 @click.group(cls=_CommandsInOrder)
 def schema() -> None:
-    """Bring a keyspace in line with the Models.
+    """Synchronize a keyspace with the Models.
 
     \b
     To deploy a new version, from its checkout or its image:
@@ -110,7 +110,7 @@ def show_plan(*, directory: Path | None, as_json: bool) -> None:
         raise SystemExit(1)
 
 
-@schema.command("check", short_help="Exit with 1 if anything differs, with 3 if it can't tell, for pipelines.")
+@schema.command("check", short_help="Exit with 1 if anything differs, or with 3 if the check fails.")
 @click.option(
     "--despite-leftovers",
     is_flag=True,
@@ -128,7 +128,7 @@ def run_check(*, despite_leftovers: bool, directory: Path | None, as_json: bool)
     0  it is in line
     1  it differs
     2  wrong usage of the command
-    3  it could not be checked: the database does not answer, or another error, which is one line on standard error
+    3  it could not be checked: the database does not respond, or another error, which is one line on standard error
     """  # noqa: D301 - how click is told not to wrap these lines
     with checking(), _connected() as (database, settings):
         planned = plan(database, settings)
@@ -154,12 +154,16 @@ def run_check(*, despite_leftovers: bool, directory: Path | None, as_json: bool)
 @schema.command("sync", short_help="Run what plan prints, then the pending migrations.")
 @click.option("--allow", multiple=True, metavar="NAME", help="Destroy this (column:products.colour); repeatable.")
 @click.option("--confirm", multiple=True, metavar="NAME", help="Confirm what a migration asks for; repeatable.")
-@click.option("--without", multiple=True, metavar="ADDRESS", help="Leave out this node, which is gone; repeatable.")
+@click.option("--without", multiple=True, metavar="ADDRESS", help="Skip this unreachable node; repeatable.")
 @click.option(
     "--wait-s", type=click.FloatRange(min=0), default=600, show_default=True, help="How long to wait for the lock."
 )
 @click.option(
-    "--rows-per-s", type=click.IntRange(min=0), default=0, show_default=True, help="Back-fill no faster; 0: no limit."
+    "--rows-per-s",
+    type=click.IntRange(min=0),
+    default=0,
+    show_default=True,
+    help="Maximum back-fill rate; 0: no limit.",
 )
 @migrations_option
 @as_json
@@ -179,7 +183,7 @@ def run_sync(
     missing, it does nothing. After any interruption, even Ctrl-C or kill -9, run it again: it continues from there.
 
     Nothing is destroyed unless --allow names it or you agree to it on a terminal; `plan` prints the names. Every node
-    has to answer, except those named by --without.
+    must respond, except those named by --without.
 
     \b
     Exit status:
@@ -205,7 +209,7 @@ def run_sync(
 
 
 @schema.command("history", short_help="Print what was done, when, by whom.")
-@click.option("--limit", type=click.IntRange(min=1), default=50, show_default=True, help="How many events, at most.")
+@click.option("--limit", type=click.IntRange(min=1), default=50, show_default=True, help="Maximum number of events.")
 @as_json
 def show_history(*, limit: int, as_json: bool) -> None:
     """Print the changes of the schema, newest first: when, by which version, by whom, how long each took.
@@ -227,10 +231,10 @@ def show_history(*, limit: int, as_json: bool) -> None:
         _print_history(settings, events, begun)
 
 
-@schema.command("unlock", short_help="Free the lock of a process that is gone.")
+@schema.command("unlock", short_help="Release the lock of a dead process.")
 @click.option("--yes", is_flag=True, help="Do not ask.")
 def unlock(*, yes: bool) -> None:
-    """Free the lock of a process that is gone, so that the next sync does not wait until its lease is over.
+    """Release the lock of a dead process, so that the next sync does not wait until its lease is over.
 
     If the process still works, it stops before its next statement. A statement that it has sent can't be stopped.
     """

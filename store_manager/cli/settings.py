@@ -12,7 +12,7 @@ from store_manager.settings.reference import describe_as_env, describe_as_markdo
 @click.option("--markdown", "form", flag_value="markdown", help="Print the reference of all settings as Markdown.")
 @click.option("--env", "form", flag_value="env", help="Print a .env file with all defaults.")
 def settings(form: str | None) -> None:
-    """Print the value of every setting that is in force here; secrets are hidden."""
+    """Print the effective value of every setting; secrets are hidden."""
     writers = {"markdown": describe_as_markdown, "env": describe_as_env, None: _describe_values}
     click.echo(writers[form](), nl=False)
 

@@ -98,13 +98,13 @@ def _read_named(_context: click.Context, _option: click.Parameter, given: tuple[
 
 @click.command("import")
 @click.argument("file", type=click.Path(exists=True, dir_okay=False, path_type=Path), required=False)
-@click.option("--as", "kind", type=click.Choice(list(KINDS)), help="What the file is, if its columns do not tell.")
+@click.option("--as", "kind", type=click.Choice(list(KINDS)), help="The kind of file, if its columns do not show it.")
 @click.option("--preview", is_flag=True, help="Change nothing, and show what would change.")
-@click.option("--undo", is_flag=True, help="Take back what was imported from FILE, or under --reference.")
+@click.option("--undo", is_flag=True, help="Undo the import from FILE, or under --reference.")
 @click.option("--yes", is_flag=True, help="Do not ask for confirmation.")
 @click.option("--all", "show_all", is_flag=True, help=f"Show every row, not only the first {SHOWN} of each kind.")
 @click.option(
-    "--reference", help="What people call it, such as the number of a delivery, which needs one; else the file's name."
+    "--reference", help="A name for the import; by default, the file's name. A delivery needs one, such as its number."
 )
 @click.option(
     "--column",
@@ -115,7 +115,7 @@ def _read_named(_context: click.Context, _option: click.Parameter, given: tuple[
     help="Assign a field to a column; @C names column C. An import remembers it.",
 )
 @click.option("--decimal", type=click.Choice(DECIMAL_SIGNS), help="The decimal sign, if 1,234 is unclear.")
-@click.option("--encoding", type=click.Choice(ENCODINGS), help="The encoding of a CSV file, if it can't be told.")
+@click.option("--encoding", type=click.Choice(ENCODINGS), help="The encoding of a CSV file, if it can't be detected.")
 @click.option("--sheet", help="Which sheet of a workbook to read, if several have a table.")
 @click.option("--replace-stock", is_flag=True, help="Let the stock in a file of products replace existing counts.")
 @click.option(
@@ -129,7 +129,7 @@ def _read_named(_context: click.Context, _option: click.Parameter, given: tuple[
     "--refused", type=click.Path(dir_okay=False, path_type=Path), help="Write the rows to correct to this CSV file."
 )
 def import_(file: Path | None, *, preview: bool, undo: bool, yes: bool, show_all: bool, **options: Any) -> None:
-    """Bring in FILE (CSV, .xlsx, .xls or .ods): products, prices, stock, a delivery, customers or past sales.
+    """Import FILE (CSV, .xlsx, .xls or .ods): products, prices, stock, a delivery, customers or past sales.
 
     First it shows what will change. The same file can be imported again after an interruption: nothing is done twice.
     It exits with 1 if a row is wrong or refused.
@@ -236,10 +236,10 @@ class _Importer:
         except (KeyboardInterrupt, DatabaseUnavailable) as error:
             why = "Interrupted." if isinstance(error, KeyboardInterrupt) else error.message
             raise click.ClickException(
-                f"{why} {count_rows(done)} done. Run the same command again to go on, or with --undo to take them back."
+                f"{why} {count_rows(done)} done. Run the same command again to continue, or with --undo to undo them."
             ) from error
         self._sum_up("Done, with what was imported before:" if self._plan.begun else "Done:")
-        out.print(f"To take it back: store-manager import --undo --reference {quote(self._plan.reference)}")
+        out.print(f"To undo it: store-manager import --undo --reference {quote(self._plan.reference)}")
 
     def offer_corrections(self, path: Path | None) -> None:
         """Write the rows to correct, or say how to get them."""
@@ -303,7 +303,7 @@ def _undo(reference: str) -> None:
                 if line.taken_back == REFUSED and line.problem is not None and counts[REFUSED] <= SHOWN:
                     out.print(f"  {_name_of(line)}: {line.problem.message}")
             advance(1)
-    out.print(f"{count_rows(counts[CHANGED])} taken back, {counts[REFUSED] + counts[UNKNOWN]:,} refused")
+    out.print(f"{count_rows(counts[CHANGED])} undone, {counts[REFUSED] + counts[UNKNOWN]:,} refused")
     raise SystemExit(bool(counts[REFUSED] or counts[UNKNOWN]))
 
 

@@ -276,7 +276,7 @@ def _connect(endpoint: Endpoint, username: str, password: str) -> Any:
 
 
 def _silent_error(endpoint: Endpoint) -> ManagementSilent:
-    return ManagementSilent(f"No management interface (JMX) answers at {endpoint}: see CASSANDRA_JMX_HOSTS")
+    return ManagementSilent(f"No management interface (JMX) responds at {endpoint}: see CASSANDRA_JMX_HOSTS")
 
 
 def _open_connector(endpoint: Endpoint, username: str, password: str) -> Any:

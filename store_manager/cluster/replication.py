@@ -111,7 +111,7 @@ def _require_nodes(database: Database) -> None:
     except NodeAway as error:
         silent = ", ".join(error.details["nodes"])
         raise UpkeepFailed(
-            f"No answer from {silent}, so nothing more was changed: start the node again, then run this again"
+            f"No response from {silent}, so nothing more was changed: start the node again, then run this again"
         ) from error
 
 

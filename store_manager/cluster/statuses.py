@@ -99,7 +99,7 @@ def read_status(database: Database) -> ClusterStatus:
     """
     first = answers = _query_all(database)
     if not first:
-        raise DatabaseUnavailable("No node answers with its status: try again, and see CASSANDRA_HOSTS")
+        raise DatabaseUnavailable("No node returns its status: try again, and see CASSANDRA_HOSTS")
     known = {address for answer in first.values() for address in answer.heartbeats}
     end_s = time.monotonic() + HEARTBEAT_S
     alive = {answer.internode_address for answer in first.values()}

@@ -72,7 +72,7 @@ if TYPE_CHECKING:
     from store_manager.services.batches.runs import Problem
     from store_manager.services.common.idempotency_keys import IdempotencyKey
 
-ns = Namespace("batches", description="Many changes by one call, such as a delivery")
+ns = Namespace("batches", description="Many changes in one request, such as a delivery")
 
 
 def _describe_problem(problem: Problem) -> dict[str, Any]:
@@ -94,8 +94,8 @@ BATCH_LINE = Representation(
     {
         "line": WholeField(attribute="number", description="The number of the line, from 0", required=True, example=0),
         "outcome": _outcome_field(
-            "What became of it. A `refused` line changed nothing; one that is `unknown` was perhaps not reached: send "
-            "the same call again",
+            "The outcome. A `refused` line changed nothing; one that is `unknown` may not have run: send "
+            "the same request again",
             *(CREATED, CHANGED, UNCHANGED, REFUSED, UNKNOWN),
             example=CHANGED,
         ),
@@ -116,12 +116,12 @@ BATCH_LINE = Representation(
             example={"quantity": 42},
         ),
         "problem": ProblemField(
-            description="Why it was not done, or not taken back: the `Problem` that the single call would answer",
+            description="Why it was refused, or not undone: the `Problem` that a single request would return",
             required=True,
             nullable=True,
         ),
         "taken_back": _outcome_field(
-            "What became of taking it back; null if nobody has tried",
+            "The outcome of undoing it; null if nobody has tried",
             *(CHANGED, UNCHANGED, REFUSED, UNKNOWN),
             nullable=True,
             example=None,
@@ -152,7 +152,7 @@ BATCH_QUERY = page_query(
 )
 PREVIEW_QUERY = Query(
     "PreviewQuery",
-    {"preview": FlagField(description="Change nothing, and answer what would become of each line", default=False)},
+    {"preview": FlagField(description="Change nothing, and return the expected outcome of each line", default=False)},
 )
 
 _PRODUCT_NAMES: Fields = {
@@ -219,7 +219,7 @@ PRICE_BATCH = _input_of(
             example=-20,
         ),
         "cursor": TextField(
-            description="The `next` value of the previous call for the same category",
+            description="The `next` value of the previous request for the same category",
             limits={"minLength": 1, "maxLength": 500},
         ),
     },
@@ -343,10 +343,10 @@ class PriceBatches(StoreResource):
 
     @operation(ns, _contract("batch_prices", PRICE_BATCH, MANAGER))
     def post(self, body: dict[str, Any], query: dict[str, Any], key: IdempotencyKey | None) -> Response:
-        """Set up to 100 prices, or change those of a category by so many per cent.
+        """Set up to 100 prices, or change those of a category by a percentage.
 
         Give either `lines`, each with a product's `product_id`, `sku` or `barcode`, or `category` and `percent`. A
-        category with more than 100 products takes several calls: `next` is the `cursor` of the next one.
+        category with more than 100 products takes several requests: `next` is the `cursor` of the next one.
         """
         if "lines" in body:
             wrong = [name for name in ("category", "percent", "cursor") if body.get(name) is not None]
@@ -410,7 +410,7 @@ class HistoryBatches(StoreResource):
 
     @operation(ns, _contract("batch_history", HISTORY_BATCH, MANAGER))
     def post(self, body: dict[str, Any], query: dict[str, Any], key: IdempotencyKey | None) -> Response:
-        """Bring in up to 100 sales from another program, with their own times and numbers.
+        """Import up to 100 sales from another program, with their own times and numbers.
 
         They count in the sales reports, but not in stock, tills, takings or taxes. Each number is stored once.
         """
@@ -465,10 +465,10 @@ class OneBatch(StoreResource):
         ),
     )
     def delete(self, batch_id: UUID) -> Response:
-        """Take a batch back.
+        """Undo a batch.
 
-        Stock gets the opposite movement, unless it was counted later. A price or another value is set back if nobody
+        Stock gets the opposite movement, unless it was counted later. A price or another value is restored if nobody
         has changed it since. A new product is retired and a new customer deleted, unless others have changed or used
-        them. Sent again, the call finishes what is left.
+        them. A repeated request finishes the rest.
         """
         return answer(BATCH, runs.undo(batch_id), status=207)

@@ -74,11 +74,11 @@ class Condition:
 
 
 _STATUS = TextField(
-    description="`ready`, `degraded` if something is wrong, `unavailable` if no request can be answered",
+    description="`ready`, `degraded` if something is wrong, `unavailable` if no request can be served",
     required=True,
     limits={"enum": [READY, DEGRADED, UNAVAILABLE]},
 )
-_REASONS = restx.List(TextField(example="Node 127.0.0.2 does not answer"), required=True, description="What is wrong")
+_REASONS = restx.List(TextField(example="Node 127.0.0.2 does not respond"), required=True, description="What is wrong")
 _COVERAGES = {"enum": [coverage.name.lower() for coverage in Coverage]}
 _READS = TextField(
     description="Which part of the rows can be read; they may be stale while `writes` is not `all`",
@@ -93,13 +93,13 @@ NODE = Representation(
         "datacenter": TextField(description="Its data centre", required=True, example="dc1"),
         "up": FlagField(description="Whether the service considers it up", required=True),
         "clock_skew_s": NumberField(
-            description="Its clock minus the service's, in seconds; null without an answer",
+            description="Its clock minus the service's, in seconds; null without a response",
             required=True,
             nullable=True,
             example=0.001,
         ),
         "schema_version": TextField(
-            description="The version of its schema; null without an answer", required=True, nullable=True
+            description="The version of its schema; null without a response", required=True, nullable=True
         ),
     },
 )
@@ -211,7 +211,7 @@ class Liveness(StoreResource):
         Contract("get_liveness", {200: Answer("The process is alive", LIFE)}, needs=NO_KEY, asks_database=False),
     )
     def get(self) -> Response:
-        """Answer if the process is alive, without asking the database."""
+        """Respond if the process is alive, without querying the database."""
         return answer(LIFE, _Alive())
 
 
@@ -223,13 +223,13 @@ class Ready(StoreResource):
         ns,
         Contract(
             "get_readiness",
-            {200: Answer("Requests can be answered", READINESS), 503: Answer("No request can", READINESS)},
+            {200: Answer("Requests can be served", READINESS), 503: Answer("No request can", READINESS)},
             needs=NO_KEY,
             asks_database=False,
         ),
     )
     def get(self) -> Response:
-        """Show whether requests can be answered, and what is wrong.
+        """Show whether requests can be served, and what is wrong.
 
         On a store with access keys, only `/health` tells the reasons: they name the nodes.
         """
@@ -237,7 +237,7 @@ class Ready(StoreResource):
         return _answer_condition(READINESS, replace(condition, reasons=[]) if store().keys.are_needed else condition)
 
 
-_SUMMARY_ANSWERS = {200: Answer("The state", SUMMARY), 503: Answer("No request can be answered", SUMMARY)}
+_SUMMARY_ANSWERS = {200: Answer("The state", SUMMARY), 503: Answer("No request can be served", SUMMARY)}
 
 
 @ns.route("/health")

@@ -25,14 +25,16 @@ if TYPE_CHECKING:
 
     from flask import Response
 
-ns = Namespace("keys", description="Who is let in")
+ns = Namespace("keys", description="Access keys, sessions and sign-in links")
 
 ACCESS_KEY = Representation("AccessKey", shown_fields(AccessKey))
 ACCESS_KEYS = Representation(
     "AccessKeys",
     {
         "keys": restx.List(
-            restx.Nested(ACCESS_KEY.model), required=True, description="All keys, newest first, also those that ended"
+            restx.Nested(ACCESS_KEY.model),
+            required=True,
+            description="All keys, newest first, including expired and revoked ones",
         )
     },
     rows=("keys",),
@@ -42,7 +44,7 @@ ACCESS_KEY_SECRET = Representation(
     {
         **shown_fields(AccessKey, under="key"),
         "secret": TextField(
-            description="What the caller sends as `Authorization: Bearer …`. It is shown this once, and kept nowhere",
+            description="What the caller sends as `Authorization: Bearer …`. It is shown only once, and is not stored",
             required=True,
             example="smk_…",
         ),
@@ -53,7 +55,7 @@ ACCESS_KEY_NEW = Input(
     {
         **fields_on_create(AccessKey),
         "days": WholeField(
-            description="After how many days it ends",
+            description="Days until it expires",
             limits={"minimum": 1, "maximum": keys.MAX_DAYS},
             default=keys.DEFAULT_DAYS,
             example=keys.DEFAULT_DAYS,
@@ -112,9 +114,9 @@ class Keys(StoreResource):
         ),
     )
     def post(self, body: dict[str, Any]) -> Response:
-        """Make an access key.
+        """Create an access key.
 
-        The first one closes the store: from then on, every call needs a key. Nobody can give a role that may do more
+        The first one closes the store: from then on, every request needs a key. Nobody can give a role that may do more
         than their own. A name has two keys at most, so that a program can change its key without a gap.
         """
         require_grantable(body["role"])
@@ -139,7 +141,7 @@ class Links(StoreResource):
         ),
     )
     def post(self, body: dict[str, Any]) -> Response:
-        """Make a link that lets one phone, till or other browser in, once.
+        """Create a single-use link that signs in one phone, till or other browser.
 
         Open it there within 15 minutes, or scan its QR code. It leads to the host by which you call the store.
         """
@@ -158,7 +160,7 @@ class OneKey(StoreResource):
         ns,
         Contract(
             "revoke_key",
-            {204: Answer("The key lets nobody in any more")},
+            {204: Answer("The key is revoked")},
             needs=OWNER,
             refuses=(AccessKeyNotFound,),
             writes=True,

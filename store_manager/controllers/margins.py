@@ -36,7 +36,7 @@ MARGIN = Representation(
     },
 )
 MARGINS = report_of("Margins", "margins", MARGIN, "Periods in their order, others with the highest margin first")
-_BY = TextField(description="What an entry sums up", limits={"enum": list(margins.GROUPS)}, default="product")
+_BY = TextField(description="How the entries are grouped", limits={"enum": list(margins.GROUPS)}, default="product")
 MARGIN_QUERY = Query("MarginQuery", {**DAYS_QUERY.model, "by": _BY})
 
 CATEGORY_VALUE = Representation(

@@ -46,15 +46,15 @@ __all__ = ["ns"]  # the namespace of all calls on orders, these included
 ITEMS = Input("OrderItems", {"items": items_field(), **PRICING}, example=BASKET_EXAMPLE)
 CANCELLATION = Input(
     "OrderCancellation",
-    {"items": items_field(SOLD_ITEM, "What is given up; by default, all that is left", required=False), **PAYOUT},
+    {"items": items_field(SOLD_ITEM, "The units to cancel; by default, all that is left", required=False), **PAYOUT},
     example=BASKET_EXAMPLE,
 )
 RETURN = Input(
     "OrderReturnNew",
     {
-        "items": items_field(RETURNED_ITEM, "What came back; left out for a refund without units", required=False),
+        "items": items_field(RETURNED_ITEM, "The returned units; omitted for a refund without units", required=False),
         "refund": MoneyField(
-            description="What is paid back, at most the price of the units, which is the default",
+            description="The refund; by default, and at most, the price of the units",
             limits={"minimum": 0},
             nullable=True,
             example="29.99",
@@ -88,7 +88,7 @@ class Items(StoreResource):
 
         Without a `unit_price`, units that it has keep their price and additional ones get the present price. The
         discounts stay unless `discounts` replaces them. If there is not enough stock, the order stays as it was, and
-        the answer names each short item.
+        the response names each short item.
         """
         basket = read_basket(body)
         order = order_items.change(
@@ -104,7 +104,7 @@ class Items(StoreResource):
 
 
 @ns.route("/<order_id>/cancellations")
-@ns.doc(params=path_id("order_id", "The order whose units are given up"))
+@ns.doc(params=path_id("order_id", "The order whose units are cancelled"))
 class Cancellations(StoreResource):
     """The units of an order that will never be handed over."""
 
@@ -153,9 +153,9 @@ class Returns(StoreResource):
         ),
     )
     def post(self, order_id: UUID, body: dict[str, Any], version: int | None, key: IdempotencyKey | None) -> Response:
-        """Take back units that were handed over, or pay money back without units.
+        """Return units that were handed over, or refund money without units.
 
-        Never more than were handed over and not returned yet. The store does not pay anybody: it records the refund.
+        Each unit can be returned only once. The store does not pay anybody: it records the refund.
         Sales reports take both off the day of the order.
         """
         if "items" not in body and not body.get("refund"):

@@ -61,7 +61,7 @@ LINE_SUMMARY = Representation(
     {
         **shown_fields(OrderRow, static=False, leave=("order_id",), under="row"),
         "handed_over": WholeField(description="Units that were handed over", required=True, example=2),
-        "returned": WholeField(description="Units of these that came back", required=True, example=0),
+        "returned": WholeField(description="How many of these units were returned", required=True, example=0),
         **MEASURE,
     },
 )
@@ -94,7 +94,9 @@ ORDER_SUMMARY = Representation(
     "OrderSummary",
     {
         **shown_fields(OrderRow, only=("order_id",), under="head"),
-        "number": TextField(description="Its short number, to be said on the phone", required=True, example=NUMBER),
+        "number": TextField(
+            description="Its short number, for receipts and phone calls", required=True, example=NUMBER
+        ),
         **shown_fields(OrderRow, static=True, under="head"),
         "refunded": MoneyField(description="The sum of the refunds in `returns`", required=True, example="0.00"),
         "lines": restx.List(
@@ -104,10 +106,10 @@ ORDER_SUMMARY = Representation(
             description="The ordered products",
         ),
         "returns": restx.List(
-            restx.Nested(RETURN_SUMMARY.model), required=True, description="What came back, in order"
+            restx.Nested(RETURN_SUMMARY.model), required=True, description="The returns, oldest first"
         ),
         "history": restx.List(
-            restx.Nested(STATUS_CHANGE.model), required=True, description="Every status so far, oldest first"
+            restx.Nested(STATUS_CHANGE.model), required=True, description="Each status so far, oldest first"
         ),
     },
 )
@@ -186,14 +188,16 @@ ORDER_RETURN = Representation(
 ENTRY = Representation(
     "OrderEntry",
     {
-        "number": WholeField(description="Counts the entries of the order from 1", required=True, example=1),
+        "number": WholeField(description="The number of the entry in its order, from 1", required=True, example=1),
         "kind": TextField(description="What it is", required=True, limits={"enum": [PAYMENT, REFUND, CORRECTION]}),
         "at": TimeField(description="When the money changed hands, UTC", required=True),
         "by": StaffField(description="Who booked it; null if unknown"),
         "method": TextField(description="How it was paid or paid back", example="CASH", **OPTIONAL),
         "reference": TextField(description="Its reference; for store credit, the id that spends it", **OPTIONAL),
-        "amount": MoneyField(description="What counts against the order", required=True),
-        "rounding": MoneyField(description="What changed hands, less `amount`", required=True, example="0.01"),
+        "amount": MoneyField(description="The amount that is applied to the order", required=True),
+        "rounding": MoneyField(
+            description="Cash rounding: the money that changed hands, minus `amount`", required=True, example="0.01"
+        ),
         "tendered": MoneyField(description="The cash that the customer gave", example="40.00", **OPTIONAL),
         "change": MoneyField(description="The cash that the customer got back", example="10.00", **OPTIONAL),
         "taxes": _list_of(TAX_AMOUNT, "The taxes in a refund", lambda entry: _list_taxes(entry.taxes)),
@@ -223,7 +227,7 @@ ORDER = Representation(
     {
         **ORDER_SUMMARY.model,
         "lines": _list_of(ORDER_LINE, "The ordered products", "present_lines"),
-        "returns": _list_of(ORDER_RETURN, "What came back or was given up, in order"),
+        "returns": _list_of(ORDER_RETURN, "The returns and cancelled units, oldest first"),
         **PRICES,
         "paid": MoneyField(description="The sum of the payments", required=True),
         "due": MoneyField(description="What is still to be paid", required=True, example="0.00"),

@@ -57,7 +57,7 @@ def _rare(description: str, example: Any = None, *, nullable: bool = True, **lim
 
 DETAILS: Fields = {
     "family": TextField(**_rare("The name that the variants of one article share", "T-shirt", **_NAME)),
-    "options": OptionsField(**_rare("What tells this variant from the others of its family", {"Size": "M"})),
+    "options": OptionsField(**_rare("The options that distinguish this variant in its family", {"Size": "M"})),
     "unit": TextField(**_rare("What its quantities count; null for pieces", "g", enum=list(UNITS))),
     "price_per": WholeField(
         **_rare(

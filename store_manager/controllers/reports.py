@@ -297,7 +297,7 @@ class JournalReport(StoreResource):
     def get(self, query: dict[str, Any]) -> Response:
         """Show the debits and credits of sales, refunds, payouts and closings.
 
-        Each document balances. A journal is never cut short: a period that is too long is refused.
+        Each document balances. A journal is never truncated: a period that is too long is refused.
         """
         days = days_of(query)
         read = accounting.journal_per_day if query["per"] == "day" else accounting.journal_per_document

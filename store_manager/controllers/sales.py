@@ -36,7 +36,7 @@ if TYPE_CHECKING:
 
     from store_manager.services.common.idempotency_keys import IdempotencyKey
 
-ns = Namespace("sales", path="/", description="Sales in one call, exchanges, and returns without an order")
+ns = Namespace("sales", path="/", description="Sales in one request, exchanges, and returns without an order")
 
 SALE = Representation(
     "Sale",
@@ -116,7 +116,7 @@ class Sales(StoreResource):
         ),
     )
     def post(self, body: dict[str, Any], key: IdempotencyKey | None) -> Response:
-        """Place, pay and hand over an order in one call: all of it happens, or nothing does.
+        """Place, pay and hand over an order in one request: all of it happens, or nothing does.
 
         With `sold_at` the sale has already happened at an offline till. It is booked on that day as it was charged,
         and whatever would have refused it becomes a flag for a manager.

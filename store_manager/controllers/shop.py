@@ -149,7 +149,7 @@ SHOP = Representation(
             required=True,
         ),
         "updated_at": TimeField(description="When this version was made, UTC", required=True, nullable=True),
-        "updated_by": StaffField(description="Who made it; null if the call needed no key"),
+        "updated_by": StaffField(description="Who made it; null if the request needed no key"),
     },
     version="version",
 )

@@ -33,11 +33,11 @@ SESSION_SHOWN = Representation(
     "Session",
     {
         "name": TextField(
-            description="Who calls; null on a store without access keys", required=True, nullable=True, example="Marie"
+            description="The caller; null on a store without access keys", required=True, nullable=True, example="Marie"
         ),
         "role": TextField(description="The role of the caller", required=True, nullable=True, example="clerk"),
         "operations": restx.List(
-            TextField(example="place_order"), required=True, description="What the caller may use, by names of Swagger"
+            TextField(example="place_order"), required=True, description="The operation ids that the caller may use"
         ),
         "roles": restx.List(
             TextField(example="clerk"), required=True, description="The roles that the caller may give to others"
@@ -46,7 +46,7 @@ SESSION_SHOWN = Representation(
 )
 SIGN_IN = Input(
     "SignIn",
-    {"code": TextField(description="What stands after `#` in the link", required=True, limits={"maxLength": 100})},
+    {"code": TextField(description="The part of the link after `#`", required=True, limits={"maxLength": 100})},
 )
 
 
@@ -74,7 +74,7 @@ class Session(StoreResource):
         Contract("get_session", {200: Answer("The caller", SESSION_SHOWN)}, needs=EVERY_ROLE, asks_database=False),
     )
     def get(self) -> Response:
-        """Show who calls, and what they may do."""
+        """Show the caller's name, role and permissions."""
         return answer(SESSION_SHOWN, _show(callers.caller()))
 
     @operation(

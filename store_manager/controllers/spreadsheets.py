@@ -96,7 +96,7 @@ _WRONG_CELL = Representation(
     {
         "cell": _named("Its place", "C7"),
         "reason": _named("What is wrong with it, for programs", "unclear_number"),
-        "message": _named("The same for people", "“1,234” can mean 1234 or 1.2340"),
+        "message": _named("The same as a sentence", "“1,234” can mean 1234 or 1.2340"),
         "refuses_row": FlagField(
             required=True, description="False if its row is in `lines`, without this optional cell"
         ),
@@ -107,14 +107,14 @@ _SKIPPED_ROW = Representation(
     {
         "row": WholeField(required=True, description="The row of the file", example=9),
         "reason": _named("Why it is skipped, for programs", "total"),
-        "message": _named("The same for people", "a total"),
+        "message": _named("The same as a sentence", "a total"),
     },
 )
 SPREADSHEET = Representation(
     "Spreadsheet",
     {
         "kind": _named("What the file is", kinds.PRODUCTS, *kinds.KINDS),
-        "batch": _named("Which call of `/batches` takes its lines", PRODUCTS, *KINDS),
+        "batch": _named("Which endpoint under `/batches` takes its lines", PRODUCTS, *KINDS),
         "reference": _named("The reference to give to every batch", "catalogue.csv 3f2a9c1b"),
         "key": _named(
             f"Send lines 0 to {MAX_LINES - 1} under the idempotency key `KEY-0`, the next {MAX_LINES} under `KEY-1`, "
@@ -147,7 +147,7 @@ _QUERY = Query(
     "SpreadsheetQuery",
     {
         "kind": TextField(
-            description="What the file is, if its columns do not tell", limits={"enum": list(kinds.KINDS)}
+            description="The kind of file, if its columns do not show it", limits={"enum": list(kinds.KINDS)}
         ),
         "name": TextField(description="The name of the file, for its reference", limits={"maxLength": 255}),
         "reference": given_field(BatchLine.column("reference"), required=False, nullable=False),
@@ -155,7 +155,7 @@ _QUERY = Query(
             description="The decimal sign, if `1,234` is unclear", limits={"enum": list(DECIMAL_SIGNS)}
         ),
         "encoding": TextField(
-            description="The encoding of a CSV file, if it can't be told", limits={"enum": list(ENCODINGS)}
+            description="The encoding of a CSV file, if it can't be detected", limits={"enum": list(ENCODINGS)}
         ),
         "sheet": TextField(
             description="Which sheet of a workbook to read, if several have a table", limits={"maxLength": 100}
@@ -250,7 +250,7 @@ class Spreadsheets(StoreResource):
     def post(self, file: bytes, query: dict[str, Any]) -> Response:
         """Read a CSV, `.xlsx`, `.xls` or `.ods` file, and import nothing.
 
-        The answer has the lines that `POST /batches/...` takes, and every wrong cell by its place. A file may have
+        The response has the lines that `POST /batches/...` takes, and every wrong cell by its place. A file may have
         5,000 rows. If its columns are not clear, the problem lists them as `columns`.
         """
         if query["remember"]:

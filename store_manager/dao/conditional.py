@@ -65,7 +65,7 @@ def retry_until_answered(send: Callable[[], T], transient: tuple[type[StoreError
         except transient as error:
             failed = error
         time.sleep(pause_s)
-    raise failed or DatabaseUnavailable("The request's time was over before the database was asked.")
+    raise failed or DatabaseUnavailable("The request timed out before the database was queried.")
 
 
 def apply(write: Callable[[], bool], was_written: Callable[[], bool]) -> bool:
@@ -97,7 +97,7 @@ def apply(write: Callable[[], bool], was_written: Callable[[], bool]) -> bool:
         if outcome is not None:
             return outcome
         time.sleep(pause_s)
-    raise unanswered or DatabaseUnavailable("The request's time was over before anything was written.")
+    raise unanswered or DatabaseUnavailable("The request timed out before anything was written.")
 
 
 def _read_outcome(was_written: Callable[[], bool], unanswered: OutcomeUnknown) -> bool | None:
@@ -126,5 +126,5 @@ def has_written(row: Any, change_id: UUID, version: int) -> bool:
     if row.change_id == change_id:
         return True
     if row.version > version:
-        raise OutcomeUnknown("The answer to a change was lost, and another request has changed the same row since.")
+        raise OutcomeUnknown("The response to a write was lost, and another request has changed the same row since.")
     return False

@@ -344,7 +344,7 @@ def _explain(error: Exception, datacenters: set[str], settings: Settings) -> str
     if datacenters and settings.cassandra_datacenter not in datacenters:
         named = ", ".join(sorted(datacenters))
         return f"CASSANDRA_DATACENTER is {settings.cassandra_datacenter!r}, but the nodes at {where} are in: {named}"
-    message = f"No Cassandra node answers at {where}: check that it runs, and CASSANDRA_HOSTS and CASSANDRA_PORT"
+    message = f"No Cassandra node responds at {where}: check that it runs, and CASSANDRA_HOSTS and CASSANDRA_PORT"
     # A node that refuses the certificate closes the connection, and its reason may be lost.
     return f"{message}, and that it accepts CASSANDRA_TLS_CERT" if settings.cassandra_tls else message
 
@@ -360,7 +360,7 @@ def describe_survival(settings: Settings, nodes: int, factor: int) -> str:
     replicas = min(factor, nodes)
     spare, stale = replicas - required, replicas - 1
     if spare < 0:
-        return f"nothing: {required} replicas must answer, but there is only {replicas}"
+        return f"nothing: {required} replicas must respond, but there is only {replicas}"
     survives = f"everything works with {spare} node{'s' if spare > 1 else ''} down"
     if stale > spare and settings.cassandra_stale_reads:
         survives = survives if spare else "with a node down, its rows can't be written"

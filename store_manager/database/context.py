@@ -89,5 +89,5 @@ def require_time() -> float:
         return math.inf
     rest_s = end_s - time.monotonic()
     if rest_s < MIN_ATTEMPT_S:
-        raise DatabaseUnavailable("The time for this request was over before the database was asked")
+        raise DatabaseUnavailable("The request timed out before the database was queried")
     return rest_s

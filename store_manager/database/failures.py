@@ -114,11 +114,11 @@ def _translate_outcome(error: Exception, kind: Kind, attempts: int, shortage: Sh
     causes = causes_of(error)
     missing = _count_missing([cause for cause in causes if isinstance(cause, Unavailable)], shortage)
     if kind is Kind.READ or attempts == 0:
-        return DatabaseUnavailable(_describe_missing(missing) or "The database did not answer", **missing)
+        return DatabaseUnavailable(_describe_missing(missing) or "The database did not respond", **missing)
     if sum(_is_certain(cause, kind) for cause in causes) == attempts:
         reason = _describe_missing(missing) or "Every node refused the write"
         return DatabaseUnavailable(f"{reason}; nothing was written", **missing)
-    return OutcomeUnknown("The database did not answer; the write may have been applied", **missing)
+    return OutcomeUnknown("The database did not respond; the write may have been applied", **missing)
 
 
 _REQUIRED, _ALIVE = "replicas_required", "replicas_alive"
@@ -149,7 +149,7 @@ def _count_missing(refusals: list[Unavailable], shortage: Shortage | None) -> di
 
 
 def _describe_missing(missing: dict[str, int]) -> str:
-    return f"{missing[_REQUIRED]} replicas must answer, but only {missing[_ALIVE]} can be reached" if missing else ""
+    return f"{missing[_REQUIRED]} replicas must respond, but only {missing[_ALIVE]} can be reached" if missing else ""
 
 
 def _is_schema_lag(error: Exception) -> bool:

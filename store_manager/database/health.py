@@ -41,7 +41,7 @@ class Health:
     @property
     def warnings(self) -> list[str]:
         """What is wrong, in sentences."""
-        found = [f"Node {node.address} does not answer" for node in self.nodes if node.clock_skew_s is None]
+        found = [f"Node {node.address} does not respond" for node in self.nodes if node.clock_skew_s is None]
         found += [
             f"The clocks of node {node.address} and this service differ by {node.clock_skew_s:+.1f} s: run NTP on both"
             for node in self.nodes

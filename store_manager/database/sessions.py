@@ -235,7 +235,7 @@ class PreparingSession:
             out.accept_one_replica()
             shortage = self._find_shortage(out)
         if shortage is not None and not self._breaker.allows(shortage):
-            raise_translated(OperationTimedOut("Others have asked without an answer"), out.kind, 0, shortage)
+            raise_translated(OperationTimedOut("Earlier statements got no response"), out.kind, 0, shortage)
         timeout_s = self._choose_timeout_s(out, shortage)
         started_s, future, result, failed = time.perf_counter(), None, None, None
         try:
@@ -276,7 +276,9 @@ class PreparingSession:
             if shortage is None and self._find_shortage(out) is not None:
                 raise OperationTimedOut("Too few replicas are left", last_host=future._current_host)
             if time.monotonic() > end_s:
-                raise OperationTimedOut("The driver did not end this in time", last_host=future._current_host)
+                raise OperationTimedOut(
+                    "The driver did not finish the statement in time", last_host=future._current_host
+                )
             pause_s = min(pause_s, LOOK_AGAIN_S)
         return future.result()
 

@@ -56,7 +56,7 @@ def admit(context: StoreContext, operation: str, needed: str, *, is_final: bool 
         if not (keys.are_needed or is_final):
             return False
         # The connector's own reason names the nodes, and a caller without a key gets this answer, too.
-        raise DatabaseUnavailable("The database has not answered yet, so no access key can be checked.")
+        raise DatabaseUnavailable("The database has not responded yet, so no access key can be checked.")
     if not keys.are_needed:
         return True
     caller = _identify(keys)
@@ -88,7 +88,7 @@ def require_grantable(role: str) -> None:
     roles, caller = store().roles, callers.caller()
     if caller is None:
         if "create_key" not in roles.get(role, ()):  # everybody would be locked out, the caller included
-            message = "must be owner for the first key: from then on, only a key that may make others can do so"
+            message = "must be owner for the first key: from then on, only a key with that permission can create others"
             raise RequestInvalid("1 field is not valid", [FieldError("role", message)])
     elif role not in roles:
         raise RequestInvalid("1 field is not valid", [FieldError("role", f"must be one of {', '.join(roles)}")])

@@ -19,12 +19,12 @@ if TYPE_CHECKING:
     from flask_restx import Namespace
 
 DESCRIPTION = """\
-The products, stock, orders and users of a store on Apache Cassandra.
+The products, stock, orders, payments and customers of a store on Apache Cassandra.
 
 To start: create a product, set its stock, create a user, place an order. Errors are `application/problem+json`
 with a stable `code`. Ids are UUIDs, times are UTC, amounts of money are decimal strings.
 
-[Watch your data on the ring](ring): see which nodes hold a product, and which of them answer.
+[Watch your data on the ring](ring): see which nodes hold a product, and which of them respond.
 """
 
 PAGE_POLICY = (

@@ -53,7 +53,9 @@ def install(app: Flask, settings: Settings) -> None:
         if not (
             came_by_proxy(environ) or is_loopback(environ.get("REMOTE_ADDR", "")) or environ["PATH_INFO"] in PROBES
         ):
-            raise ProxyBypassed("This address is for the proxy in front: all others would send their keys in clear.")
+            raise ProxyBypassed(
+                "Only the reverse proxy may use this address: other callers would send their keys unencrypted."
+            )
 
 
 def is_allowed(header: str, settings: Settings) -> bool:

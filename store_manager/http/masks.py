@@ -34,7 +34,7 @@ _FORM = "must be field names such as total,lines{sku,quantity}"
 def check(text: str, representations: Collection[Representation], errors: list[FieldError]) -> None:
     """Add an error unless the mask fits every representation that the operation can respond with."""
     if not representations:
-        errors.append(FieldError(HEADER, "is not supported by this call, whose response has no fields"))
+        errors.append(FieldError(HEADER, "is not supported by this endpoint, whose response has no fields"))
     try:
         for representation in representations:
             apply(text, representation)

@@ -341,21 +341,21 @@ def _documentation(namespace: Namespace, contract: Contract) -> dict[str, Any]:
         documentation["params"]["If-Match"] = {
             "in": "header",
             "type": "string",
-            "description": "Change it only if this is still its `ETag`, quotes included; without it, whatever it is",
+            "description": "Change the resource only if this is still its `ETag`, quotes included",
         }
     if contract.if_none_match:
         documentation["params"]["If-None-Match"] = {
             "in": "header",
             "type": "string",
             "enum": ["*"],
-            "description": "Do it only if there is nothing yet",
+            "description": "Create the resource only if it does not exist",
         }
     if contract.keyed:
         documentation["params"][requests.KEY_HEADER] = {
             "in": "header",
             "type": "string",
             "maxLength": requests.MAX_KEY_LENGTH,
-            "description": "Sent again with the same key, the call finds its first outcome and changes nothing",
+            "description": "A repeated request with the same key returns the first outcome and changes nothing",
         }
     if contract.body is not None:
         documentation["expect"] = [_registered(namespace, contract.body.model)]
@@ -368,7 +368,7 @@ def _documentation(namespace: Namespace, contract: Contract) -> dict[str, Any]:
             "schema": {"type": "string", "format": "binary"},
         }
     if contract.reads is not None:
-        documentation["responses"]["304"] = ("The answer with the ETag that `If-None-Match` names still holds", None)
+        documentation["responses"]["304"] = ("The response with the ETag in `If-None-Match` is still current", None)
     documentation["responses"].update(_documented_refusals(namespace, contract))
     return documentation
 
@@ -391,20 +391,20 @@ def _documented(
     headers: dict[str, str] = {}
     if contract.reads is not None or contract.writes:
         headers |= {
-            COORDINATOR: "Which nodes answered",
-            requests.LEVEL_HEADER: "At which levels",
-            ATTEMPTS: "How often one statement was sent at most",
+            COORDINATOR: "The nodes that coordinated the statements",
+            requests.LEVEL_HEADER: "The consistency levels of the statements",
+            ATTEMPTS: "The highest number of attempts of one statement",
         }
     if contract.reads is not None:
         headers[STALE] = "true if an acknowledged write may be missing"
     if kind.shows is not None and kind.shows.read_version is not None:
         headers["ETag"] = "Its version, for If-Match and If-None-Match"
     if kind.shows is not None and kind.shows.rows and NEXT in kind.shows.model:
-        headers["Link"] = "The next page, in an answer in CSV"
+        headers["Link"] = "The next page, in a CSV response"
     if kind.located:
-        headers["Location"] = "Where it is found"
+        headers["Location"] = "The URL of the resource"
     if contract.keyed:
-        headers[REPLAYED] = "true if this is the first outcome again"
+        headers[REPLAYED] = "true if this response replays the first outcome"
     model = None if kind.shows is None else _registered(namespace, kind.shows.model)
     return kind.description, model, {"headers": headers}
 

@@ -36,7 +36,7 @@ def make_refuser(settings: Settings) -> Callable[[dict[str, Any], Any], list[byt
             "type": f"/problems/{CODE}",
             "title": kind.title,
             "status": kind.status,
-            "detail": "More requests came than this service can answer, so this one was not begun.",
+            "detail": "The service is overloaded, so this request was not started.",
             "code": CODE,
         }
     )

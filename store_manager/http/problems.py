@@ -77,7 +77,7 @@ PROBLEM_TYPES: dict[str, ProblemType] = {
     "GIFT_CARD_NOT_FOUND": ProblemType(404, "Gift card not found", "Check the code."),
     "SHIFT_NOT_FOUND": ProblemType(404, "Till or shift not found", "`GET /tills` lists the tills and open shifts."),
     "ACCESS_KEY_NOT_FOUND": ProblemType(404, "Access key not found", "`GET /keys` lists all keys."),
-    "ROUTE_NOT_FOUND": ProblemType(404, "Address not found", "`/swagger.json` lists all addresses."),
+    "ROUTE_NOT_FOUND": ProblemType(404, "Endpoint not found", "`/swagger.json` lists all endpoints."),
     "METHOD_NOT_ALLOWED": ProblemType(405, "Method not allowed", "The header `Allow` lists the allowed methods."),
     "BODY_INCOMPLETE": ProblemType(408, "The body did not arrive in time", "Send it again."),
     "CONFLICT": ProblemType(409, "The request conflicts with the present state", "Read the resource, then try again."),
@@ -104,16 +104,16 @@ PROBLEM_TYPES: dict[str, ProblemType] = {
     "INSUFFICIENT_BALANCE": ProblemType(409, "The card or drawer holds too little", "`detail` says what is left."),
     "SHIFT_CLOSED": ProblemType(409, "The shift is already closed", "`GET /tills` names the open shift."),
     "IDEMPOTENCY_KEY_IN_USE": ProblemType(
-        409, "The first call with this key is still being processed", "Repeat the call a little later.", retry_after_s=2
+        409, "The first request with this key is still being processed", "Retry after a short pause.", retry_after_s=2
     ),
     "IDEMPOTENCY_KEY_SPENT": ProblemType(
-        409, "The first call with this key was abandoned", "It changed nothing. Use a new key."
+        409, "The first request with this key was abandoned", "It changed nothing. Use a new key."
     ),
     "ACCESS_KEY_LIMIT": ProblemType(
         409, "This name already has two access keys", "Revoke one; `GET /keys` lists them."
     ),
     "REFERENCE_TAKEN": ProblemType(
-        409, "Another delivery has this reference", "Choose another, or take that delivery back."
+        409, "Another delivery has this reference", "Choose another, or undo that delivery."
     ),
     "VERSION_STALE": ProblemType(
         412, "The resource has changed since you read it", "Read it again, and send its new `ETag` as `If-Match`."
@@ -144,7 +144,7 @@ PROBLEM_TYPES: dict[str, ProblemType] = {
         500, "Internal error", "A change may have been made. Give the `request_id` to the operators."
     ),
     "DATABASE_UNAVAILABLE": ProblemType(
-        503, "The database does not answer", "Nothing was changed. Try again.", retry_after_s=2
+        503, "The database does not respond", "Nothing was changed. Try again.", retry_after_s=2
     ),
     "CONTENDED": ProblemType(
         503, "Too many requests change the same resource", "Nothing was changed. Try again.", retry_after_s=1
@@ -164,12 +164,10 @@ PROBLEM_TYPES: dict[str, ProblemType] = {
     "OUTCOME_UNKNOWN": ProblemType(
         503,
         "The change may or may not have been made",
-        "Repeat the call with the same `Idempotency-Key`, or read `location`. The change may still come.",
+        "Repeat the request with the same `Idempotency-Key`, or read `location`. The change may still be applied.",
         retry_after_s=2,
     ),
-    "OVERLOADED": ProblemType(
-        503, "The service gets more requests than it can answer", "Nothing was changed. Try again.", retry_after_s=1
-    ),
+    "OVERLOADED": ProblemType(503, "The service is overloaded", "Nothing was changed. Try again.", retry_after_s=1),
     "SCHEMA_BEHIND": ProblemType(
         503, "The database schema is outdated", "Operators: run `store-manager schema sync`.", retry_after_s=10
     ),
@@ -202,9 +200,7 @@ SHORT_LINE = Representation(
 PROBLEM = Representation(
     "Problem",
     {
-        "type": TextField(
-            required=True, description="The address of the explanation", example="/problems/REQUEST_INVALID"
-        ),
+        "type": TextField(required=True, description="The URL of the explanation", example="/problems/REQUEST_INVALID"),
         "title": TextField(required=True, description="The kind of error", example="The request is not valid"),
         "status": WholeField(required=True, description="The HTTP status", example=400),
         "detail": TextField(
@@ -217,7 +213,7 @@ PROBLEM = Representation(
         "user_id": IdField(description="With `EMAIL_TAKEN`: the user who has it"),
         "total": TextField(description="With `TOTAL_CHANGED`: the present total", example="34.48"),
         "replicas_required": WholeField(
-            description="With 503 while nodes are down: how many replicas must answer", example=2
+            description="With 503 while nodes are down: how many replicas must respond", example=2
         ),
         "replicas_alive": WholeField(description="How many replicas can be reached", example=1),
         "request_id": TextField(description="The id of the request in the logs", example="5f0e6c2b9d1f4b0c8f6a"),
@@ -368,7 +364,7 @@ their own format.
 - `code` is stable, for programs. `detail` is for people, and may change.
 - `errors` names every invalid field, parameter and header.
 - `lines`, when an order gets `STOCK_SHORT`: `line`, `product_id`, `requested` and `available` for each short line.
-- `replicas_required` and `replicas_alive`, while nodes are down: how many must answer, and how many can be reached.
+- `replicas_required` and `replicas_alive`, while nodes are down: how many must respond, and how many can be reached.
 - `location`, also a header: what to read after `OUTCOME_UNKNOWN`.
 - `request_id` finds the request in the log. You may send your own as `X-Request-ID`: up to 64 letters, digits, `.`, `_`
   and `-`.

@@ -107,7 +107,7 @@ def refuse_body(errors: list[FieldError]) -> None:
     except HttpError:
         is_empty = False
     if not is_empty:
-        errors.append(FieldError("body", "must be left out: this call takes none"))
+        errors.append(FieldError("body", "must be left out: this endpoint takes none"))
 
 
 def _is_empty(text: str) -> bool:
@@ -234,7 +234,7 @@ def read_precondition(errors: list[FieldError], heeded: Collection[str]) -> int 
     given = [name for key, name in PRECONDITIONS.items() if key in environ]
     if not given:
         return None
-    refused = [FieldError(name, "is not supported by this call") for name in given if name not in heeded]
+    refused = [FieldError(name, "is not supported by this endpoint") for name in given if name not in heeded]
     if len(given) > 1 and not refused:
         refused.append(FieldError(given[1], f"can't be combined with {given[0]}"))
     if refused:

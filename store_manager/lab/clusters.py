@@ -150,7 +150,7 @@ class Cluster:
         node = self.node(number)
         with self._exclusive():
             if self.process(node):
-                raise AlreadyRunning(f"Node {number} ({node.address}) is running already.")
+                raise AlreadyRunning(f"Node {number} ({node.address}) is already running.")
             self._require_no_cut()
             if node.stream_from:
                 self._require_others_running("be replaced", node)
@@ -331,7 +331,7 @@ class Cluster:
             deadline_s = time.monotonic() + LOCK_TIMEOUT_S
             while not _try_lock(lock):
                 if time.monotonic() > deadline_s:
-                    raise LabError(f"Another command is at work in {self.directory}: wait for it.")
+                    raise LabError(f"Another command is running in {self.directory}: wait for it.")
                 time.sleep(POLL_S)
             yield
 
@@ -343,7 +343,7 @@ class Cluster:
         running = [node.address for node in self.nodes if self.process(node)]
         if running:
             names = ", ".join(running)
-            raise AlreadyRunning(f"The cluster in {self.directory} is running already ({names}); nothing was changed.")
+            raise AlreadyRunning(f"The cluster in {self.directory} is already running ({names}); nothing was changed.")
 
     def _require_same_cluster(self) -> None:
         """Raise LabError if the directory holds a cluster with other initial nodes."""

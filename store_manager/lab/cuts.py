@@ -122,5 +122,5 @@ def _run(command: list[str], stdin: str | None = None) -> str:
     except subprocess.CalledProcessError as error:
         raise LabError(f"The packet filter can't be changed: {error.stderr.strip()}.") from error
     except (OSError, subprocess.TimeoutExpired) as error:
-        raise LabError(f"The packet filter can't be changed: {command[0]} did not answer.") from error
+        raise LabError(f"The packet filter can't be changed: {command[0]} did not respond.") from error
     return done.stdout

@@ -174,7 +174,9 @@ def _resolve(jar: Jar, cache: Path, advance: Callable[[int], None]) -> Path:
     except (requests.ConnectTimeout, requests.exceptions.ProxyError, requests.exceptions.SSLError) as error:
         raise _unreachable_error(jar) from error
     except (requests.exceptions.ChunkedEncodingError, requests.Timeout) as error:
-        raise LabError(f"The download of {jar.coordinates} broke off: try again, complete jars are kept.") from error
+        raise LabError(
+            f"The download of {jar.coordinates} was interrupted: try again, complete jars are kept."
+        ) from error
     except requests.RequestException as error:
         raise _unreachable_error(jar) from error
     except OSError as error:

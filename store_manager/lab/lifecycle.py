@@ -85,7 +85,7 @@ def wait_until_up(
         while problems := _poll(monitor, started):
             elapsed_s = time.monotonic() - started_s
             for address in sorted(silent & monitor.responsive):
-                on_progress(f"{address} answers after {elapsed_s:.1f} s")
+                on_progress(f"{address} responds after {elapsed_s:.1f} s")
             silent -= monitor.responsive
             for address in sorted(silent - joining):
                 if any(monitor.state(other, address) == "UJ" for other in monitor.responsive):

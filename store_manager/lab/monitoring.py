@@ -178,7 +178,7 @@ class ClusterMonitor:
         problems = []
         for observer, view in self.views.items():
             if view is None:
-                problems.append(f"{observer} does not answer CQL")
+                problems.append(f"{observer} does not respond to CQL")
                 continue
             problems += [
                 f"{observer} does not see {address} as up and normal"

@@ -75,7 +75,7 @@ def is_port_taken(address: str, port: int) -> bool:
         except OSError as error:
             if error.errno == errno.EADDRINUSE:
                 return True
-            raise LabError(f"{address} is no address of this machine: add it to the loopback interface.") from error
+            raise LabError(f"{address} is not an address of this machine: add it to the loopback interface.") from error
     return False
 
 

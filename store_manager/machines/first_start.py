@@ -55,7 +55,7 @@ def set_up(settings: Settings, superuser_password: str, on_wait: Callable[[str],
 def _create_all(database: Database, settings: Settings, superuser_password: str) -> None:
     answering = {node.address for node in database.health().nodes if node.schema_version}
     if missing := sorted(set(settings.cassandra_hosts) - answering):
-        raise UpkeepFailed(f"The first start needs every machine, and there is no answer from {', '.join(missing)}")
+        raise UpkeepFailed(f"The first start needs every machine, and there is no response from {', '.join(missing)}")
     execute, user, keyspace = database.raw.execute, settings.cassandra_username, settings.cassandra_keyspace
     execute(create_keyspace(settings).cql)
     require_agreement(database)

@@ -32,7 +32,7 @@ class AccessKey(StoreModel):
     )
     name = writable(
         columns.Text(),
-        "Whom or what it lets in, such as a person, a till or a web shop: the name under which changes are noted",
+        "Its holder, such as a person, a till or a web shop. Changes are recorded under this name",
         example="Marie",
         required=True,
         minLength=1,
@@ -50,6 +50,6 @@ class AccessKey(StoreModel):
     digest = hidden(columns.Text())
     """The SHA-256 of the secret, which is kept nowhere."""
     created_at = shown(columns.DateTime(), "When it was made, UTC")
-    created_by = shown(columns.Text(), "The name of its maker; null for one that was made by `store-manager keys`")
-    ends_at = shown(columns.DateTime(), "When it ends, UTC")
+    created_by = shown(columns.Text(), "Who created it; null if it was created by `store-manager keys`")
+    ends_at = shown(columns.DateTime(), "When it expires, UTC")
     revoked_at = shown(columns.DateTime(), "When it was revoked, UTC; null if it was not")

@@ -37,7 +37,7 @@ class BatchLine(StoreModel):
     kind = shown(columns.Text(static=True), f"What its lines are: {', '.join(KINDS)}", example=ADJUSTMENTS)
     reference = writable(
         columns.Text(static=True),
-        "What people call it, such as the number of a delivery; several batches can have the same",
+        "A name such as the number of a delivery; several batches can have the same",
         example="4711",
         minLength=1,
         maxLength=100,
@@ -45,8 +45,8 @@ class BatchLine(StoreModel):
     note = writable(columns.Text(static=True), "Any text", maxLength=500)
     created_at = shown(columns.DateTime(static=True), "When it was sent first, UTC")
     created_by = staff_name(columns.Text(static=True), "Who sent it; null if unknown")
-    taken_back_at = shown(columns.DateTime(static=True), "When somebody first took it back, UTC")
-    taken_back_by = staff_name(columns.Text(static=True), "Who took it back, by name; null where nobody did")
+    taken_back_at = shown(columns.DateTime(static=True), "When it was first undone, UTC")
+    taken_back_by = staff_name(columns.Text(static=True), "Who undid it; null if nobody did")
     next_cursor = hidden(columns.Text(static=True))
     """Where the next batch of the same category goes on."""
     request_digest = hidden(columns.Text(static=True))

@@ -38,7 +38,7 @@ class CardOperation(StoreModel):
     at = shown(columns.DateTime(), "When it happened, UTC")
     amount = shown(columns.Decimal(), "What was added to the balance; negative for a debit", example="-5.00")
     order_id = shown(columns.UUID(), "The order; null for a payout")
-    made_by = staff_name(columns.Text(), "Who did it; null if the call needed no key")
+    made_by = staff_name(columns.Text(), "Who did it; null if the request needed no key")
     undone = hidden(columns.Boolean())
     """True for a debit that does not count. It was reversed, or this row keeps it from being applied late."""
     payout = hidden(columns.Text())

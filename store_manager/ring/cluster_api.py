@@ -97,21 +97,21 @@ MEMBER = Representation(
             attribute="member.release", description="Its version of Cassandra", required=True, example="4.1.10"
         ),
         "state": TextField(
-            description="UP: it answers this service; SILENT: it is connected, but does not answer; DOWN: it is not "
-            "connected. In a data centre that this service does not connect to: the state that other nodes report, or "
-            "UNKNOWN",
+            description="UP: it responds to this service; SILENT: it is connected, but does not respond; DOWN: it is "
+            "not connected. In a data centre that this service does not connect to: the state that other nodes report, "
+            "or UNKNOWN",
             required=True,
             limits={"enum": [*NodeState]},
         ),
         "answer_ms": NumberField(
-            description="Duration of its answer in ms; null without an answer",
+            description="Its response time in ms; null without a response",
             required=True,
             nullable=True,
             example=1.234,
         ),
         "seen_by": restx.List(restx.Nested(SIGHT.model), required=True, description="How the other nodes see it"),
         "schema_version": TextField(
-            description="The version of its schema; null without an answer", required=True, nullable=True
+            description="The version of its schema; null without a response", required=True, nullable=True
         ),
         "load_bytes": WholeField(
             description="Data on its disk, as it last reported; null if not known",
@@ -152,7 +152,7 @@ CLUSTER = Representation(
         "copies": restx.List(
             restx.Nested(COPIES.model), required=True, description="The replication of the store's keyspace"
         ),
-        "schema_agreed": FlagField(description="Whether all nodes that answered have one schema", required=True),
+        "schema_agreed": FlagField(description="Whether all nodes that responded have one schema", required=True),
         "nodes": restx.List(restx.Nested(MEMBER.model), required=True, description="Every node of the cluster"),
         "ranges": restx.List(
             restx.Nested(RANGE.model), required=True, description="The token ranges of the whole ring, in order"
@@ -171,7 +171,7 @@ PART = Representation(
         ),
         "asked": FlagField(description="Whether the coordinator asked it, or did its work itself", required=True),
         "answered_ms": NumberField(
-            description="When the coordinator had its last answer, in ms after the start; null without one",
+            description="When the coordinator got its last response, in ms after the start; null without one",
             required=True,
             nullable=True,
             example=0.871,
@@ -192,16 +192,16 @@ FAILURE = Representation(
     "TraceFailure",
     {
         "reason": TextField(
-            description="TOO_FEW_ALIVE: the coordinator did not even ask; TOO_FEW_ANSWERED: not all of them answered "
-            "in time; NO_ANSWER: no coordinator answered",
+            description="TOO_FEW_ALIVE: the coordinator did not even ask; TOO_FEW_ANSWERED: not all of them responded "
+            "in time; NO_ANSWER: no coordinator responded",
             required=True,
             limits={"enum": [TOO_FEW_ALIVE, TOO_FEW_ANSWERED, NO_ANSWER]},
         ),
         "required": WholeField(
-            description="How many replicas had to answer; null if not known", required=True, nullable=True, example=3
+            description="How many replicas had to respond; null if not known", required=True, nullable=True, example=3
         ),
         "found": WholeField(
-            description="How many were up, or answered; null if not known", required=True, nullable=True, example=2
+            description="How many were up, or responded; null if not known", required=True, nullable=True, example=2
         ),
     },
 )
@@ -231,7 +231,7 @@ TRACE = Representation(
             description="Why the level could not be reached; empty if it was",
         ),
         "asked": _addresses("The coordinators that the service asked, in order; several after a retry"),
-        "coordinator": _address("The coordinator that answered; null if none did", nullable=True),
+        "coordinator": _address("The coordinator that responded; null if none did", nullable=True),
         "took_ms": NumberField(description="Duration for the service, in ms", required=True, example=2.345),
         "coordinated_ms": NumberField(
             description="Duration for the coordinator, in ms; null if it was not recorded",
@@ -240,7 +240,7 @@ TRACE = Representation(
             example=1.456,
         ),
         "replicas": restx.List(restx.Nested(PART.model), required=True, description="The replicas, in order"),
-        "complete": FlagField(description="Whether every node that answered has recorded its work", required=True),
+        "complete": FlagField(description="Whether every node that responded has recorded its work", required=True),
         "events": restx.List(
             restx.Nested(EVENT.model), required=True, description="The steps of all nodes, in the order of their clocks"
         ),
@@ -327,7 +327,7 @@ class TheCluster(StoreResource):
     def get(self) -> Response:
         """Show the nodes, their token ranges and their present state.
 
-        This asks every node that is up, within `CASSANDRA_PROBE_TIMEOUT_S`. The page `/ring` draws the answer.
+        This asks every node that is up, within `CASSANDRA_PROBE_TIMEOUT_S`. The page `/ring` draws the response.
         """
         database, timeout_s = store().connector.require(), store().settings.cassandra_probe_timeout_s
         return answer(CLUSTER, _ShownSurvey(survey(database.raw, database.keyspace or "", HEARTBEATS, timeout_s)))
@@ -349,7 +349,7 @@ class ProductTrace(StoreResource):
         ),
     )
     def get(self, product_id: UUID, query: dict[str, Any]) -> Response:
-        """Read a product, or write it back unchanged, and show which replicas answered.
+        """Read a product, or write it back unchanged, and show which replicas responded.
 
         If the consistency level can't be reached, that is an outcome, not an error. The write is a complete lightweight
         transaction that changes nothing. Cassandra records its traces in the background; if they are not complete after

@@ -51,7 +51,7 @@ def _require_answers(database: Database, without: Collection[str]) -> None:
     while silent := [node.address for node in _ask_nodes(database, without) if not node.schema_version]:
         if time.monotonic() > end_s:
             raise NodeAway(
-                f"No answer from {', '.join(silent)}, so nothing more was run: start the node again and run the sync "
+                f"No response from {', '.join(silent)}, so nothing more was run: start the node again and run the sync "
                 "again. A node that is gone for good, or will be away for long, can be left out by its address "
                 f"(--without {silent[0]}): it gets the schema from the others when it comes back",
                 nodes=silent,
@@ -87,7 +87,8 @@ def refresh_schema(database: Database) -> None:
 
 def _disagreement_error(nodes: Collection[NodeHealth]) -> SchemaDisagreement:
     answers = ", ".join(
-        f"{node.address} {f'has {node.schema_version}' if node.schema_version else 'does not answer'}" for node in nodes
+        f"{node.address} {f'has {node.schema_version}' if node.schema_version else 'does not respond'}"
+        for node in nodes
     )
     return SchemaDisagreement(
         f"The nodes do not agree on one schema ({answers}), so nothing more was run: wait until they do, or "

@@ -222,7 +222,7 @@ class Backfill:
             time.sleep(pause_s)
             current = self._read_again(row)
         key = ", ".join(f"{name} {row[name]}" for name in self._key)
-        raise MigrationFailed(f"A row of {self.table} changed again and again ({key}): run the sync again")
+        raise MigrationFailed(f"A row of {self.table} kept changing ({key}): run the sync again")
 
     def _decide(self, row: Row) -> list[Write]:
         decided = self.decide(row)

@@ -113,7 +113,7 @@ def _change_factor(keyspace: str, factors: dict[str, int], settings: Settings, t
 
 def _change_by_one(keyspace: str, factors: Mapping[str, int], data_centre: str, present: int, wanted: int) -> Step:
     following = factors[data_centre]
-    effect = "reads below a quorum may miss rows until the repair" if following > present else "one copy is dropped"
+    effect = "reads below a quorum may miss rows until the repair" if following > present else "one replica is dropped"
     follow_up = _FULL_REPAIR.format(keyspace=keyspace)
     if following < present:
         follow_up += ", then `nodetool cleanup`"
@@ -122,7 +122,7 @@ def _change_by_one(keyspace: str, factors: Mapping[str, int], data_centre: str, 
     else:
         follow_up += "; then `store-manager cluster replicate-system`, for Cassandra's own keyspaces"
     return Step(
-        f"keep {following} copies of keyspace {keyspace} in {data_centre}",
+        f"keep {following} replicas of keyspace {keyspace} in {data_centre}",
         _write_replication(keyspace, factors),
         f"there are {present}, CASSANDRA_REPLICATION_FACTOR is {wanted}; {_ONE_AT_A_TIME}; {effect}",
         Safety.SLOW,
@@ -136,7 +136,7 @@ def _add_data_centre(keyspace: str, factors: Mapping[str, int], data_centre: str
     return Step(
         f"replicate keyspace {keyspace} in {data_centre} too",
         _write_replication(keyspace, factors),
-        f"{data_centre} (CASSANDRA_DATACENTER) has no copies, and reads there find nothing until the rebuild",
+        f"{data_centre} (CASSANDRA_DATACENTER) has no replicas, and reads there find nothing until the rebuild",
         Safety.SLOW,
         _name_to_allow(keyspace),
         f"`nodetool rebuild{source}` on every node of {data_centre}, before any service uses it",
@@ -157,10 +157,10 @@ def refuse_factor(keyspace: str, present: int, settings: Settings, topology: Clu
     """Return the step for a number of copies of which the nodes can't answer for a majority."""
     wanted, nodes = settings.cassandra_replication_factor, topology.nodes[settings.cassandra_datacenter]
     return Step(
-        f"keep {wanted} copies of keyspace {keyspace} in {settings.cassandra_datacenter}",
+        f"keep {wanted} replicas of keyspace {keyspace} in {settings.cassandra_datacenter}",
         "",
-        f"there are {present}, CASSANDRA_REPLICATION_FACTOR is {wanted}: a quorum of {wanted // 2 + 1} copies can't be "
-        f"reached on {nodes} node(s); add nodes first, or change the setting",
+        f"there are {present}, CASSANDRA_REPLICATION_FACTOR is {wanted}: a quorum of {wanted // 2 + 1} replicas can't "
+        f"be reached on {nodes} node(s); add nodes first, or change the setting",
         Safety.REFUSED,
     )
 
@@ -182,7 +182,7 @@ def _remark_on_few_nodes(
     if not present == topology.nodes[data_centre] < wanted:
         return []
     reason = f"because {data_centre} has {present} node(s): plan again when there are more"
-    return [f"Keyspace {keyspace} has {present} of {wanted} copies (CASSANDRA_REPLICATION_FACTOR), {reason}"]
+    return [f"Keyspace {keyspace} has {present} of {wanted} replicas (CASSANDRA_REPLICATION_FACTOR), {reason}"]
 
 
 def _remark_on_other_data_centres(
@@ -190,7 +190,7 @@ def _remark_on_other_data_centres(
 ) -> list[str]:
     others = {name: factor for name, factor in factors.items() if name != settings.cassandra_datacenter}
     return [
-        f"Keyspace {keyspace} has {factor} copies in data centre {name} too"
+        f"Keyspace {keyspace} has {factor} replicas in data centre {name} too"
         + ("" if name in topology.nodes else ", which has no node: the next change of replication drops them")
         for name, factor in sorted(others.items())
     ]

@@ -124,7 +124,7 @@ def send(database: Database, step: Step, coordinator: Any, without: Collection[s
         raise StepRefused(f"Cassandra refused this step: {step.what} ({error})") from error
     except DRIVER_ERRORS as error:
         raise SchemaStepFailed(
-            f"The outcome of this step is unknown: {step.what}. Once the nodes answer, run the sync again; it "
+            f"The outcome of this step is unknown: {step.what}. Once the nodes respond, run the sync again; it "
             "continues from there",
         ) from error
     require_agreement(database, without)

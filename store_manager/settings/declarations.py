@@ -132,7 +132,7 @@ class Settings:
     cassandra_report_consistency: str = _declare("LOCAL_QUORUM", "Level of sales reports", CONSISTENCY_LEVEL)
     cassandra_stale_reads: bool = _declare(
         default=True,
-        meaning="Whether GETs of products and stocks fall back to LOCAL_ONE while too few replicas answer",
+        meaning="Whether GETs of products and stocks fall back to LOCAL_ONE while too few replicas respond",
         value_type=BOOLEAN,
     )
     cassandra_write_consistency: str = _declare(
@@ -248,18 +248,18 @@ class Settings:
     http_port: int = _declare(5000, "Port to listen on", PORT)
     http_published_on_loopback: bool = _declare(
         default=False,
-        meaning="Lets HTTP_HOST be any address in a container whose port is published on loopback only",
+        meaning="Allows any HTTP_HOST in a container whose port is published on loopback only",
         value_type=BOOLEAN,
     )
     http_allowed_hosts: tuple[str, ...] = _declare(
         (),
         "Names by which callers reach the API, besides localhost and IP addresses; * allows any. Others are "
-        "refused, because a web page can let its own name point to this machine",
+        "refused, to prevent DNS rebinding",
         HOST_NAMES,
     )
     http_trusted_proxies: tuple[str, ...] = _declare(
         (),
-        "Addresses or networks of the proxies in front, whose `X-Forwarded-…` headers are believed. With one, "
+        "Addresses or networks of the proxies in front, whose `X-Forwarded-…` headers are trusted. With one, "
         "callers need access keys",
         NETWORKS,
     )
@@ -273,7 +273,7 @@ class Settings:
     http_tls_key: str = _declare("", "Its key; empty if it is in the same file", FILE)
     http_threads: int = _declare(
         32,
-        "Requests that a worker process answers at once. As many more wait; others get 503",
+        "Requests that a worker process serves at once. As many more wait; others get 503",
         between(1, 64, int),
     )
     http_requests_per_s: int = _declare(
@@ -287,12 +287,12 @@ class Settings:
     )
     schema_behind: str = _declare(
         "wait",
-        "While tables or columns are missing, `wait` answers 503 until a sync, and `refuse` ends the service",
+        "While tables or columns are missing, `wait` returns 503 until a sync, and `refuse` ends the service",
         one_of("wait", "refuse"),
     )
     schema_lease_s: float = _declare(
         30.0,
-        "After how long the lock of a dead `schema sync` is free",
+        "Time after which the lock of a dead `schema sync` expires",
         between(2, 600, float),
         unit="s",
     )
@@ -309,7 +309,7 @@ class Settings:
     )
     store_currency: str = _declare(
         "CAD",
-        "Currency of all prices (ISO 4217); fixed once there is one",
+        "Currency of all prices (ISO 4217); fixed once a price is stored",
         matching(r"[A-Z]{3}", "three capital letters, as in ISO 4217"),
     )
     store_timezone: str = _declare("UTC", "Time zone of the store's days, such as America/Toronto", TIMEZONE)
@@ -323,7 +323,7 @@ class Settings:
         ),
     )
     log_level: str = _declare("INFO", "Lowest level that is logged", one_of("DEBUG", "INFO", "WARNING", "ERROR"))
-    log_format: str = _declare("json", "json for machines, console for people", one_of("json", "console"))
+    log_format: str = _declare("json", "json for log collectors, console for a terminal", one_of("json", "console"))
 
     def __post_init__(self) -> None:
         """Reject settings that contradict each other."""
@@ -339,7 +339,7 @@ class Settings:
         if not (self.is_local or self.http_tls_cert or self.http_trusted_proxies):
             raise SettingError(
                 f"HTTP_HOST is {self.http_host!r}, but must be a loopback address, because access keys would cross the "
-                "network in clear: set HTTP_TLS_CERT, or name the proxy in front that speaks HTTPS in "
+                "network unencrypted: set HTTP_TLS_CERT, or name the proxy in front that speaks HTTPS in "
                 "HTTP_TRUSTED_PROXIES (in a container whose port is published on loopback only, set "
                 "HTTP_PUBLISHED_ON_LOOPBACK=true)",
                 setting="HTTP_HOST",

@@ -13,7 +13,7 @@ _INTRODUCTION = """\
 
 Set them in the environment, or in the file `.env` of the working directory; the environment wins.
 [Deploy](../how-to/deploy.md#a-service-on-your-own-nodes) shows those that a server needs. `store-manager settings`
-prints the values in force.
+prints the effective values.
 
 An empty value is the default. Commas separate the items of a list. Certificates and keys are PEM files.
 An unknown name that looks like a setting is ignored, with a warning on standard error.

@@ -22,7 +22,7 @@ def replication_warnings(settings: Settings, nodes: int, actual_factor: int | No
     if factor != wanted_factor:
         if not factor == nodes < wanted_factor:  # there can't be more replicas than nodes
             warnings.append(
-                f"{name} is {wanted_factor}, but that of keyspace {keyspace} is {factor}, which is in force: correct "
+                f"{name} is {wanted_factor}, but that of keyspace {keyspace} is {factor}, which applies: correct "
                 "the setting, or change the keyspace by the steps of `store-manager schema plan`, each with its repair"
             )
         name = f"The replication factor of keyspace {keyspace}"
@@ -49,4 +49,4 @@ def _describe_loss(factor: int, *, stale_reads: bool) -> str:
         if stale_reads
         else "its rows can't be read or written"
     )
-    return f"a quorum of 2 needs both replicas, so while a node is down, {lost}; with 3, everything goes on"
+    return f"a quorum of 2 needs both replicas, so while a node is down, {lost}; with 3, everything keeps working"

@@ -95,7 +95,7 @@ def plan(sheet: Sheet, reference: str) -> Plan:
     ids = {runs.key_of(sheet.kind.batch_kind, f"{key}-{piece}").resource_id: piece for piece in range(count)}
     if sheet.kind.name == DELIVERY and not standing <= ids.keys():
         message = f"Another delivery was booked as “{reference}”."
-        raise ReferenceTaken(f"{message} Take that one back first, or give this one another reference.")
+        raise ReferenceTaken(f"{message} Undo that one first, or give this one another reference.")
     return Plan(reference, key, frozenset(ids[one] for one in standing & ids.keys()), bool(standing))
 
 

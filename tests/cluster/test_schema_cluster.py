@@ -131,7 +131,7 @@ def stopped(own: Settings, tools: Database, three_nodes: Cluster, other: Node) -
 
 def test_a_node_that_hangs_in_the_middle_of_a_step_stops_the_sync_after_it(stopped: Stopped) -> None:
     assert stopped.steps == ["create table second"]
-    assert "does not answer" in stopped.error
+    assert "does not respond" in stopped.error
 
 
 @pytest.mark.usefixtures("stopped")

@@ -305,7 +305,7 @@ def test_a_service_that_other_machines_reach_does_not_start_before_there_is_a_ke
     _, errors = process.communicate(timeout=PATIENCE_S)
 
     assert process.returncode == 1
-    assert errors.decode().strip().splitlines()[-1].endswith("by `store-manager keys create NAME --role owner`")
+    assert errors.decode().strip().splitlines()[-1].endswith("with `store-manager keys create NAME --role owner`")
 
 
 @pytest.fixture(scope="module")

@@ -179,7 +179,7 @@ def test_a_change_under_a_version_that_is_not_the_current_one_is_412(client: Any
     product_id, user_id = new_product(client, 1), new_user(client)
     order = made(buy(client, user_id, (product_id, 1)))
     stale = "The resource has changed since it was read."
-    foreign = "This is no ETag of the resource. If it begins with W/, a proxy has put that there: leave it out."
+    foreign = "This is not an ETag of the resource. If a proxy has added W/ in front, remove that."
 
     for tag, detail in (('"99"', stale), ('W/"1"', foreign), ('"x"', foreign)):
         headers = {"If-Match": tag}

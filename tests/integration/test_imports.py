@@ -227,4 +227,4 @@ def test_past_sales_come_in_once_and_leave_the_stock_alone(run):
     assert "Done: 2 new" in bring(run, content).stdout
     assert "2 unchanged" in bring(run, content).stdout
     assert balances.get(mug.product_id).on_hand == 5
-    assert "2 rows taken back" in run("import", "file.csv", "--undo").stdout
+    assert "2 rows undone" in run("import", "file.csv", "--undo").stdout

@@ -631,7 +631,7 @@ KEYSPACE_DRIFTS: tuple[KeyspaceDrift, ...] = (
         MADE_ANYWAY,
     ),
     KeyspaceDrift(
-        "a copy more than the settings say",
+        "one replica more than the settings say",
         "too_many",
         NETWORK % 2,
         (
@@ -646,12 +646,12 @@ KEYSPACE_DRIFTS: tuple[KeyspaceDrift, ...] = (
         MADE_ANYWAY,
     ),
     KeyspaceDrift(
-        "more copies than a quorum can reach",
+        "more replicas than a quorum can reach",
         "unreachable",
         NETWORK % 2,
         (
             Planned(
-                REFUSED, why="there are 2, CASSANDRA_REPLICATION_FACTOR is 9: a quorum of 5 copies can't be reached"
+                REFUSED, why="there are 2, CASSANDRA_REPLICATION_FACTOR is 9: a quorum of 5 replicas can't be reached"
             ),
         ),
         MADE_ANYWAY,
@@ -690,26 +690,26 @@ _DESTROYS, _NOTED = "destroys something", "noted"
 _INTRODUCTION = """\
 # Schema differences
 
-What `store-manager schema sync` does about each difference between a keyspace and the Models. For yours,
-`store-manager schema plan` also prints the exact CQL. `python -m tests.support.drifts` makes this page from tested
-cases.
+This page lists what `store-manager schema sync` does about each difference between a keyspace and the Models.
+`store-manager schema plan` prints the exact CQL for your keyspace. `python -m tests.support.drifts` generates this page
+from tested cases.
 
 | The plan says | A sync | Differences |
 |---|---|---|
 """
 
 _ROWS = (
-    (str(Safety.SAFE), "runs it, in a moment"),
-    (str(Safety.SLOW), "runs it; the nodes work on their rows while the store sells"),
+    (str(Safety.SAFE), "runs it at once"),
+    (str(Safety.SLOW), "runs it; the nodes process their rows in the background"),
     (_DESTROYS, "leaves it until you allow it: `--allow column:products.colour`"),
     (
         str(Safety.MIGRATION),
         (
-            "runs nothing at all: [move the rows](../how-to/deploy-a-schema-change.md#rows-that-have-to-move), or take "
-            "the change back"
+            "runs nothing at all: [move the rows](../how-to/deploy-a-schema-change.md#rows-that-have-to-move), or "
+            "revert the change"
         ),
     ),
-    (str(Safety.REFUSED), "runs nothing at all: change the Model or setting, which Cassandra does not take"),
+    (str(Safety.REFUSED), "runs nothing at all: change the Model or setting that Cassandra rejects"),
     (_NOTED, "does nothing"),
 )
 
@@ -720,15 +720,15 @@ _NOT_MADE = {
         "a keyspace outside the data centre of the settings",
     ],
     str(Safety.REFUSED): ["Models that contradict each other or have user types"],
-    _NOTED: ["copies in another data centre or where no node is", "a trigger", "a function", "an aggregate"],
+    _NOTED: ["replicas in another or an empty data centre", "a trigger", "a function", "an aggregate"],
 }
 """What the test's Cassandra can't have: it has one rack and one data centre, and no views. Unit tests hold these."""
 
 _COPIES = """
-## From one copy to three
+## From one replica to three
 
-The plan adds one copy at a time. Allow each step, and repair every node before the next one: the new copy is empty
-until then, so reads would miss rows.
+The plan adds one replica at a time. Allow each step, and repair every node before the next one: the new replica is
+empty until then, so reads would miss rows.
 """
 
 

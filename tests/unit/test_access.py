@@ -159,7 +159,7 @@ def test_whoever_has_no_valid_key_learns_the_same_from_every_call(
             "type": "/problems/ACCESS_KEY_NEEDED",
             "title": "An access key is needed",
             "status": 401,
-            "detail": "This call needs a valid access key.",
+            "detail": "This request needs a valid access key.",
             "code": "ACCESS_KEY_NEEDED",
         }
 

@@ -146,7 +146,7 @@ def test_while_a_node_is_away_nothing_is_changed_and_what_is_advised_can_be_done
 
     monkeypatch.setattr(replication, "require_nodes", require_nodes)
     database: Any = SimpleNamespace(cluster=Mock(), raw=None)
-    with pytest.raises(UpkeepFailed, match=f"^No answer from {TWO}, so nothing more was changed: start the node again"):
+    with pytest.raises(UpkeepFailed, match=f"^No response from {TWO}, so nothing more was changed: start the node"):
         replication.apply(database, [replication.ReplicationChange("system_auth", "ALTER", "")])
 
 
@@ -219,5 +219,5 @@ def test_a_host_that_refuses_or_drops_packets_is_given_up_soon_and_told_with_whe
         command = [sys.executable, "-c", NOBODY, *ports]
         told = subprocess.run(command, capture_output=True, text=True, check=True, timeout=60)
     assert told.stdout.splitlines() == [
-        f"No management interface (JMX) answers at 127.0.0.1:{port}: see CASSANDRA_JMX_HOSTS" for port in ports
+        f"No management interface (JMX) responds at 127.0.0.1:{port}: see CASSANDRA_JMX_HOSTS" for port in ports
     ]

@@ -140,7 +140,7 @@ def test_a_file_that_holds_no_certificate_is_refused(tmp_path: Path) -> None:
             {"cassandra_write_consistency": "ALL"},
             "with a node down, its rows can't be written; with 2 down, products and stocks can still be read",
         ),
-        (3, 1, {}, "nothing: 2 replicas must answer, but there is only 1"),
+        (3, 1, {}, "nothing: 2 replicas must respond, but there is only 1"),
     ],
 )
 def test_it_is_said_what_a_store_survives(copies: int, nodes: int, changes: dict[str, Any], said: str) -> None:

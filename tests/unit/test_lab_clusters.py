@@ -91,7 +91,7 @@ def test_two_commands_do_not_work_on_one_cluster_at_a_time(cluster: Cluster, mon
     cluster.directory.mkdir()
     with (cluster.directory / ".lock").open("w") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
-        with pytest.raises(LabError, match="Another command is at work"):
+        with pytest.raises(LabError, match="Another command is running"):
             cluster.up()
 
 

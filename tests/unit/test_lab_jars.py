@@ -115,7 +115,7 @@ def test_a_broken_download_is_reported_and_the_next_run_fetches_only_the_rest(
     monkeypatch.setattr(jars, "MAX_CONCURRENT_DOWNLOADS", 1)
     one, two = registry.put("one", b"first"), registry.put("two", b"second" * 5000)
     registry.cut = {path for path in registry.bodies if "two" in path}
-    with pytest.raises(LabError, match=r"org\.example:two:1\.0 broke off: try again"):
+    with pytest.raises(LabError, match=r"org\.example:two:1\.0 was interrupted: try again"):
         _fetch(tmp_path, one, two)
     registry.cut.clear()
     registry.asked.clear()

@@ -49,7 +49,7 @@ def test_the_first_heartbeat_after_a_restart_proves_nothing_yet() -> None:
 
 def test_a_node_that_does_not_answer_is_named() -> None:
     monitor = _polled([_view(1), _view(2)], [None, None])
-    assert monitor.find_problems() == [f"{TWO} does not answer CQL"]
+    assert monitor.find_problems() == [f"{TWO} does not respond to CQL"]
     assert monitor.responsive == {ONE}
     assert monitor.state(TWO, ONE) is None
 

@@ -61,5 +61,5 @@ def test_a_port_is_free_again_once_its_server_is_gone() -> None:
 
 
 def test_an_address_of_another_machine_is_refused() -> None:
-    with pytest.raises(LabError, match=r"192\.0\.2\.1 is no address of this machine"):
+    with pytest.raises(LabError, match=r"192\.0\.2\.1 is not an address of this machine"):
         is_port_taken("192.0.2.1", 9042)

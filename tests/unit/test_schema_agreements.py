@@ -52,7 +52,7 @@ def test_a_node_that_is_silent_for_a_moment_is_waited_for(monkeypatch: pytest.Mo
 
 
 def test_a_node_that_stays_silent_is_named_with_how_to_go_on_without_it() -> None:
-    with pytest.raises(NodeAway, match=f"No answer from {B}, so nothing more was run: .*--without {B}"):
+    with pytest.raises(NodeAway, match=f"No response from {B}, so nothing more was run: .*--without {B}"):
         require_nodes(cluster((node(A, "x"), node(B, None, up=False))))
 
 
@@ -78,9 +78,9 @@ def test_nodes_that_do_not_agree_are_named_with_what_each_has() -> None:
 
 
 def test_a_node_that_does_not_say_which_schema_it_has_does_not_agree() -> None:
-    with pytest.raises(SchemaDisagreement, match=f"{B} does not answer"):
+    with pytest.raises(SchemaDisagreement, match=f"{B} does not respond"):
         require_agreement(cluster((node(A, "x"), node(B, None))))
-    with pytest.raises(SchemaDisagreement, match=f"{A} does not answer"):
+    with pytest.raises(SchemaDisagreement, match=f"{A} does not respond"):
         require_agreement(cluster((node(A, None),)))
 
 

@@ -67,7 +67,7 @@ def test_the_number_of_copies_moves_by_one_and_the_rest_is_told(present: int, wa
 def test_more_copies_than_a_quorum_can_reach_are_refused() -> None:
     (step,), _ = compare_replication(keyspace(network(dc1=1)), wanting(5), ring("a", "a"))
     assert (step.safety, step.cql) == (Safety.REFUSED, "")
-    assert "a quorum of 3 copies can't be reached on 2 node(s)" in step.why
+    assert "a quorum of 3 replicas can't be reached on 2 node(s)" in step.why
 
 
 def test_two_nodes_may_hold_two_of_three_copies() -> None:
@@ -79,7 +79,9 @@ def test_a_keyspace_with_as_many_copies_as_there_are_nodes_is_as_the_settings_sa
     """`store-manager run` makes one copy on one node; `schema check` has to agree with it under the same settings."""
     steps, remarks = compare_replication(keyspace(network(dc1=1)), wanting(3), ring("a"))
     assert steps == []
-    assert remarks[0].startswith("Keyspace store has 1 of 3 copies (CASSANDRA_REPLICATION_FACTOR), because dc1 has 1 ")
+    assert remarks[0].startswith(
+        "Keyspace store has 1 of 3 replicas (CASSANDRA_REPLICATION_FACTOR), because dc1 has 1 "
+    )
 
 
 def test_another_data_centre_keeps_its_copies_and_is_told() -> None:
@@ -88,7 +90,7 @@ def test_another_data_centre_keeps_its_copies_and_is_told() -> None:
     assert [step.cql for step in steps] == [
         "ALTER KEYSPACE store WITH replication = {'class': 'NetworkTopologyStrategy', 'dc1': '3', 'dc2': '3'}"
     ]
-    assert remarks == ["Keyspace store has 3 copies in data centre dc2 too"]
+    assert remarks == ["Keyspace store has 3 replicas in data centre dc2 too"]
 
 
 def test_a_data_centre_that_is_gone_is_left_out_of_the_next_statement_because_cassandra_would_refuse_it() -> None:

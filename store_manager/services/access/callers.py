@@ -178,7 +178,7 @@ class AccessKeys:
     def _look_again(self, digest: str) -> AccessKey | None:
         """Read the keys again for one that another process may just have made."""
         if self._has_failed:  # don't let all callers wait for nodes that are away: the next regular read will tell
-            raise DatabaseUnavailable("The database does not answer, so a new access key can't be checked.")
+            raise DatabaseUnavailable("The database does not respond, so a new access key can't be checked.")
         asked_s = time.monotonic()
         with self._reading:
             # One read serves all requests that waited for it, so many wrong keys cost one read at a time.
@@ -189,4 +189,4 @@ class AccessKeys:
 
 def access_key_needed_error() -> AccessKeyNeeded:
     """Return the one error for a missing, unknown, ended or revoked key."""
-    return AccessKeyNeeded("This call needs a valid access key.")
+    return AccessKeyNeeded("This request needs a valid access key.")

@@ -61,7 +61,7 @@ def create(name: str, role: str, days: int = DEFAULT_DAYS) -> NewKey:
 def create_link(name: str, role: str) -> NewKey:
     """Make a link that signs one browser in. Raises Conflict as long as there is no key: then nobody has to sign in."""
     if not any(key.kind == KEY for key in access_keys.list_all()):
-        raise Conflict("This store has no access key yet, so nobody has to sign in. Make a key first.")
+        raise Conflict("This store has no access key yet, so nobody has to sign in. Create a key first.")
     return _insert(LINK, name, role, clocks.now() + timedelta(minutes=LINK_MINUTES))
 
 
@@ -101,14 +101,14 @@ def sign_in(link_id: UUID, hours: int) -> NewKey:
 
 def sign_in_link_spent_error() -> SignInLinkSpent:
     """Return the one error for a link that was used, has ended or never was one."""
-    return SignInLinkSpent("This link does not sign you in, or not any more.")
+    return SignInLinkSpent("This link is invalid, expired or already used.")
 
 
 def _insert(kind: str, name: str, role: str, ends_at: datetime) -> NewKey:
     if texts.identity_of(name) == texts.identity_of(callers.SERVICE.name):
         # What that caller changed would seem the service's own work.
         raise RequestInvalid(
-            f"{name} is what the service calls itself", [FieldError("name", "is what the service calls itself")]
+            f"{name} is reserved for the service itself", [FieldError("name", "is reserved for the service itself")]
         )
     secret, maker = callers.make_secret(), callers.caller()
     key = AccessKey(

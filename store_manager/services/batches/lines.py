@@ -137,7 +137,7 @@ def find_products(lines: list[Line]) -> list[Product | None]:
             line.note_error(ReferenceInvalid(f"There is no product {line.given[name]}.", [problem]))
         elif len(of_line) > 1:
             skus = " and ".join(product.sku for product in of_line)
-            problem = FieldError(name, f"is of another product than the rest of the line: {skus}")
+            problem = FieldError(name, f"names another product than the rest of the line: {skus}")
             line.note_error(ReferenceInvalid(f"The line names several products: {skus}.", [problem]))
     return [of_line[0] if len(of_line) == 1 else None for of_line in found]
 
@@ -150,5 +150,5 @@ def refuse_repeated(lines: Iterable[Line], things_of: Callable[[Line], Iterable[
             continue
         earlier = {first.setdefault(thing, line.number) for thing in things_of(line)} - {line.number}
         if earlier:
-            problem = FieldError("line", f"is about the same as line {min(earlier)}")
+            problem = FieldError("line", f"changes the same thing as line {min(earlier)}")
             line.note_error(RequestInvalid("Two lines of a batch can't change the same thing.", [problem]))

@@ -194,7 +194,7 @@ def _carry_out(batch: Batch, key: IdempotencyKey | None) -> Batch:
     kind.plan([line for line in todo if not line.was_tried])
     _refuse_problems(todo)
     if not records.begin(batch, todo, is_new=is_new):
-        raise KeyInUse("The first call with this idempotency key is still being processed.")
+        raise KeyInUse("The first request with this idempotency key is still being processed.")
     _do_all([line for line in todo if line.outcome != REFUSED], partial(kind.do, batch), "outcome")
     records.finish(batch, todo)
     return batch
@@ -236,7 +236,7 @@ def _try_line(line: Line, act: Callable[[Line], str], *, is_blocked: bool) -> st
     except StoreError as error:
         line.note_error(error)
         return UNKNOWN if isinstance(error, UNDECIDED) else REFUSED
-    line.note_error(DatabaseUnavailable("This line was not begun in time: send the call again."))
+    line.note_error(DatabaseUnavailable("This line was not started in time: send the request again."))
     return UNKNOWN
 
 
@@ -301,7 +301,7 @@ def undo(batch_id: UUID) -> Batch:
         if head.taken_back_at is None:
             head.taken_back_at, head.taken_back_by = clocks.now(), callers.caller_name()
         if not records.begin(batch, [], is_new=False):
-            raise Contended("Another call still works on this batch; nothing was changed.")
+            raise Contended("Another request is still processing this batch; nothing was changed.")
         _do_all(todo[::-1], partial(kind.undo, batch), "taken_back")
         records.finish(batch, todo)
         return batch

@@ -86,7 +86,7 @@ class IdempotencyKey:
     def require_lease_over(self, started_at: datetime) -> None:
         """Raise `KeyInUse` while the first call, started at this time (naive UTC), may still be running."""
         if clocks.now() < started_at + self.lease:
-            raise KeyInUse("The first call with this idempotency key is still being processed.")
+            raise KeyInUse("The first request with this idempotency key is still being processed.")
 
     def mark_replayed(self) -> None:
         """Note that the outcome of the first call was found."""
@@ -113,4 +113,4 @@ def derive_id(call: str, key: str) -> UUID:
 
 def key_spent_error() -> KeySpent:
     """Return the error for a key whose first call was abandoned: it changed nothing, and never will."""
-    return KeySpent("The first call with this idempotency key was abandoned and changed nothing; use a new key.")
+    return KeySpent("The first request with this idempotency key was abandoned and changed nothing; use a new key.")

@@ -17,7 +17,7 @@ def nothing_follows() -> Iterator[None]:
     try:
         yield
     except OutcomeUnknown as error:
-        raise DatabaseUnavailable("The database did not answer; nothing was changed.", **error.details) from error
+        raise DatabaseUnavailable("The database did not respond; nothing was changed.", **error.details) from error
 
 
 @contextmanager
@@ -33,5 +33,5 @@ def unknown_at(location: str, *, may_have_written: bool = True) -> Iterator[None
     except (DatabaseUnavailable, OutcomeUnknown) as error:
         if isinstance(error, DatabaseUnavailable) and not may_have_written:
             raise
-        message = "The database did not answer in time; the change may have been made, or may still be."
+        message = "The database did not respond in time; the change may have been made, or may still be."
         raise OutcomeUnknown(message, **{**error.details, "location": location}) from error

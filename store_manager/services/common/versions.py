@@ -25,6 +25,6 @@ def version_stale_error(current: int, expected: int | None) -> VersionStale:
         return VersionStale("The resource exists already.", current=current)
     if expected == UNKNOWN_VERSION:
         # nginx weakens the ETags of what it compresses, and a weak one never matches (RFC 9110, 13.1.1).
-        message = "This is no ETag of the resource. If it begins with W/, a proxy has put that there: leave it out."
+        message = "This is not an ETag of the resource. If a proxy has added W/ in front, remove that."
         return VersionStale(message, current=current)
     return VersionStale("The resource has changed since it was read.", expected=expected, current=current)

@@ -50,7 +50,7 @@ class Intent:
         except DatabaseUnavailable as error:
             return error
         except OutcomeUnknown as error:
-            return DatabaseUnavailable("The database did not answer; nothing was changed.", **error.details)
+            return DatabaseUnavailable("The database did not respond; nothing was changed.", **error.details)
         return None
 
     def withdraw(self) -> None:

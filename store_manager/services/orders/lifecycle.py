@@ -275,7 +275,7 @@ def check_allowed(order: Order, status: str) -> None:
         rest = f"it can only become {allowed}" if allowed else "this status is final"
         raise OrderStateConflict(f"The order is {present}; {rest}.", order_status=present)
     if status == CANCELLED and any(line.handed_over for line in order.present_lines):
-        message = "A part of the order was handed over. Give up the rest with POST /orders/{order_id}/cancellations."
+        message = "A part of the order was handed over. Cancel the rest with POST /orders/{order_id}/cancellations."
         raise OrderStateConflict(message, order_status=present)
 
 
@@ -445,6 +445,6 @@ def _find_buyers(typed: str) -> list[UUID]:
     """Return the users who have all typed words."""
     found = find_users(typed, MAX_USERS + 1)
     if len(found) > MAX_USERS:
-        message = f"fits more than {MAX_USERS} users; add a word of the name, or use `user_id`"
-        raise RequestInvalid("The search fits too many users.", [FieldError("search", message)])
+        message = f"matches more than {MAX_USERS} users; add a word of the name, or use `user_id`"
+        raise RequestInvalid("The search matches too many users.", [FieldError("search", message)])
     return [user.user_id for user in found]

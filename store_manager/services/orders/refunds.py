@@ -92,7 +92,7 @@ def _match(items: Sequence[ReturnedItem], lines: list[OrderLine]) -> list[tuple[
             unknown.append(FieldError(f"items[{number}].product_id", f"is not in the order: {item.product_id}"))
         elif not fitting:
             name = "unit_price" if numbered else "line"
-            unknown.append(FieldError(f"items[{number}].{name}", "fits no line of this product in the order"))
+            unknown.append(FieldError(f"items[{number}].{name}", "matches no line of this product in the order"))
     if unknown:
         raise ReferenceInvalid("The order does not have these products.", unknown)
     return matches

@@ -228,7 +228,7 @@ def await_completion(future: Future[CompletedOperation]) -> CompletedOperation:
     except FutureTimeout:
         if future.cancel():
             raise Contended("Too many requests change the stock of this product; nothing was changed.") from None
-        raise OutcomeUnknown("The database did not answer in time; the stock may have been changed.") from None
+        raise OutcomeUnknown("The database did not respond in time; the stock may have been changed.") from None
 
 
 def _commit_operations(

@@ -215,7 +215,7 @@ class UniqueResource(ABC, Generic[RowT]):
         draft = self._build_draft(values, key)
         with outcomes.unknown_at(self._address_of(draft), may_have_written=False):
             if not self.rows.insert(draft):
-                raise KeyInUse("The first call with this idempotency key is still being processed.")
+                raise KeyInUse("The first request with this idempotency key is still being processed.")
             return self._claim_and_finish(draft)
 
     def _build_draft(self, values: dict[str, Any], key: IdempotencyKey | None) -> RowT:
