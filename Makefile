@@ -13,6 +13,7 @@ BIN := $(VENV)/bin
 INSTALLED := $(VENV)/.installed
 MERMAID := tests/support/mermaid
 AXE := tests/support/axe
+PREACT := store_manager/web/static/vendor/preact.js
 CLASS_ARCHIVE := .lab/jars/classes.jsa
 SITE := build/docs
 SITE_VENV := build/docs-venv
@@ -30,8 +31,12 @@ reset: $(INSTALLED)  ## Remove the data of `make run`
 	@$(BIN)/store-manager reset --yes
 
 .PHONY: test
-test: $(INSTALLED) $(MERMAID)/node_modules $(AXE)/node_modules $(if $(TESTS),,$(CLASS_ARCHIVE))  ## Run the tests on a real Cassandra (TESTS=… for some, ARGS=… for pytest)
+test: $(INSTALLED) $(MERMAID)/node_modules $(AXE)/node_modules $(if $(TESTS),,$(CLASS_ARCHIVE) test-pages)  ## Run the tests on a real Cassandra (TESTS=… for some, ARGS=… for pytest)
 	@$(BIN)/python -m pytest --numprocesses=2 $(ARGS) $(TESTS)
+
+.PHONY: test-pages
+test-pages: $(PREACT)  ## Run the unit tests of the pages' JavaScript (needs Node.js)
+	@$(call WITH_NODE,node --test --test-reporter=dot tests/js/*.test.js)
 
 .PHONY: chaos
 chaos: $(INSTALLED)  ## Sell while servers and nodes die and hang, check every promise, and measure what callers notice, beside the driver's defaults (only the former: ARGS="--orders 100000")
@@ -67,11 +72,15 @@ containers:  ## Check compose/: three nodes, one that is replaced, a fourth that
 	@bash .ci/run containers
 
 .PHONY: lint
-lint: $(INSTALLED)  ## Check style, types and the way of the imports
+lint: $(INSTALLED) lint-pages  ## Check style, types and the way of the imports
 	@$(BIN)/ruff check .
 	@$(BIN)/ruff format --check .
 	@$(BIN)/mypy
 	@$(BIN)/lint-imports
+
+.PHONY: lint-pages
+lint-pages: $(INSTALLED) node_modules  ## Check style and types of the pages' JavaScript (needs Node.js)
+	@$(call WITH_NODE,$(BIN)/python -m tests.support.openapi build/openapi.json && npm run --silent lint)
 
 .PHONY: docs
 docs: $(SITE_VENV)/.installed $(MERMAID)/node_modules  ## Make the documentation a site with search, in English and French
@@ -105,6 +114,16 @@ $(MERMAID)/node_modules $(AXE)/node_modules: %/node_modules: %/package-lock.json
 	@command -v npm >/dev/null || exit 0; cd $* && npm ci --ignore-scripts --no-progress --loglevel=error && touch node_modules \
 	  || echo "$(notdir $*) could not be installed (see above); check the network, then try again" >&2
 
+node_modules: package-lock.json
+	@command -v npm >/dev/null || exit 0; npm ci --ignore-scripts --no-progress --loglevel=error && touch node_modules
+
+# Without Node.js a check is skipped, except in CI.
+WITH_NODE = if command -v npm >/dev/null; then $(1); else echo "make $@ needs Node.js: skipped" >&2; test -z "$${CI:-}"; fi
+
+$(PREACT): store_manager/vendor.py
+	@$(CHECK_PYTHON)
+	@$(PYTHON) -m store_manager.vendor && touch $@
+
 # The tests start some twenty nodes. Making it takes as long as it saves in one run; it is there for all later ones.
 $(CLASS_ARCHIVE): store_manager/lab/jars.lock $(INSTALLED)
 	@echo "Preparing Cassandra's classes, so that its nodes start sooner"
@@ -126,7 +145,7 @@ $(SITE_VENV)/.installed: requirements-docs.lock
 
 # The lock is its own constraint, too: an older pip takes the newest release of what is also wanted with an extra, which
 # is not the locked one, and refuses it.
-$(INSTALLED): requirements-dev.lock pyproject.toml
+$(INSTALLED): requirements-dev.lock pyproject.toml | $(PREACT)
 	@$(CHECK_PYTHON)
 	@$(BIN)/python -c 'import pip, sys; sys.exit(sys.prefix == sys.base_prefix)' 2>/dev/null || $(PYTHON) -m venv --clear $(VENV) \
 	  || { echo "error: $(VENV) could not be made (see above); check the disk, then try again" >&2; exit 1; }

@@ -1,4 +1,4 @@
-"""Adds to the built package what a checkout has beside it: the migrations, and the commit. The rest: pyproject.toml."""
+"""Adds to the built package what a checkout has beside it: the migrations, the commit, and Preact."""
 
 import shutil
 import sys
@@ -6,11 +6,30 @@ from pathlib import Path
 
 from setuptools import setup
 from setuptools.command.build_py import build_py
+from setuptools.command.sdist import sdist
 
 ROOT = Path(__file__).resolve().parent
 sys.path.insert(0, str(ROOT))
 
-from store_manager.builds import COMMIT_FILE, read_commit  # noqa: E402 - needs the path above
+from store_manager import vendor  # noqa: E402 - needs the path above
+from store_manager.builds import COMMIT_FILE, read_commit  # noqa: E402
+
+
+def fetch_preact() -> None:
+    """Put Preact into the source tree, or end the build with the reason."""
+    try:
+        vendor.fetch()
+    except vendor.VendorError as error:
+        sys.exit(f"error: {error}")
+
+
+class SourceWithPreact(sdist):
+    """Makes a source distribution that builds without the npm registry."""
+
+    def run(self) -> None:
+        """Fetch Preact before the files are listed."""
+        fetch_preact()
+        super().run()
 
 
 class BuildWithMigrations(build_py):
@@ -18,12 +37,14 @@ class BuildWithMigrations(build_py):
 
     def run(self) -> None:
         """Copy the package, then the migrations and the commit into it; an editable installation has them already."""
+        fetch_preact()
         super().run()
         if self.editable_mode:
             return
         package = Path(self.build_lib, "store_manager")
         shutil.rmtree(package / "migrations", ignore_errors=True)  # an earlier build may have left other ones
         shutil.copytree(ROOT / "migrations", package / "migrations", ignore=shutil.ignore_patterns("__pycache__"))
+        shutil.copytree(vendor.FOLDER, package / "web/static/vendor", dirs_exist_ok=True)  # the file list may be older
         (package / COMMIT_FILE).write_text(read_commit(ROOT), encoding="utf-8")
 
     def get_source_files(self) -> list[str]:
@@ -31,4 +52,4 @@ class BuildWithMigrations(build_py):
         return [*super().get_source_files(), *(f"migrations/{path.name}" for path in ROOT.glob("migrations/*.*"))]
 
 
-setup(cmdclass={"build_py": BuildWithMigrations})
+setup(cmdclass={"build_py": BuildWithMigrations, "sdist": SourceWithPreact})

@@ -54,6 +54,7 @@ make_images() {
     wheels_made=yes
     made_images+=("$STORE_IMAGE")
     .venv/bin/pip download --quiet --require-hashes --only-binary :all: --requirement requirements.lock --dest compose/wheels
+    .venv/bin/python -m store_manager.vendor
     docker build --quiet --file compose/Dockerfile --tag "$STORE_IMAGE" \
         --build-arg BASE_IMAGE="$BASE_IMAGE" --build-arg PIP_NO_INDEX=1 .
 }

@@ -18,6 +18,7 @@ from store_manager.controllers import (
     health,
     keys,
     margins,
+    office,
     order_changes,
     products,
     receipts,
@@ -106,6 +107,7 @@ def create_app(settings: Settings, database: Database | None = None) -> Flask:
     page.register(app)
     sign_in.register(app)
     counter.register(app)
+    office.register(app)
     spreadsheets.register(app)
     connector.start()
     if database is None:

@@ -7,11 +7,13 @@ from pathlib import Path
 
 from flask import Response, current_app, render_template, request
 
+from store_manager import vendor
+
 TEXTS = Path(__file__).parent.parent / "web" / "texts"
 
 USUAL_LANGUAGE = "en"
 
-PAGES = ("counter", "import", "ring", "doc")
+PAGES = ("counter", "office", "import", "ring", "doc")
 """The endpoints to which the bar of every page for a shop's day leads."""
 
 
@@ -63,3 +65,28 @@ class Page:
         # Werkzeug's own method would choose English for "fr-CA, en;q=0.5", because it does not match fr-CA with fr.
         preferred = (tag.partition("-")[0].lower() for tag, quality in request.accept_languages if quality > 0)
         return next((language for language in preferred if language in self.texts), USUAL_LANGUAGE)
+
+
+def read_areas() -> dict[str, dict[str, dict[str, str]]]:
+    """Return the sentences of `web/texts/areas`, by language and area."""
+    areas: dict[str, dict[str, dict[str, str]]] = {}
+    for path in sorted(TEXTS.glob("areas/*.json")):
+        area, language, _ = path.name.split(".")
+        areas.setdefault(language, {})[area] = json.loads(path.read_text(encoding="utf-8"))
+    return areas
+
+
+class AppPage(Page):
+    """A page that Preact draws. Its template extends `app.html`, and gets the sentences of all areas."""
+
+    def __init__(self, name: str) -> None:
+        super().__init__(name, images="'self' data: blob:")
+        self._policy += "; manifest-src 'self'"
+        self.texts = read_areas()  # type: ignore[assignment]
+
+    def answer(self) -> Response:
+        """Return the page, or say how to complete an installation that lacks Preact."""
+        if not vendor.is_complete():
+            message = "This page needs Preact, which this installation lacks. Run: python -m store_manager.vendor\n"
+            return Response(message, status=503, mimetype="text/plain")
+        return super().answer()

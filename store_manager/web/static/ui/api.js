@@ -1,0 +1,197 @@
+// Calls the public API, with the session of this browser.
+
+/** @import { Method, Options, Path, Result } from "./schema.js" */
+/**
+ * @template {keyof import("../../../../build/api.js").components["schemas"]} Name
+ * @typedef {import("./schema.js").Schema<Name>} Schema
+ */
+/** @typedef {{ method: string, path: string, address: string, body: unknown, key?: string }} Request */
+/** @typedef {Omit<Options<"GET", "/session">, "path" | "query" | "body"> & { path?: any, query?: any, body?: any }} AnyOptions */
+
+const TIMEOUT_MS = 15000;
+const MAX_APPROVALS = 3;
+
+/** After these refusals the same call may succeed a moment later. */
+const PASSING = new Set(["IDEMPOTENCY_KEY_IN_USE", "TOO_MANY_REQUESTS", "BODY_INCOMPLETE"]);
+
+/** Where the API begins: a proxy may offer it under a path of its own. */
+export const ROOT = new URL("../..", import.meta.url).pathname.replace(/\/$/, "");
+
+/** Nothing certain came back: the call may have been carried out. It may be sent again with the same key. */
+export class Unanswered extends Error {
+  /** @param {Schema<"Problem">} [problem] */
+  constructor(problem) {
+    super(problem?.detail ?? "");
+    this.code = problem?.code;
+  }
+}
+
+/** The store refused a call and changed nothing. */
+export class Refused extends Error {
+  /** @param {number} status @param {Schema<"Problem">} problem */
+  constructor(status, problem) {
+    super(problem.errors?.map((one) => `${one.param}: ${one.message}`).join("; ") || problem.detail || problem.title);
+    this.status = status;
+    this.code = problem.code;
+    this.problem = problem;
+  }
+}
+
+export const hooks = {
+  /** Told of every call that needs a sign-in, also a quiet one. @type {() => void} */
+  signedOut: () => {},
+  /** Asked on 401. True repeats the call. @type {(refused: Refused) => Promise<boolean>} */
+  signIn: async () => false,
+  /**
+   * Asked when the role does not allow a call. Headers repeat the call with them.
+   * @type {(refused: Refused, request: Request) => Promise<Record<string, string> | null>}
+   */
+  approve: async () => null,
+};
+
+/** @type {WeakMap<object, string>} */
+const versions = new WeakMap();
+
+/** Return the ETag that came with a result of `call`. @param {object} result */
+export const versionOf = (result) => versions.get(result);
+
+/**
+ * Return the address of a path of the API.
+ * @param {string} path @param {Record<string, unknown>} [query] Empty values are left out.
+ */
+export function url(path, query = {}) {
+  const given = Object.entries(query).filter(([, value]) => value !== undefined && value !== null && value !== "");
+  const search = new URLSearchParams(given.map(([name, value]) => [name, String(value)]));
+  return ROOT + path + (given.length ? `?${search}` : "");
+}
+
+/**
+ * Call the API and return its response. Throws Unanswered or Refused.
+ * @template {Method} M
+ * @template {Path<M>} P
+ * @param {M} method @param {P} path @param {Options<M, P>} [options]
+ * @returns {Promise<Result<M, P>>}
+ */
+export async function call(method, path, options = {}) {
+  /** @type {AnyOptions} */
+  const { path: values, query } = options;
+  const filled = path.replace(/\{(\w+)\}/g, (_, name) => encodeURIComponent(values[name]));
+  const response = await send(method, filled, url(filled, query), options);
+  const result = response.status === 204 ? {} : await response.json().catch(() => null);
+  if (!result) {
+    throw new Unanswered();
+  }
+  const version = response.headers.get("ETag");
+  if (version) {
+    versions.set(result, version);
+  }
+  return result;
+}
+
+/** @type {Map<string, string>} */
+const unansweredKeys = new Map();
+
+/**
+ * Like `call`, with an idempotency key: a call that got no answer keeps its key when it is made again.
+ * @template {Method} M
+ * @template {Path<M>} P
+ * @param {M} method @param {P} path @param {Options<M, P>} [options]
+ * @returns {Promise<Result<M, P>>}
+ */
+export async function callOnce(method, path, options = {}) {
+  const request = JSON.stringify([method, path, options]);
+  const wasUnanswered = unansweredKeys.has(request);
+  const key = unansweredKeys.get(request) ?? newKey();
+  unansweredKeys.set(request, key);
+  try {
+    const result = await call(method, path, { ...options, key });
+    unansweredKeys.delete(request);
+    return result;
+  } catch (error) {
+    // A refused caller learns nothing about the earlier attempt.
+    const isSettled = error instanceof Refused && !(wasUnanswered && [401, 403].includes(error.status));
+    if (isSettled || (error instanceof Unanswered && error.code === "ORDER_GIVEN_UP")) {
+      unansweredKeys.delete(request);
+    }
+    throw error;
+  }
+}
+
+/**
+ * Save a list or report as one CSV file, with all its pages.
+ * @param {string} path @param {Record<string, unknown>} query @param {string} filename
+ */
+export async function download(path, query, filename) {
+  const parts = ["\ufeff"];
+  for (let address = url(path, query); address; ) {
+    const response = await send("GET", path, address, { headers: { Accept: "text/csv" }, timeoutMs: 60000 });
+    const text = await response.text().catch(() => Promise.reject(new Unanswered()));
+    parts.push(parts.length === 1 ? text : text.slice(text.indexOf("\n") + 1));
+    address = response.headers.get("Link")?.match(/<([^>]+)>;\s*rel="next"/)?.[1] ?? "";
+  }
+  const link = document.createElement("a");
+  link.href = URL.createObjectURL(new Blob(parts, { type: "text/csv" }));
+  link.download = filename;
+  link.click();
+  setTimeout(() => URL.revokeObjectURL(link.href), 60000);
+}
+
+/** Return a new UUID, also on pages without HTTPS, where `crypto.randomUUID` is missing. */
+export function newKey() {
+  const bytes = crypto.getRandomValues(new Uint8Array(16));
+  bytes[6] = (bytes[6] & 0x0f) | 0x40;
+  bytes[8] = (bytes[8] & 0x3f) | 0x80;
+  const digits = Array.from(bytes, (byte) => byte.toString(16).padStart(2, "0")).join("");
+  return digits.replace(/^(.{8})(.{4})(.{4})(.{4})/, "$1-$2-$3-$4-");
+}
+
+/**
+ * Send a request, and send it again after a sign-in or an approval.
+ * @param {string} method @param {string} path @param {string} address @param {AnyOptions} options
+ */
+async function send(method, path, address, options) {
+  let headers = headersOf(options);
+  for (let attempt = 0; ; attempt++) {
+    const body = options.file ?? JSON.stringify(options.body);
+    const signal = AbortSignal.timeout(options.timeoutMs ?? TIMEOUT_MS);
+    const response = await fetch(address, { method, headers, body, signal }).catch(() => null);
+    if (response?.ok) {
+      return response;
+    }
+    const problem = await response?.json().catch(() => undefined);
+    if (!response || !problem?.code || response.status >= 500 || PASSING.has(problem.code)) {
+      throw new Unanswered(problem?.code ? problem : undefined);
+    }
+    const refused = new Refused(response.status, problem);
+    if (refused.code === "ACCESS_KEY_NEEDED") {
+      hooks.signedOut();
+    }
+    const request = { method, path, address, body: options.body, key: options.key };
+    const added = options.quiet || attempt === MAX_APPROVALS ? null : await remedy(refused, request);
+    if (!added) {
+      throw refused;
+    }
+    headers = { ...headers, ...added };
+  }
+}
+
+/** Return the headers with which a refused call may be repeated, or null. @param {Refused} refused @param {Request} request */
+async function remedy(refused, request) {
+  if (refused.code === "ACCESS_KEY_NEEDED") {
+    return (await hooks.signIn(refused)) ? {} : null;
+  }
+  return refused.code === "OPERATION_NOT_ALLOWED" ? hooks.approve(refused, request) : null;
+}
+
+/** @param {AnyOptions} options @returns {Record<string, string>} */
+function headersOf({ body, file, key, version, headers }) {
+  return {
+    Accept: "application/json",
+    ...(body !== undefined && { "Content-Type": "application/json" }),
+    ...(file && { "Content-Type": "application/octet-stream" }),
+    ...(key && { "Idempotency-Key": key }),
+    // A proxy that compresses may have made the ETag weak.
+    ...(version != null && { "If-Match": `"${String(version).replace(/^W\/|"/g, "")}"` }),
+    ...headers,
+  };
+}

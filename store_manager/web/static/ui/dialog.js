@@ -1,0 +1,66 @@
+// Modal dialogs. The browser keeps the focus inside, and Escape closes them.
+
+import { h, useId, useLayoutEffect, useRef, useState } from "./preact.js";
+import { texts } from "./texts.js";
+
+/** @import { ComponentChildren } from "./preact.js" */
+/** @typedef {{ title: string, text?: string, action: string, isDanger?: boolean }} Question */
+
+const t = texts("ui");
+
+/** Open for as long as it is drawn. @param {{ title: string, onClose: () => void, children?: ComponentChildren }} props */
+export function Dialog({ title, onClose, children }) {
+  const ref = useRef(/** @type {HTMLDialogElement | null} */ (null));
+  const id = useId();
+  useLayoutEffect(() => {
+    const dialog = ref.current;
+    dialog?.showModal();
+    return () => dialog?.close();
+  }, []);
+  /** @param {Event} event */
+  function onCancel(event) {
+    // The file picker of a field inside sends this event, too.
+    if (event.target === ref.current) {
+      event.preventDefault();
+      onClose();
+    }
+  }
+  return h("dialog", { ref, class: "dialog", "aria-labelledby": id, onCancel }, h("h2", { id }, title), children);
+}
+
+/** @type {(question: Question & { answer: (isConfirmed: boolean) => void }) => void} */
+let ask = () => {};
+
+/** Ask before something that can't be undone. @param {Question} question @returns {Promise<boolean>} */
+export const confirm = (question) => new Promise((answer) => ask({ ...question, answer }));
+
+/** The place of the questions of `confirm`. The frame draws it. */
+export function Questions() {
+  const [questions, setQuestions] = useState(/** @type {Parameters<typeof ask>[0][]} */ ([]));
+  ask = (question) => setQuestions((waiting) => [...waiting, question]);
+  const [question] = questions;
+  if (!question) {
+    return null;
+  }
+  /** @param {boolean} isConfirmed */
+  function close(isConfirmed) {
+    setQuestions((waiting) => waiting.filter((one) => one !== question));
+    question.answer(isConfirmed);
+  }
+  // Cancel comes first and gets the focus, so that a scanner's Enter confirms nothing.
+  return h(
+    Dialog,
+    { title: question.title, onClose: () => close(false) },
+    question.text && h("p", null, question.text),
+    h(
+      "div",
+      { class: "buttons" },
+      h("button", { type: "button", class: "quiet", onClick: () => close(false) }, t("cancel")),
+      h(
+        "button",
+        { type: "button", class: question.isDanger ? "danger" : "", onClick: () => close(true) },
+        question.action,
+      ),
+    ),
+  );
+}

@@ -1,0 +1,226 @@
+// Forms: fields read what people type, and each error stands at its field.
+
+import { Refused } from "./api.js";
+import { explain, explainField } from "./errors.js";
+import { decimalInput, parseDecimal, parseMoney, parseWhole } from "./formats.js";
+import { Notice } from "./notice.js";
+import { createContext, h, useContext, useEffect, useId, useLayoutEffect, useRef, useState } from "./preact.js";
+import { texts } from "./texts.js";
+
+/** @import { ComponentChildren } from "./preact.js" */
+/** @typedef {Record<string, any>} Values */
+/** @typedef {ReturnType<typeof useForm>} FormState */
+/**
+ * @typedef {object} FieldOptions
+ * @property {string} name
+ * @property {string} label
+ * @property {string} [hint]
+ * @property {boolean} [required]
+ * @property {"text" | "money" | "whole" | "decimal" | "select" | "radio" | "checkbox" | "textarea" | "date" | "datetime-local" | "email" | "tel" | "password" | "search"} [kind]
+ * @property {string[][]} [options] The values and labels of a select or of radio buttons.
+ * @property {number} [places] The decimal places of a decimal.
+ * @property {number | string} [min] The least number; by default 0.
+ * @property {number | string} [max]
+ */
+
+const t = texts("ui");
+
+/** The field that a refusal without `errors` is about. @type {Record<string, string>} */
+const FIELD_OF_CODE = { SKU_TAKEN: "sku", BARCODE_TAKEN: "barcode", EMAIL_TAKEN: "email" };
+
+const Context = createContext(/** @type {FormState | null} */ (null));
+
+/** Hold what is typed into a form, and its errors. @param {Values} initial */
+export function useForm(initial) {
+  const [values, setValues] = useState(initial);
+  const [errors, setErrors] = useState(/** @type {Record<string, string>} */ ({}));
+  const fields = useRef(/** @type {Map<string, FieldOptions>} */ (new Map())).current;
+  return {
+    values,
+    errors,
+    fields,
+    setErrors,
+    /** @param {Values} changes */
+    set(changes) {
+      setValues((old) => ({ ...old, ...changes }));
+      setErrors((old) => Object.fromEntries(Object.entries(old).filter(([name]) => !(name in changes))));
+    },
+    /** @param {string} name @param {string} message */
+    fail: (name, message) => setErrors((old) => ({ ...old, [name]: message })),
+  };
+}
+
+/**
+ * Return the value of what was typed into a field, null for nothing, or why it is none.
+ * @param {FieldOptions} field @param {unknown} typed
+ * @returns {{ value?: unknown, error?: string }}
+ */
+export function readField({ kind, required, places = 2, min = 0, max }, typed) {
+  if (kind === "checkbox") {
+    return { value: Boolean(typed) };
+  }
+  const text = kind === "password" ? String(typed ?? "") : String(typed ?? "").trim();
+  if (text === "") {
+    return required ? { error: t("required") } : { value: null };
+  }
+  if (kind !== "money" && kind !== "whole" && kind !== "decimal") {
+    return { value: text };
+  }
+  const value = kind === "money" ? parseMoney(text) : kind === "whole" ? parseWhole(text) : parseDecimal(text, places);
+  if (value === null) {
+    return { error: t(`not_${kind}`, { places }) };
+  }
+  if (Number(value) < Number(min)) {
+    return { error: t("too_small", { min: decimalInput(min) }) };
+  }
+  return Number(value) > Number(max) ? { error: t("too_large", { max: decimalInput(max) }) } : { value };
+}
+
+/**
+ * A form with its buttons. `onSubmit` gets the parsed values; what it throws is shown.
+ * @param {{ form: FormState, submit: string, onSubmit: (values: Values) => unknown, onCancel?: () => void, children?: ComponentChildren }} props
+ */
+export function Form({ form, submit, onSubmit, onCancel, children }) {
+  const ref = useRef(/** @type {HTMLFormElement | null} */ (null));
+  const isRunning = useRef(false);
+  const [state, setState] = useState({ isBusy: false, failure: "" });
+  useEffect(() => {
+    /** @type {HTMLElement | null | undefined} */
+    const invalid = ref.current?.querySelector("[aria-invalid=true]");
+    invalid?.closest("details")?.setAttribute("open", "");
+    invalid?.focus();
+  }, [state]);
+
+  /** @param {Event} event */
+  async function send(event) {
+    event.preventDefault();
+    event.stopPropagation();
+    if (isRunning.current) {
+      return;
+    }
+    const read = [...form.fields].map(([name, field]) => ({ name, ...readField(field, form.values[name]) }));
+    const errors = Object.fromEntries(read.flatMap(({ name, error }) => (error ? [[name, error]] : [])));
+    form.setErrors(errors);
+    let failure = "";
+    try {
+      if (Object.keys(errors).length === 0) {
+        isRunning.current = true;
+        setState({ isBusy: true, failure });
+        await onSubmit({ ...form.values, ...Object.fromEntries(read.map(({ name, value }) => [name, value])) });
+      }
+    } catch (error) {
+      failure = placeErrors(form, error) ? "" : explain(error);
+    } finally {
+      isRunning.current = false;
+      setState({ isBusy: false, failure });
+    }
+  }
+
+  return h(
+    "form",
+    { ref, class: "stack", noValidate: true, onSubmit: send },
+    h(Context.Provider, { value: form }, children),
+    state.failure && h(Notice, { kind: "bad" }, state.failure),
+    h(
+      "div",
+      { class: "buttons" },
+      h("button", { type: "submit", "aria-disabled": state.isBusy }, submit),
+      onCancel && h("button", { type: "button", class: "quiet", onClick: onCancel }, t("cancel")),
+    ),
+  );
+}
+
+/** Put a refusal at its fields. Tell whether all of it found a place. @param {FormState} form @param {unknown} error */
+function placeErrors(form, error) {
+  if (!(error instanceof Refused)) {
+    return false;
+  }
+  const errors = error.problem.errors?.map(({ param, message }) => [param, explainField(message)]) ?? [
+    [FIELD_OF_CODE[error.code] ?? "", explain(error)],
+  ];
+  const placed = errors.map(([param, message]) => {
+    const name = [param, param.replace(/\[\d+\]$/, "")].find((one) => form.fields.has(one));
+    if (name) {
+      form.fail(name, message);
+    }
+    return name;
+  });
+  return placed.length > 0 && placed.every(Boolean);
+}
+
+/** A labelled field of a `Form`. Further properties go to its input. @param {FieldOptions & Record<string, unknown>} props */
+export function Field(props) {
+  const { name, label, hint, required, kind = "text", options = [], places, ...attributes } = props;
+  const form = /** @type {FormState} */ (useContext(Context));
+  const id = useId();
+  useLayoutEffect(() => {
+    form.fields.set(name, props);
+    return () => void (form.fields.get(name) === props && form.fields.delete(name));
+  });
+  const value = form.values[name] ?? "";
+  const error = form.errors[name];
+  const notes = [
+    hint && h("span", { id: `${id}-hint`, class: "hint" }, hint),
+    error && h("span", { id: `${id}-error`, class: "failure", role: "alert" }, error),
+  ];
+  /** @type {Record<string, any>} */
+  const common = {
+    name,
+    required,
+    "aria-invalid": Boolean(error),
+    "aria-describedby": [hint && `${id}-hint`, error && `${id}-error`].filter(Boolean).join(" ") || undefined,
+    onInput: (/** @type {{ currentTarget: HTMLInputElement }} */ { currentTarget }) =>
+      form.set({ [name]: kind === "checkbox" ? currentTarget.checked : currentTarget.value }),
+    ...attributes,
+  };
+  if (kind === "checkbox") {
+    const box = h("input", { ...common, type: "checkbox", checked: Boolean(value) });
+    return h("div", { class: "field" }, h("label", { class: "check" }, box, label), notes);
+  }
+  if (kind === "radio") {
+    const choices = options.map(([one, text]) =>
+      h("label", null, h("input", { ...common, type: "radio", value: one, checked: one === value }), text),
+    );
+    return h("fieldset", { class: "field" }, h("legend", null, label), h("div", { class: "choices" }, choices), notes);
+  }
+  const control = drawControl(kind, options, { id, value, onChange: common.onInput, ...common });
+  return h("div", { class: "field" }, h("label", { for: id }, label), control, notes);
+}
+
+/** @param {string} kind @param {string[][]} options @param {Record<string, any>} attributes */
+function drawControl(kind, options, attributes) {
+  if (kind === "select") {
+    return h(
+      "select",
+      attributes,
+      options.map(([value, text]) => h("option", { value }, text)),
+    );
+  }
+  if (kind === "textarea") {
+    return h("textarea", { rows: 3, ...attributes });
+  }
+  const isNumber = ["money", "whole", "decimal"].includes(kind);
+  // A phone's number pad has no minus sign.
+  const pad = Number(attributes.min) < 0 ? "text" : kind === "whole" ? "numeric" : "decimal";
+  /** @type {Record<string, any>} */
+  const own = isNumber ? { type: "text", inputMode: pad } : { type: kind };
+  return h("input", { autocomplete: "off", ...own, ...attributes });
+}
+
+/** A search field outside a form. @param {{ label: string, value: string, onInput: (value: string) => void }} props */
+export function SearchField({ label, value, onInput }) {
+  const id = useId();
+  return h(
+    "div",
+    { class: "field search" },
+    h("label", { for: id }, label),
+    h("input", {
+      id,
+      type: "search",
+      value,
+      maxLength: 100,
+      autocomplete: "off",
+      onInput: (/** @type {Event} */ event) => onInput(/** @type {HTMLInputElement} */ (event.target).value),
+    }),
+  );
+}

@@ -1,0 +1,100 @@
+// Writes and reads amounts, numbers and times as people do. Amounts stay decimal strings, so they stay exact.
+
+import { shop } from "./session.js";
+import { language } from "./texts.js";
+
+/** The browser's variant of the page's language, such as fr-CA. */
+const locale = globalThis.navigator?.languages?.find((tag) => tag.split("-")[0] === language) ?? language;
+
+/** @type {Map<string, Intl.NumberFormat>} */
+const moneyFormats = new Map();
+
+/** @param {string | number} amount @param {string} [currency] By default the shop's. */
+export function money(amount, currency = shop()?.currency ?? "") {
+  const format =
+    moneyFormats.get(currency) ??
+    new Intl.NumberFormat(
+      locale,
+      currency ? { style: "currency", currency, currencyDisplay: "narrowSymbol" } : { minimumFractionDigits: 2 },
+    );
+  moneyFormats.set(currency, format);
+  return format.format(/** @type {number} */ (amount));
+}
+
+/** @param {string | number} value @param {number} [maxPlaces] */
+export const number = (value, maxPlaces = 3) =>
+  new Intl.NumberFormat(locale, { maximumFractionDigits: maxPlaces }).format(/** @type {number} */ (value));
+
+/** Return a number of units, with the product's unit if it has one. @param {number} units @param {string | null} [unit] */
+export const quantity = (units, unit) => (unit ? `${number(units)}\u00a0${unit}` : number(units));
+
+/** @param {string | number | Date} moment @param {Intl.DateTimeFormatOptions} options */
+function formatTime(moment, options) {
+  const isDay = typeof moment === "string" && moment.length === 10;
+  const timeZone = isDay ? "UTC" : shop()?.timezone;
+  return new Intl.DateTimeFormat(locale, { ...options, timeZone }).format(new Date(moment));
+}
+
+/** Return a day, or the shop's day of a moment. @param {string | number | Date} moment */
+export const date = (moment) => formatTime(moment, { dateStyle: "medium" });
+
+/** @param {string | number | Date} moment */
+export const time = (moment) => formatTime(moment, { timeStyle: "short" });
+
+/** @param {string | number | Date} moment */
+export const dateTime = (moment) => formatTime(moment, { dateStyle: "medium", timeStyle: "short" });
+
+/** Return a moment on the shop's clock, as 2026-11-22T12:00. @param {string | number | Date} moment */
+export const shopClock = (moment, timeZone = shop()?.timezone) =>
+  new Date(moment).toLocaleString("sv-SE", { timeZone }).replace(" ", "T").slice(0, 16);
+
+/** Return the moment at which the shop's clock shows 2026-11-22T12:00, in UTC. @param {string} clock */
+export function fromShopClock(clock, timeZone = shop()?.timezone) {
+  const shown = Date.parse(`${clock}Z`);
+  const correct = (/** @type {number} */ guess) => guess + shown - Date.parse(`${shopClock(guess, timeZone)}Z`);
+  // The second step is for a change of the offset between the first guess and the moment.
+  return new Date(correct(correct(shown))).toISOString();
+}
+
+/** Return the shop's day as 2026-11-22, or the day that many days later. */
+export function today(offsetDays = 0) {
+  const midnight = Date.parse(shopClock(Date.now()).slice(0, 10));
+  return new Date(midnight + offsetDays * 86400000).toISOString().slice(0, 10);
+}
+
+/**
+ * Read a typed number: "1 234,5" and "1,234.50" both give "1234.50". Return null if it is none, or has more places.
+ * A single comma or point is always the decimal mark, so "1,234" is never taken for a thousand.
+ * @param {string} text @param {number} places
+ */
+export function parseDecimal(text, places) {
+  const signed = text.trim().replace("−", "-");
+  const digits = signed.replace(/^[-+]\s*/, "");
+  const parts =
+    digits.match(/^(\d*)(?:[.,](\d*))?$/) ??
+    digits.match(/^(\d{1,3}(?:[\s'’]\d{3})+)(?:[.,](\d*))?$/) ??
+    digits.match(/^(\d{1,3}(?:,\d{3})+)\.(\d*)$/) ??
+    digits.match(/^(\d{1,3}(?:\.\d{3})+),(\d*)$/);
+  const typed = parts?.[2] ?? "";
+  // "1,000" may mean a thousand, so its zeros are not dropped.
+  const fraction = typed.length === 3 ? typed : typed.replace(/0+$/, "");
+  if (!parts || !/\d/.test(digits) || fraction.length > places) {
+    return null;
+  }
+  const whole = parts[1].replace(/\D/g, "").replace(/^0+/, "") || "0";
+  const amount = places ? `${whole}.${fraction.padEnd(places, "0")}` : whole;
+  return signed.startsWith("-") && /[1-9]/.test(amount) ? `-${amount}` : amount;
+}
+
+/** Read a typed amount of the shop's currency, with or without its symbol. @param {string} text */
+export const parseMoney = (text, places = shop()?.decimal_places ?? 2) =>
+  parseDecimal(text.replace(/^\s*[$€£¥]|[$€£¥]\s*$/, ""), places);
+
+/** Read a typed whole number, or return null. @param {string} text */
+export function parseWhole(text) {
+  const value = Number(parseDecimal(text, 0) ?? Number.NaN);
+  return Number.isSafeInteger(value) ? value : null;
+}
+
+/** Return a decimal string as the content of a field. @param {string | number | null | undefined} value */
+export const decimalInput = (value) => String(value ?? "").replace(".", language === "fr" ? "," : ".");

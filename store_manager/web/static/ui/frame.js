@@ -1,0 +1,101 @@
+// The frame of the counter and the back office: the bar, and what is shown until somebody is signed in.
+
+import { Who } from "../session/who.js";
+import { ROOT, url } from "./api.js";
+import { Questions } from "./dialog.js";
+import { Empty, Messages } from "./notice.js";
+import { Fragment, h, render } from "./preact.js";
+import { loadSession, loadShop, may, session, shop, useSession } from "./session.js";
+import { language, texts } from "./texts.js";
+
+/** @import { ComponentType } from "./preact.js" */
+/** @import { Operation } from "./schema.js" */
+
+const t = texts("ui");
+
+/** The pages of the bar, each with the operation that a role needs to see its link. @type {[string, Operation][]} */
+const PAGES = [
+  ["counter", "make_sale"],
+  ["office", "list_products"],
+  ["ring", "trace_product"],
+  ["swagger", "create_key"],
+];
+
+/** Return the address of another page, in the language that was chosen for this one. @param {string} path */
+export const pageUrl = (path) => url(path, { lang: new URLSearchParams(location.search).get("lang") });
+
+/** Draw a page. With a remembered session, it does not wait for the server. @param {string} page @param {ComponentType} App */
+export async function start(page, App) {
+  const isRemembered = Boolean(session() && shop());
+  const loading = Promise.all([loadSession(), isRemembered && loadShop()]);
+  if (!isRemembered) {
+    await loading;
+  }
+  render(h(Frame, { page, App }), /** @type {HTMLElement} */ (document.getElementById("app")));
+}
+
+/** @param {{ page: string, App: ComponentType }} props */
+function Frame({ page, App }) {
+  const state = useSession();
+  return h(
+    Fragment,
+    null,
+    h(Bar, { page }),
+    state.session ? h(App, null) : h(Closed, { mustSignIn: state.mustSignIn }),
+    h(Messages, null),
+    h(Questions, null),
+  );
+}
+
+/** @param {{ page: string }} props */
+function Bar({ page }) {
+  const other = language === "en" ? "fr" : "en";
+  const links = PAGES.filter(([, operation]) => may(operation)).map(([name]) =>
+    h(
+      "a",
+      { href: pageUrl(`/${name}`), class: `to-${name}`, "aria-current": name === page ? "page" : undefined },
+      t(`page_${name}`),
+    ),
+  );
+  /** @param {Event} event */
+  function keepView(event) {
+    /** @type {HTMLAnchorElement} */ (event.currentTarget).hash = location.hash;
+  }
+  return h(
+    "header",
+    { class: "bar frame" },
+    h("button", { type: "button", class: "skip quiet", onClick: focusMain }, t("skip")),
+    h(
+      "a",
+      { class: "home", href: pageUrl("/") },
+      h("img", { src: `${ROOT}/static/shop/icon.svg`, alt: "", width: 24, height: 24 }),
+      h("span", null, shop()?.name || "Store Manager"),
+    ),
+    h("nav", { "aria-label": t("pages") }, links),
+    h(Who, null),
+    h(
+      "a",
+      { class: "language", href: `?lang=${other}`, lang: other, hreflang: other, onClick: keepView },
+      other === "en" ? "English" : "Français",
+    ),
+  );
+}
+
+/** Move the keyboard's focus to the view. */
+export function focusMain() {
+  const main = document.querySelector("main");
+  main?.setAttribute("tabindex", "-1");
+  main?.focus({ preventScroll: true });
+}
+
+/** @param {{ mustSignIn: boolean }} props */
+function Closed({ mustSignIn }) {
+  return h(
+    "main",
+    { class: "page" },
+    h("h1", { class: "unseen" }, "Store Manager"),
+    mustSignIn
+      ? h(Empty, { title: t("signed_out") }, h("a", { class: "button", href: pageUrl("/sign-in") }, t("sign_in")))
+      : h(Empty, { title: t("unreachable") }, h("button", { type: "button", onClick: loadSession }, t("retry"))),
+  );
+}

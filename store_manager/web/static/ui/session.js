@@ -1,0 +1,83 @@
+// Who uses the page, what they may do, and the shop's settings. Both are remembered for a start without the server.
+
+import { call, hooks, Refused, Unanswered } from "./api.js";
+import { useEffect, useState } from "./preact.js";
+
+/** @import { Operation, Schema } from "./schema.js" */
+/** @typedef {{ session: Schema<"Session"> | null, shop: Schema<"Shop"> | null, mustSignIn: boolean }} State */
+
+const STORAGE_KEY = "store-manager.session";
+
+/** @type {State} */
+let state = { session: null, shop: null, ...recall(), mustSignIn: false };
+
+/** @type {Set<(state: State) => void>} */
+const listeners = new Set();
+
+hooks.signedOut = () => update({ mustSignIn: true });
+
+export const session = () => state.session;
+export const shop = () => state.shop;
+
+/** Tell whether the caller may use an operation, by its name in Swagger. @param {Operation} operation */
+export const may = (operation) => state.session?.operations.includes(operation) ?? false;
+
+/** Ask who is signed in. Without an answer, the remembered session stays. */
+export async function loadSession() {
+  try {
+    update({ session: await call("GET", "/session", { quiet: true }), mustSignIn: false });
+  } catch (error) {
+    if (error instanceof Refused) {
+      update({ session: null, mustSignIn: true });
+    } else if (!(error instanceof Unanswered)) {
+      throw error;
+    }
+  }
+  if (state.session && !state.shop) {
+    await loadShop();
+  }
+}
+
+/** Read the shop's settings. Without an answer, the remembered ones stay. */
+export async function loadShop() {
+  try {
+    update({ shop: await call("GET", "/shop", { quiet: true }) });
+  } catch (error) {
+    if (!(error instanceof Refused || error instanceof Unanswered)) {
+      throw error;
+    }
+  }
+}
+
+/** Return the session and the shop, and draw the component again when they change. */
+export function useSession() {
+  const [, setState] = useState(state);
+  useEffect(() => {
+    listeners.add(setState);
+    setState(state);
+    return () => void listeners.delete(setState);
+  }, []);
+  return state;
+}
+
+/** @param {Partial<State>} changes */
+function update(changes) {
+  state = { ...state, ...changes };
+  try {
+    localStorage.setItem(STORAGE_KEY, JSON.stringify({ session: state.session, shop: state.shop }));
+  } catch {
+    // Without storage, the page works while the server answers.
+  }
+  for (const listener of listeners) {
+    listener(state);
+  }
+}
+
+/** @returns {Partial<State>} */
+function recall() {
+  try {
+    return JSON.parse(localStorage.getItem(STORAGE_KEY) ?? "{}");
+  } catch {
+    return {};
+  }
+}

@@ -1,0 +1,102 @@
+"""A store for browsers: its application, the line that leads to it, and calls of its API to prepare a test."""
+
+from __future__ import annotations
+
+import socket
+import time
+from functools import partialmethod
+from uuid import uuid4
+
+from store_manager.app import create_app
+from store_manager.http.contexts import EXTENSION
+from store_manager.services.access import keys
+
+
+class Line:
+    """The line between the browser and the store, which a test can cut or slow down."""
+
+    def __init__(self, app):
+        self._app = app
+        self.mend()
+
+    def mend(self):
+        self.is_cut = False
+        self.is_cut_by = ""
+        """The path of the POST whose response is lost, and after which the line is cut."""
+        self.delay_s = 0.0
+        """The latency of each request."""
+
+    def __call__(self, environ, start_response):
+        time.sleep(self.delay_s)
+        if self.is_cut:
+            start_response("503 Cut", [])
+        else:
+            response = self._app(environ, start_response)
+            if (environ["REQUEST_METHOD"], environ["PATH_INFO"]) != ("POST", self.is_cut_by):
+                return response
+            self.is_cut = True
+        environ["werkzeug.socket"].shutdown(socket.SHUT_RDWR)
+        return []
+
+
+class Site:
+    """The store has no access keys until `sign_in`."""
+
+    def __init__(self, settings, database):
+        self.app = create_app(settings, database)
+        self.line = Line(self.app)
+        self.address = ""
+        self._headers = {}
+        self._former_keys = set()
+
+    def call(self, method, path, json=None, **headers):
+        """Call the API as an owner, assert success, and return the JSON. `If_Match=` sends `If-Match`."""
+        headers = self._headers | {name.replace("_", "-"): value for name, value in headers.items()}
+        response = self.app.test_client().open(path, method=method, json=json, headers=headers)
+        assert response.status_code < 300, response.text
+        return response.json if response.is_json and response.data else None
+
+    get = partialmethod(call, "GET")
+    post = partialmethod(call, "POST")
+    put = partialmethod(call, "PUT")
+    patch = partialmethod(call, "PATCH")
+    delete = partialmethod(call, "DELETE")
+
+    def product(self, quantity=10, **fields):
+        """Create a product with a new name, SKU and barcode. A quantity of None leaves it uncounted."""
+        word = unique_word()
+        body = {"sku": word.upper(), "barcode": unique_barcode(), "name": f"Tea {word}", "price": "4.35"}
+        product = self.post("/products", body | fields)
+        if quantity is not None and product.get("tracked") is not False:
+            self.put(f"/stocks/{product['product_id']}", {"quantity": quantity})
+        return product
+
+    def sign_in(self, role, name):
+        """Make the store ask for keys until the test ends, and return the secret of a new session."""
+        if not self._headers:
+            self._former_keys = {key.key_id for key in keys.list_all()}
+            self._headers = {"Authorization": f"Bearer {keys.create(unique_word(), 'owner').secret}"}
+        session = keys.sign_in(keys.create_link(name, role).key.key_id, hours=1)
+        self.app.extensions[EXTENSION].keys.read()
+        return session.secret
+
+    def remove_keys(self):
+        """Open the store again."""
+        if self._headers:
+            for key in keys.list_all():
+                if key.key_id not in self._former_keys:
+                    keys.remove(key)
+        self._headers = {}
+        held = self.app.extensions[EXTENSION].keys
+        held.hold([])
+        held.are_needed = False
+
+
+def unique_word():
+    return f"w{uuid4().hex[:9]}"
+
+
+def unique_barcode():
+    """Return a valid EAN-13 outside the range of scale labels."""
+    digits = f"4{uuid4().int % 10**11:011}"
+    return digits + str(-sum(int(digit) * (1, 3)[place % 2] for place, digit in enumerate(digits)) % 10)
