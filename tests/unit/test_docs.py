@@ -20,6 +20,7 @@ from store_manager.models import MODELS
 from store_manager.services.access.callers import AccessKeys
 from store_manager.services.upkeep.jobs import list_jobs
 from store_manager.settings import Settings
+from tests.support.documents import read_blocks
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
@@ -252,3 +253,15 @@ def test_every_call_of_the_readme_exists(operations: set[str]) -> None:
         calls.add(f"{method or ('POST' if '-d ' in rest else 'GET')} {anonymous}")
     assert len(calls) > 5
     assert calls <= known
+
+
+@pytest.mark.parametrize(
+    ("french", "english"),
+    [("fr/deploy.md", ("how-to/deploy.md", "how-to/three-machines.md")), ("fr/restore.md", ("how-to/restore.md",))],
+)
+def test_a_french_page_shows_the_commands_of_the_english_ones(french: str, english: tuple[str, ...]) -> None:
+    def commands(name: str) -> set[str]:
+        return {re.sub(r" +# .*", "", block.text) for block in read_blocks(DOCS / name) if block.kind == "sh"}
+
+    assert commands(french)
+    assert commands(french) <= set().union(*map(commands, english))
