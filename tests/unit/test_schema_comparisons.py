@@ -99,7 +99,7 @@ def test_a_table_that_somebody_else_made_is_remarked() -> None:
 def test_a_keyspace_that_is_missing_comes_before_its_tables() -> None:
     for nodes, steps in (
         (2, ["create keyspace store", "create table shelves"]),
-        (1, ["keep 3 copies of keyspace store in dc1"]),  # refused: no majority of them could ever answer
+        (1, ["keep 3 replicas of keyspace store in dc1"]),  # refused: no majority of them could ever answer
     ):
         ring = ClusterTopology((SimpleNamespace(datacenter="dc1"),) * nodes, None)
         planned = compare(SETTINGS, declared_tables((Shelf,)), ClusterState(None, ring, frozenset(DEFAULTS)))
