@@ -88,6 +88,8 @@ def read_code(cell: Cell) -> str:
     text, is_literal = _read_text(cell)
     if is_literal:
         return text
+    if re.fullmatch("'[0-9]+", text):  # Shopify marks every code of digits as text, also a short one
+        return text[1:]
     if _SHORTENED.fullmatch(text) or (isinstance(cell, Decimal) and len(text) > MAX_EXACT_DIGITS):
         raise Fault("shortened", text=text)
     if _MADE_A_DATE.fullmatch(text):

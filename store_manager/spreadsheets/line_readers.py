@@ -39,7 +39,7 @@ class LineReader(ABC):
         self._first_rows: dict[str, int] = {}
 
     def survey(self, row: Row) -> None:  # noqa: B027 - most rows stand alone
-        """Note what other rows need of this one. Called before `read`, in a file with variants or locations."""
+        """Note what other rows need of this one. Called before `read`, if rows can depend on each other."""
 
     @abstractmethod
     def read(self, row: Row) -> None:
@@ -82,6 +82,10 @@ class GoodsReader(LineReader):
         """By SKU: its first row, and the options of that row."""
         self._shared_skus: dict[str, tuple[int, int]] = {}
         """The SKUs that several variants have, each with two of its rows."""
+        self._categories: dict[str, tuple[int, str]] = {}
+        """By the name of a product without any code: its first row, and the category of that row."""
+        self._shared_names: dict[str, tuple[int, int]] = {}
+        """The names that such products have in several categories, each with two of its rows."""
 
     def read_sku(self, row: Row, *, handle: str = "", name: str = "") -> str | None:
         """Return the SKU of a row. Without one, make it of what is least likely to change, the same at each import."""
@@ -104,6 +108,10 @@ class GoodsReader(LineReader):
             parts = [texts.identity_of_barcode(barcode).lstrip("0")]
         elif handle or name:
             parts = [handle or name, *options]
+            if self._shared_names and (namesakes := self._shared_names.get(self._key_of(row))):
+                parts.append(row.raw("category"))
+                row.line.depends_on += namesakes
+                row.notes.append(Fault("name_shared"))
         else:
             return None
         row.notes.append(Fault("sku_shared" if sharing else "sku_long" if is_long else "sku_made"))
@@ -130,7 +138,12 @@ class GoodsReader(LineReader):
                 row.report("price", Fault("other_currency", text=code, currency=self.target.currency))
 
     def survey(self, row: Row) -> None:
-        """Note the count of each location, and the SKUs that variants share."""
+        """Note the count of each location, the SKUs that variants share, and the names that categories share."""
+        if row.filled.keys().isdisjoint(("sku", "id", "handle", "barcode")):
+            key, category = self._key_of(row), texts.identity_of(row.raw("category"))
+            first_row, first_category = self._categories.setdefault(key, (row.number, category))
+            if category != first_category:
+                self._shared_names.setdefault(key, (first_row, row.number))
         if (sku := row.raw("sku")) and (options := "\n".join([row.raw("handle"), *_options_in(row)])):
             first_row, first_options = self._variants.setdefault(sku, (row.number, options))
             if options != first_options:

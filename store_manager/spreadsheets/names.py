@@ -35,7 +35,8 @@ NAMES = {
         "price, prix, selling price, sell price, sales price, retail price, retail, our price, regular price, "
         "final price, prix de vente, prix vente, pv, tarif regulier, precio, precio de venta, precio venta, "
         "precio normal, preis, verkaufspreis, preco, prezzo, regularer preis, prezzo di listino, prijs, "
-        "reguliere prijs, цена, базовая цена, prezzo di vendita, preco de venda, verkoopprijs"
+        "reguliere prijs, цена, базовая цена, prezzo di vendita, preco de venda, verkoopprijs, precio publico, "
+        "precio al publico, pvp, prezzo al pubblico"
     ),
     "currency": "currency, devise, monnaie",
     "category": (
@@ -57,7 +58,8 @@ NAMES = {
         "stock quantity, stock qty, stock level, stock count, current stock, opening stock, inventory, "
         "inventory quantity, inventory qty, count in stock, available quantity, quantity available, bestand, "
         "existencias, estoque, inventario, lager, magazzino, voorraad, запасы, quantita in possesso, "
-        "cantidad a mano, quantite disponible"
+        "cantidad a mano, quantite disponible, opening quantity, opening qty, initial stock, initial quantity, "
+        "stock initial"
     ),
     "received": (
         "received, delivered, quantity received, qty received, quantity delivered, qty delivered, quantity shipped, "
@@ -82,7 +84,8 @@ NAMES = {
     "cost": (
         "cost, cost price, unit cost, cost per item, standard cost, purchase price, purchase cost, buy price, "
         "buying price, supply price, supplier price, wholesale price, cout, prix d achat, prix achat, prix coutant, "
-        "coste, costo, einkaufspreis, custo, kosten"
+        "coste, costo, einkaufspreis, custo, kosten, precio costo, precio de costo, precio de coste, precio compra, "
+        "precio de compra, preco de custo, preco de compra, prezzo di acquisto, prezzo d acquisto, inkoopprijs"
     ),
     "sale_price": (
         "sale price, special price, promo price, discounted price, discount price, offer price, prix promo, "
@@ -153,7 +156,9 @@ _CURRENCY = re.compile(
 )
 _CURRENCY_SIGN = re.compile(r"US\$|\$ ?US\b|[$€£¥₹]|(?<=\()(?!TTC|RRP|MRP|NET|NEW|OLD)[A-Z]{3}(?=\))")
 _CENTS = re.compile(r"\b((in|en) )?(cents?|centimes|pence)\b")
-_COST = re.compile(r"\b(cost|purchase|buy|buying|wholesale|supplier|achat|cout|coutant|fournisseur)\b")
+_COST = re.compile(
+    r"\b(cost[eo]?|purchase|buy|buying|wholesale|supplier|achat|cout|coutant|fournisseur|compra|custo|acquisto)\b"
+)
 _PRICE = re.compile(r"\b(prices?|prix|tarif|precio|preis|prezzo|preco|prijs)\b")
 _OTHER_PRICE = re.compile(
     r"\b(old|former|previous|was|compare|ancien|total|shipping|min|max|kg|kilo|litre|lb|id|type|date|currency)\b"

@@ -76,7 +76,7 @@ class ProductReader(GoodsReader):
         self._read_tax_class(row, shared.get("tax_class"))
         self._read_stock(row, self._read_unit(row, shared))
         self._skip_if_copy(row)
-        self.report_repeat(row, "sku")
+        self._report_repeated_product(row)
         self._read_barcodes(row)
 
     def _read_shared(self, row: Row) -> Shared:
@@ -122,6 +122,14 @@ class ProductReader(GoodsReader):
         if fingerprint in self._seen:
             raise Skip("copy")
         self._seen.add(fingerprint)
+
+    def _report_repeated_product(self, row: Row) -> None:
+        """Report a product that an earlier row has. A generated SKU is not in the file, so name the cell behind it."""
+        source = next((field for field in ("sku", "id", "handle", "barcode", "name") if field in row.filled), "sku")
+        if source == "sku" or "sku" not in row.values:
+            self.report_repeat(row, "sku")
+        elif (first := self.first_row_of(row, "sku", row.values["sku"])) != row.number:
+            row.report("sku", Fault("repeated", text=row.raw(source), row=first), row.filled[source][0])
 
     def _read_name(self, row: Row, shared: Shared, inherited: Shared) -> None:
         """Give the line a name that tells it from the other variants, and its family."""

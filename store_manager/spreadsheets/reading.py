@@ -107,7 +107,7 @@ def _copy_rows(sheet: Sheet, values: ValueReader, limits: Limits) -> None:
 
 
 def _read_rows(sheet: Sheet, values: ValueReader, reader: line_readers.LineReader) -> Iterator[Row]:
-    if sheet.layout.fields.keys() & {"parent", "location", "option"}:
+    if sheet.layout.fields.keys() & {"parent", "location", "option", "category"}:
         for number, cells in sheet.cells:
             reader.survey(Row(sheet, values, number, cells))
     for number, cells in sheet.cells:

@@ -26,6 +26,8 @@ CODES = ("sku", "barcode", "id", "parent", "order")
 
 MAX_NUMBER = 10**15
 MONTHS = 12
+DIGITS_OF_A_GROUP = 3
+"""In a currency with as many decimal places, `8.250` is an ordinary price."""
 
 _LOCAL_TIME = re.compile(r"(\d\d?)[./-](\d\d?)[./-](\d{4}|\d\d)(?:,? +(.+))?")
 _YEAR_FIRST = re.compile(r"(\d{4})[./-](\d\d?)[./-](\d\d?)(?:[ T]+(.+))?")
@@ -68,9 +70,10 @@ class ValueReader:
             return cells.read_flag(cell)
         return cells.read_code(cell) if field in CODES else cells.read_text(cell)
 
-    def _settle(self, number: numbers.Number | numbers.UnclearNumber) -> Decimal:
+    def _settle(self, number: numbers.Number | numbers.UnclearNumber, places: int = 0) -> Decimal:
         if isinstance(number, numbers.UnclearNumber):
-            signs = self._signs or ({"."} if self._layout.program.name and number.sign == "." else set())
+            expects_point = bool(self._layout.program.name) or places >= DIGITS_OF_A_GROUP
+            signs = self._signs or ({"."} if expects_point and number.sign == "." else set())
             return number.settle(self._given_sign or (next(iter(signs)) if len(signs) == 1 else None))
         if not number.value.is_finite() or abs(number.value) > MAX_NUMBER:
             raise Fault("not_a_number", text=number.value)
@@ -84,7 +87,7 @@ class ValueReader:
     def _read_amount(self, column: int, cell: Cell, notes: list[Fault]) -> str:
         currency, header = self._target.currency, read_header(self._layout.header.names[column])
         number = cells.read_number(cell, currency)
-        amount = self._settle(number)
+        amount = self._settle(number, decimal_places(currency))
         if header.currency:
             numbers.check_unit(header.currency, f"{amount:f} {header.currency}", currency)
         if header.is_cents:

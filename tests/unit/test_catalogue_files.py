@@ -68,6 +68,11 @@ def picked(content, fields, **hints):
         ("Tipo,REF,Nome,Preço¶variable,A,Boné,¶variation,B,Boné P,5", "sku", "B"),
         ("Type,SKU,Stock,Regular price¶simple,A,,1¶simple,B,0,1", "tracked initial_quantity", "False, -; -, 0"),
         ("Name,Size,Price¶Cap,S,5¶Cap,L,6", "name", "Cap S; Cap L"),
+        ("nombre_comercial,precio_costo,precio_aprox,precio_publico¶Sal,16,23,25", "price cost", "25, 16"),
+        ("Nome,Prezzo di acquisto,Prezzo al pubblico¶Sale,16,25", "price cost", "25, 16"),
+        ("Nome,Preço de custo,Preço¶Sal,16,25", "price cost", "25, 16"),
+        ("SKU,Name,Price¶'6391817,Tee,9¶''12,Cap,5", "sku", "6391817; '12"),
+        ("sku,name,price,opening_quantity¶A1,Dal,8,3", "initial_quantity", "3"),
     ],
 )
 def test_columns_are_read_as_they_are_meant(content, fields, expected):
@@ -206,6 +211,30 @@ def test_a_generated_sku_survives_a_new_price(content):
 def test_variants_that_share_a_sku_get_their_own_in_any_order():
     first, second = (values_of(f"{SHOPIFY}cap,Cap,Size,{one},C,1,¶cap,,,{other},C,1,") for one, other in ("SL", "LS"))
     assert first == second[::-1]
+
+
+def test_products_of_one_name_in_two_categories_get_their_own_skus_in_any_order():
+    rows = ["Oak,Tables,139", "Oak,Chairs,25", "Elm,Chairs,20"]
+    first, second = (values_of("¶".join(["Name,Category,Price", *one])) for one in (rows, rows[::-1]))
+    assert first == second[::-1]
+    assert first[2]["sku"] == picked("Name,Price¶Elm,20", "sku")
+
+
+@pytest.mark.parametrize(
+    ("content", "place", "text"),
+    [("Name,Price¶Oak,1¶Oak,2", "A3", "Oak"), ("Name,Price,EAN¶Ham,1,96385074¶Bun,2,96385074", "C3", "96385074")],
+)
+def test_a_repeated_product_without_a_sku_is_reported_by_what_the_file_repeats(content, place, text):
+    with read(content) as sheet:
+        _, line = sheet.lines
+    assert line.refused
+    assert [(cell.place, f"“{text}” is in row 2" in cell.message) for cell in line.wrong] == [(place, True)]
+
+
+def test_three_decimals_are_no_thousands_in_a_currency_that_has_them():
+    assert picked("SKU,Price¶A1,8.250", "price", target=Target("OMR")) == "8.250"
+    assert wrong_of("SKU,Price¶A1,8.250") == [("B2", "unclear_number")]
+    assert wrong_of("SKU,Stock¶A1,8.000", target=Target("OMR")) == [("B2", "unclear_number")]
 
 
 def test_shopify_inventory_finds_the_generated_skus():
