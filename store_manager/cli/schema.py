@@ -409,7 +409,8 @@ def _print_result(settings: Settings, result: SyncResult, duration_s: float) -> 
     if result.did_nothing:
         _print_in_line(settings)
     else:
-        out.print(f"Keyspace {settings.cassandra_keyspace}: {len(result.steps)} steps in {duration_s:.1f} s")
+        steps = f"{len(result.steps)} step{'' if len(result.steps) == 1 else 's'}"
+        out.print(f"Keyspace {settings.cassandra_keyspace}: {steps} in {duration_s:.1f} s")
     for name in result.applied:
         out.print(f"Applied migration {name}")
     for name in result.not_needed:
