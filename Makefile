@@ -91,6 +91,10 @@ docs: $(SITE_VENV)/.installed $(MERMAID)/node_modules  ## Make the documentation
 	@echo '<meta http-equiv="refresh" content="0; url=en/docs/README.html">' > $(SITE)/index.html
 	@echo "Open $(SITE)/index.html"
 
+.PHONY: screenshots
+screenshots: $(INSTALLED)  ## Renew the pictures of the documentation (needs Chromium; stop `make run` first)
+	@$(BIN)/python -m docs.screenshots $(ARGS)
+
 .PHONY: postman
 postman: $(INSTALLED)  ## Make the Postman collection out of Swagger (needs Node.js)
 	@cd docs/postman && npm ci --ignore-scripts --no-progress --loglevel=error

@@ -29,6 +29,8 @@ if TYPE_CHECKING:
 
 ROOT = Path(__file__).parents[2]
 PAGE = (ROOT / "docs" / "contributing.md").read_text(encoding="utf-8")
+TUTORIAL = (ROOT / "docs" / "tutorials" / "first-hour.md").read_text(encoding="utf-8")
+EDITS = PAGE + TUTORIAL
 COPIED = ("store_manager", "tests", "migrations", "docs", "pyproject.toml", "setup.cfg", "README.md", ".env.sample")
 STORE_MANAGER = str(Path(sys.executable).with_name("store-manager"))
 TESTS = (
@@ -69,6 +71,7 @@ REGISTERED = (
 )
 AISLES = """
 from datetime import timedelta
+from uuid import uuid4
 
 from store_manager.app import create_app
 from store_manager.audit import runs
@@ -87,12 +90,20 @@ def test_an_aisle_is_found_and_its_index_is_repaired(settings, database):
     assert [one.code for one in runs.run(checks, repair=True) if isinstance(one, Finding)] == ["WORD_MISSING"]
     assert client.get("/aisles?search=tool").json["aisles"] == [aisle]
     indexes.remove(rows)  # other tests audit this keyspace
+
+
+def test_the_endpoint_of_the_tutorial_stores_validates_and_lists(settings, database):
+    client, product = create_app(settings, database).test_client(), {"product_id": str(uuid4())}
+    statuses = [client.post("/ratings", json=product | {"stars": stars}).status_code for stars in (5, 6, 4)]
+    assert statuses == [201, 400, 201]
+    assert client.post("/ratings", json={"stars": 3}).status_code == 400
+    assert [one["stars"] for one in client.get(f"/ratings/{product['product_id']}").json["ratings"]] == [4, 5]
 """
 
 
 @pytest.fixture(scope="module")
 def project(tmp_path_factory: pytest.TempPathFactory) -> Path:
-    """A copy of the project with all changes that the page shows."""
+    """A copy of the project with all changes that the page and the developer's tutorial show."""
     copy = tmp_path_factory.mktemp("project")
     ignored = shutil.ignore_patterns("node_modules")  # what is compiled saves seconds
     for name in COPIED:
@@ -100,7 +111,7 @@ def project(tmp_path_factory: pytest.TempPathFactory) -> Path:
             shutil.copytree(ROOT / name, copy / name, ignore=ignored)
         else:
             shutil.copy(ROOT / name, copy / name)
-    for name, text in re.findall(r"^Create `([^`]+)`:\n\n```python\n(.*?)^```", PAGE, re.DOTALL | re.MULTILINE):
+    for name, text in re.findall(r"^Create `([^`]+)`:\n\n```python\n(.*?)^```", EDITS, re.DOTALL | re.MULTILINE):
         assert not (copy / name).exists()
         (copy / name).write_text(text, encoding="utf-8")
     for name, before, after in changes():
@@ -120,7 +131,7 @@ def project(tmp_path_factory: pytest.TempPathFactory) -> Path:
 
 def changes() -> Iterator[tuple[str, str, str]]:
     """Each diff of the page: the file, what it has, and what stands there afterwards."""
-    for name, diff in re.findall(r"^```diff\n\+\+\+ (\S+)\n(.*?)^```", PAGE, re.DOTALL | re.MULTILINE):
+    for name, diff in re.findall(r"^```diff\n\+\+\+ (\S+)\n(.*?)^```", EDITS, re.DOTALL | re.MULTILINE):
         lines = diff.splitlines(keepends=True)
         before, after = ("".join(line[1:] or "\n" for line in lines if line[0] != sign) for sign in "+-")
         yield name, before, after

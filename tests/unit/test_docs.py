@@ -4,15 +4,17 @@ from __future__ import annotations
 
 import json
 import re
+import tomllib
 from ipaddress import ip_address, ip_network
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 import click
 import pytest
+from click.testing import CliRunner
 from prometheus_client.metrics import MetricWrapperBase
 
-from store_manager import metrics
+from store_manager import __version__, metrics
 from store_manager.cli import main
 from store_manager.database.statements import Kind
 from store_manager.lab.nodes import initial_nodes
@@ -87,7 +89,7 @@ def test_every_link_leads_somewhere(document: Path) -> None:
 def test_every_file_that_a_document_names_exists(document: Path) -> None:
     known = {path.name for folder in ("store_manager", "tests", "compose") for path in (ROOT / folder).rglob("*")}
     missing = []
-    text = re.sub(r"^Create `.*`:$", "", document.read_text(encoding="utf-8"), flags=re.MULTILINE)
+    text = re.sub(r"^(?:Create `.*`|Créez `.*` ):$", "", document.read_text(encoding="utf-8"), flags=re.MULTILINE)
     for code in IN_CODE.findall(text):
         if not FILE_NAME.fullmatch(code) or code in LATER or "://" in code or code.startswith("application/"):
             continue
@@ -265,3 +267,20 @@ def test_a_french_page_shows_the_commands_of_the_english_ones(french: str, engli
 
     assert commands(french)
     assert commands(french) <= set().union(*map(commands, english))
+
+
+@pytest.mark.parametrize("tutorial", sorted((DOCS / "tutorials").glob("*.md")), ids=named)
+def test_a_tutorial_has_the_same_steps_and_commands_in_french(tutorial: Path) -> None:
+    english, french = (page.read_text(encoding="utf-8") for page in (tutorial, DOCS / "fr" / tutorial.name))
+    for pattern in (r"^## (\d+)\.", r"^ *```(?:sh|python|diff|text)\n.*?```"):
+        found = re.findall(pattern, english, re.MULTILINE | re.DOTALL)
+        assert found
+        assert found == re.findall(pattern, french, re.MULTILINE | re.DOTALL)
+
+
+def test_the_version_is_stated_once_and_shown_everywhere(store_app: Flask) -> None:
+    swagger: Any = store_app.test_client().get("/swagger.json").json
+    assert swagger["info"]["version"] == __version__
+    assert CliRunner().invoke(main, ["--version"]).output.endswith(f" {__version__}\n")
+    assert f"\n## [{__version__}] - " in read("CHANGELOG.md")
+    assert "version" not in tomllib.loads(read("pyproject.toml"))["project"]
