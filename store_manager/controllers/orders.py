@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from datetime import date, datetime
 from typing import TYPE_CHECKING, Any
 
 from flask_restx import Namespace
@@ -122,6 +123,8 @@ ORDER_QUERY = page_query(
         ),
         "user_id": given_field(OrderRow.column("user_id"), required=False, nullable=False),
         "day": DayField(description="The day on which the orders were placed, in the store's time zone"),
+        "from": DayField(attribute="start", description="The first day on which they were placed"),
+        "to": DayField(attribute="end", description="The last day on which they were placed"),
         "status": TextField(
             description="The present status of the orders", limits={"enum": list(STATUSES)}, example=CONFIRMED
         ),
@@ -131,6 +134,18 @@ ORDER_QUERY = page_query(
     },
 )
 _STEP_REFUSES = (OrderNotFound, OrderStateConflict)
+
+
+def _read_period(day: date | None, start: date | None, end: date | None) -> tuple[datetime, datetime] | None:
+    """Return from when on and before when the listed orders were placed (naive UTC), or None for all times."""
+    if not (day or start or end):
+        return None
+    if day and (start or end):
+        raise baskets.field_error("day", "can't be combined with `from` or `to`")
+    first, last, timezone = day or start or date.min, day or end or date.max, store().settings.timezone
+    if last < first:
+        raise baskets.field_error("to", f"is before `from` ({first.isoformat()})")
+    return bounds_of_day(first, timezone)[0], bounds_of_day(last, timezone)[1]
 
 
 @ns.route("")
@@ -173,10 +188,9 @@ class Orders(StoreResource):
     def get(self, query: dict[str, Any]) -> Response:
         """List orders, newest first or oldest first.
 
-        Filter by `search`, `user_id`, `day` and `status`, alone or together.
+        Filter by `search`, `user_id`, `day`, `from`, `to` and `status`, alone or together.
         """
-        day, sort = query.pop("day"), query.pop("sort")
-        placed = bounds_of_day(day, store().settings.timezone) if day else None
+        placed, sort = _read_period(query.pop("day"), query.pop("start"), query.pop("end")), query.pop("sort")
         return answer(ORDER_PAGE, lifecycle.find_page(placed=placed, oldest_first=sort == OLDEST, **query))
 
 

@@ -81,7 +81,7 @@ class AppPage(Page):
 
     def __init__(self, name: str) -> None:
         super().__init__(name, images="'self' data: blob:")
-        self._policy += "; manifest-src 'self'"
+        self._policy += "; manifest-src 'self'; frame-src 'self'"  # receipts are printed in a frame
         self.texts = read_areas()  # type: ignore[assignment]
 
     def answer(self) -> Response:

@@ -56,4 +56,4 @@ def list_orders(shop):
     shop.order(product_id, user_id=user_id, steps=["payment"])
     shop.order(product_id)
     filters = {"?search": shop.word, "?user_id": user_id, "?day": LONG_AGO, "?status": "PAID", "?sort": "oldest"}
-    return shop.pages("/orders", filters)
+    return shop.pages("/orders", filters | {"?from": "2999-01-01", "?to": LONG_AGO})
