@@ -8,6 +8,7 @@ from flask import Response
 from flask_restx import Namespace
 from flask_restx import fields as restx
 
+from store_manager.controllers.barcode_images import draw_for_label
 from store_manager.controllers.product_fields import CHANGEABLE_DETAILS, DETAILS, shown_details
 from store_manager.errors import BarcodeTaken, Conflict, NotFound, ProductNotFound, SkuTaken
 from store_manager.http.contexts import store
@@ -269,3 +270,28 @@ class Photo(StoreResource):
         """Remove the photo of a product."""
         photos.assign(product_id, None)
         return nothing()
+
+
+@ns.route("/<product_id>/barcode.svg")
+@ns.doc(params=path_id("product_id", "The product's id"))
+class BarcodeImage(StoreResource):
+    """The barcode of a product, for its labels."""
+
+    @operation(
+        ns,
+        Contract(
+            "draw_barcode",
+            {200: Answer("The picture")},
+            needs=VIEWER,
+            refuses=(ProductNotFound,),
+            reads=READS_CATALOGUE,
+            media_type="image/svg+xml",
+        ),
+    )
+    def get(self, product_id: UUID) -> Response:
+        """Draw the barcode of a product, or its SKU if it has none.
+
+        A valid EAN or UPC-A is drawn as such. Other codes are Code 128, or a QR code if they are long or have accents.
+        """
+        product = products.get(product_id)
+        return Response(draw_for_label(product.barcode or product.sku), content_type="image/svg+xml")

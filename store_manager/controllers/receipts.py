@@ -14,6 +14,7 @@ from flask_restx import Namespace
 from flask_restx import fields as restx
 
 from store_manager import money
+from store_manager.controllers.barcode_images import draw_bars, encode_128
 from store_manager.controllers.money_fields import RateField, amount, list_of, text, write_rate
 from store_manager.controllers.product_fields import shown_details
 from store_manager.controllers.shop import letterhead_fields
@@ -184,21 +185,12 @@ def answer_page(receipt: receipts.Receipt, query: dict[str, Any]) -> Response:
 
 def _draw_code(number: str) -> _Code:
     """Return an order number as Code 128, which every scanner reads. An imported number may need a QR code."""
-    # A store that prints no receipts starts faster without these libraries.
+    # A store that prints no receipts starts faster without this library.
     if not _FITS_BARCODE.fullmatch(number):
         import segno  # noqa: PLC0415
 
         return _Code("square", segno.make_qr(number, error="q").svg_data_uri(scale=4, border=4, light="white"))
-    from barcode import Code128  # noqa: PLC0415
-
-    symbol = Code128(number)
-    symbol._charset = "B"  # noqa: SLF001 - python-barcode 0.16.1 drops a leading "99" if it starts in code set C
-    modules = symbol.build()[0].center(_BARCODE_MODULES, "0")
-    bars = "".join(f"M{bar.start()} 0h{len(bar[0])}v1h-{len(bar[0])}z" for bar in re.finditer("1+", modules))
-    svg = (
-        f'<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 {len(modules)} 1" preserveAspectRatio="none" '
-        f'shape-rendering="crispEdges"><path d="{bars}"/></svg>'
-    )
+    svg = draw_bars(encode_128(number).center(_BARCODE_MODULES, "0"))
     return _Code("bars", f"data:image/svg+xml,{quote(svg)}")
 
 

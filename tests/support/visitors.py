@@ -28,7 +28,8 @@ const nameOf = (one) => plain(one.getAttribute("aria-label") ?? (one.labels?.[0]
 const dialog = document.activeElement?.closest("dialog:modal") ?? [...document.querySelectorAll("dialog:modal")].at(-1);
 const usable = [...(within ?? dialog ?? document).querySelectorAll(selector)]
   .filter((one) => one.checkVisibility() && !one.disabled && one.getAttribute("aria-disabled") !== "true");
-return usable.find((one) => nameOf(one) === plain(wanted)) ?? usable.find((one) => nameOf(one).startsWith(plain(wanted)));
+return usable.find((one) => nameOf(one) === plain(wanted))
+  ?? usable.find((one) => nameOf(one).startsWith(plain(wanted)));
 """
 FIND_ROW = """
 return [...document.querySelectorAll("tr, li")]

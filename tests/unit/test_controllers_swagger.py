@@ -18,6 +18,7 @@ METHODS = {"get", "post", "put", "patch", "delete"}
 PAYOUT_RECEIPT = "GET /gift-cards/{card_id}/payouts/{payout_id}/receipt"
 NOT_JSON = {
     "GET /products/{product_id}/photo": "image/jpeg",
+    "GET /products/{product_id}/barcode.svg": "image/svg+xml",
     "GET /metrics": "text/plain",
     "GET /orders/{order_id}/receipt.html": "text/html",
     f"{PAYOUT_RECEIPT}.html": "text/html",
@@ -70,7 +71,7 @@ def test_every_call_of_the_table_is_documented(operations: dict[str, Any]) -> No
         *("GET /orders/reports/best-sellers", "GET /orders/reports/highest-spenders"),
         *("GET /orders/reports/sales-by-day", "GET /orders/reports/takings"),
         *("GET /orders/reports/margins", "GET /stocks/reports/value"),
-        *("GET /products/scan", "POST /products/{product_id}/restoration"),
+        *("GET /products/scan", "GET /products/{product_id}/barcode.svg", "POST /products/{product_id}/restoration"),
         *(f"{method} /products/{{product_id}}/photo" for method in ("GET", "PUT", "DELETE")),
         *("GET /orders/reports/taxes", "GET /orders/reports/journal"),
         *("GET /orders/{order_id}/receipt", "GET /orders/{order_id}/receipt.html"),

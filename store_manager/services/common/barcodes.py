@@ -25,7 +25,7 @@ _CARRIERS = (
 )
 
 
-def _is_gtin(code: str) -> bool:
+def is_gtin(code: str) -> bool:
     """Tell whether a code has the length and the check digit of a GTIN."""
     weighted = (int(digit) * (3 if place % 2 else 1) for place, digit in enumerate(reversed(code)))
     return bool(_GTIN.fullmatch(code)) and sum(weighted) % 10 == 0
@@ -35,7 +35,7 @@ def read_scale_label(text: str) -> tuple[str, int] | None:
     """Return the product's code and the weight or price in a label of a shop's scale; None for any other text."""
     code = clean_barcode(text)
     found = next(filter(None, (label.fullmatch(code) for label in _SCALE_LABELS)), None)
-    return (found[1], int(found[2])) if found and _is_gtin(code) else None
+    return (found[1], int(found[2])) if found and is_gtin(code) else None
 
 
 def read_one(text: str) -> str:
@@ -53,7 +53,7 @@ def read_one(text: str) -> str:
 
 
 def _is_whole(groups: list[str]) -> bool:
-    return bool(_GTIN.fullmatch(groups[0])) if len(groups) == 1 else _is_gtin("".join(groups))
+    return bool(_GTIN.fullmatch(groups[0])) if len(groups) == 1 else is_gtin("".join(groups))
 
 
 def identities_of_scan(text: str) -> list[str]:
@@ -62,16 +62,16 @@ def identities_of_scan(text: str) -> list[str]:
     The others are the GTIN in a GS1 label or before an add-on, and the long or short form of a UPC.
     """
     code = clean_barcode(text)
-    inside = [] if _is_gtin(code) else [found[1] for carrier in _CARRIERS if (found := carrier.search(code))]
-    identities = [identity_of_barcode(one) for one in (text, *filter(_is_gtin, inside))]
+    inside = [] if is_gtin(code) else [found[1] for carrier in _CARRIERS if (found := carrier.search(code))]
+    identities = [identity_of_barcode(one) for one in (text, *filter(is_gtin, inside))]
     others = [identity_of_barcode(form) for one in identities for form in _other_upc_forms(one)]
     return list(dict.fromkeys(identities + others))
 
 
 def _other_upc_forms(identity: str) -> list[str]:
-    if (short := _UPC_E.fullmatch(identity)) and _is_gtin(_expand(short[1])):
+    if (short := _UPC_E.fullmatch(identity)) and is_gtin(_expand(short[1])):
         return [_expand(short[1])]
-    if (long := _UPC_A.fullmatch(identity)) and _is_gtin(code := long[1]):
+    if (long := _UPC_A.fullmatch(identity)) and is_gtin(code := long[1]):
         forms = (
             code[:3] + code[8:11] + code[3],
             f"{code[:4]}{code[9:11]}3",

@@ -13,6 +13,12 @@
 /** @type {Entry[]} */
 export const VIEWS = [
   // Goods
+  { name: "products", needs: "list_products", load: () => import("./products/view.js") },
+  { name: "prices", needs: "batch_prices", load: () => import("./prices/view.js") },
+  { name: "stock", needs: "report_low_stock", load: () => import("./stock/view.js") },
+  { name: "delivery", needs: "batch_adjustments", load: () => import("./delivery/view.js") },
+  { name: "stocktake", needs: "batch_counts", load: () => import("./stocktake/view.js") },
+  { name: "labels", needs: "draw_barcode", load: () => import("./labels/view.js") },
   // Selling
   // The shop
 ];

@@ -52,6 +52,19 @@ export const hooks = {
 /** @type {WeakMap<object, string>} */
 const versions = new WeakMap();
 
+let clockErrorMs = 0;
+
+/** Return the server's time, as `Date.now` does. It corrects a device whose clock is wrong by more than seconds. */
+export const serverNow = () => Date.now() + clockErrorMs;
+
+/** @param {Response} response @param {number} sentAt */
+function compareClocks(response, sentAt) {
+  const differenceMs = Date.parse(response.headers.get("Date") ?? "") + 500 - Date.now();
+  if (Date.now() - sentAt < 2000 && !Number.isNaN(differenceMs)) {
+    clockErrorMs = Math.abs(differenceMs) > 5000 ? differenceMs : 0;
+  }
+}
+
 /** Return the ETag that came with a result of `call`. @param {object} result */
 export const versionOf = (result) => versions.get(result);
 
@@ -127,7 +140,8 @@ export async function download(path, query, filename) {
     const response = await send("GET", path, address, { headers: { Accept: "text/csv" }, timeoutMs: 60000 });
     const text = await response.text().catch(() => Promise.reject(new Unanswered()));
     parts.push(parts.length === 1 ? text : text.slice(text.indexOf("\n") + 1));
-    address = response.headers.get("Link")?.match(/<([^>]+)>;\s*rel="next"/)?.[1] ?? "";
+    const next = response.headers.get("Link")?.match(/<([^>]+)>;\s*rel="next"/)?.[1];
+    address = next ? new URL(next, response.url).href : "";
   }
   const link = document.createElement("a");
   link.href = URL.createObjectURL(new Blob(parts, { type: "text/csv" }));
@@ -154,8 +168,10 @@ async function send(method, path, address, options) {
   for (let attempt = 0; ; attempt++) {
     const body = options.file ?? JSON.stringify(options.body);
     const signal = AbortSignal.timeout(options.timeoutMs ?? TIMEOUT_MS);
+    const sentAt = Date.now();
     const response = await fetch(address, { method, headers, body, signal }).catch(() => null);
     if (response?.ok) {
+      compareClocks(response, sentAt);
       return response;
     }
     const problem = await response?.json().catch(() => undefined);

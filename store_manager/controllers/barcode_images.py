@@ -1,0 +1,52 @@
+"""Draws barcodes as SVG, for receipts and labels. The libraries load on first use, so a store starts faster."""
+
+from __future__ import annotations
+
+import re
+from io import BytesIO
+
+from store_manager.services.common.barcodes import is_gtin
+
+_FITS_LABEL = re.compile(r"[ -~]{1,16}")
+"""The bars of a longer Code 128 would be too thin on a label of 57 mm."""
+
+_QUIET_MODULES = 11
+_MODULE_MM = 0.375
+"""Three dots of a 203 dpi printer."""
+
+
+def draw_for_label(code: str) -> str:
+    """Return a product's code as EAN or UPC if it is one, else as Code 128, or as a QR code if that does not fit."""
+    if is_gtin(code) and len(code) in (8, 12, 13):
+        from barcode import EAN8, EAN13  # noqa: PLC0415
+
+        # A UPC-A has the bars of the EAN-13 that begins with a zero.
+        modules = (EAN8(code) if len(code) == EAN8.digits + 1 else EAN13(code.zfill(13))).build()[0]
+    elif _FITS_LABEL.fullmatch(code):
+        modules = encode_128(code)
+    else:
+        import segno  # noqa: PLC0415
+
+        square = BytesIO()
+        segno.make_qr(code, encoding="utf-8").save(square, kind="svg", omitsize=True, light="white")
+        return square.getvalue().decode()
+    width = len(modules) + 2 * _QUIET_MODULES
+    return draw_bars(modules.center(width, "0"), f' width="{width * _MODULE_MM}mm" height="15mm"')
+
+
+def encode_128(text: str) -> str:
+    """Return the modules of a Code 128, 1 for black."""
+    from barcode import Code128  # noqa: PLC0415
+
+    symbol = Code128(text)
+    symbol._charset = "B"  # noqa: SLF001 - python-barcode 0.16.1 drops a leading "99" if it starts in code set C
+    return str(symbol.build()[0])
+
+
+def draw_bars(modules: str, attributes: str = "") -> str:
+    """Return modules as a picture that stretches to any size."""
+    bars = "".join(f"M{bar.start()} 0h{len(bar[0])}v1h-{len(bar[0])}z" for bar in re.finditer("1+", modules))
+    return (
+        f'<svg xmlns="http://www.w3.org/2000/svg"{attributes} viewBox="0 0 {len(modules)} 1" '
+        f'preserveAspectRatio="none" shape-rendering="crispEdges"><path d="{bars}"/></svg>'
+    )

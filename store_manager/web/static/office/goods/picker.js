@@ -1,0 +1,118 @@
+// A field for a scanner or a name. Scans queue up, and one that finds nothing stays visible.
+
+import { call, Refused } from "../../ui/api.js";
+import { explain } from "../../ui/errors.js";
+import { h, useId, useRef, useState } from "../../ui/preact.js";
+import { texts } from "../../ui/texts.js";
+import { nameOf } from "./catalogue.js";
+
+/** @import { Product } from "./catalogue.js" */
+/** @typedef {{ text: string, failure?: string, matches?: Product[], hasMore?: boolean }} Lookup */
+
+const t = texts("goods");
+const MAX_MATCHES = 12;
+
+/**
+ * `onPick` gets the product and the units that the scan stands for, null if they have to be typed. It may throw a
+ * Mistake. `onBusy` tells whether scans are waiting.
+ * @param {{ onPick: (product: Product, units: number | null) => void, onBusy?: (isBusy: boolean) => void }} props
+ */
+export function Picker({ onPick, onBusy }) {
+  const id = useId();
+  const field = useRef(/** @type {HTMLInputElement | null} */ (null));
+  const queue = useRef({ last: Promise.resolve(), waiting: 0 }).current;
+  const [open, setOpen] = useState(/** @type {Lookup[]} */ ([]));
+  /** @param {Lookup} lookup */
+  const show = (lookup) => setOpen((others) => [...others, lookup]);
+
+  /** @param {string} text */
+  async function lookUp(text) {
+    try {
+      const scan = await call("GET", "/products/scan", { query: { code: text } }).catch(ignoreUnknown);
+      if (scan) {
+        onPick(scan.product, scan.quantity);
+        return;
+      }
+      const { products, next } = await call("GET", "/products", { query: { search: text, limit: MAX_MATCHES } });
+      show(products.length ? { text, matches: products, hasMore: Boolean(next) } : { text, failure: t("no_match") });
+    } catch (error) {
+      show({ text, failure: explain(error) });
+    }
+  }
+
+  /** @param {Event} event */
+  function onSubmit(event) {
+    event.preventDefault();
+    const input = /** @type {HTMLInputElement} */ (field.current);
+    const text = input.value.trim();
+    input.value = "";
+    if (text) {
+      queue.waiting++;
+      onBusy?.(true);
+      queue.last = queue.last.then(() => lookUp(text)).then(() => onBusy?.(--queue.waiting > 0));
+    }
+  }
+
+  /** @param {Lookup} lookup @param {Product} [product] */
+  function close(lookup, product) {
+    setOpen((all) => all.filter((one) => one !== lookup));
+    field.current?.focus();
+    try {
+      product && onPick(product, product.unit ? null : 1);
+    } catch (error) {
+      show({ text: lookup.text, failure: explain(error) });
+    }
+  }
+
+  /** @param {Lookup} lookup */
+  const drawLookup = (lookup) =>
+    h(
+      "div",
+      { class: `notice lookup ${lookup.failure ? "bad" : ""}`, role: lookup.failure ? "alert" : "status" },
+      h(
+        "p",
+        null,
+        h("strong", null, lookup.text),
+        " – ",
+        lookup.failure ?? t(lookup.hasMore ? "many_matches" : "matches"),
+      ),
+      h(
+        "div",
+        { class: "buttons" },
+        lookup.matches?.map((product) =>
+          h("button", { type: "button", class: "quiet", onClick: () => close(lookup, product) }, nameOf(product)),
+        ),
+        h("button", { type: "button", class: "bare", onClick: () => close(lookup) }, t("dismiss")),
+      ),
+    );
+
+  return h(
+    "div",
+    { class: "stack picker" },
+    h(
+      "form",
+      { class: "toolbar", onSubmit },
+      h(
+        "div",
+        { class: "field" },
+        h("label", { for: id }, t("scan")),
+        h("input", { id, ref: field, type: "search", maxLength: 100, autocomplete: "off", autocapitalize: "off" }),
+      ),
+      h("button", { type: "submit", class: "quiet" }, t("find")),
+    ),
+    open.map(drawLookup),
+  );
+}
+
+/** Put the cursor where the next scan belongs. */
+export function focusPicker() {
+  /** @type {HTMLElement | null} */ (document.querySelector(".picker input"))?.focus();
+}
+
+/** @param {unknown} error */
+function ignoreUnknown(error) {
+  if (error instanceof Refused && error.code === "PRODUCT_NOT_FOUND") {
+    return null;
+  }
+  throw error;
+}

@@ -1,0 +1,216 @@
+// The screen of a delivery or a stocktake: scan, correct the quantities, book, and see what was booked.
+
+import { confirm } from "../../ui/dialog.js";
+import { Mistake } from "../../ui/errors.js";
+import { dateTime } from "../../ui/formats.js";
+import { Heading } from "../../ui/heading.js";
+import { Action, Empty, Notice } from "../../ui/notice.js";
+import { h, useEffect, useMemo, useState } from "../../ui/preact.js";
+import { may } from "../../ui/session.js";
+import { table } from "../../ui/table.js";
+import { texts } from "../../ui/texts.js";
+import { explainProblem, undoBatches } from "./batches.js";
+import { nameCell, nameOf } from "./catalogue.js";
+import { focusPicker, Picker } from "./picker.js";
+import { Tally } from "./tally.js";
+import { parseUnits, showChange, showUnits, unitOf } from "./units.js";
+
+/** @import { Booked, Item, Line, Send } from "./tally.js" */
+
+const t = texts("goods");
+
+/** More pieces than this are probably a code that was scanned into the field. */
+const MAX_LIKELY_PIECES = 9999;
+const MAX_UNITS = 1e9;
+
+/** Ask before an unlikely quantity is booked. @param {number} units @param {Item} product */
+export const isMeant = async (units, product) =>
+  units <= MAX_LIKELY_PIECES * (product.unit ? 1000 : 1) ||
+  confirm({
+    title: t("unlikely", { name: nameOf(product), quantity: showUnits(units, product) }),
+    text: t("unlikely_text"),
+    action: t("unlikely_action"),
+  });
+
+/** `area` names the texts and the stored list. @param {{ area: "delivery" | "stocktake", send: Send }} props */
+export function TallyView({ area, send }) {
+  const own = texts(area);
+  const isCount = area === "stocktake";
+  const tally = useTally(area);
+  const [isScanning, setScanning] = useState(false);
+  const [isBooking, setBooking] = useState(false);
+  const [booked, setBooked] = useState(/** @type {Booked[]} */ ([]));
+  const { lines, reference, pending } = tally.draft;
+  const disabled = Boolean(pending);
+  useEffect(focusPicker, []);
+
+  /** @param {Line} line */
+  function isValid({ typed, product }) {
+    const units = parseUnits(typed, product);
+    return units !== null && units >= (isCount ? 0 : 1) && units <= MAX_UNITS;
+  }
+
+  /** @param {Item & { tracked?: boolean | null }} product @param {number | null} units */
+  function onPick(product, units) {
+    if (product.tracked === false || tally.draft.pending) {
+      throw new Mistake(t(product.tracked === false ? "untracked" : "locked"));
+    }
+    tally.add(product, units);
+  }
+
+  async function book() {
+    for (const line of pending ? [] : lines) {
+      if (!isValid(line)) {
+        throw new Mistake(t("needs_quantity", { name: nameOf(line.product) }));
+      }
+      if (!(await isMeant(Number(parseUnits(line.typed, line.product)), line.product))) {
+        return;
+      }
+    }
+    if (JSON.stringify(tally.draft.lines) !== JSON.stringify(lines)) {
+      throw new Mistake(t("list_changed"));
+    }
+    setBooked([]);
+    setBooking(true);
+    await tally.book(send, (more) => setBooked((before) => [...before, ...more])).finally(() => setBooking(false));
+  }
+
+  async function discard() {
+    if (
+      await confirm({ title: t("discard_question", { count: lines.length }), action: t("discard"), isDanger: true })
+    ) {
+      tally.edit({ lines: [], reference: "" });
+    }
+  }
+
+  /** @param {Line} line */
+  const quantityCell = (line) =>
+    h(
+      "span",
+      { class: "amount" },
+      h("input", {
+        value: line.typed,
+        disabled,
+        inputMode: line.product.unit ? "decimal" : "numeric",
+        autocomplete: "off",
+        "aria-label": t("quantity_of", { name: nameOf(line.product) }),
+        "aria-invalid": !isValid(line),
+        onInput: (event) => tally.type(line.product, event.currentTarget.value),
+        onFocus: (event) => event.currentTarget.select(),
+        onKeyDown: (event) => event.key === "Enter" && focusPicker(),
+      }),
+      unitOf(line.product),
+    );
+
+  const list = table({
+    label: own("title"),
+    rows: lines,
+    keyOf: (line) => line.product.product_id,
+    columns: [
+      {
+        title: t("product"),
+        cell: ({ product, problem }) => [
+          nameCell(product),
+          problem && h("span", { class: "failure", role: "alert" }, explainProblem(problem)),
+        ],
+      },
+      isCount && { title: own("counted_at"), isWide: true, cell: (line) => dateTime(line.at) },
+      { title: own("quantity"), cell: quantityCell },
+      {
+        title: t("remove"),
+        hasHiddenTitle: true,
+        isNumber: true,
+        cell: ({ product }) => removeButton(product, () => tally.remove(product), disabled),
+      },
+    ],
+  });
+
+  return [
+    h(Heading, { title: own("title") }),
+    h("p", { class: "soft" }, own("explanation")),
+    h(Picker, { onPick, onBusy: setScanning }),
+    pending && !isBooking && h(Notice, { kind: "warn" }, t("pending", { button: own("book") })),
+    lines.length === 0 && booked.length === 0 && h(Empty, { title: own("empty") }),
+    lines.length > 0 && [
+      list,
+      h(
+        "label",
+        { class: "field narrow" },
+        own("reference"),
+        h("input", {
+          value: reference,
+          disabled,
+          maxLength: 100,
+          onInput: (event) => tally.edit({ reference: event.currentTarget.value }),
+        }),
+      ),
+      h(
+        "div",
+        { class: "buttons" },
+        h(Action, { run: book, disabled: isScanning }, own("book")),
+        h("button", { type: "button", class: "quiet", disabled, onClick: discard }, t("discard")),
+      ),
+    ],
+    booked.length > 0 && h(Result, { key: booked[0].batchId, booked, title: own("booked", { count: booked.length }) }),
+  ];
+}
+
+/** @param {Item} product @param {() => void} remove @param {boolean} [disabled] */
+export function removeButton(product, remove, disabled = false) {
+  const onClick = () => {
+    remove();
+    focusPicker();
+  };
+  const label = t("remove_product", { name: nameOf(product) });
+  return h("button", { type: "button", class: "bare", disabled, "aria-label": label, onClick }, "✕");
+}
+
+/** @param {string} name */
+function useTally(name) {
+  const tally = useMemo(() => new Tally(name, localStorage), [name]);
+  const [, redraw] = useState({});
+  tally.onChange = () => redraw({});
+  useEffect(() => {
+    const onStorage = () => tally.onChange();
+    addEventListener("storage", onStorage);
+    return () => removeEventListener("storage", onStorage);
+  }, [tally]);
+  return tally;
+}
+
+/** @param {{ booked: Booked[], title: string }} props */
+function Result({ booked, title }) {
+  const [kept, setKept] = useState(/** @type {string[] | null} */ (null));
+  async function undo() {
+    if (await confirm({ title: t("undo_question"), action: t("undo") })) {
+      const ids = (await undoBatches([...new Set(booked.map((one) => one.batchId))])).map((line) => line.product_id);
+      setKept(booked.filter(({ result }) => ids.includes(result.product_id)).map(({ line }) => nameOf(line.product)));
+    }
+  }
+  if (kept) {
+    return h(
+      Notice,
+      { kind: kept.length ? "warn" : "good" },
+      t(kept.length ? "undone_partly" : "undone", { names: kept.join(", ") }),
+    );
+  }
+  const rows = booked.map(({ line, result }) => ({
+    product: line.product,
+    before: Number(result.from?.quantity ?? 0),
+    after: Number(result.to?.quantity ?? 0),
+  }));
+  return [
+    h(Notice, { kind: "good" }, title),
+    table({
+      label: title,
+      rows,
+      columns: [
+        { title: t("product"), cell: (row) => nameCell(row.product, "stock") },
+        { title: t("before"), isNumber: true, isWide: true, cell: (row) => showUnits(row.before, row.product) },
+        { title: t("difference"), isNumber: true, cell: (row) => showChange(row.after - row.before, row.product) },
+        { title: t("now"), isNumber: true, cell: (row) => showUnits(row.after, row.product) },
+      ],
+    }),
+    may("take_back_batch") && h("div", { class: "buttons" }, h(Action, { run: undo, class: "quiet" }, t("undo"))),
+  ];
+}

@@ -1,0 +1,114 @@
+// A list of products with quantities, which this browser keeps until it is booked: a delivery or a stocktake.
+//
+// Each line is booked once. A request and its key are stored before it is sent, and the list is locked until the
+// response says what became of every line. So a reload or a lost response leads to the same request again.
+
+import { newKey, Refused, serverNow, Unanswered } from "../../ui/api.js";
+import { parseUnits, unitsInput } from "./units.js";
+
+/** @import { Schema } from "../../ui/api.js" */
+/** @typedef {Pick<Schema<"Product">, "product_id" | "name" | "sku" | "unit" | "options">} Item */
+/** @typedef {{ product: Item, typed: string, at: string, problem?: Schema<"Problem"> }} Line */
+/** @typedef {{ lines: Line[], reference: string, pending: { key: string, ids: string[] } | null }} Draft */
+/** @typedef {(lines: Line[], reference: string, key: string) => Promise<Schema<"Batch">>} Send */
+/** @typedef {{ line: Line, result: Schema<"BatchLine">, batchId: string }} Booked */
+
+const MAX_BATCH_LINES = 100;
+
+export class Tally {
+  /** @param {string} name @param {Pick<Storage, "getItem" | "setItem">} storage */
+  constructor(name, storage) {
+    this.storageKey = `store-manager.${name}`;
+    this.storage = storage;
+    this.onChange = () => {};
+  }
+
+  /** Read from the storage each time, because another tab may have changed it. @returns {Draft} */
+  get draft() {
+    return { lines: [], reference: "", pending: null, ...JSON.parse(this.storage.getItem(this.storageKey) ?? "{}") };
+  }
+
+  /** Add units to a product's line, and move the line to the top. @param {Item} product @param {number | null} units */
+  add({ product_id, name, sku, unit, options }, units) {
+    const product = { product_id, name, sku, unit, options };
+    const { lines } = this.draft;
+    const before = lines.find((line) => line.product.product_id === product_id);
+    const sum = parseUnits(before?.typed || "0", product);
+    const typed = units === null || sum === null ? (before?.typed ?? "") : unitsInput(sum + units, product);
+    const at = before && typed === before.typed ? before.at : now();
+    this.edit({ lines: [{ product, typed, at }, ...lines.filter((line) => line !== before)] });
+  }
+
+  /** @param {Item} product @param {string} typed */
+  type(product, typed) {
+    const changed = { product, typed, at: now() };
+    this.edit({
+      lines: this.draft.lines.map((line) => (line.product.product_id === product.product_id ? changed : line)),
+    });
+  }
+
+  /** @param {Item} product */
+  remove({ product_id }) {
+    this.edit({ lines: this.draft.lines.filter((line) => line.product.product_id !== product_id) });
+  }
+
+  /** Change the draft, unless it is locked. @param {Partial<Draft>} changes */
+  edit(changes) {
+    if (!this.draft.pending) {
+      this.#store(changes);
+    }
+  }
+
+  /**
+   * Book all lines. A booked line leaves the list, a refused one stays with its problem. Throws what `send` throws,
+   * and Unanswered if the outcome of a line is unknown.
+   * @param {Send} send @param {(booked: Booked[]) => void} onBooked
+   */
+  async book(send, onBooked) {
+    const tried = new Set();
+    for (;;) {
+      const { lines, reference, pending: earlier } = this.draft;
+      const waiting = lines.map((line) => line.product.product_id).filter((id) => !tried.has(id));
+      const pending = earlier ?? { key: newKey(), ids: waiting.slice(0, MAX_BATCH_LINES) };
+      if (pending.ids.length === 0) {
+        this.#store({ reference: lines.length ? reference : "" });
+        return;
+      }
+      this.#store({ pending });
+      const sent = lines.filter((line) => pending.ids.includes(line.product.product_id));
+      const batch = await send(sent, reference, pending.key).catch((error) => {
+        if (error instanceof Refused && !earlier) {
+          this.#store({ pending: null });
+        }
+        throw error;
+      });
+      if (batch.lines.some((result) => result.outcome === "unknown")) {
+        throw new Unanswered();
+      }
+      if (this.draft.pending?.key !== pending.key) {
+        return; // another tab has finished this request
+      }
+      const results = sent.map((line, index) => ({
+        line,
+        result: batch.lines[index],
+        batchId: String(batch.batch_id),
+      }));
+      const refused = results
+        .filter(({ result }) => result.outcome === "refused")
+        .map(({ line, result }) => ({ ...line, problem: /** @type {Schema<"Problem">} */ (result.problem) }));
+      this.#store({ pending: null, lines: [...refused, ...lines.filter((line) => !sent.includes(line))] });
+      onBooked(results.filter(({ result }) => result.outcome !== "refused"));
+      for (const id of pending.ids) {
+        tried.add(id);
+      }
+    }
+  }
+
+  /** @param {Partial<Draft>} changes */
+  #store(changes) {
+    this.storage.setItem(this.storageKey, JSON.stringify({ ...this.draft, ...changes }));
+    this.onChange();
+  }
+}
+
+const now = () => new Date(serverNow()).toISOString();

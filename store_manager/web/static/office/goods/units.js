@@ -1,0 +1,41 @@
+// The API counts grams, millilitres and millimetres. People read and type kilograms, litres and metres.
+
+import { decimalInput, money, parseDecimal, parseWhole, quantity } from "../../ui/formats.js";
+
+/** @typedef {{ unit?: "g" | "ml" | "mm" | null, price_per?: number | null }} Measured */
+
+const LARGE_UNITS = { g: "kg", ml: "L", mm: "m" };
+
+/** Return the unit in which people type a product's quantities; empty for pieces. @param {Measured} product */
+export const unitOf = ({ unit }) => (unit ? LARGE_UNITS[unit] : "");
+
+/** @param {number} units @param {Measured} product */
+export const showUnits = (units, product) => quantity(product.unit ? units / 1000 : units, unitOf(product));
+
+/** @param {number} units @param {Measured} product */
+export const showChange = (units, product) => (units > 0 ? "+" : "") + showUnits(units, product);
+
+/** Return units as the content of a field. @param {number | null | undefined} units @param {Measured} product */
+export const unitsInput = (units, product) => decimalInput(units && product.unit ? units / 1000 : units);
+
+/** Read a typed quantity as the API's units, or return null. @param {string | number} text @param {Measured} product */
+export function parseUnits(text, product) {
+  const typed = String(text);
+  const units = parseWhole(product.unit ? (parseDecimal(typed, 3)?.replace(".", "") ?? "") : typed);
+  return units === null || units < 0 ? null : units;
+}
+
+/** Return the properties of a `Field` for a quantity. @param {string} label @param {Measured} product */
+export const unitsField = (label, product) =>
+  product.unit
+    ? { label: `${label} (${unitOf(product)})`, kind: /** @type {const} */ ("decimal"), places: 3 }
+    : { label, kind: /** @type {const} */ ("whole") };
+
+/** Return what a price is for, such as "kg" or "100 g"; empty for a piece. @param {Measured} product */
+export const priceUnitOf = (product) =>
+  product.unit && (product.price_per ?? 1000) !== 1000
+    ? quantity(product.price_per ?? 1, product.unit)
+    : unitOf(product);
+
+/** @param {string} price @param {Measured} product */
+export const showPrice = (price, product) => [money(price), priceUnitOf(product)].filter(Boolean).join("/");

@@ -1,0 +1,181 @@
+// Labels with a name, a price and a barcode, for a label printer or for sheets.
+
+import { call, url } from "../../ui/api.js";
+import { Mistake } from "../../ui/errors.js";
+import { parseWhole } from "../../ui/formats.js";
+import { Heading } from "../../ui/heading.js";
+import { loaded, useLoad } from "../../ui/loading.js";
+import { Action, Empty } from "../../ui/notice.js";
+import { h, useState } from "../../ui/preact.js";
+import { table } from "../../ui/table.js";
+import { texts } from "../../ui/texts.js";
+import { listAll, nameCell, nameOf, salePriceOf } from "../goods/catalogue.js";
+import { CategorySelect } from "../goods/category-select.js";
+import { focusPicker, Picker } from "../goods/picker.js";
+import { removeButton } from "../goods/tally-view.js";
+import { showPrice } from "../goods/units.js";
+
+/** @import { Product } from "../goods/catalogue.js" */
+/** @typedef {{ product: Product, typed: string }} Line */
+
+const t = texts("labels");
+const MAX_LABELS = 1000;
+const PAPER_KEY = "store-manager.label-paper";
+
+/** How many labels each paper has on a page. Their sizes are in labels.css. @type {Record<string, number>} */
+const PAPERS = { letter: 30, a4: 24, roll: 1 };
+
+/** @param {import("../../ui/routes.js").Route} route The route may name the first product. */
+export function View({ parts: [product_id] }) {
+  const first = useLoad(
+    async () => (product_id ? [await call("GET", "/products/{product_id}", { path: { product_id } })] : []),
+    [product_id],
+  );
+  return loaded(first, (products) => h(Labels, { products }));
+}
+
+/** @param {{ products: Product[] }} props */
+function Labels({ products }) {
+  const [lines, setLines] = useState(products.map((product) => ({ product, typed: "1" })));
+  const [category, setCategory] = useState("");
+  const [paper, setPaper] = useState(localStorage.getItem(PAPER_KEY) ?? "letter");
+  const isValid = lines.every((line) => copiesOf(line) !== null);
+  const count = lines.reduce((sum, line) => sum + (copiesOf(line) ?? 0), 0);
+
+  /** @param {Product} product */
+  const add = (product) =>
+    setLines((before) => {
+      const line = before.find((one) => one.product.product_id === product.product_id);
+      return [
+        ...before.filter((one) => one !== line),
+        { product, typed: String((line ? (copiesOf(line) ?? 0) : 0) + 1) },
+      ];
+    });
+
+  /** @param {string} chosen */
+  function choosePaper(chosen) {
+    localStorage.setItem(PAPER_KEY, chosen);
+    setPaper(chosen);
+  }
+
+  async function print() {
+    if (!isValid || count > MAX_LABELS) {
+      throw new Mistake(t("wrong_copies", { max: MAX_LABELS }));
+    }
+    await requireBarcodes();
+    window.print();
+  }
+
+  /** @param {Line} line */
+  const copiesCell = (line) =>
+    h(
+      "span",
+      { class: "amount" },
+      h("input", {
+        value: line.typed,
+        inputMode: "numeric",
+        "aria-label": t("copies_of", { name: nameOf(line.product) }),
+        "aria-invalid": copiesOf(line) === null,
+        onInput: ({ currentTarget: { value } }) =>
+          setLines(lines.map((one) => (one === line ? { ...line, typed: value } : one))),
+        onKeyDown: (event) => event.key === "Enter" && focusPicker(),
+      }),
+    );
+
+  const list = table({
+    label: t("title"),
+    rows: lines,
+    keyOf: (line) => line.product.product_id,
+    columns: [
+      { title: t("product"), cell: (line) => nameCell(line.product) },
+      { title: t("copies"), cell: copiesCell },
+      {
+        title: texts("goods")("remove"),
+        hasHiddenTitle: true,
+        isNumber: true,
+        cell: (line) => removeButton(line.product, () => setLines(lines.filter((one) => one !== line))),
+      },
+    ],
+  });
+  const paperField = h(
+    "div",
+    { class: "field" },
+    h("label", { for: "paper" }, t("paper")),
+    h(
+      "select",
+      {
+        id: "paper",
+        value: paper,
+        onChange: (/** @type {Event} */ event) => choosePaper(/** @type {HTMLSelectElement} */ (event.target).value),
+      },
+      Object.keys(PAPERS).map((value) => h("option", { value }, t(`paper_${value}`))),
+    ),
+  );
+  return [
+    h(
+      "div",
+      { class: "stack unprinted" },
+      h(Heading, { title: t("title") }),
+      h(Picker, { onPick: add }),
+      h(
+        "div",
+        { class: "toolbar" },
+        h(CategorySelect, { none: t("choose"), value: category, onChange: setCategory }),
+        h(
+          Action,
+          { run: async () => (await listAll({ category })).map(add), class: "quiet", disabled: !category },
+          t("add_category"),
+        ),
+      ),
+      lines.length === 0
+        ? h(Empty, { title: t("empty") })
+        : [
+            list,
+            h("div", { class: "toolbar" }, paperField, h(Action, { run: print }, t("print", { count }))),
+            h("p", { class: "soft small" }, t("print_hint")),
+          ],
+    ),
+    count > 0 && count <= MAX_LABELS && sheets(lines, paper),
+  ];
+}
+
+/** @param {Line} line */
+function copiesOf({ typed }) {
+  const copies = parseWhole(typed);
+  return copies !== null && copies >= 1 && copies <= MAX_LABELS ? copies : null;
+}
+
+/** @param {Line[]} lines @param {string} paper */
+function sheets(lines, paper) {
+  const labels = lines.flatMap((line) => Array.from({ length: copiesOf(line) ?? 0 }, () => label(line.product)));
+  const size = PAPERS[paper];
+  const pages = Array.from({ length: Math.ceil(labels.length / size) }, (_, page) =>
+    h("div", { class: "label-page" }, labels.slice(page * size, (page + 1) * size)),
+  );
+  return h("div", { class: `label-pages ${paper}` }, pages);
+}
+
+/** @param {Product} product */
+function label(product) {
+  const price = !product.open_price && showPrice(salePriceOf(product) ?? product.price, product);
+  return h(
+    "div",
+    { class: "label" },
+    h("div", { class: "label-head" }, h("span", null, nameOf(product)), h("strong", null, price)),
+    h("img", { src: url(`/products/${product.product_id}/barcode.svg`), alt: "" }),
+    h("span", { class: "label-code" }, product.barcode ?? product.sku),
+  );
+}
+
+/** Wait for every barcode, and load a failed one again, so that no label is printed without it. */
+async function requireBarcodes() {
+  for (const image of /** @type {NodeListOf<HTMLImageElement>} */ (document.querySelectorAll(".label img"))) {
+    await image
+      .decode()
+      .catch(() => {
+        image.setAttribute("src", image.src);
+        return image.decode();
+      })
+      .catch(() => Promise.reject(new Mistake(t("barcode_missing"))));
+  }
+}

@@ -1,0 +1,77 @@
+// Changes a product. Only the changed fields are sent, so a colleague's change of other fields stays.
+
+import { call, Refused, versionOf } from "../../ui/api.js";
+import { Form, useForm } from "../../ui/form.js";
+import { notify } from "../../ui/notice.js";
+import { h, useRef } from "../../ui/preact.js";
+import { texts } from "../../ui/texts.js";
+import { noteCategory } from "../goods/catalogue.js";
+import { fitTogether, ProductFields } from "./fields.js";
+import { changedNames, findConflicts, toBody, toForm } from "./values.js";
+
+/** @import { Values } from "../../ui/form.js" */
+/** @import { Product } from "../goods/catalogue.js" */
+
+const t = texts("products");
+const MAX_ATTEMPTS = 3;
+
+/** @param {{ product: Product, onSaved: () => void }} props */
+export function EditForm({ product, onSaved }) {
+  /** The version that the person has seen. */
+  const seen = useRef(product);
+  const form = useForm(toForm(product));
+  const path = { product_id: product.product_id };
+
+  /** @param {Values} values */
+  async function onSubmit(values) {
+    if (!fitTogether(form, values)) {
+      return;
+    }
+    const names = changedNames(toForm(seen.current), form.values);
+    const all = toBody(values, product);
+    const body = Object.fromEntries(names.map((name) => [name, all[name]]));
+    const saved = names.length ? await save(body) : seen.current;
+    if (saved) {
+      seen.current = saved;
+      form.set(toForm(saved));
+      noteCategory(saved.category);
+      notify(t(names.length ? "saved" : "unchanged"));
+      onSaved();
+    }
+  }
+
+  /** Return the saved product, or null if the person has to decide about a colleague's change. @param {Values} body */
+  async function save(body) {
+    const base = toForm(seen.current);
+    const mine = toForm({ ...seen.current, ...body });
+    for (let present = seen.current, attempt = 1; ; attempt++) {
+      try {
+        return await call("PATCH", "/products/{product_id}", { path, body, version: versionOf(present) });
+      } catch (error) {
+        if (!(error instanceof Refused && error.code === "VERSION_STALE") || attempt === MAX_ATTEMPTS) {
+          throw error;
+        }
+      }
+      present = await call("GET", "/products/{product_id}", { path });
+      const theirs = toForm(present);
+      const conflicts = findConflicts(base, mine, theirs);
+      if (conflicts.length > 0) {
+        seen.current = present;
+        form.set({ ...theirs, ...Object.fromEntries(Object.keys(body).map((name) => [name, form.values[name]])) });
+        for (const name of conflicts) {
+          form.fail(
+            name,
+            t("conflict", { who: present.updated_by ?? t("somebody"), value: theirs[name] || t("nothing") }),
+          );
+        }
+        return null;
+      }
+    }
+  }
+
+  return h(
+    Form,
+    { form, submit: texts("ui")("save"), onSubmit },
+    h(ProductFields, { values: form.values, measured: product, isNew: false }),
+  );
+}

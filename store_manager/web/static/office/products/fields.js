@@ -1,0 +1,112 @@
+// The fields of a product. What most products need comes first; the rest is folded away.
+
+import { Field } from "../../ui/form.js";
+import { h, useId, useState } from "../../ui/preact.js";
+import { may, shop } from "../../ui/session.js";
+import { texts } from "../../ui/texts.js";
+import { useCategories } from "../goods/catalogue.js";
+import { priceUnitOf, unitsField } from "../goods/units.js";
+import { parseOptions } from "./values.js";
+
+/** @import { FormState, Values } from "../../ui/form.js" */
+/** @import { ComponentChildren } from "../../ui/preact.js" */
+/** @import { Measured } from "../goods/units.js" */
+
+const t = texts("products");
+
+/** @param {{ values: Values, measured: Measured, isNew: boolean }} props */
+export function ProductFields({ values, measured, isNew }) {
+  const categoriesId = useId();
+  const categories = useCategories().data;
+  const per = priceUnitOf(measured);
+  const taxClasses = shop()?.tax_classes ?? [];
+  /** @param {string} name @param {Record<string, unknown>} [more] */
+  const field = (name, more) => h(Field, { name, label: t(name), ...more });
+  /** @param {string} name @param {Record<string, unknown>} [more] */
+  const amount = (name, more) => field(name, { kind: "money", label: per ? `${t(name)} / ${per}` : t(name), ...more });
+  /** @param {...ComponentChildren} children */
+  const columns = (...children) => h("div", { class: "columns" }, ...children);
+  /** @param {string} name @param {string[]} names @param {...ComponentChildren} children */
+  const section = (name, names, ...children) =>
+    h(Section, { title: t(name), startsOpen: names.some((one) => values[one]) }, ...children);
+  const units = ["piece", "g", "ml", "mm"].map((unit) => [unit === "piece" ? "" : unit, t(`unit_${unit}`)]);
+  const classes = [["", t("usual_tax_class")], ...taxClasses.map((one) => [one.name, one.name])];
+  return [
+    field("name", { required: true, maxLength: 200 }),
+    columns(amount("price", { required: true }), field("category", { maxLength: 64, list: categoriesId })),
+    h(
+      "datalist",
+      { id: categoriesId },
+      categories.map((value) => h("option", { value })),
+    ),
+    columns(
+      field("barcode", { maxLength: 200, onKeyDown: ignoreEnter }),
+      isNew && field("sku", { maxLength: 64, hint: t("sku_hint"), onKeyDown: ignoreEnter }),
+      taxClasses.length > 0 && field("tax_class", { kind: "select", options: classes }),
+    ),
+    columns(
+      isNew && field("unit", { kind: "select", options: units }),
+      isNew && values.tracked && field("quantity", unitsField(t("quantity"), measured)),
+      values.tracked &&
+        field("low_stock_at", { ...unitsField(t("low_stock_at"), measured), hint: t("low_stock_hint") }),
+    ),
+    may("report_margins") &&
+      section(
+        "buying",
+        ["cost", "supplier"],
+        columns(amount("cost", { hint: t("cost_hint") }), field("supplier", { maxLength: 200 })),
+      ),
+    section(
+      "sale",
+      ["sale_price"],
+      amount("sale_price", { hint: t("sale_hint") }),
+      columns(field("sale_from", { kind: "datetime-local" }), field("sale_until", { kind: "datetime-local" })),
+    ),
+    section(
+      "variant",
+      ["family"],
+      columns(
+        field("family", { maxLength: 200, hint: t("family_hint") }),
+        field("options", { kind: "textarea", rows: 2, hint: t("options_hint") }),
+      ),
+    ),
+    section(
+      "more",
+      ["description", "barcodes", "scale_code", "open_price"],
+      field("tracked", { kind: "checkbox", hint: t("tracked_hint") }),
+      field("open_price", { kind: "checkbox" }),
+      columns(
+        field("barcodes", { kind: "textarea", rows: 2, hint: t("barcodes_hint") }),
+        field("scale_code", { hint: t("scale_code_hint"), onKeyDown: ignoreEnter }),
+      ),
+      field("description", { kind: "textarea", maxLength: 4000 }),
+    ),
+  ];
+}
+
+/** Check what no single field can, and tell whether the values fit together. @param {FormState} form @param {Values} values */
+export function fitTogether(form, values) {
+  const options = parseOptions(values.options);
+  const hadNoSale = !values.sale_price && (values.sale_from || values.sale_until);
+  const errors = Object.entries({
+    options: options === undefined || (values.family && !options) ? t("options_malformed") : "",
+    family: options && !values.family ? t("family_missing") : "",
+    sale_price: hadNoSale ? t("sale_price_missing") : "",
+    sale_until: values.sale_until && values.sale_from >= values.sale_until ? t("sale_ends_early") : "",
+  }).filter(([, message]) => message);
+  form.setErrors(Object.fromEntries(errors));
+  return errors.length === 0;
+}
+
+/** @param {{ title: string, startsOpen: boolean, children?: ComponentChildren }} props */
+function Section({ title, startsOpen, children }) {
+  const [open] = useState(startsOpen);
+  return h("details", { class: "section", open }, h("summary", null, title), h("div", { class: "stack" }, children));
+}
+
+/** A scanner ends with Enter, which would save a half-filled form. @param {KeyboardEvent} event */
+function ignoreEnter(event) {
+  if (event.key === "Enter") {
+    event.preventDefault();
+  }
+}

@@ -1,0 +1,84 @@
+import { call, callOnce, Refused, Unanswered } from "../../ui/api.js";
+import { Form, useForm } from "../../ui/form.js";
+import { Heading } from "../../ui/heading.js";
+import { loaded, useLoad } from "../../ui/loading.js";
+import { notify } from "../../ui/notice.js";
+import { h } from "../../ui/preact.js";
+import { go, href } from "../../ui/routes.js";
+import { texts } from "../../ui/texts.js";
+import { noteCategory } from "../goods/catalogue.js";
+import { isMeant } from "../goods/tally-view.js";
+import { parseUnits } from "../goods/units.js";
+import { fitTogether, ProductFields } from "./fields.js";
+import { toBody, toForm } from "./values.js";
+
+/** @import { Schema } from "../../ui/api.js" */
+/** @import { Product } from "../goods/catalogue.js" */
+
+const t = texts("products");
+
+/** A new product. `likeId` names a product whose values it starts with. @param {{ likeId: string | null, barcode: string | null }} props */
+export function NewProduct({ likeId, barcode }) {
+  const like = useLoad(
+    async () => (likeId ? call("GET", "/products/{product_id}", { path: { product_id: likeId } }) : {}),
+    [],
+  );
+  return [
+    h(Heading, { title: t("new"), back: [href("products"), t("title")] }),
+    loaded(like, (product) => h(NewForm, { like: { ...product, barcode, barcodes: null, scale_code: null } })),
+  ];
+}
+
+/** @param {{ like: Partial<Product> }} props */
+function NewForm({ like }) {
+  const form = useForm({ ...toForm(like), sku: "", unit: like.unit ?? "", quantity: "" });
+  const unit = form.values.unit || null;
+  const measured = { unit, price_per: unit && unit === like.unit ? like.price_per : null };
+
+  /** @param {Record<string, any>} values */
+  async function onSubmit(values) {
+    const sku = values.sku ?? values.barcode;
+    if (!fitTogether(form, values)) {
+      return;
+    }
+    if (!sku) {
+      return form.fail("sku", t("sku_missing"));
+    }
+    const given = Object.entries({ ...toBody(values, measured), ...measured, sku }).filter(
+      ([, value]) => value !== null,
+    );
+    const body = /** @type {Schema<"ProductNew">} */ (Object.fromEntries(given));
+    const quantity = values.tracked ? parseUnits(values.quantity ?? "", measured) : null;
+    if (quantity && !(await isMeant(quantity, { ...body, product_id: "" }))) {
+      return;
+    }
+    const { product_id, name, category } = await callOnce("POST", "/products", { body });
+    noteCategory(category);
+    const isCounted = quantity === null || (await count(product_id, quantity));
+    notify(t("created", { name }));
+    location.replace(href("products", product_id) + (isCounted ? "" : "?uncounted"));
+  }
+
+  return h(
+    "div",
+    { class: "card product-form" },
+    h(
+      Form,
+      { form, submit: t("create"), onSubmit, onCancel: () => go("products") },
+      h(ProductFields, { values: form.values, measured, isNew: true }),
+    ),
+  );
+}
+
+/** Tell whether the first count was stored. The product exists either way. @param {string} product_id @param {number} quantity */
+async function count(product_id, quantity) {
+  try {
+    await call("PUT", "/stocks/{product_id}", { path: { product_id }, body: { quantity } });
+    return true;
+  } catch (error) {
+    if (error instanceof Refused || error instanceof Unanswered) {
+      return false;
+    }
+    throw error;
+  }
+}

@@ -1,0 +1,70 @@
+// Converts between a product and the content of its form, and finds what two people changed.
+
+import { decimalInput, fromShopClock, shopClock } from "../../ui/formats.js";
+import { parseUnits, unitsInput } from "../goods/units.js";
+
+/** @import { Product } from "../goods/catalogue.js" */
+/** @typedef {Record<string, any>} Values */
+
+const TEXTS = /** @type {const} */ ([
+  "name",
+  "barcode",
+  "category",
+  "description",
+  "tax_class",
+  "family",
+  "scale_code",
+  "supplier",
+]);
+const AMOUNTS = /** @type {const} */ (["price", "cost", "sale_price"]);
+const TIMES = /** @type {const} */ (["sale_from", "sale_until"]);
+
+/** Return what the form shows of the fields that can change. @param {Partial<Product>} product @returns {Values} */
+export const toForm = (product) => ({
+  ...Object.fromEntries([
+    ...TEXTS.map((name) => [name, product[name] ?? ""]),
+    ...AMOUNTS.map((name) => [name, decimalInput(product[name])]),
+    ...TIMES.map((name) => [name, product[name] ? shopClock(product[name]) : ""]),
+  ]),
+  low_stock_at: unitsInput(product.low_stock_at, product),
+  tracked: product.tracked !== false,
+  open_price: Boolean(product.open_price),
+  barcodes: (product.barcodes ?? []).join("\n"),
+  options: Object.entries(product.options ?? {})
+    .map((option) => option.join(": "))
+    .join("\n"),
+});
+
+/** Return the API's fields for the parsed values of the form. @param {Values} values @param {Pick<Product, "unit">} product @returns {Values} */
+export const toBody = (values, product) => ({
+  ...Object.fromEntries([
+    ...[...TEXTS, ...AMOUNTS].map((name) => [name, values[name] || null]),
+    ...TIMES.map((name) => [name, values[name] && values.sale_price ? fromShopClock(values[name]) : null]),
+  ]),
+  low_stock_at: parseUnits(values.low_stock_at ?? "", product),
+  tracked: values.tracked,
+  open_price: values.open_price,
+  barcodes: values.barcodes ? values.barcodes.split(/\s*[\n,;]\s*/).filter(Boolean) : null,
+  options: parseOptions(values.options),
+});
+
+/** Read lines such as "Size: M". Return null for no line, undefined for a malformed or repeated one. @param {string | null} text */
+export function parseOptions(text) {
+  const lines = (text ?? "").split("\n").filter((line) => line.trim());
+  const pairs = lines.flatMap((line) => {
+    const [, name, value] = line.match(/^\s*([^:]*?)\s*:\s*(.*?)\s*$/) ?? [];
+    return name && value ? [[name, value]] : [];
+  });
+  const options = Object.fromEntries(pairs);
+  return lines.length === 0 ? null : Object.keys(options).length === lines.length ? options : undefined;
+}
+
+/** Return the names of the fields in which two contents of the form differ. @param {Values} before @param {Values} after */
+export const changedNames = (before, after) => Object.keys(before).filter((name) => before[name] !== after[name]);
+
+/**
+ * Return the fields that I and a colleague have both changed, to different values.
+ * @param {Values} base @param {Values} mine @param {Values} theirs
+ */
+export const findConflicts = (base, mine, theirs) =>
+  changedNames(base, mine).filter((name) => theirs[name] !== base[name] && theirs[name] !== mine[name]);

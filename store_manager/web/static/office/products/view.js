@@ -1,0 +1,18 @@
+// The products: the list, a new one, one of them, and the retired ones.
+
+import { h } from "../../ui/preact.js";
+import { List } from "./list.js";
+import { NewProduct } from "./new.js";
+import { OneProduct } from "./one.js";
+import { Retired } from "./retired.js";
+
+/** @param {import("../../ui/routes.js").Route} route */
+export function View({ parts: [part], query }) {
+  if (part === "new") {
+    return h(NewProduct, { key: String(query), likeId: query.get("like"), barcode: query.get("barcode") });
+  }
+  if (part === "retired") {
+    return h(Retired, null);
+  }
+  return part ? h(OneProduct, { key: part, productId: part, isUncounted: query.has("uncounted") }) : h(List, null);
+}

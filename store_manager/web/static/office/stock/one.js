@@ -1,0 +1,184 @@
+// The stock of one product: its units, its movements, and the three ways to change it.
+
+import { call, callOnce, Refused, serverNow } from "../../ui/api.js";
+import { Dialog } from "../../ui/dialog.js";
+import { Mistake } from "../../ui/errors.js";
+import { Field, Form, useForm } from "../../ui/form.js";
+import { dateTime } from "../../ui/formats.js";
+import { Heading } from "../../ui/heading.js";
+import { loaded, useLoad, usePages } from "../../ui/loading.js";
+import { Empty, notify } from "../../ui/notice.js";
+import { h, useRef, useState } from "../../ui/preact.js";
+import { href } from "../../ui/routes.js";
+import { may } from "../../ui/session.js";
+import { pagedTable } from "../../ui/table.js";
+import { hasText, texts } from "../../ui/texts.js";
+import { explainProblem } from "../goods/batches.js";
+import { nameOf } from "../goods/catalogue.js";
+import { isMeant } from "../goods/tally-view.js";
+import { parseUnits, showChange, showUnits, unitsField } from "../goods/units.js";
+
+/** @import { Schema } from "../../ui/api.js" */
+/** @import { Product } from "../goods/catalogue.js" */
+/** @typedef {"receive" | "write_off" | "recount"} Kind */
+
+const t = texts("stock");
+
+/** Return the stock of a product, or null if it was never counted. @param {string} product_id */
+export const readStock = (product_id) =>
+  call("GET", "/stocks/{product_id}", { path: { product_id } }).catch((error) => {
+    if (error instanceof Refused && error.code === "STOCK_NOT_FOUND") {
+      return null;
+    }
+    throw error;
+  });
+
+/** @param {{ productId: string }} props */
+export function OneStock({ productId }) {
+  const [kind, setKind] = useState(/** @type {Kind | null} */ (null));
+  const load = useLoad(async () => {
+    const product = await call("GET", "/products/{product_id}", { path: { product_id: productId } });
+    return { product, stock: product.tracked === false ? null : await readStock(productId) };
+  }, []);
+  function onClose() {
+    setKind(null);
+    load.reload();
+  }
+  /** @param {Kind} one */
+  const button = (one) => h("button", { type: "button", class: "quiet", onClick: () => setKind(one) }, t(one));
+  return [
+    h(
+      Heading,
+      { title: load.data ? nameOf(load.data.product) : t("title"), back: [href("stock"), t("title")] },
+      h("a", { href: href("products", productId) }, t("to_product")),
+    ),
+    loaded(load, ({ product, stock }) =>
+      product.tracked === false
+        ? h(Empty, { title: texts("goods")("untracked") })
+        : [
+            h(
+              "div",
+              { class: "card stack" },
+              h(Units, { product, stock }),
+              h(
+                "div",
+                { class: "buttons" },
+                may("adjust_stock") && [button("receive"), stock && button("write_off")],
+                may("batch_counts") && button("recount"),
+              ),
+            ),
+            stock && h(Movements, { product, version: Number(stock.version) }),
+            kind && h(Booking, { kind, product, onClose }),
+          ],
+    ),
+  ];
+}
+
+/** @param {{ product: Product, stock: Schema<"Stock"> | null }} props */
+export function Units({ product, stock }) {
+  if (!stock) {
+    return h("p", null, t("state_uncounted"));
+  }
+  const values = {
+    quantity: showUnits(stock.quantity ?? 0, product),
+    reserved: showUnits(stock.reserved ?? 0, product),
+  };
+  return h(
+    "div",
+    null,
+    h("p", null, h("strong", { class: "figure" }, showUnits(stock.available, product)), " ", t("units_available")),
+    Boolean(stock.reserved) && h("p", { class: "soft" }, t("units_reserved", values)),
+  );
+}
+
+/** @param {{ kind: Kind, product: Product, onClose: () => void }} props */
+function Booking({ kind, product, onClose }) {
+  const form = useForm({ units: "", reason: "DAMAGED", note: "" });
+  // A count that is sent again keeps its time, so that it does not undo the sales in between.
+  const count = useRef({ units: -1, at: "" });
+  const { product_id } = product;
+
+  /** @param {Record<string, any>} values */
+  async function onSubmit({ units: typed, reason, note }) {
+    const units = Number(parseUnits(typed, product));
+    if (units === 0 && kind !== "recount") {
+      return form.fail("units", t("not_zero"));
+    }
+    if (!(await isMeant(units, product))) {
+      return;
+    }
+    if (kind === "recount") {
+      count.current =
+        count.current.units === units ? count.current : { units, at: new Date(serverNow()).toISOString() };
+      const line = { product_id, quantity: units, counted_at: count.current.at, note: note ?? undefined };
+      const [{ problem }] = (await call("POST", "/batches/counts", { body: { lines: [line] } })).lines;
+      if (problem) {
+        throw new Mistake(explainProblem(problem));
+      }
+    } else {
+      const change = kind === "receive" ? { delta: units, reason: "RECEIVED" } : { delta: -units, reason };
+      await callOnce("POST", "/stocks/{product_id}/adjustments", {
+        path: { product_id },
+        body: { ...change, note: note ?? undefined },
+      });
+    }
+    notify(t(`done_${kind}`, { quantity: showUnits(units, product) }));
+    onClose();
+  }
+
+  const reasons = ["DAMAGED", "LOST", "CORRECTION"].map((reason) => [reason, t(`reason_${reason}`)]);
+  return h(
+    Dialog,
+    { title: `${t(kind)} – ${nameOf(product)}`, onClose },
+    h(
+      Form,
+      { form, submit: t("book"), onSubmit, onCancel: onClose },
+      h(Field, {
+        name: "units",
+        required: true,
+        ...unitsField(t(`units_${kind}`), product),
+        hint: kind === "recount" ? t("recount_hint") : undefined,
+      }),
+      kind === "write_off" && h(Field, { name: "reason", label: t("reason"), kind: "radio", options: reasons }),
+      h(Field, { name: "note", label: t("note"), maxLength: 500 }),
+    ),
+  );
+}
+
+/** @param {{ product: Product, version: number }} props */
+function Movements({ product, version }) {
+  const pages = usePages(
+    async (cursor) => {
+      const path = { product_id: product.product_id };
+      const { movements, next } = await call("GET", "/stocks/{product_id}/movements", {
+        path,
+        query: { cursor, limit: 50 },
+      });
+      // A reservation moves no goods.
+      return { rows: movements.filter((one) => one.delta !== 0 || one.reason === "COUNTED"), next };
+    },
+    [version],
+  );
+  /** @param {Schema<"Movement">} movement */
+  const reasonCell = ({ reason, note }) =>
+    h(
+      "div",
+      { class: "named" },
+      hasText("stock", `reason_${reason}`) ? t(`reason_${reason}`) : reason,
+      note && h("span", { class: "soft small" }, note),
+    );
+  return [
+    h("h2", null, t("movements")),
+    pagedTable({
+      label: t("movements"),
+      pages,
+      empty: h(Empty, { title: t("no_movements") }),
+      columns: [
+        { title: t("when"), cell: (one) => one.created_at && dateTime(one.created_at) },
+        { title: t("reason"), cell: reasonCell },
+        { title: t("who"), isWide: true, cell: (one) => one.created_by },
+        { title: t("change"), isNumber: true, cell: (one) => showChange(one.delta, product) },
+      ],
+    }),
+  ];
+}

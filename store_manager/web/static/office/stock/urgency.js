@@ -1,0 +1,29 @@
+// How urgently a product has to be ordered.
+
+/** @typedef {import("../../ui/api.js").Schema<"StockLine">} Line */
+
+/** The API's minimum for a product without its own. */
+const USUAL_MINIMUM = 10;
+
+/** @param {Line} line */
+export const minimumOf = (line) => line.low_stock_at ?? USUAL_MINIMUM;
+
+/** @param {Line} line */
+export function stateOf(line) {
+  if (line.tracked === false) {
+    return "untracked";
+  }
+  if (!line.counted) {
+    return "uncounted";
+  }
+  if (line.available <= 0) {
+    return "out";
+  }
+  return line.available < minimumOf(line) ? "low" : null;
+}
+
+/** Sort by the share of its minimum that a product has left. Products that were never counted come last. @param {Line} a @param {Line} b */
+export const byUrgency = (a, b) =>
+  Number(b.counted) - Number(a.counted) ||
+  a.available * minimumOf(b) - b.available * minimumOf(a) ||
+  a.name.localeCompare(b.name);

@@ -1,0 +1,112 @@
+// The stock: what is low, all products, and one product.
+
+import { call } from "../../ui/api.js";
+import { Heading } from "../../ui/heading.js";
+import { loaded, useLoad, usePages } from "../../ui/loading.js";
+import { Empty } from "../../ui/notice.js";
+import { h, useState } from "../../ui/preact.js";
+import { go, href } from "../../ui/routes.js";
+import { may } from "../../ui/session.js";
+import { pagedTable, table } from "../../ui/table.js";
+import { texts } from "../../ui/texts.js";
+import { nameCell } from "../goods/catalogue.js";
+import { Picker } from "../goods/picker.js";
+import { showUnits } from "../goods/units.js";
+import { OneStock } from "./one.js";
+import { byUrgency, minimumOf, stateOf } from "./urgency.js";
+
+/** @import { Schema } from "../../ui/api.js" */
+/** @typedef {Schema<"StockLine">} Line */
+
+const t = texts("stock");
+const ROWS_AT_ONCE = 50;
+const MARKS = { out: "bad", low: "warn", uncounted: "", untracked: "" };
+
+/** @param {import("../../ui/routes.js").Route} route */
+export function View({ parts: [part] }) {
+  if (part && part !== "all") {
+    return h(OneStock, { key: part, productId: part });
+  }
+  /** @param {string} label @param {string} address @param {boolean} isCurrent */
+  const tab = (label, address, isCurrent) =>
+    h("a", { href: address, "aria-current": isCurrent ? "page" : undefined }, label);
+  return [
+    h(
+      Heading,
+      { title: t("title") },
+      may("batch_adjustments") && h("a", { class: "button", href: href("delivery") }, t("receive_delivery")),
+    ),
+    h(Picker, { onPick: (product) => go("stock", product.product_id) }),
+    h(
+      "nav",
+      { class: "subviews", "aria-label": t("title") },
+      tab(t("tab_low"), href("stock"), !part),
+      tab(t("tab_all"), href("stock", "all"), Boolean(part)),
+    ),
+    h(part ? All : Low, null),
+  ];
+}
+
+/** @type {import("../../ui/table.js").Column<Line>[]} */
+const COLUMNS = [
+  { title: t("product"), cell: (line) => nameCell(line, "stock") },
+  {
+    title: t("state"),
+    cell(line) {
+      const state = stateOf(line);
+      return state && h("span", { class: `mark ${MARKS[state]}` }, t(`state_${state}`));
+    },
+  },
+  { title: t("available"), isNumber: true, cell: (line) => (line.counted ? showUnits(line.available, line) : "") },
+  {
+    title: t("reserved"),
+    isNumber: true,
+    isWide: true,
+    cell: (line) => (line.reserved ? showUnits(line.reserved, line) : ""),
+  },
+  {
+    title: t("minimum"),
+    isNumber: true,
+    isWide: true,
+    cell: (line) => (line.tracked === false ? "" : showUnits(minimumOf(line), line)),
+  },
+];
+
+/** The API lists low stock in no useful order, so the whole list is read and sorted here. */
+async function readLow() {
+  /** @type {Line[]} */
+  const lines = [];
+  /** @type {string | null} */
+  let cursor = null;
+  do {
+    /** @type {Schema<"StockLinePage">} */
+    const page = await call("GET", "/stocks/reports/low-stock", { query: { cursor, limit: 100 } });
+    lines.push(...page.stocks);
+    cursor = page.next;
+  } while (cursor);
+  return lines.sort(byUrgency);
+}
+
+function Low() {
+  const [shown, setShown] = useState(ROWS_AT_ONCE);
+  const more = { class: "quiet more", onClick: () => setShown(shown * 4) };
+  return loaded(useLoad(readLow, []), (lines) =>
+    lines.length === 0
+      ? h(Empty, { title: t("nothing_low"), text: t("low_rule") })
+      : [
+          h("p", { class: "soft" }, t("low_count", { count: lines.length }), " ", t("low_rule")),
+          table({ label: t("tab_low"), rows: lines.slice(0, shown), columns: COLUMNS }),
+          lines.length > shown && h("button", { type: "button", ...more }, texts("ui")("more")),
+        ],
+  );
+}
+
+function All() {
+  const pages = usePages(async (cursor) => {
+    const { stocks, next } = await call("GET", "/stocks/reports/overview-stocks", {
+      query: { cursor, limit: ROWS_AT_ONCE },
+    });
+    return { rows: stocks, next };
+  }, []);
+  return pagedTable({ label: t("tab_all"), pages, columns: COLUMNS, empty: h(Empty, { title: t("no_products") }) });
+}

@@ -1,0 +1,179 @@
+"""Products, prices and labels in the back office, in a real browser."""
+
+import base64
+import re
+
+from PIL import Image
+from selenium.webdriver import Keys
+
+from tests.support.sites import unique_barcode, unique_word
+
+
+def url_of(product):
+    return f"/products/{product['product_id']}"
+
+
+def test_errand_28_an_owner_creates_a_product_and_then_a_variant_of_it(page, site):
+    word, barcode, taken = unique_word(), unique_barcode(), site.product(quantity=None)
+    page.open("/office#/products")
+    page.click("New product")
+    page.fill("Name", f" Shirt <b>{word}</b> ")
+    page.fill("Price", "12,5x")
+    page.fill("Barcode", taken["barcode"] + Keys.ENTER)
+    page.fill("SKU", word)
+    page.fill("In stock now", "7")
+    page.click("Cost and supplier")
+    page.fill("Cost", "4")
+    page.click("Sizes and colours")
+    page.fill("Family", word)
+    page.fill("Options", "Size: M")
+    page.click("Create the product")
+    page.see("Enter an amount")
+    page.wait(lambda: page.driver.switch_to.active_element == page.field("Price"), "the focus on the price")
+    page.check("product-new")
+    page.fill("Price", "12,5")
+    page.click("Create the product")
+    page.see("Another product has this barcode.")
+    page.fill("Barcode", barcode)
+    page.click("Create the product")
+    page.see(f"Shirt <b>{word}</b>, M", "7 available")
+
+    page.click("Add a variant")
+    page.fill("SKU", f"{word}-L")
+    page.fill("Options", "Size: L")
+    page.click("Create the product")
+    page.see("Not counted", "Variants", "L $12.50")
+
+    large, medium = site.get(f"/products?family={word}")["products"]
+    assert [medium[name] for name in ("price", "cost", "barcode")] == ["12.50", "4.00", barcode]
+    assert [large[name] for name in ("price", "options", "barcode")] == ["12.50", {"Size": "L"}, None]
+
+
+def test_errand_29_a_price_changes_without_undoing_what_a_colleague_changed(page, site):
+    product = site.product(quantity=None)
+    page.open(f"/office#{url_of(product)}")
+    page.fill("Price", "5")
+    site.patch(url_of(product), {"name": "Green tea"})
+    page.click("Save")
+    page.see("Green tea")
+    assert site.get(url_of(product))["price"] == "5.00"
+
+    page.fill("Price", "6")
+    page.fill("Name", "Sencha")
+    site.patch(url_of(product), {"price": "5.50", "category": "Tea"})
+    page.click("Save")
+    page.see("has just changed this to “5.50”")
+    assert site.get(url_of(product))["price"] == "5.50"
+    page.click("Save")
+    page.see("Sencha")
+    assert [site.get(url_of(product))[name] for name in ("name", "price", "category")] == ["Sencha", "6.00", "Tea"]
+
+
+def test_goods_by_weight_get_a_promotion_in_french_on_a_phone(page, site):
+    product = site.product(quantity=2500, unit="g", price="32.00")
+    page.open(f"/office#{url_of(product)}", language="fr", width=390, dark=True)
+    page.see("2,5 kg")
+    page.fill("Stock minimum (kg)", "1,5")
+    page.click("Promotion")
+    page.fill("Prix promotionnel / kg", "29,90 $")
+    page.fill("Au", "2099-01-31T18:00")
+    page.click("Enregistrer")
+    page.see("Le produit a été enregistré.")
+    page.check("product-phone")
+    saved = site.get(url_of(product))
+    assert (saved["low_stock_at"], saved["sale_price"]) == (1500, "29.90")
+    assert saved["sale_until"] == "2099-01-31T18:00:00.000Z"
+
+
+def test_errand_14_a_product_gets_a_photo_and_then_another(page, site, tmp_path):
+    product = site.product(quantity=None)
+    (tmp_path / "text.png").write_text("no picture")
+    for width in (300, 200):
+        Image.new("RGB", (width, 200), "teal").save(tmp_path / f"{width}.png")
+    shown_width = "return document.querySelector('img.photo')?.naturalWidth"
+    page.open(f"/office#{url_of(product)}")
+    page.fill("Add a photo", tmp_path / "text.png")
+    page.see("Choose a JPEG, PNG or WebP picture")
+    page.fill("Add a photo", tmp_path / "300.png")
+    page.wait(lambda: page.driver.execute_script(shown_width) == 300, "the photo")
+    page.fill("Replace the photo", tmp_path / "200.png")
+    page.wait(lambda: page.driver.execute_script(shown_width) == 200, "the second photo")
+    page.check("product")
+
+
+def test_errand_30_a_product_is_retired_after_a_question_and_can_be_restored(page, site):
+    product = site.product(quantity=3)
+    page.open(f"/office#{url_of(product)}")
+    page.see("3 available")
+    page.click("Retire")
+    page.see(f"Retire {product['name']}?")
+    page.click("Retire")
+    page.click("Retired products")
+    assert site.get(f"/products?sku={product['sku']}")["products"] == []
+    page.click("Restore", row=product["sku"])
+    page.see(product["name"], "3 available")
+
+
+def test_errand_31_a_clerk_browses_a_category_and_can_change_nothing(page, site):
+    category = unique_word()
+    lamp, other = site.product(quantity=None, category=category, sale_price="3.00"), site.product(quantity=None)
+    page.sign_in("clerk")
+    page.open("/office#/products")
+    page.see(other["name"])
+    page.fill("Category", category)
+    page.see_no(other["name"])
+    assert "$3.00 $4.35" in page.row(lamp["name"])
+    page.check("products")
+    assert "New product" not in page.text()
+    assert "Stocktake" not in page.text()
+    page.click(lamp["name"])
+    page.see("Not counted")
+    assert not page.find("button", "Save")
+    assert not page.find("button", "Retire")
+
+
+def test_errand_07_a_category_gets_20_percent_off_with_a_preview_and_a_way_back(page, site):
+    category = unique_word()
+    products = [site.product(quantity=None, category=category, price=price) for price in ("10.00", "4.35")]
+
+    def prices():
+        return [site.get(url_of(product))["price"] for product in products]
+
+    page.open("/office#/prices")
+    page.fill("Category", category)
+    page.fill("By how many percent", "20")
+    page.click("Preview")
+    assert page.row(products[1]["name"]).endswith("$4.35 $3.48")
+    assert prices() == ["10.00", "4.35"]
+    page.check("prices")
+    site.line.is_cut_by = "/batches/prices"
+    page.click("Change 2 prices")
+    page.see("may or may not be saved")
+    site.line.mend()
+    page.click("Change 2 prices")
+    page.see("2 prices were changed.")
+    assert prices() == ["8.00", "3.48"]
+
+    site.patch(url_of(products[0]), {"price": "7.00"})
+    page.click("Undo", row=category)
+    page.see("A price that somebody has changed since")
+    page.click("Undo")
+    page.see("1 price stays")
+    assert prices() == ["7.00", "4.35"]
+
+
+def test_errand_43_labels_are_printed_with_their_barcodes_on_as_many_pages_as_they_need(page, site):
+    with_barcode, without = site.product(quantity=None), site.product(quantity=None, barcode=None)
+    page.open(f"/office#/labels/{with_barcode['product_id']}", dark=True)
+    page.fill("Scan a barcode", without["sku"] + Keys.ENTER)
+    page.fill(f"Labels for {without['name']}", "30")
+    page.driver.execute_script("window.print = () => { window.hasPrinted = true }")
+    page.click("Print 31 labels")
+    page.wait(lambda: page.driver.execute_script("return window.hasPrinted"), "the print dialog")
+    page.check("labels")
+    page.see(f"{with_barcode['name']} $4.35 {with_barcode['barcode']}")
+
+    for paper, pages in (("Letter, 30 labels of 2⅝ × 1 in", 2), ("Roll, 57 × 32 mm", 31)):  # noqa: RUF001
+        page.fill("Paper", paper)
+        printed = page.driver.execute_cdp_cmd("Page.printToPDF", {"preferCSSPageSize": True})
+        assert len(re.findall(rb"/Type /Page\b", base64.b64decode(printed["data"]))) == pages

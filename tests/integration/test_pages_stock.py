@@ -1,0 +1,101 @@
+"""Stock, deliveries and stocktakes in the back office, in a real browser."""
+
+from selenium.webdriver import Keys
+
+from tests.support.sites import unique_barcode
+
+
+def on_hand(site, product):
+    return site.get(f"/stocks/{product['product_id']}")["quantity"]
+
+
+def scan(page, *codes):
+    page.field("Scan a barcode").send_keys("".join(code + Keys.ENTER for code in codes))
+
+
+def test_errand_01_what_is_low_is_listed_with_the_most_urgent_first(page, site):
+    half, tenth = site.product(quantity=2, low_stock_at=4), site.product(quantity=5, low_stock_at=50)
+    sold_out, enough = site.product(quantity=0), site.product(quantity=4, low_stock_at=4)
+    page.open("/office#/stock")
+    page.see("the most urgent first")
+    page.check("stock-low")
+    while more := page.find("button", "Show more"):  # other tests have left products, too
+        more.click()
+    text = page.text()
+    assert text.index(sold_out["name"]) < text.index(tenth["name"]) < text.index(half["name"])
+    assert "Sold out" in page.row(sold_out["name"])
+    assert enough["name"] not in text
+
+
+def test_errand_04_a_clerk_books_a_delivery_once_although_the_response_is_lost(page, site):
+    tea, new, cheese = site.product(), site.product(quantity=None), site.product(quantity=500, unit="g")
+    unknown = unique_barcode()
+    page.sign_in("clerk")
+    page.open("/office#/delivery", width=390)
+    scan(page, tea["barcode"], unknown, tea["barcode"], new["sku"], tea["barcode"], cheese["barcode"])
+    page.see(f"{unknown} \N{EN DASH} No product has this code or name.", cheese["name"])
+    page.click("Book the delivery")
+    page.see(f"Correct the quantity of {cheese['name']}.")
+    page.fill(f"Quantity of {cheese['name']}", "1,25")
+    page.check("delivery-phone")
+    site.line.is_cut_by = "/batches/adjustments"
+    page.click("Book the delivery")
+    page.see("nothing is booked twice")
+    site.line.mend()
+    page.driver.refresh()
+    page.click("Book the delivery")
+    page.see("3 products were received.")
+    assert [on_hand(site, product) for product in (tea, new, cheese)] == [13, 1, 1750]
+
+
+def test_errand_05_a_product_is_recounted_by_keyboard_and_a_scanned_code_is_no_quantity(page, site):
+    product = site.product()
+    page.open("/office#/stock/all")
+    scan(page, product["barcode"])
+    page.click("Recount")
+    page.field("Quantity counted")
+    page.type("100234", Keys.ENTER)
+    page.see("Really 100,234")
+    page.type(Keys.ENTER)
+    page.see_no("Really 100,234")
+    assert on_hand(site, product) == 10
+    page.fill("Quantity counted", "8" + Keys.ENTER)
+    page.see("8 available", "Counted -2")
+    assert on_hand(site, product) == 8
+
+
+def test_errand_16_a_damaged_unit_is_written_off_but_not_more_than_there_is(page, site):
+    product = site.product(quantity=3)
+    page.open(f"/office#/stock/{product['product_id']}", dark=True)
+    page.click("Write off")
+    page.fill("Quantity to write off", "4")
+    page.click("Book")
+    page.see("There is not enough in stock.")
+    page.fill("Quantity to write off", "1")
+    page.fill("Note", "Dropped")
+    page.check("write-off")
+    page.click("Book")
+    page.see("2 available", "Damaged Dropped -1")
+    page.screenshot("stock-one")
+    assert on_hand(site, product) == 2
+
+
+def test_errand_49_a_stocktake_keeps_what_is_sold_between_counting_and_booking(page, site):
+    product = site.product(quantity=62)
+    page.open("/office#/stocktake")
+    scan(page, product["name"])
+    page.click(product["name"])
+    page.fill(f"Quantity of {product['name']}", "60")
+    page.check("stocktake")
+    items = [{"product_id": product["product_id"], "quantity": 2}]
+    site.post("/sales", {"items": items, "payments": [{"method": "CARD"}]})
+    page.click("Book the counts")
+    page.see("1 count was booked.")
+    assert page.row(product["name"]).endswith("60 -2 58")
+    assert on_hand(site, product) == 58
+
+    page.click("Undo")
+    page.see("Undo what was just booked?")
+    page.click("Undo")
+    page.see("It is undone.")
+    assert on_hand(site, product) == 60
