@@ -26,3 +26,9 @@ repos:
         language: system
         types_or: [python, pyi]
         pass_filenames: false
+      - id: lint-pages
+        name: tsc and Biome
+        entry: make lint-pages
+        language: system
+        files: ^(store_manager/web|tests/js)/
+        pass_filenames: false

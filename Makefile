@@ -36,7 +36,7 @@ test: $(INSTALLED) $(MERMAID)/node_modules $(AXE)/node_modules $(if $(TESTS),,$(
 
 .PHONY: test-pages
 test-pages: $(PREACT)  ## Run the unit tests of the pages' JavaScript (needs Node.js)
-	@$(call WITH_NODE,node --test --test-reporter=dot tests/js/*.test.js)
+	@$(call WITH_NODE,node --require ./tests/js/setup.cjs --test --test-reporter=dot tests/js/*.test.js)
 
 .PHONY: chaos
 chaos: $(INSTALLED)  ## Sell while servers and nodes die and hang, check every promise, and measure what callers notice, beside the driver's defaults (only the former: ARGS="--orders 100000")

@@ -5,6 +5,7 @@ readonly lab_test=test_whoever_works_through_a_lab_sees_what_its_page_says
 readonly short_labs=('[1-where-does-my-product-live]' '[6-a-race]') # of `make drill DRILLS=labs`
 
 job_tests() {
+    make --no-print-directory test-pages
     archive_classes
     run_tests embedded tests/{cluster,lab,integration,unit} "${short_labs[@]/#/tests/drills/drill_labs.py::$lab_test}"
 }

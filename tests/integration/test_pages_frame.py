@@ -10,3 +10,8 @@ def test_a_clerk_sees_their_name_and_no_link_to_the_ring_or_the_api(page):
     assert "The ring" not in page.text()
     assert "The API" not in page.text()
     page.check("frame")
+    page.open("/")
+    page.see("The back office")
+    page.see_no("The ring")
+    page.see_no("The API")
+    page.check("start")

@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 
-from store_manager import builds
+from store_manager import builds, vendor
 from store_manager.schema.packaged import PACKAGED
 
 ROOT = Path(__file__).parents[2]
@@ -50,6 +50,11 @@ def test_an_installed_package_has_its_migrations_with_it_and_needs_no_folder(bui
     assert found.split() == of_checkout
     assert writable == str(tmp_path / "migrations"), "a new migration is not written into the package"
     assert sorted(path.stem for path in Path(writable).glob("*.py")) == sorted(set(of_checkout) - set(PACKAGED))
+
+
+def test_an_installed_package_has_preact_and_the_texts_of_its_pages(built: Path) -> None:
+    assert vendor.is_complete(built / "store_manager/web/static/vendor")
+    assert (built / "store_manager/web/texts/areas/ui.fr.json").is_file()
 
 
 def test_two_builds_of_one_version_are_told_apart(built: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:

@@ -4,22 +4,14 @@ import { Who } from "../session/who.js";
 import { ROOT, url } from "./api.js";
 import { Questions } from "./dialog.js";
 import { Empty, Messages } from "./notice.js";
+import { PAGES } from "./pages.js";
 import { Fragment, h, render } from "./preact.js";
 import { loadSession, loadShop, may, session, shop, useSession } from "./session.js";
 import { language, texts } from "./texts.js";
 
 /** @import { ComponentType } from "./preact.js" */
-/** @import { Operation } from "./schema.js" */
 
 const t = texts("ui");
-
-/** The pages of the bar, each with the operation that a role needs to see its link. @type {[string, Operation][]} */
-const PAGES = [
-  ["counter", "make_sale"],
-  ["office", "list_products"],
-  ["ring", "trace_product"],
-  ["swagger", "create_key"],
-];
 
 /** Return the address of another page, in the language that was chosen for this one. @param {string} path */
 export const pageUrl = (path) => url(path, { lang: new URLSearchParams(location.search).get("lang") });

@@ -14,7 +14,7 @@ type Json<T> = T extends { content: { "application/json": infer Content } } ? Co
 type Optional<T> = { [Name in keyof T]?: T[Name] | null };
 
 export type Result<M extends Method, P extends keyof paths> =
-  Endpoint<M, P> extends { responses: infer R } ? Json<R[keyof R & (200 | 201)]> : never;
+  Endpoint<M, P> extends { responses: infer R } ? Json<R[keyof R & (200 | 201 | 207)]> : never;
 
 export type Options<M extends Method, P extends keyof paths> = {
   path?: Endpoint<M, P> extends { parameters: { path: infer Values } } ? Values : never;

@@ -18,8 +18,7 @@ export function explainProblem(problem) {
 export async function undoBatches(batchIds) {
   const kept = [];
   for (const batch_id of batchIds) {
-    await call("DELETE", "/batches/{batch_id}", { path: { batch_id }, timeoutMs: BATCH_TIMEOUT_MS });
-    const { lines } = await call("GET", "/batches/{batch_id}", { path: { batch_id } });
+    const { lines } = await call("DELETE", "/batches/{batch_id}", { path: { batch_id }, timeoutMs: BATCH_TIMEOUT_MS });
     if (lines.some((line) => line.taken_back === "unknown")) {
       throw new Unanswered();
     }

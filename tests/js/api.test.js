@@ -1,0 +1,78 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import {
+  call,
+  callOnce,
+  hooks,
+  Refused,
+  serverNow,
+  Unanswered,
+  versionOf,
+} from "../../store_manager/web/static/ui/api.js";
+
+const json = (body, status = 200, headers = {}) => new Response(JSON.stringify(body), { status, headers });
+const problem = (status, code) => json({ code, detail: code }, status);
+
+/** Answer the next requests in this order; null is a lost response. Returns the requests as they come. */
+function respond(...responses) {
+  const requests = [];
+  globalThis.fetch = async (address, options) => {
+    requests.push({ address, ...options });
+    return responses.shift() ?? Promise.reject(new TypeError("Failed to fetch"));
+  };
+  return requests;
+}
+
+test("only a problem below 500 that will not pass is a refusal", async () => {
+  const uncertain = [
+    null,
+    problem(503, "OUTCOME_UNKNOWN"),
+    problem(429, "TOO_MANY_REQUESTS"),
+    new Response("<html>"),
+    new Response("proxy", { status: 404 }),
+  ];
+  for (const response of uncertain) {
+    respond(response);
+    await assert.rejects(call("GET", "/shop"), Unanswered);
+  }
+  respond(problem(409, "STOCK_SHORT"));
+  await assert.rejects(call("GET", "/shop"), Refused);
+});
+
+test("a call keeps its key until its outcome is known", async () => {
+  const requests = respond(null, problem(401, "ACCESS_KEY_NEEDED"), json({}), problem(409, "SKU_TAKEN"), json({}));
+  for (let attempt = 0; attempt < 5; attempt++) {
+    await callOnce("POST", "/products", { body: { sku: "A" } }).catch(() => {});
+  }
+  const keys = requests.map((request) => request.headers["Idempotency-Key"]);
+  assert.deepEqual(
+    keys.map((key) => keys.indexOf(key)),
+    [0, 0, 0, 3, 4],
+  );
+});
+
+test("the version of a result goes back as If-Match, also if a proxy made it weak", async () => {
+  const requests = respond(json({}, 200, { ETag: 'W/"7"' }), json({}));
+  const path = { product_id: "a/b" };
+  const product = await call("GET", "/products/{product_id}", { path });
+  await call("PATCH", "/products/{product_id}", { path, body: {}, version: versionOf(product) });
+  assert.equal(requests[1].headers["If-Match"], '"7"');
+  assert.ok(requests[1].address.endsWith("/products/a%2Fb"));
+});
+
+test("an approval repeats the identical request, but a quiet call asks nobody", async () => {
+  hooks.approve = async () => ({ Approval: "42" });
+  const requests = respond(problem(403, "OPERATION_NOT_ALLOWED"), json({}), problem(403, "OPERATION_NOT_ALLOWED"));
+  await call("POST", "/sales", { body: { items: [] }, key: "k" });
+  assert.deepEqual(
+    [requests[1].body, requests[1].headers],
+    [requests[0].body, { ...requests[0].headers, Approval: "42" }],
+  );
+  await assert.rejects(call("POST", "/sales", { body: {}, quiet: true }), Refused);
+});
+
+test("the server's clock corrects a device that is an hour behind", async () => {
+  respond(json({}, 200, { Date: new Date(Date.now() + 3600000).toUTCString() }));
+  await call("GET", "/shop");
+  assert.equal(Math.round((serverNow() - Date.now()) / 60000), 60);
+});
