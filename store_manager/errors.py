@@ -3,12 +3,14 @@
 ```
 StoreError
 ├── SettingError, SchemaBehind
-├── AccessKeyNeeded (SignInLinkSpent), OperationNotAllowed, TooManyRequests
+├── AccessKeyNeeded (SignInLinkSpent, DeviceNotEnrolled, RecoveryCodeInvalid), OperationNotAllowed, TooManyRequests
+├── PinWrong, PinLocked, ApprovalInvalid
 ├── RequestInvalid, ReferenceInvalid, KeyReused, VersionStale, SpreadsheetUnreadable
 ├── NotFound: ProductNotFound, StockNotFound, OrderNotFound, UserNotFound, AccessKeyNotFound,
-│             BatchNotFound, GiftCardNotFound, ShiftNotFound
+│             BatchNotFound, GiftCardNotFound, ShiftNotFound, StaffMemberNotFound
 ├── Conflict: SkuTaken, BarcodeTaken, EmailTaken, StockShort, StockFull, CountBelowReserved, OrderStateConflict,
-│             KeyInUse, KeySpent, AccessKeyLimit, ReferenceTaken, TotalChanged, InsufficientBalance, ShiftClosed
+│             KeyInUse, KeySpent, AccessKeyLimit, ReferenceTaken, TotalChanged, InsufficientBalance, ShiftClosed,
+│             NameTaken, LastOwner
 ├── DatabaseUnavailable (nothing was changed): Contended, OrderGivenUp
 └── OutcomeUnknown (a change may have been made)
 ```
@@ -50,6 +52,36 @@ class SignInLinkSpent(AccessKeyNeeded):
     """The link signs nobody in: it was used, has ended, or never was one."""
 
     code = "SIGN_IN_LINK_SPENT"
+
+
+class DeviceNotEnrolled(AccessKeyNeeded):
+    """The browser was never enrolled, or was revoked."""
+
+    code = "DEVICE_NOT_ENROLLED"
+
+
+class RecoveryCodeInvalid(AccessKeyNeeded):
+    """No owner has this recovery code."""
+
+    code = "RECOVERY_CODE_INVALID"
+
+
+class PinWrong(StoreError):
+    """The PIN is not the person's; `attempts_left` says how many more may be tried."""
+
+    code = "PIN_WRONG"
+
+
+class PinLocked(StoreError):
+    """Too many wrong PINs were tried, or the person has no PIN."""
+
+    code = "PIN_LOCKED"
+
+
+class ApprovalInvalid(StoreError):
+    """The approval is for another request, was used, or has ended."""
+
+    code = "APPROVAL_INVALID"
 
 
 class OperationNotAllowed(StoreError):
@@ -146,6 +178,12 @@ class AccessKeyNotFound(NotFound):
     code = "ACCESS_KEY_NOT_FOUND"
 
 
+class StaffMemberNotFound(NotFound):
+    """There is no member of staff with this id."""
+
+    code = "STAFF_MEMBER_NOT_FOUND"
+
+
 class ReferenceInvalid(StoreError):
     """The request names resources that do not exist or are retired; `fields` names each of them."""
 
@@ -238,6 +276,18 @@ class AccessKeyLimit(Conflict):
     """The name has as many access keys as one may have."""
 
     code = "ACCESS_KEY_LIMIT"
+
+
+class NameTaken(Conflict):
+    """Another member of staff has this name."""
+
+    code = "NAME_TAKEN"
+
+
+class LastOwner(Conflict):
+    """The change would leave the staff without an owner."""
+
+    code = "LAST_OWNER"
 
 
 class ReferenceTaken(Conflict):

@@ -55,6 +55,7 @@ class Step:
     if_none_match: str = ""
     key: str = ""
     level: str = ""
+    approval: str = ""
     mask: str = ""
     saves: dict[str, str] = field(default_factory=dict)
     checks: tuple[str, ...] = ()
@@ -66,6 +67,7 @@ OPTIONAL_HEADERS = {
     "If-None-Match": "if_none_match",
     "Idempotency-Key": "key",
     "Consistency-Level": "level",
+    "Approval": "approval",
 }
 
 THE_PRODUCT = {"product_id": "{{product_id}}"}
@@ -443,6 +445,22 @@ FOLDERS: dict[str, tuple[Step, ...]] = {
         Step("sign_in", 403, name="Sign in from elsewhere than the page", body={"code": "wrong"}),
         Step("sign_out", 204),
         Step("revoke_key", 404, name="Revoke a key that does not exist", path={"key_id": NOBODY}),
+        Step("list_staff", 200),
+        Step("create_first_owner", 400, name="Make the first owner with an easy PIN", body={"name": "Ada", "pin": "1"}),
+        Step("create_staff_member", 400, name="Add a person without a PIN", body={"name": "Ada", "role": "clerk"}),
+        Step("change_staff_member", 404, name="Rename nobody", body={"name": "Ada"}, path={"staff_id": NOBODY}),
+        Step("unlock_staff_member", 404, name="Unlock nobody", path={"staff_id": NOBODY}),
+        Step("remove_staff_member", 404, name="Remove nobody", path={"staff_id": NOBODY}),
+        Step("list_devices", 200),
+        Step("create_device", 400, name="Make a link for a device with a blank name", body={"name": " "}),
+        Step("revoke_device", 404, name="Revoke a device that does not exist", path={"device_id": NOBODY}),
+        Step("get_device", 401, name="Ask for the staff from a browser that is not enrolled"),
+        Step("enrol_device", 403, name="Enrol from elsewhere than the page", body={"code": "wrong"}),
+        Step("sign_in_by_pin", 403, name="Send a PIN from elsewhere than the page"),
+        Step("change_pin", 403, name="Change a PIN without having one"),
+        Step("create_approval", 403, name="Ask for an approval without having signed in by PIN"),
+        Step("create_recovery_code", 403, name="Make a recovery code without having signed in by PIN"),
+        Step("recover_access", 403, name="Recover from elsewhere than the page", fields={"code": "wrong"}),
     ),
     "10 Shop, tills and gift cards": (
         Step("get_shop", 200),

@@ -25,7 +25,7 @@ from store_manager.dao import copies, facts
 from store_manager.database.failures import DRIVER_ERRORS
 from store_manager.schema import migrations, syncs
 from store_manager.schema.runner import SyncOptions
-from store_manager.services.access import callers, keys
+from store_manager.services.access import callers, keys, staff
 from store_manager.services.common import clocks
 from store_manager.services.indexes import former_words
 from store_manager.services.upkeep import backup_records
@@ -37,7 +37,7 @@ if TYPE_CHECKING:
 
     from store_manager.database.connections import Database
     from store_manager.database.statements import BatchPart
-    from store_manager.models import AccessKey
+    from store_manager.models import AccessKey, StaffMember
     from store_manager.settings import Settings
 
 MAX_BATCH_BYTES = 16_000
@@ -48,9 +48,10 @@ PARALLEL_BATCHES = 4
 
 @dataclass(frozen=True)
 class Restored:
-    """The keys that were valid in the backup, and what the audit could not repair."""
+    """The keys and the people that had access in the backup, and what the audit could not repair."""
 
     keys: list[AccessKey]
+    staff: list[StaffMember]
     wrong: list[Finding]
 
 
@@ -87,10 +88,13 @@ class Restore:
             valid = [key for key in keys.list_all() if key.revoked_at is None and key.ends_at > clocks.now()]
             for key in () if keep_keys else valid:
                 keys.revoke(key)
+            members = [member for member in staff.list_all() if member.has_pin]
+            if not keep_keys:
+                staff.clear_secrets()
         wrong = _repair(on_progress) and _repair(on_progress)  # a repair may have needed a later one
         backup_records.record_backup(datetime.fromisoformat(self.manifest.began_at))
         facts.record(RESTORING, "")
-        return Restored(valid, wrong)
+        return Restored(valid, members, wrong)
 
     def _require_known_schema(self) -> None:
         known = {one.name: one.checksum for one in migrations.read_all(self._settings, None)}

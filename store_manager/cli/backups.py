@@ -75,14 +75,16 @@ def _back_up(settings: Settings, target: Path, keep: int | None) -> None:
 @click.command()
 @click.argument("file", type=click.Path(exists=True, dir_okay=False, path_type=Path))
 @click.option("--yes", is_flag=True, help="Do not ask before writing.")
-@click.option("--keep-keys", is_flag=True, help="Leave the backup's access keys valid, also those revoked since.")
+@click.option(
+    "--keep-keys", is_flag=True, help="Leave the backup's keys, devices and PINs valid, also those revoked since."
+)
 @click.option(
     "--confirm", multiple=True, metavar="NAME", help="Confirm what a later migration asks, as in `schema sync`."
 )
 def restore(file: Path, confirm: tuple[str, ...], *, yes: bool, keep_keys: bool) -> None:
     """Restore a backup into CASSANDRA_KEYSPACE, which must be new or empty, and audit it. Stop its servers first.
 
-    All access keys are revoked, because the backup can't know which ones were revoked after it.
+    All access keys, devices and PINs are revoked, because the backup can't know which ones were revoked after it.
     """
     settings = _load_settings()
     with closing(connections.connect(settings)) as database:
@@ -95,11 +97,16 @@ def restore(file: Path, confirm: tuple[str, ...], *, yes: bool, keep_keys: bool)
         with _progress() as report:
             restored = planned.run(report, keep_keys=keep_keys, confirmed=confirm)
     click.echo(f"Restored into keyspace {keyspace}. Audit: {len(restored.wrong):,} wrong")
-    names = ", ".join(sorted({f"{key.name} ({key.role})" for key in restored.keys}))
+    names = ", ".join(sorted({f"{key.name} ({key.role or 'device'})" for key in restored.keys}))
     if names and keep_keys:
         click.echo(f"These access keys are valid, even if they were revoked after {began}: {names}")
     elif names:
         click.echo(f"These access keys were revoked: {names}. Create new ones with `store-manager keys create`")
+    people = ", ".join(f"{member.name} ({member.role})" for member in restored.staff)
+    if people and keep_keys:
+        click.echo(f"These people have their PINs and recovery codes of {began}, even if they have left: {people}")
+    elif people:
+        click.echo(f"These people have no PIN now: {people}. Sign in by `store-manager keys link`, and set new ones")
     click.echo(f"Enter the sales since {began} again, and delete the customers who were deleted since")
     for finding in restored.wrong[:MAX_SHOWN]:
         click.echo(f"{finding.code} {finding.where}: {finding.what}", err=True)

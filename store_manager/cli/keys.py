@@ -16,6 +16,7 @@ from store_manager.app import roles_of
 from store_manager.controllers.keys import LINK_NEW
 from store_manager.database import connections
 from store_manager.services.access import keys as access_keys
+from store_manager.services.access import staff
 from store_manager.services.common import clocks
 from store_manager.settings import load
 
@@ -111,7 +112,7 @@ def list_keys(*, as_json: bool) -> None:
         return
     table = Table("id", "kind", "name", "role", "state", box=None, pad_edge=False)
     for key in found:
-        table.add_row(str(key.key_id), key.kind.lower(), key.name, key.role, _state(key))
+        table.add_row(str(key.key_id), key.kind.lower(), key.name, key.role or "", _state(key))
     out.print(table)
 
 
@@ -127,7 +128,7 @@ def _state(key: AccessKey) -> str:
 def revoke(key: str, *, cascade: bool) -> None:
     """Revoke a key by its id, or all of a name.
 
-    The name's signed-in browsers are signed out, too.
+    The name's signed-in browsers are signed out, too. People with a PIN are removed in the back office.
     """
     with _connected(load()):
         found = [one for one in access_keys.list_all() if key in (str(one.key_id), one.name)]
@@ -140,17 +141,18 @@ def revoke(key: str, *, cascade: bool) -> None:
         if made and not cascade:
             click.echo("These may have been made with it, and still work. To revoke them, repeat with --cascade:")
             for one in made:
-                click.echo(f"  {one.key_id} ({one.kind.lower()}, {one.role}) of {one.name}")
+                click.echo(f"  {one.key_id} ({one.kind.lower()}, {one.role or 'no role'}) of {one.name}")
 
 
 @keys.command()
 @click.option("--yes", is_flag=True, help="Do not ask for confirmation.")
 def clear(*, yes: bool) -> None:
-    """Remove all keys. After a restart, everybody on this machine may use the store again."""
+    """Remove all keys, devices and staff. After a restart, everybody on this machine may use the store again."""
     with _connected(load()):
         found = access_keys.list_all()
         if not yes:
-            click.confirm(f"Remove all {len(found)} keys?", abort=True)
+            click.confirm(f"Remove all {len(found)} keys and devices, and the staff?", abort=True)
+        staff.remove_all()
         for one in found:
             access_keys.remove(one)
     click.echo(f"Removed {len(found)} keys. Restart the service to open it.")

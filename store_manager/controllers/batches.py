@@ -9,9 +9,9 @@ from flask_restx import fields as restx
 
 from store_manager.controllers.order_inputs import items_field
 from store_manager.controllers.product_fields import DETAILS
-from store_manager.errors import BatchNotFound, FieldError, OperationNotAllowed, RequestInvalid
+from store_manager.errors import BatchNotFound, FieldError, RequestInvalid
 from store_manager.http import problems
-from store_manager.http.access import require_exemption_allowed
+from store_manager.http.access import require_exemption_allowed, require_operation
 from store_manager.http.contexts import store
 from store_manager.http.fields import (
     Convert,
@@ -60,7 +60,6 @@ from store_manager.models.batches import (
     UNCHANGED,
     UNKNOWN,
 )
-from store_manager.services.access import callers
 from store_manager.services.access.roles import CLERK, MANAGER
 from store_manager.services.batches import runs
 
@@ -300,13 +299,6 @@ def _answer(batch: runs.Batch) -> Response:
     if batch.head.batch_id is None:
         return answer(BATCH, batch)
     return answer(BATCH, batch, status=207, location=f"/batches/{batch.head.batch_id}")
-
-
-def require_operation(name: str) -> None:
-    """Raise unless the caller's role also has this operation."""
-    caller = callers.caller()
-    if caller is not None and name not in store().roles.get(caller.role, ()):
-        raise OperationNotAllowed(f"The role {caller.role} lacks {name}.")
 
 
 def _check_stock_fields(lines: list[dict[str, Any]]) -> None:

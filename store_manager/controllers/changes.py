@@ -12,7 +12,7 @@ from store_manager.http.fields import SEES_PEOPLE, STAFF_IS_SHOWN, DayField, IdF
 from store_manager.http.operations import READS_OTHER, Answer, Contract, StoreResource, answer, operation
 from store_manager.http.pagination import page_of, page_query
 from store_manager.http.representations import Representation, shown_fields
-from store_manager.models.changes import ACCESS_KEY, KINDS, Change
+from store_manager.models.changes import ACCESS_KEY, KINDS, STAFF, Change
 from store_manager.models.exposure import exposure_of
 from store_manager.services.access.roles import MANAGER
 from store_manager.services.common.clocks import bounds_of_day
@@ -31,7 +31,7 @@ CHANGE = Representation(
         "by": StaffField(attribute="made_by", description=str(exposure_of(Change.column("made_by")).description)),
         "id": IdField(
             attribute="key",
-            description="The order, product, user or access key; for a stock, its product",
+            description="The order, product, user, access key or member of staff; for a stock, its product",
             required=True,
         ),
         **shown_fields(Change, only=("label", "details")),
@@ -42,7 +42,7 @@ CHANGE_QUERY = page_query(
     "ChangeQuery",
     {
         "by": TextField(
-            description="Who did it, by name; letter case makes no difference",
+            description="Who did or approved it, by name; letter case makes no difference",
             limits={"minLength": 1, "maxLength": 60},
         ),
         "kind": TextField(description="What was changed", limits={"enum": list(KINDS)}),
@@ -77,6 +77,7 @@ class Changes(StoreResource):
         since = bounds_of_day(day, store().settings.timezone)[0] if day else None
         page = changes.find_page(since=since, **query)
         for change in page.items:
-            if change.kind == ACCESS_KEY and not STAFF_IS_SHOWN.get():
+            if change.kind in (ACCESS_KEY, STAFF) and not STAFF_IS_SHOWN.get():
                 change.label = None  # a key has the name of its holder
+                change.details = None if change.kind == STAFF else change.details
         return answer(CHANGE_PAGE, page)

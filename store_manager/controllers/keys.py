@@ -10,7 +10,7 @@ from flask_restx import Namespace
 from flask_restx import fields as restx
 
 from store_manager.errors import AccessKeyLimit, AccessKeyNotFound, Conflict
-from store_manager.http.access import require_grantable
+from store_manager.http.access import require_grantable, require_revocable
 from store_manager.http.contexts import store
 from store_manager.http.fields import TextField, WholeField
 from store_manager.http.operations import Answer, Contract, StoreResource, answer, nothing, operation, path_id
@@ -76,7 +76,9 @@ LINK_NEW = Input("SignInLinkNew", fields_on_create(AccessKey))
 
 
 @dataclass(frozen=True)
-class _Link:
+class Link:
+    """A link that was just made."""
+
     key: AccessKey
     url: str
 
@@ -93,6 +95,11 @@ class _Listed:
     keys: list[AccessKey]
 
 
+def store_url() -> str:
+    """Return the address by which the caller reaches the store."""
+    return f"{request.host_url[:-1]}{locate('')}"
+
+
 @ns.route("")
 class Keys(StoreResource):
     """All access keys."""
@@ -100,7 +107,7 @@ class Keys(StoreResource):
     @operation(ns, Contract("list_keys", {200: Answer("The keys, without their secrets", ACCESS_KEYS)}, needs=OWNER))
     def get(self) -> Response:
         """List the access keys, the signed-in browsers and the open links."""
-        return answer(ACCESS_KEYS, _Listed(keys.list_all()))
+        return answer(ACCESS_KEYS, _Listed([key for key in keys.list_all() if key.role is not None]))
 
     @operation(
         ns,
@@ -148,7 +155,7 @@ class Links(StoreResource):
         require_grantable(body["role"])
         new = keys.create_link(**body)
         store().keys.read_if_possible()
-        return answer(LINK, _Link(new.key, keys.url_of(new, f"{request.host_url[:-1]}{locate('')}")), status=201)
+        return answer(LINK, Link(new.key, keys.url_of(new, store_url())), status=201)
 
 
 @ns.route("/<key_id>")
@@ -169,8 +176,7 @@ class OneKey(StoreResource):
     def delete(self, key_id: UUID) -> Response:
         """Revoke an access key, or end the session of a signed-in browser, within seconds."""
         key = keys.get(key_id)
-        if key.role in store().roles:  # that of a role that the settings no longer have is of no use to anybody
-            require_grantable(key.role)
+        require_revocable(key.role)
         keys.revoke(key)
         store().keys.read_if_possible()
         return nothing()

@@ -7,8 +7,8 @@ from typing import Any
 from flask_restx import fields as restx
 
 from store_manager.controllers.product_fields import DETAILS
-from store_manager.errors import GiftCardNotFound, InsufficientBalance, OperationNotAllowed
-from store_manager.http.access import require_price_change
+from store_manager.errors import GiftCardNotFound, InsufficientBalance
+from store_manager.http.access import CHANGES_PRICES, may, require_price_change
 from store_manager.http.contexts import store
 from store_manager.http.fields import FlagField, IdField, MoneyField, PercentField, TextField, WholeField
 from store_manager.http.representations import Input, given_field
@@ -150,11 +150,7 @@ def items_field(
 
 def may_choose_prices() -> bool:
     """Tell whether the caller may name a `unit_price` and give discounts."""
-    try:
-        require_price_change()
-    except OperationNotAllowed:
-        return False
-    return True
+    return may(CHANGES_PRICES)
 
 
 def read_basket(body: dict[str, Any], *, is_offline: bool = False) -> Basket:

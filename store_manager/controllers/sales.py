@@ -18,11 +18,12 @@ from store_manager.errors import (
     StockShort,
     TotalChanged,
 )
-from store_manager.http.fields import MoneyField, TimeField, WholeField
+from store_manager.http.fields import MoneyField, TextField, TimeField, WholeField
 from store_manager.http.operations import READS_OTHER, Answer, Contract, StoreResource, answer, operation, path_id
 from store_manager.http.pagination import page_of, page_query
 from store_manager.http.representations import Input, Representation, given_field
 from store_manager.models import OrderRow
+from store_manager.services.access import callers
 from store_manager.services.access.roles import CLERK, MANAGER
 from store_manager.services.orders import corrections, exchanges, sales
 from store_manager.services.orders.baskets import field_error
@@ -68,6 +69,10 @@ SALE_NEW = Input(
         "till": inputs.TILL,
         "note": NOTE,
         "sold_at": TimeField(description="Only for an offline sale: when it happened"),
+        "sold_by": TextField(
+            description="Only with `sold_at`: who was signed in then. If that is not the caller, the sale names both",
+            limits={"minLength": 1, "maxLength": 60, "format": "code"},
+        ),
     },
     example={**inputs.BASKET_EXAMPLE, "payments": [{"method": "CARD"}]},
 )
@@ -121,10 +126,16 @@ class Sales(StoreResource):
         With `sold_at` the sale has already happened at an offline till. It is booked on that day as it was charged,
         and whatever would have refused it becomes a flag for a manager.
         """
+        if "sold_by" in body and "sold_at" not in body:
+            raise field_error("sold_by", "is only for an offline sale, which has `sold_at`")
+        # The sender's role says nothing of what the seller may do, so a colleague's discounts are always flagged.
+        may_discount = inputs.may_choose_prices()
+        if "sold_by" in body and not callers.credit_seller(body["sold_by"]):
+            may_discount = False
         basket = inputs.read_basket(body, is_offline="sold_at" in body)
         tenders, till = inputs.read_tenders(body), body.get("till")
         if "sold_at" in body:
-            reported = OfflineSale(basket, tenders, body["sold_at"], till, inputs.may_choose_prices())
+            reported = OfflineSale(basket, tenders, body["sold_at"], till, may_discount)
             sale = sales.book_offline(reported, key)
         else:
             sale = sales.sell(basket, tenders, till, key)

@@ -12,16 +12,18 @@ from flask_restx import fields as restx
 from store_manager.errors import AccessKeyNeeded, SignInLinkSpent
 from store_manager.http import access as entrance
 from store_manager.http.contexts import store
-from store_manager.http.fields import TextField
+from store_manager.http.fields import IdField, TextField
 from store_manager.http.html import Page
 from store_manager.http.operations import Answer, Contract, StoreResource, answer, nothing, operation
 from store_manager.http.problems import OriginNotAllowed
 from store_manager.http.representations import Input, Representation
-from store_manager.models.access_keys import LINK, SESSION
+from store_manager.models.access_keys import LINK
 from store_manager.services.access import callers, keys
 from store_manager.services.access.roles import EVERY_ROLE, NO_KEY, OWNER
 
 if TYPE_CHECKING:
+    from uuid import UUID
+
     from flask import Flask, Response
 
 ns = Namespace("session", description="The signed-in browser")
@@ -36,6 +38,7 @@ SESSION_SHOWN = Representation(
             description="The caller; null on a store without access keys", required=True, nullable=True, example="Marie"
         ),
         "role": TextField(description="The role of the caller", required=True, nullable=True, example="clerk"),
+        "staff_id": IdField(description="Who has signed in by PIN; otherwise null", required=True, nullable=True),
         "operations": restx.List(
             TextField(example="place_order"), required=True, description="The operation ids that the caller may use"
         ),
@@ -54,15 +57,17 @@ SIGN_IN = Input(
 class _Shown:
     name: str | None
     role: str | None
+    staff_id: UUID | None
     operations: list[str]
     roles: list[str]
 
 
-def _show(caller: callers.Caller | None) -> _Shown:
+def show_session(caller: callers.Caller | None) -> _Shown:
+    """Return what `SESSION_SHOWN` shows of a caller."""
     roles = store().roles
     own = roles.get(OWNER if caller is None else caller.role, frozenset())
     given = [role for role, operations in roles.items() if operations <= own]
-    return _Shown(caller and caller.name, caller and caller.role, sorted(own), given)
+    return _Shown(caller and caller.name, caller and caller.role, caller and caller.staff_id, sorted(own), given)
 
 
 @ns.route("")
@@ -75,7 +80,7 @@ class Session(StoreResource):
     )
     def get(self) -> Response:
         """Show the caller's name, role and permissions."""
-        return answer(SESSION_SHOWN, _show(callers.caller()))
+        return answer(SESSION_SHOWN, show_session(callers.caller()))
 
     @operation(
         ns,
@@ -100,32 +105,22 @@ class Session(StoreResource):
             link = context.keys.identify(body["code"], LINK)
         except AccessKeyNeeded as error:
             raise keys.sign_in_link_spent_error() from error
-        hours = context.settings.store_session_hours
-        new = keys.sign_in(link.key_id, hours)
+        new = keys.sign_in(link.key_id, context.settings.store_session_hours)
         former_id = entrance.find_session()
         if former_id is not None:
             keys.end_former_session(former_id)
         context.keys.read_if_possible()
-        response = answer(SESSION_SHOWN, _show(link), status=201)
-        response.set_cookie(
-            entrance.cookie_name(),
-            new.secret,
-            max_age=hours * 3600,
-            secure=request.is_secure,
-            httponly=True,  # no script can read it, not even one that somebody smuggled into a page
-            samesite="Strict",
-        )
+        response = answer(SESSION_SHOWN, show_session(link), status=201)
+        entrance.set_session_cookie(response, new.secret)
         return response
 
     @operation(ns, Contract("sign_out", {204: Answer("The session has ended")}, needs=EVERY_ROLE, writes=True))
     def delete(self) -> Response:
-        """End the session of this browser. An access key that a program sends stays."""
+        """End the session of this browser. A device stays enrolled, and an access key stays valid."""
         caller = callers.caller()
         if caller is not None:
-            key = keys.get(caller.key_id)
-            if key.kind == SESSION:
-                keys.revoke(key)
-                store().keys.read_if_possible()
+            keys.end_session(keys.get(caller.key_id))
+            store().keys.read_if_possible()
         response = nothing()
         response.delete_cookie(entrance.cookie_name(), secure=request.is_secure, httponly=True, samesite="Strict")
         return response

@@ -21,9 +21,9 @@ from store_manager.controllers.batches import (
     HISTORY_BATCH,
     PRICE_BATCH,
     PRODUCT_BATCH,
-    require_operation,
 )
 from store_manager.errors import FieldError, ReferenceTaken, RequestInvalid, SpreadsheetUnreadable
+from store_manager.http.access import require_operation
 from store_manager.http.contexts import store
 from store_manager.http.fields import FlagField, ObjectField, TextField, TimeField, WholeField
 from store_manager.http.html import Page

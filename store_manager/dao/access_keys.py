@@ -27,6 +27,11 @@ _INSERT = prepare(AccessKey.objects.if_not_exists().ttl(param()).insert())
 _REVOKE = prepare(_UNCHANGED.ttl(param()).update(revoked_at=param()))
 _EXCHANGED = AccessKey.columns_except("scope", "key_id", "revoked_at")
 _EXCHANGE = prepare(_UNCHANGED.iff(revoked_at=NULL).ttl(param()).update(**params(*_EXCHANGED)))
+_SET_SESSION = prepare(
+    _UNCHANGED.iff(revoked_at=NULL, session_digest=param()).update(
+        **params("session_digest", "session_ends_at", "pin_id")
+    )
+)
 _DELETE = prepare(_UNCHANGED.delete())
 
 
@@ -71,6 +76,17 @@ def exchange(key: AccessKey, successor: AccessKey, ttl_s: int) -> bool:
     return conditional.apply(
         lambda: _EXCHANGE.run(successor, key_id=key.key_id, ttl=ttl_s, if_digest=key.digest, **kept),
         lambda: (row := _find(key.key_id)) is not None and row.digest == successor.digest,
+    )
+
+
+def set_session(device: AccessKey, changed: AccessKey) -> bool:
+    """Write the session of a device, unless it was revoked or has another session than was read; return whether it did.
+
+    Consistency: LWT on the session's digest, which never comes back. Safe to send again. Partition: the only one.
+    """
+    return conditional.apply(
+        lambda: _SET_SESSION.run(changed, if_digest=device.digest, if_session_digest=device.session_digest),
+        lambda: (row := _find(device.key_id)) is not None and row.session_digest == changed.session_digest,
     )
 
 

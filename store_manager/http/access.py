@@ -3,28 +3,31 @@
 from __future__ import annotations
 
 from contextlib import suppress
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, NamedTuple
 
 from flask import request
 
 from store_manager.errors import (
     AccessKeyNeeded,
     DatabaseUnavailable,
+    DeviceNotEnrolled,
     FieldError,
     OperationNotAllowed,
     RequestInvalid,
 )
-from store_manager.http import rates
+from store_manager.http import approvals, rates
 from store_manager.http.contexts import store
 from store_manager.http.fields import COST_IS_SHOWN, SEES_COST, SEES_PEOPLE, STAFF_IS_SHOWN
 from store_manager.http.problems import OriginNotAllowed
-from store_manager.models.access_keys import KEY, SESSION
+from store_manager.models.access_keys import DEVICE, KEY, SESSION
 from store_manager.services.access import callers
 from store_manager.services.access.roles import EVERY_ROLE, NO_KEY
 
 if TYPE_CHECKING:
     from collections.abc import Mapping
     from uuid import UUID
+
+    from flask import Response
 
     from store_manager.http.contexts import StoreContext
     from store_manager.services.access.callers import AccessKeys, Caller
@@ -39,8 +42,21 @@ CHANGES_PRICES = "batch_prices"
 SAFE_METHODS = ("GET", "HEAD", "OPTIONS")
 """What changes nothing."""
 
+DEVICE_COOKIE_S = 400 * 24 * 3600
+"""The longest time for which browsers keep a cookie."""
 
-def admit(context: StoreContext, operation: str, needed: str, *, is_final: bool = False) -> bool:
+
+class Device(NamedTuple):
+    """The enrolled browser that calls, with the secret of its cookie."""
+
+    device_id: UUID
+    name: str
+    secret: str
+
+
+def admit(
+    context: StoreContext, operation: str, needed: str, *, is_keyed: bool = False, is_final: bool = False
+) -> bool:
     """Let the caller use an operation.
 
     Raises AccessKeyNeeded, OperationNotAllowed, TooManyRequests, and DatabaseUnavailable while no key can be checked.
@@ -62,19 +78,38 @@ def admit(context: StoreContext, operation: str, needed: str, *, is_final: bool 
     caller = _identify(keys)
     callers.set_caller(caller)
     rates.count_request(caller)
+    if approvals.ENVIRON_KEY in request.environ:
+        callers.set_caller(approvals.apply(caller, is_keyed=is_keyed))
     allowed = context.roles.get(caller.role, frozenset())
     STAFF_IS_SHOWN.set(SEES_PEOPLE in allowed)
     COST_IS_SHOWN.set(SEES_COST in allowed)
     if needed != EVERY_ROLE and operation not in allowed:
-        raise OperationNotAllowed(f"The role {caller.role} does not include {operation}.")
+        _require(operation, f"does not include {operation}")
     return True
+
+
+def may(operation: str) -> bool:
+    """Tell whether the role of the caller has an operation, or that of a colleague who approved this request."""
+    caller, roles = callers.caller(), store().roles
+    return caller is None or any(
+        operation in roles.get(role, ()) for role in (caller.role, caller.approver_role) if role
+    )
+
+
+def require_operation(name: str) -> None:
+    """Raise unless the caller may also use this operation."""
+    _require(name, f"lacks {name}")
+
+
+def _require(operation: str, reason: str) -> None:
+    caller = callers.caller()
+    if caller is not None and not may(operation):
+        raise OperationNotAllowed(f"The role {caller.role} {reason}.", **approvals.describe_request(caller, operation))
 
 
 def require_price_change(action: str = "choose a `unit_price`") -> None:
     """Raise unless the caller may sell at another price than that of the product."""
-    caller = callers.caller()
-    if caller is not None and CHANGES_PRICES not in store().roles.get(caller.role, ()):
-        raise OperationNotAllowed(f"The role {caller.role} lacks {CHANGES_PRICES}, so it can't {action}.")
+    _require(CHANGES_PRICES, f"lacks {CHANGES_PRICES}, so it can't {action}")
 
 
 def require_exemption_allowed(customer: Mapping[str, object]) -> None:
@@ -94,6 +129,12 @@ def require_grantable(role: str) -> None:
         raise RequestInvalid("1 field is not valid", [FieldError("role", f"must be one of {', '.join(roles)}")])
     elif not roles[role] <= roles[caller.role]:
         raise OperationNotAllowed(f"The role {caller.role} does not include all that {role} does.")
+
+
+def require_revocable(role: str) -> None:
+    """Raise unless the caller may end or change the access of somebody with this role."""
+    if role in store().roles:  # a role that the settings no longer have is of no use to anybody
+        require_grantable(role)
 
 
 def _identify(keys: AccessKeys) -> Caller:
@@ -119,13 +160,46 @@ def find_session() -> UUID | None:
     return None
 
 
-def cookie_name() -> str:
-    """Return the name of the cookie that holds the key of a signed-in browser.
+def require_device() -> Device:
+    """Return the enrolled browser that calls. Raises DeviceNotEnrolled."""
+    secret = request.cookies.get(cookie_name("store_device"))
+    if secret is not None:
+        with suppress(AccessKeyNeeded):
+            key = store().keys.identify(secret, DEVICE)
+            return Device(key.key_id, key.name, secret)
+    raise callers.device_not_enrolled_error()
+
+
+def find_device() -> Device | None:
+    """Return the enrolled browser that calls, or None if it is none that can be checked."""
+    try:
+        return require_device()
+    except (DeviceNotEnrolled, DatabaseUnavailable):
+        return None
+
+
+def set_session_cookie(response: Response, secret: str) -> None:
+    """Give the browser the key of its session."""
+    _set_cookie(response, cookie_name(), secret, store().settings.store_session_hours * 3600)
+
+
+def set_device_cookie(response: Response, device: Device) -> None:
+    """Give the browser the key that shows that it is enrolled."""
+    _set_cookie(response, cookie_name("store_device"), device.secret, DEVICE_COOKIE_S)
+
+
+def _set_cookie(response: Response, name: str, secret: str, age_s: int) -> None:
+    # No script can read it, not even one that somebody smuggled into a page.
+    response.set_cookie(name, secret, max_age=age_s, secure=request.is_secure, httponly=True, samesite="Strict")
+
+
+def cookie_name(name: str = "store_session") -> str:
+    """Return the name of the cookie that holds the key of a signed-in or enrolled browser.
 
     With HTTPS it begins with `__Host-`: browsers take such a cookie from this very host alone, so that neither a page
     of a neighbouring host nor one without HTTPS can plant its own (session fixation).
     """
-    return "__Host-store_session" if request.is_secure else "store_session"
+    return f"__Host-{name}" if request.is_secure else name
 
 
 def require_own_page() -> None:

@@ -24,6 +24,7 @@ from werkzeug.exceptions import HTTPException
 from store_manager.database.context import statements
 from store_manager.errors import (
     AccessKeyNeeded,
+    ApprovalInvalid,
     Contended,
     DatabaseUnavailable,
     FieldError,
@@ -38,7 +39,7 @@ from store_manager.errors import (
     TooManyRequests,
     VersionStale,
 )
-from store_manager.http import access, csv, masks, requests
+from store_manager.http import access, approvals, csv, masks, requests
 from store_manager.http.contexts import store
 from store_manager.http.fields import ColumnField, IdField
 from store_manager.http.pagination import NEXT
@@ -53,7 +54,7 @@ from store_manager.http.problems import (
 )
 from store_manager.http.proxies import locate
 from store_manager.http.representations import MAX_ERRORS, Input, Query, Representation
-from store_manager.services.access.roles import NO_KEY, OWNER, names_with
+from store_manager.services.access.roles import EVERY_ROLE, NO_KEY, OWNER, names_with
 
 if TYPE_CHECKING:
     from werkzeug.datastructures import Headers
@@ -189,12 +190,19 @@ class Contract:
         """The headers of the preconditions that the operation heeds."""
         return (*(["If-Match"] if self.if_match else []), *(["If-None-Match"] if self.if_none_match else []))
 
+    @cached_property
+    def is_approvable(self) -> bool:
+        """Whether a colleague's PIN can allow the operation: a change that is not for owners alone, without a file."""
+        return self.writes and self.needs not in (OWNER, EVERY_ROLE, NO_KEY) and not self.max_file_bytes
+
     def refusals(self) -> Iterator[Refusal]:
         """Give every kind of problem that the operation may answer, those of all operations included."""
         yield RequestInvalid
         if self.needs != NO_KEY:
             yield from (AccessKeyNeeded, OperationNotAllowed, TooManyRequests)
         yield from self.refuses
+        if self.is_approvable:
+            yield ApprovalInvalid
         if self.if_match:
             yield VersionStale
         if self.keyed:
@@ -223,13 +231,14 @@ def operation(namespace: Namespace, contract: Contract) -> Callable[[Handler], H
         @wraps(handler)
         def run(self: StoreResource, **path: str) -> Response:
             environ, context = request.environ, store()
-            is_decided = access.admit(context, contract.name, contract.needs)
+            environ[approvals.IS_APPROVABLE] = contract.is_approvable
+            is_decided = access.admit(context, contract.name, contract.needs, is_keyed=contract.keyed)
             arguments = contract.read_request(environ, path)
             level = arguments.pop("level", None)
             if contract.asks_database:
                 context.connector.require()
                 if not is_decided:  # the keys were read after this request had come
-                    access.admit(context, contract.name, contract.needs, is_final=True)
+                    access.admit(context, contract.name, contract.needs, is_keyed=contract.keyed, is_final=True)
             if contract.keyed:
                 environ[KEY] = arguments["key"]
             if contract.reads is None:
@@ -356,6 +365,13 @@ def _documentation(namespace: Namespace, contract: Contract) -> dict[str, Any]:
             "type": "string",
             "maxLength": requests.MAX_KEY_LENGTH,
             "description": "A repeated request with the same key returns the first outcome and changes nothing",
+        }
+    if contract.is_approvable:
+        documentation["params"][approvals.HEADER] = {
+            "in": "header",
+            "type": "string",
+            "format": "uuid",
+            "description": "The id of a colleague's approval of this request, from `POST /session/approvals`",
         }
     if contract.body is not None:
         documentation["expect"] = [_registered(namespace, contract.body.model)]

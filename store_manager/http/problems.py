@@ -55,6 +55,15 @@ PROBLEM_TYPES: dict[str, ProblemType] = {
     "SIGN_IN_LINK_SPENT": ProblemType(
         401, "The sign-in link is not valid any more", "Ask for a new one: a link works once, within 15 minutes."
     ),
+    "DEVICE_NOT_ENROLLED": ProblemType(401, "This browser is not enrolled", "Ask an owner for a link that enrols it."),
+    "RECOVERY_CODE_INVALID": ProblemType(
+        401, "The recovery code is not valid", "Check it, ask another owner, or run `store-manager keys link`."
+    ),
+    "PIN_WRONG": ProblemType(403, "The PIN is wrong", "`attempts_left` says how many more you may try."),
+    "PIN_LOCKED": ProblemType(403, "The PIN is locked", "An owner unlocks or replaces it, or uses a recovery code."),
+    "APPROVAL_INVALID": ProblemType(
+        403, "The approval is not valid", "Send the request without `Approval`, and have it approved again."
+    ),
     "ORIGIN_NOT_ALLOWED": ProblemType(
         403, "The request comes from a page of another site", "Programs: send an access key instead of a cookie."
     ),
@@ -77,6 +86,7 @@ PROBLEM_TYPES: dict[str, ProblemType] = {
     "GIFT_CARD_NOT_FOUND": ProblemType(404, "Gift card not found", "Check the code."),
     "SHIFT_NOT_FOUND": ProblemType(404, "Till or shift not found", "`GET /tills` lists the tills and open shifts."),
     "ACCESS_KEY_NOT_FOUND": ProblemType(404, "Access key not found", "`GET /keys` lists all keys."),
+    "STAFF_MEMBER_NOT_FOUND": ProblemType(404, "Member of staff not found", "`GET /staff` lists everybody."),
     "ROUTE_NOT_FOUND": ProblemType(404, "Endpoint not found", "`/swagger.json` lists all endpoints."),
     "METHOD_NOT_ALLOWED": ProblemType(405, "Method not allowed", "The header `Allow` lists the allowed methods."),
     "BODY_INCOMPLETE": ProblemType(408, "The body did not arrive in time", "Send it again."),
@@ -112,6 +122,8 @@ PROBLEM_TYPES: dict[str, ProblemType] = {
     "ACCESS_KEY_LIMIT": ProblemType(
         409, "This name already has two access keys", "Revoke one; `GET /keys` lists them."
     ),
+    "NAME_TAKEN": ProblemType(409, "Another member of staff has this name", "Add an initial or a family name."),
+    "LAST_OWNER": ProblemType(409, "The shop would have no owner", "Make somebody else an owner first."),
     "REFERENCE_TAKEN": ProblemType(
         409, "Another delivery has this reference", "Choose another, or undo that delivery."
     ),
@@ -212,6 +224,10 @@ PROBLEM = Representation(
         "product_id": IdField(description="With `SKU_TAKEN` and `BARCODE_TAKEN`: the product that has it"),
         "user_id": IdField(description="With `EMAIL_TAKEN`: the user who has it"),
         "total": TextField(description="With `TOTAL_CHANGED`: the present total", example="34.48"),
+        "attempts_left": WholeField(description="With `PIN_WRONG`: how many more PINs may be tried", example=4),
+        "approval_request": TextField(
+            description="With `OPERATION_NOT_ALLOWED`: what a colleague can approve by `POST /session/approvals`"
+        ),
         "replicas_required": WholeField(
             description="With 503 while nodes are down: how many replicas must respond", example=2
         ),

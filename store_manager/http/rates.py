@@ -18,7 +18,7 @@ from typing import TYPE_CHECKING
 
 from flask import current_app, request
 
-from store_manager.errors import SignInLinkSpent, TooManyRequests
+from store_manager.errors import RecoveryCodeInvalid, SignInLinkSpent, TooManyRequests
 from store_manager.settings.declarations import is_loopback
 
 if TYPE_CHECKING:
@@ -109,7 +109,8 @@ def count_failure(error: AccessKeyNeeded) -> AccessKeyNeeded | TooManyRequests:
     rates: Rates | None = current_app.extensions[EXTENSION]
     environ = request.environ
     address = environ.get("REMOTE_ADDR", "")
-    has_tried = "HTTP_AUTHORIZATION" in environ or "HTTP_COOKIE" in environ or isinstance(error, SignInLinkSpent)
+    has_key = "HTTP_AUTHORIZATION" in environ or "store_session=" in environ.get("HTTP_COOKIE", "")
+    has_tried = has_key or isinstance(error, SignInLinkSpent | RecoveryCodeInvalid)
     if rates is None or is_loopback(address):
         return error
     left, seconds = (rates.failures if has_tried else rates.requests).take(address)

@@ -45,6 +45,7 @@ _ESCAPED = re.compile("%[89A-Fa-f][0-9A-Fa-f]")
 _QUOTED = re.compile(r'"((?:[^"\\]|\\["\\])*)"')
 _CURLY_QUOTES = ("\u201c", "\u201d", "\u201e", "\u00ab")
 _ID = IdField()
+_BODY = "store_manager.body"
 
 MAX_LEASE_S = 2.0
 """How long an unfinished call keeps its key. Then a repeated call takes over, which is safe even if both still run."""
@@ -136,6 +137,8 @@ def read_bytes(limit: int) -> bytes:
         raise MediaTypeError(f"The body's encoding is {encoding}, but it must not be compressed.")
     if not has_body(request.environ):
         return b""
+    if _BODY in request.environ:  # an approval has checked it
+        return bytes(request.environ[_BODY])
     length = request.content_length
     if length is None:  # sent in chunks: one byte more than allowed tells a body that is too large
         try:
@@ -148,6 +151,7 @@ def read_bytes(limit: int) -> bytes:
         raise BodySizeError(f"The body is larger than {limit} bytes.")
     if length is not None and len(body) < length:
         raise BodyIncomplete(f"Only {len(body)} of the body's {length} bytes arrived in time.")
+    request.environ[_BODY] = body
     return body
 
 
@@ -271,7 +275,8 @@ def read_key(body: dict[str, Any] | None, errors: list[FieldError]) -> Idempoten
         errors.append(FieldError(KEY_HEADER, f"must be 1 to {MAX_KEY_LENGTH} printable characters without spaces"))
         return None
     lease = timedelta(seconds=min(store().settings.request_timeout_s, MAX_LEASE_S))
-    former_id, owner = _derive_id(given) if quoted else None, owner_of(key, callers.caller_name())
+    caller = callers.caller()
+    former_id, owner = _derive_id(given) if quoted else None, owner_of(key, caller and caller.name)
     return IdempotencyKey(_derive_id(key), digest_of(body), lease, former_id=former_id, owner=owner)
 
 

@@ -38,6 +38,7 @@ from store_manager.models.repairs import Repair
 from store_manager.models.sales import SalesSum
 from store_manager.models.search import SearchTerm
 from store_manager.models.shop import ShopVersion
+from store_manager.models.staff import Approval, StaffMember
 from store_manager.models.stocks import LedgerMovement, Stock, StockMovement, StockOperation
 from store_manager.models.tills import Posting, Shift
 from store_manager.models.users import User, UserListing, UserListingDirectory
@@ -77,6 +78,8 @@ MODELS: tuple[type[StoreModel], ...] = (
     Word,
     Change,
     AccessKey,
+    StaffMember,
+    Approval,
     BatchLine,
     ShopVersion,
     GiftCard,
@@ -91,6 +94,7 @@ MODELS: tuple[type[StoreModel], ...] = (
 __all__ = [
     "MODELS",
     "AccessKey",
+    "Approval",
     "BatchLine",
     "CardOperation",
     "CategoryListing",
@@ -123,6 +127,7 @@ __all__ = [
     "SearchTerm",
     "Shift",
     "ShopVersion",
+    "StaffMember",
     "Stock",
     "StockMovement",
     "StockOperation",

@@ -10,14 +10,20 @@ from store_manager.models.exposure import hidden, shown, writable
 KEY, SESSION, LINK = "KEY", "SESSION", "LINK"
 """The kinds: a key that programs send, the key of a signed-in browser, and a link that signs one in, once."""
 
+DEVICE, ENROLMENT = "DEVICE", "ENROLMENT"
+"""Two kinds without a role: the key of a browser on which PINs work, and a link that enrols one, once."""
+
+LASTING = (KEY, DEVICE)
+"""The kinds whose rows never expire. A store that has such a row is closed."""
+
 
 class AccessKey(StoreModel):
     """A key that lets a caller in. Serves: every process reads all of them every few seconds. Owned by LWT.
 
-    A KEY stays when it has ended or was revoked: a store that ever had one never opens again by itself. Sessions and
-    links expire.
+    A KEY or DEVICE stays when it has ended or was revoked: a store that ever had one never opens again by itself.
+    Sessions and links expire.
 
-    Partition size: 1 short row for each key, session and link; a few hundred in a large shop.
+    Partition size: 1 short row for each key, device, session and link; a few hundred in a large shop.
     """
 
     __table_name__ = "access_keys"
@@ -53,3 +59,8 @@ class AccessKey(StoreModel):
     created_by = shown(columns.Text(), "Who created it; null if it was created by `store-manager keys`")
     ends_at = shown(columns.DateTime(), "When it expires, UTC")
     revoked_at = shown(columns.DateTime(), "When it was revoked, UTC; null if it was not")
+    session_digest = hidden(columns.Text())
+    """Of a DEVICE: the SHA-256 of the secret of its present or last session."""
+    session_ends_at = hidden(columns.DateTime())
+    pin_id = hidden(columns.UUID())
+    """Of a DEVICE: the PIN with which that session began."""

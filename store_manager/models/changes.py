@@ -11,7 +11,8 @@ from store_manager.models.exposure import shown
 from store_manager.models.listings import Listing
 
 ACCESS_KEY, ORDER, STOCK, PRODUCT, USER = "ACCESS_KEY", "ORDER", "STOCK", "PRODUCT", "USER"
-KINDS = (ACCESS_KEY, ORDER, PRODUCT, STOCK, USER)
+STAFF = "STAFF"
+KINDS = (ACCESS_KEY, ORDER, PRODUCT, STAFF, STOCK, USER)
 """The kinds of things whose changes are listed."""
 
 CREATED, CHANGED = "CREATED", "CHANGED"
@@ -19,6 +20,9 @@ CREATED, CHANGED = "CREATED", "CHANGED"
 
 REVOKED = "REVOKED"
 """How an access key ends."""
+
+DELETED, LOCKED, UNLOCKED, RECOVERED = "DELETED", "LOCKED", "UNLOCKED", "RECOVERED"
+"""What else happens to a member of staff."""
 
 KEPT_DAYS = 400
 """How long a change is listed. What was changed keeps the names for as long as it exists."""
@@ -44,18 +48,19 @@ class Change(Listing):
     action = shown(
         columns.Text(),
         "What was done: the new status of an order, or HANDED_OVER (in part), GIVEN_UP or RETURNED; the `reason` of a "
-        "movement; CREATED, CHANGED, RETIRED, DELETED or REVOKED",
+        "movement; CREATED, CHANGED, RETIRED, DELETED or REVOKED; of staff also LOCKED, UNLOCKED or RECOVERED",
         example=CHANGED,
     )
     made_by = shown(
         columns.Text(),
-        "Who did it: `store-manager` for the service itself; null if unknown",
+        "Who did it: `store-manager` for the service itself; `Ada (OK: Marie)` if Marie approved it; `Ada (via Bob)` "
+        "if Bob sent Ada's offline sale; null if unknown",
         name="by",
         example="Marie",
     )
     label = shown(
         columns.Text(),
-        "The number of the order, the SKU of the product, or the name of the access key",
+        "The number of the order, the SKU of the product, or the name of the access key or member of staff",
         example="MOUSE-7",
     )
     details = shown(

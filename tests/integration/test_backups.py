@@ -18,7 +18,7 @@ from store_manager.backups import files, restoring, saving, tables
 from store_manager.backups.errors import BackupFailed, BackupInvalid, RestoreRefused
 from store_manager.dao import copies, facts, orders
 from store_manager.errors import DatabaseUnavailable, StoreError
-from store_manager.services.access import keys
+from store_manager.services.access import keys, staff
 from store_manager.services.catalogue import products
 from store_manager.services.common import clocks
 from store_manager.services.customers import users

@@ -92,6 +92,11 @@ def test_every_call_of_the_table_is_documented(operations: dict[str, Any]) -> No
         "GET /problems/{code}",
         *("GET /keys", "POST /keys", "POST /keys/links", "DELETE /keys/{key_id}"),
         *("GET /session", "POST /session", "DELETE /session"),
+        *("GET /session/device", "POST /session/device", "POST /session/pin", "PUT /session/pin"),
+        *("POST /session/approvals", "POST /session/recovery", "POST /session/recovery-code"),
+        *("GET /staff", "POST /staff", "POST /staff/first-owner", "PATCH /staff/{staff_id}"),
+        *("DELETE /staff/{staff_id}", "DELETE /staff/{staff_id}/lock"),
+        *("GET /devices", "POST /devices", "DELETE /devices/{device_id}"),
     }
 
 

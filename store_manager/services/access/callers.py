@@ -24,16 +24,24 @@ from uuid import UUID
 import structlog
 
 from store_manager import logs
-from store_manager.dao import access_keys
+from store_manager.dao import access_keys, staff
 from store_manager.database import context
-from store_manager.errors import AccessKeyNeeded, DatabaseUnavailable, StoreError
-from store_manager.models.access_keys import KEY
-from store_manager.services.common import clocks
+from store_manager.errors import (
+    AccessKeyNeeded,
+    DatabaseUnavailable,
+    DeviceNotEnrolled,
+    FieldError,
+    RequestInvalid,
+    StoreError,
+)
+from store_manager.models.access_keys import LASTING, SESSION
+from store_manager.services.common import clocks, signatures, texts
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Iterator
 
     from store_manager.models.access_keys import AccessKey
+    from store_manager.models.staff import StaffMember
 
 REFRESH_S = 5.0
 """How often each process reads the keys."""
@@ -47,11 +55,17 @@ log = structlog.get_logger(__name__)
 
 
 class Caller(NamedTuple):
-    """Who calls: the name and the role of the key, and its id."""
+    """Who calls: the name and the role of the key, and its id. With a PIN, that is the id of the device."""
 
     name: str
     role: str
     key_id: UUID
+    staff_id: UUID | None = None
+    approver_name: str | None = None
+    approver_role: str | None = None
+    """The colleague who has approved the present request."""
+    seller: str | None = None
+    """The colleague whose offline sale the caller sends."""
 
 
 _caller: ContextVar[Caller | None] = ContextVar("caller", default=None)
@@ -83,7 +97,32 @@ def as_service() -> Iterator[None]:
 def caller_name() -> str | None:
     """Return the name to note with a change: it stays when the key is gone."""
     present = caller()
-    return None if present is None else present.name
+    if present is None:
+        return None
+    if present.seller is not None:
+        return signatures.Signature(present.seller, sent_by=present.name).text
+    return signatures.Signature(present.name, approved_by=present.approver_name).text
+
+
+def credit_seller(name: str) -> bool:
+    """Note the rest of this request under the name of who made an offline sale; return whether that is the caller."""
+    present = caller()
+    if present is not None and texts.identity_of(name) == texts.identity_of(present.name):
+        return True
+    require_usable_name(name, "sold_by")
+    set_caller(Caller(name, "", SERVICE.key_id) if present is None else present._replace(seller=name))
+    return present is None
+
+
+def require_usable_name(name: str, param: str = "name") -> None:
+    """Raise RequestInvalid for a name whose changes would seem the service's own work, or that of two people."""
+    if texts.identity_of(name) == texts.identity_of(SERVICE.name):
+        message = "is what the service calls itself"
+    elif signatures.has_mark(name):
+        message = "must not contain `(OK:` or `(via`"
+    else:
+        return
+    raise RequestInvalid(f"{name} {message}", [FieldError(param, message)])
 
 
 def make_secret() -> str:
@@ -107,6 +146,23 @@ def _checksum_of(text: str) -> str:
     return f"{zlib.crc32(text.encode()):08x}"
 
 
+class _Held(NamedTuple):
+    key: AccessKey
+    staff_id: UUID | None = None
+
+
+def _list_pin_sessions(keys: Iterable[AccessKey], members: Iterable[StaffMember]) -> Iterator[_Held]:
+    """Yield the session of each device as a key, if its person still has the PIN with which it began."""
+    by_pin = {member.pin_id: member for member in members if member.has_pin}
+    for device in keys:
+        if member := by_pin.get(device.pin_id):
+            ends_at = min(device.ends_at, device.session_ends_at)
+            person = {"name": member.name, "role": member.role}
+            yield _Held(
+                device.replace(kind=SESSION, digest=device.session_digest, ends_at=ends_at, **person), member.staff_id
+            )
+
+
 class AccessKeys:
     """The keys of the store, as this process last read them.
 
@@ -116,17 +172,18 @@ class AccessKeys:
     def __init__(self, *, is_open: bool) -> None:
         self.are_known = False
         self.are_needed = not is_open
-        self._keys: dict[str, AccessKey] = {}
+        self._keys: dict[str, _Held] = {}
         """By the digests of their secrets."""
         self._reading = threading.Lock()
         self._began_s = 0.0
         self._has_failed = False
 
-    def hold(self, keys: Iterable[AccessKey]) -> None:
-        """Let these keys in from now on, and no others."""
-        held = {key.digest: key for key in keys}
+    def hold(self, keys: Iterable[AccessKey], members: Iterable[StaffMember] = ()) -> None:
+        """Let these keys in from now on, and these people on their devices, and no others."""
+        listed = list(keys)
+        held = {one.key.digest: one for one in (*map(_Held, listed), *_list_pin_sessions(listed, members))}
         # A table that has lost its rows must not open the store, so this never changes back.
-        self.are_needed = self.are_needed or any(key.kind == KEY for key in held.values())
+        self.are_needed = self.are_needed or any(key.kind in LASTING for key in listed)
         self._keys = held
         self.are_known = True
 
@@ -144,7 +201,9 @@ class AccessKeys:
         self._began_s = time.monotonic()
         try:
             with context.statements(stats=None):  # what the request itself costs is counted, not this
-                self.hold(access_keys.list_all())
+                keys = access_keys.list_all()
+                # The staff is read second, so that it has the PIN of every session that was read.
+                self.hold(keys, staff.read()[0] if any(key.pin_id for key in keys) else ())
         except StoreError:
             self._has_failed = True
             raise
@@ -162,9 +221,10 @@ class AccessKeys:
         be so new that this process does not know it, while the keys can't be read.
         """
         digest = digest_of(secret)
-        key = self._keys.get(digest)
-        if key is None and is_well_formed(secret):
-            key = self._look_again(digest)
+        held = self._keys.get(digest)
+        if held is None and is_well_formed(secret):
+            held = self._look_again(digest)
+        key, staff_id = held or (None, None)
         if key is None or key.kind != kind:
             log.info("access_key_refused", reason="unknown")
         elif key.revoked_at is not None:
@@ -172,10 +232,10 @@ class AccessKeys:
         elif key.ends_at <= clocks.now():
             log.info("access_key_refused", reason="ended", name=key.name)
         else:
-            return Caller(key.name, key.role, key.key_id)
+            return Caller(key.name, key.role, key.key_id, staff_id)
         raise access_key_needed_error()
 
-    def _look_again(self, digest: str) -> AccessKey | None:
+    def _look_again(self, digest: str) -> _Held | None:
         """Read the keys again for one that another process may just have made."""
         if self._has_failed:  # don't let all callers wait for nodes that are away: the next regular read will tell
             raise DatabaseUnavailable("The database does not respond, so a new access key can't be checked.")
@@ -185,6 +245,11 @@ class AccessKeys:
             if digest not in self._keys and self._began_s < asked_s:
                 self._read()
         return self._keys.get(digest)
+
+
+def device_not_enrolled_error() -> DeviceNotEnrolled:
+    """Return the one error for a browser that was never enrolled, or was revoked."""
+    return DeviceNotEnrolled("PINs work only on enrolled devices, and this browser is none.")
 
 
 def access_key_needed_error() -> AccessKeyNeeded:

@@ -14,12 +14,10 @@ from store_manager.errors import (
     AccessKeyNotFound,
     Conflict,
     DatabaseUnavailable,
-    FieldError,
     OutcomeUnknown,
-    RequestInvalid,
     SignInLinkSpent,
 )
-from store_manager.models.access_keys import KEY, LINK, SESSION, AccessKey
+from store_manager.models.access_keys import DEVICE, KEY, LASTING, LINK, SESSION, AccessKey
 from store_manager.models.changes import ACCESS_KEY, CREATED, REVOKED, Change
 from store_manager.services.access import callers
 from store_manager.services.common import clocks, texts
@@ -55,14 +53,14 @@ def create(name: str, role: str, days: int = DEFAULT_DAYS) -> NewKey:
     alive = [key for key in list_all() if key.kind == KEY and key.revoked_at is None and key.ends_at > now]
     if sum(texts.identity_of(key.name) == identity for key in alive) >= MAX_KEYS_OF_NAME:
         raise AccessKeyLimit(f"{name} has {MAX_KEYS_OF_NAME} keys already; revoke the one that is no longer used.")
-    return _insert(KEY, name, role, now + timedelta(days=days))
+    return insert(KEY, name, role, now + timedelta(days=days))
 
 
 def create_link(name: str, role: str) -> NewKey:
     """Make a link that signs one browser in. Raises Conflict as long as there is no key: then nobody has to sign in."""
-    if not any(key.kind == KEY for key in access_keys.list_all()):
+    if not any(key.kind in LASTING for key in access_keys.list_all()):
         raise Conflict("This store has no access key yet, so nobody has to sign in. Create a key first.")
-    return _insert(LINK, name, role, clocks.now() + timedelta(minutes=LINK_MINUTES))
+    return insert(LINK, name, role, clocks.now() + timedelta(minutes=LINK_MINUTES))
 
 
 def url_of(link: NewKey, store_url: str) -> str:
@@ -80,6 +78,11 @@ def sign_in(link_id: UUID, hours: int) -> NewKey:
     The browser gets a new secret, whatever it had: nobody can sign others in under a key that they know themselves
     (session fixation).
     """
+    return redeem(link_id, LINK, SESSION, timedelta(hours=hours))
+
+
+def redeem(link_id: UUID, link_kind: str, kind: str, lifetime: timedelta) -> NewKey:
+    """Put a key of this kind, with a new secret, in the place of a link. Raises SignInLinkSpent."""
     try:
         link = get(link_id)
     except AccessKeyNotFound as error:
@@ -88,13 +91,13 @@ def sign_in(link_id: UUID, hours: int) -> NewKey:
     session = AccessKey(
         **{
             **vars(link),
-            "kind": SESSION,
+            "kind": kind,
             "digest": callers.digest_of(secret),
             "created_at": now,
-            "ends_at": now + timedelta(hours=hours),
+            "ends_at": now + lifetime,
         }
     )
-    if link.kind != LINK or link.ends_at <= now or not access_keys.exchange(link, session, _ttl_s(session)):
+    if link.kind != link_kind or link.ends_at <= now or not access_keys.exchange(link, session, _ttl_s(session)):
         raise sign_in_link_spent_error()
     return NewKey(session, secret)
 
@@ -104,12 +107,9 @@ def sign_in_link_spent_error() -> SignInLinkSpent:
     return SignInLinkSpent("This link is invalid, expired or already used.")
 
 
-def _insert(kind: str, name: str, role: str, ends_at: datetime) -> NewKey:
-    if texts.identity_of(name) == texts.identity_of(callers.SERVICE.name):
-        # What that caller changed would seem the service's own work.
-        raise RequestInvalid(
-            f"{name} is reserved for the service itself", [FieldError("name", "is reserved for the service itself")]
-        )
+def insert(kind: str, name: str, role: str | None, ends_at: datetime) -> NewKey:
+    """Make a key of any kind. Raises RequestInvalid for a name that is reserved."""
+    callers.require_usable_name(name)
     secret, maker = callers.make_secret(), callers.caller()
     key = AccessKey(
         key_id=uuid4(),
@@ -136,14 +136,14 @@ def _list_change(key: AccessKey, action: str, at: datetime) -> None:
         action=action,
         made_by=callers.caller_name(),
         label=key.name,
-        details=f"kind: {key.kind}; role: {key.role}",
+        details=f"kind: {key.kind}; role: {key.role}" if key.role else f"kind: {DEVICE}",
     )
     changes.add(change)
 
 
 def _ttl_s(key: AccessKey) -> int:
     """Return how long what is written of a key now must last; 0 is forever."""
-    return 0 if key.kind == KEY else int((key.ends_at - clocks.now()).total_seconds()) + EXTRA_TTL_S
+    return 0 if key.kind in LASTING else int((key.ends_at - clocks.now()).total_seconds()) + EXTRA_TTL_S
 
 
 def list_all() -> list[AccessKey]:
@@ -174,8 +174,25 @@ def find_made_with(keys: list[AccessKey]) -> list[AccessKey]:
     return [key for key in found if key.revoked_at is None and key.ends_at > now]
 
 
+def end_session(key: AccessKey) -> None:
+    """Sign out: revoke the session of a link, or end that of a device, which stays enrolled. A KEY stays."""
+    if key.kind == SESSION:
+        revoke(key)
+    elif key.kind == DEVICE:
+        # A new digest, which no secret has. The write is refused only if this session has been replaced or revoked.
+        ended = key.replace(session_digest=uuid4().hex, session_ends_at=clocks.now(), pin_id=None)
+        with unknown_at("/session", may_have_written=False):
+            access_keys.set_session(key, ended)
+
+
 def end_former_session(key_id: UUID) -> None:
-    """Revoke the session of a browser that has just got another one; without an answer, it ends by itself."""
+    """End the session of a browser that has just got another one; without an answer, it ends by itself."""
+    with suppress(AccessKeyNotFound, DatabaseUnavailable, OutcomeUnknown):
+        end_session(get(key_id))
+
+
+def revoke_if_possible(key_id: UUID) -> None:
+    """Revoke a key whose only holder has just got another one, if the database answers."""
     with suppress(AccessKeyNotFound, DatabaseUnavailable, OutcomeUnknown):
         revoke(get(key_id))
 

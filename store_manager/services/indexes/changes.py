@@ -12,7 +12,7 @@ list is made from that, so that no order waits for it:
 - A count or an adjustment of a stock is listed after it was made. If the process dies in between, only the movements of
   the stock tell of it.
 - So are the note, the pick-up time and the items of an order. Nothing else tells who changed them.
-- So is a new or revoked access key, which `GET /keys` shows, too.
+- So is a new or revoked access key, which `GET /keys` shows, too, and a change of the staff.
 """
 
 from __future__ import annotations
@@ -29,7 +29,7 @@ from store_manager.errors import DatabaseUnavailable, OutcomeUnknown
 from store_manager.models.changes import CHANGED, KEPT_DAYS, KINDS, ORDER, Change
 from store_manager.models.order_money import CORRECTION, PAYMENT
 from store_manager.models.orders import CANCELLED, CONFIRMED, FULFILLED, PAID
-from store_manager.services.common import clocks
+from store_manager.services.common import clocks, signatures
 from store_manager.services.common.pages import Page, decode_cursor, encode_cursor
 from store_manager.services.common.texts import identity_of
 
@@ -61,8 +61,12 @@ def additions_of_order(order_id: UUID, at: datetime, made_by: str | None) -> lis
 
 @lru_cache(maxsize=1000)
 def _scopes_of(kind: str, name: str | None) -> tuple[str, ...]:
-    """Return where a change is listed: among all of its kind first, then among those that have this name."""
-    return (kind, f"{kind} {identity_of(name)}") if name else (kind,)
+    """Return where a change is listed: among all of its kind first, then among those of each person in it."""
+    return (kind, *(f"{kind} {identity}" for identity in _identities_in(name)))
+
+
+def _identities_in(name: str | None) -> list[str]:
+    return list(dict.fromkeys(map(identity_of, signatures.names_in(name)))) if name else []
 
 
 def add(*changes: Change) -> None:
@@ -98,7 +102,7 @@ def find_page(
     def keep(change: Change) -> bool:
         return (
             kind in (None, change.kind)
-            and (by is None or identity_of(by) == identity_of(change.made_by or ""))
+            and (by is None or set(_identities_in(by)) <= set(_identities_in(change.made_by)))
             and (since is None or change.at >= since)
         )
 

@@ -1,8 +1,12 @@
 """Access keys, links and sessions."""
 
+from datetime import UTC, datetime
+from uuid import uuid4
+
 from store_manager.http.contexts import EXTENSION
 from store_manager.services.access import keys
-from tests.support.effects import Call, case
+from tests.support.effects import Call, Refused, case
+from tests.support.staff import OTHER_PIN, PIN, WRONG_PIN, Team, reopen
 
 
 def as_owner(shop):
@@ -36,3 +40,93 @@ def sign_in(shop):
     as_owner(shop)
     ada, grace = (keys.create_link(name, "clerk").secret for name in ("Ada", "Grace"))
     return Call("/session", {"code": ada}, {"code": grace}, read="/session", headers={"Origin": "http://localhost"})
+
+
+def with_team(shop):
+    """Close the store until the end of the case. The shop's client is the browser of its owner."""
+    app = shop.client.application
+    shop.callback(reopen, app)
+    shop.client.environ_base["HTTP_ORIGIN"] = "http://localhost"
+    return Team(app, "Marie", shop.client)
+
+
+WRONG = Refused(WRONG_PIN, "PIN_WRONG")
+EASY = Refused("1234", "REQUEST_INVALID")
+
+
+@case("create_first_owner")
+def create_first_owner(shop):
+    shop.callback(reopen, shop.client.application)
+    return Call("/staff/first-owner", {"name": "Ada", "pin": PIN}, {"name": "Grace", "pin": EASY}, read="/staff")
+
+
+@case("create_staff_member")
+def create_staff_member(shop):
+    with_team(shop)
+    return Call("/staff", {"name": "Ada", "role": "clerk", "pin": PIN}, {"name": "Bo", "role": "viewer", "pin": EASY})
+
+
+@case("change_staff_member")
+def change_staff_member(shop):
+    return Call(f"/staff/{with_team(shop).add('Ada')}", {"name": "Ada"}, {"name": "Bo", "role": "viewer", "pin": EASY})
+
+
+@case("create_device")
+def create_device(shop):
+    with_team(shop)
+    return Call("/devices", {"name": "Till"}, {"name": "Phone"}, read="/devices")
+
+
+@case("get_device")
+def get_device(shop):
+    with_team(shop).add("Ada")
+    return Call("/session/device", vary={"?may": "cancel_order"})
+
+
+@case("enrol_device")
+def enrol_device(shop):
+    team = with_team(shop)
+    return Call("/session/device", {"code": team.enrolment_code("Till")}, {"code": team.enrolment_code("Phone")})
+
+
+@case("sign_in_by_pin")
+def sign_in_by_pin(shop):
+    team = with_team(shop)
+    return Call("/session/pin", {"staff_id": team.owner_id, "pin": PIN}, {"staff_id": team.add("Ada"), "pin": WRONG})
+
+
+@case("change_pin")
+def change_pin(shop):
+    with_team(shop)
+    return Call("/session/pin", {"pin": PIN, "new_pin": OTHER_PIN}, {"pin": WRONG, "new_pin": EASY})
+
+
+@case("create_approval")
+def create_approval(shop):
+    body = {"request": f"cancel_order:{'0' * 64}", "staff_id": with_team(shop).owner_id, "pin": PIN}
+    vary = {
+        "request": Refused(f"fly:{'0' * 64}", "OPERATION_NOT_ALLOWED"),
+        "staff_id": Refused(str(uuid4()), "STAFF_MEMBER_NOT_FOUND"),
+        "pin": WRONG,
+    }
+    return Call("/session/approvals", body, vary)
+
+
+@case("create_recovery_code")
+def create_recovery_code(shop):
+    with_team(shop)
+    return Call("/session/recovery-code", {"pin": PIN}, {"pin": WRONG}, ignore=("recovery_code",))
+
+
+@case("recover_access")
+def recover_access(shop):
+    body = {"code": with_team(shop).recovery_code, "pin": OTHER_PIN, "device": "Till"}
+    vary = {"code": Refused("wrong", "RECOVERY_CODE_INVALID"), "pin": EASY, "device": "Phone"}
+    return Call("/session/recovery", body, vary, read="/session/device")
+
+
+@case("make_sale")
+def send_offline_sale_of_colleague(shop):
+    items = [{"product_id": shop.product(9), "quantity": 1}]
+    body = {"items": items, "payments": [{"method": "CARD"}], "sold_at": datetime.now(UTC).isoformat()}
+    return Call("/sales", body, {"sold_by": "Ada"}, only=("history",))

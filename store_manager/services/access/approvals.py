@@ -1,0 +1,52 @@
+"""Approvals: a colleague's PIN allows one request that the caller's own role does not.
+
+Invariant: an approval has at most one effect. It names the digest of one request of one caller. If that request has an
+idempotency key, the digest includes the key, and repeats find the first outcome. Otherwise a conditional write uses the
+approval up before the request is processed. If the process dies after that, the colleague has to approve again.
+"""
+
+from __future__ import annotations
+
+from datetime import timedelta
+from typing import TYPE_CHECKING
+from uuid import UUID, uuid4
+
+from store_manager.dao import approvals
+from store_manager.errors import ApprovalInvalid
+from store_manager.models.staff import Approval
+from store_manager.services.access import staff
+from store_manager.services.common import clocks
+from store_manager.services.common.outcomes import nothing_follows
+
+if TYPE_CHECKING:
+    from store_manager.models import StaffMember
+
+MINUTES = 10
+"""How long an approval lasts."""
+
+
+def create(approver: StaffMember, request_digest: str) -> Approval:
+    """Record that a person, whose PIN was checked, allows the request with this digest."""
+    approval = Approval(
+        approval_id=uuid4(),
+        request_digest=request_digest,
+        pin_id=approver.pin_id,
+        ends_at=clocks.now() + timedelta(minutes=MINUTES),
+    )
+    with nothing_follows():  # nobody was told its id
+        approvals.insert(approval)
+    return approval
+
+
+def use(approval_id: UUID, request_digest: str, *, is_repeatable: bool) -> StaffMember:
+    """Return who has approved this request. Raises `ApprovalInvalid`."""
+    approval = approvals.find(approval_id)
+    if approval is None or approval.request_digest != request_digest:
+        raise ApprovalInvalid("This approval was not given for this request.")
+    approver = next((member for member in staff.list_all() if member.pin_id == approval.pin_id), None)
+    if approver is None or approval.ends_at <= clocks.now():
+        raise ApprovalInvalid("This approval has ended.")
+    with nothing_follows():
+        if not is_repeatable and not approvals.use(approval):
+            raise ApprovalInvalid("This approval was used already.")
+    return approver

@@ -1,0 +1,48 @@
+"""PINs and recovery codes: their forms, and what the store keeps of them."""
+
+from __future__ import annotations
+
+import hashlib
+import secrets
+from itertools import pairwise
+
+from cryptography.exceptions import InvalidKey
+from cryptography.hazmat.primitives.kdf.argon2 import Argon2id
+
+from store_manager.errors import FieldError, RequestInvalid
+
+MIN_DIGITS, MAX_DIGITS = 4, 8
+
+_ALPHABET = "0123456789ABCDEFGHJKMNPQRSTVWXYZ"
+_LOOKALIKES = str.maketrans("OIL", "011")
+_GROUPS, _GROUP_LENGTH = 6, 4
+
+
+def hash_pin(pin: str, param: str = "pin") -> str:
+    """Return the salted hash of a new PIN. Raises `RequestInvalid` for a PIN that anybody would try first."""
+    if {int(second) - int(first) for first, second in pairwise(pin)} in ({0}, {1}, {-1}):
+        message = "is too easy to guess: it must not be a run such as 1111, 1234 or 4321"
+        raise RequestInvalid("1 field is not valid", [FieldError(param, message)])
+    # The lowest cost that OWASP recommends for Argon2id: a worker's memory is small.
+    argon2 = Argon2id(salt=secrets.token_bytes(16), length=32, iterations=2, lanes=1, memory_cost=19 * 1024)
+    return argon2.derive_phc_encoded(pin.encode())
+
+
+def is_right(pin: str, pin_hash: str) -> bool:
+    """Tell whether a PIN has this hash."""
+    try:
+        Argon2id.verify_phc_encoded(pin.encode(), pin_hash)
+    except InvalidKey:
+        return False
+    return True
+
+
+def make_recovery_code() -> str:
+    """Return 120 random bits in a form that people can copy by hand."""
+    return "-".join("".join(secrets.choice(_ALPHABET) for _ in range(_GROUP_LENGTH)) for _ in range(_GROUPS))
+
+
+def digest_of_recovery_code(code: str) -> str:
+    """Return what the store keeps of a code. Case, spaces, hyphens and O for 0 make no difference."""
+    plain = "".join(filter(str.isalnum, code)).upper().translate(_LOOKALIKES)
+    return hashlib.sha256(plain.encode()).hexdigest()

@@ -1,0 +1,268 @@
+"""The staff: people with a name, a role and a PIN.
+
+Every write is conditional on the version of the whole list. So these invariants hold on any number of servers:
+
+- Two people never have the same name, and the last owner with a PIN stays one.
+- At most `MAX_PIN_ATTEMPTS` PINs are checked between two right ones. An attempt is counted before its PIN is checked,
+  so parallel guesses and a process that dies give nobody more attempts.
+"""
+
+from __future__ import annotations
+
+import time
+from datetime import timedelta
+from typing import TYPE_CHECKING, Any, NamedTuple
+from uuid import UUID, uuid4
+
+from store_manager.dao import conditional
+from store_manager.dao import staff as staff_rows
+from store_manager.dao.listings import position_of
+from store_manager.errors import (
+    Conflict,
+    Contended,
+    LastOwner,
+    NameTaken,
+    PinLocked,
+    PinWrong,
+    RecoveryCodeInvalid,
+    StaffMemberNotFound,
+)
+from store_manager.models.changes import CHANGED, CREATED, DELETED, LOCKED, RECOVERED, STAFF, UNLOCKED, Change
+from store_manager.models.staff import MAX_PIN_ATTEMPTS, StaffMember
+from store_manager.services.access import callers, pins
+from store_manager.services.access.roles import OWNER
+from store_manager.services.common import clocks, texts
+from store_manager.services.common.outcomes import nothing_follows, unknown_at
+from store_manager.services.indexes import changes
+
+if TYPE_CHECKING:
+    from collections.abc import Callable
+
+MAX_STAFF = 200
+
+RECOVERY_MINUTES = 15
+"""How long a recovery code works after its first use, in case that response is lost."""
+
+_NO_RECOVERY_CODE = {"recovery_digest": None, "recovery_ends_at": None}
+_NO_SECRETS = {"pin_hash": None, "pin_id": None, "pin_attempts": 0, **_NO_RECOVERY_CODE}
+
+
+class Recoverable(NamedTuple):
+    """An owner with a new recovery code, which nothing keeps."""
+
+    member: StaffMember
+    recovery_code: str
+
+
+def list_all() -> list[StaffMember]:
+    """Return the staff, by name."""
+    return sorted(staff_rows.read()[0], key=lambda member: texts.identity_of(member.name))
+
+
+def has_owner(members: list[StaffMember]) -> bool:
+    """Tell whether one of these people is an owner with a PIN."""
+    return any(member.role == OWNER and member.has_pin for member in members)
+
+
+def create(name: str, role: str, pin: str) -> StaffMember:
+    """Add a person. Raises `NameTaken`, `RequestInvalid`, and `Conflict` beyond `MAX_STAFF`."""
+    callers.require_usable_name(name)
+    new = StaffMember(staff_id=uuid4(), name=name, role=role, created_at=clocks.now(), **_new_pin(pin))
+    _list_change(_save(lambda _: new), CREATED, f"role: {role}")
+    return new
+
+
+def create_first_owner(name: str, pin: str) -> Recoverable:
+    """Make the owner of a store that is still open. The owner of an earlier, unfinished attempt is replaced."""
+    callers.require_usable_name(name)
+    code = pins.make_recovery_code()
+    values = {"name": name, "role": OWNER, "created_at": clocks.now(), **_new_pin(pin), **_new_recovery_code(code)}
+    owner = _save(lambda members: (members[0] if members else StaffMember(staff_id=uuid4())).replace(**values))
+    _list_change(owner, CREATED, f"role: {OWNER}")
+    return Recoverable(owner, code)
+
+
+def change(staff_id: UUID, given: dict[str, str], require_role: Callable[[str], None]) -> StaffMember:
+    """Change a person's name, role or PIN. A new PIN unlocks the person and ends their sessions and recovery code.
+
+    `require_role` raises unless the caller may manage the person's present role. Raises as `create`, and `LastOwner`.
+    """
+    values: dict[str, Any] = {name: given[name] for name in ("name", "role") if name in given}
+    if "name" in given:
+        callers.require_usable_name(given["name"])
+    if "pin" in given:
+        values |= _new_pin(given["pin"])
+    if "pin" in given or given.get("role", OWNER) != OWNER:  # a thief of the old PIN may have made the code
+        values |= _NO_RECOVERY_CODE
+    before, after = _update(staff_id, values, require_role)
+    details = [
+        f"{name}: {getattr(before, name)} → {getattr(after, name)}"
+        for name in ("name", "role")
+        if getattr(before, name) != getattr(after, name)
+    ] + (["pin"] if "pin" in given else [])
+    if details:
+        _list_change(after, CHANGED, "; ".join(details))
+    return after
+
+
+def unlock(staff_id: UUID, require_role: Callable[[str], None]) -> None:
+    """Give a person all attempts again, with the same PIN. Raises `StaffMemberNotFound`."""
+    before, after = _update(staff_id, {"pin_attempts": 0}, require_role)
+    if before.is_locked:
+        _list_change(after, UNLOCKED)
+
+
+def remove(staff_id: UUID, require_role: Callable[[str], None]) -> None:
+    """Remove a person, which ends their sessions. Raises `StaffMemberNotFound` and `LastOwner`."""
+    _, removed = _update(staff_id, {**_NO_SECRETS, "removed_at": clocks.now()}, require_role)
+    _list_change(removed, DELETED, f"role: {removed.role}")
+
+
+def remove_all() -> None:
+    """Remove everybody, also the last owner."""
+    _update_all({**_NO_SECRETS, "removed_at": clocks.now()})
+
+
+def clear_secrets() -> None:
+    """Remove every PIN and recovery code. The people stay, and an owner gives them new PINs."""
+    _update_all(_NO_SECRETS)
+
+
+def check_pin(staff_id: UUID, pin: str) -> StaffMember:
+    """Return the person if this is their PIN. Raises `PinWrong`, `PinLocked` and `StaffMemberNotFound`."""
+
+    def count_attempt(members: list[StaffMember]) -> StaffMember:
+        member = _pick(members, staff_id)
+        if member.is_locked or not member.has_pin:
+            raise _pin_locked_error(member)
+        return member.replace(pin_attempts=member.pin_attempts + 1)
+
+    with nothing_follows():
+        counted = _save(count_attempt)
+    if pins.is_right(pin, counted.pin_hash):
+        with nothing_follows():
+            return _update_with_same_pin(counted, {"pin_attempts": 0})
+    if counted.is_locked:
+        _list_change(counted, LOCKED)
+        raise _pin_locked_error(counted)
+    raise PinWrong(f"This is not the PIN of {counted.name}.", attempts_left=MAX_PIN_ATTEMPTS - counted.pin_attempts)
+
+
+def change_own_pin(staff_id: UUID, pin: str, new_pin: str) -> StaffMember:
+    """Replace a person's PIN, which ends their sessions. Raises as `check_pin`, and `RequestInvalid`."""
+    values = _new_pin(new_pin, "new_pin")
+    member = _update_with_same_pin(check_pin(staff_id, pin), values)
+    _list_change(member, CHANGED, "pin")
+    return member
+
+
+def renew_recovery_code(staff_id: UUID, pin: str) -> Recoverable:
+    """Give an owner a recovery code in place of the former one. Raises as `check_pin`, and `Conflict`."""
+    member, code = check_pin(staff_id, pin), pins.make_recovery_code()
+    if member.role != OWNER:
+        raise Conflict("Only owners have a recovery code. An owner gives other people a new PIN.")
+    member = _update_with_same_pin(member, _new_recovery_code(code))
+    _list_change(member, CHANGED, "recovery_code")
+    return Recoverable(member, code)
+
+
+def recover(code: str, pin: str) -> StaffMember:
+    """Give the owner who has this recovery code a new PIN. Raises `RecoveryCodeInvalid` and `RequestInvalid`."""
+    digest = pins.digest_of_recovery_code(code)
+
+    def use_code(members: list[StaffMember]) -> StaffMember:
+        now = clocks.now()
+        for member in members:
+            ends_at = member.recovery_ends_at or now + timedelta(minutes=RECOVERY_MINUTES)
+            if member.recovery_digest == digest and member.role == OWNER and ends_at > now:
+                # The slow hash comes after the check, so that strangers can't keep the server busy with it.
+                return member.replace(recovery_ends_at=ends_at, **_new_pin(pin))
+        raise RecoveryCodeInvalid("This is no recovery code of this store, or it was used or replaced.")
+
+    owner = _save(use_code)
+    _list_change(owner, RECOVERED)
+    return owner
+
+
+def _new_pin(pin: str, param: str = "pin") -> dict[str, Any]:
+    return {"pin_hash": pins.hash_pin(pin, param), "pin_id": uuid4(), "pin_attempts": 0}
+
+
+def _new_recovery_code(code: str) -> dict[str, Any]:
+    return {"recovery_digest": pins.digest_of_recovery_code(code), "recovery_ends_at": None}
+
+
+def _pin_locked_error(member: StaffMember) -> PinLocked:
+    return PinLocked(f"The PIN of {member.name} is locked." if member.has_pin else f"{member.name} has no PIN.")
+
+
+def _pick(members: list[StaffMember], staff_id: UUID) -> StaffMember:
+    for member in members:
+        if member.staff_id == staff_id:
+            return member
+    raise StaffMemberNotFound(f"There is no member of staff {staff_id}.")
+
+
+def _update(
+    staff_id: UUID, values: dict[str, Any], require_role: Callable[[str], None]
+) -> tuple[StaffMember, StaffMember]:
+    """Set these values; return the person before and after."""
+    read: list[StaffMember] = []
+
+    def decide(members: list[StaffMember]) -> StaffMember:
+        read.append(_pick(members, staff_id))
+        require_role(read[-1].role)
+        return read[-1].replace(**values)
+
+    after = _save(decide)
+    return read[-1], after
+
+
+def _update_with_same_pin(checked: StaffMember, values: dict[str, Any]) -> StaffMember:
+    """Set these values, unless the PIN that was checked has been replaced since."""
+
+    def decide(members: list[StaffMember]) -> StaffMember:
+        member = _pick(members, checked.staff_id)
+        if member.pin_id != checked.pin_id:
+            raise PinWrong(f"{member.name} has just been given another PIN.", attempts_left=MAX_PIN_ATTEMPTS)
+        return member.replace(**values)
+
+    return _save(decide)
+
+
+def _update_all(values: dict[str, Any]) -> None:
+    for one in list_all():
+        _save(lambda members: _pick(members, one.staff_id).replace(**values), may_leave_no_owner=True)  # noqa: B023
+
+
+def _save(decide: Callable[[list[StaffMember]], StaffMember], *, may_leave_no_owner: bool = False) -> StaffMember:
+    """Write the person that `decide` returns for the present staff; decide again if the staff has changed meanwhile."""
+    for pause_s in conditional.attempts():
+        members, version = staff_rows.read()
+        member = decide(members)
+        others = [one for one in members if one.staff_id != member.staff_id]
+        if has_owner(members) and not has_owner([member, *others]) and not may_leave_no_owner:
+            raise LastOwner(f"{member.name} is the last owner.")
+        if any(texts.identity_of(one.name) == texts.identity_of(member.name) for one in others):
+            raise NameTaken(f"Another member of staff is called {member.name}.")
+        if len(others) >= MAX_STAFF:
+            raise Conflict(f"A shop has at most {MAX_STAFF} members of staff; remove those who have left.")
+        with unknown_at("/staff", may_have_written=False):
+            if staff_rows.save(member, version):
+                return member
+        time.sleep(pause_s)
+    raise Contended("Other requests kept changing the staff.")
+
+
+def _list_change(member: StaffMember, action: str, details: str | None = None) -> None:
+    changes.add(
+        Change(
+            kind=STAFF,
+            key=member.staff_id,
+            position=position_of(member.staff_id, clocks.now()),
+            action=action,
+            made_by=callers.caller_name(),
+            label=member.name,
+            details=details,
+        )
+    )
