@@ -7,7 +7,7 @@ unexport PYTHONDONTWRITEBYTECODE
 
 PYTHON ?= python3
 NODES ?= 1
-DRILLS ?= repair backup restore join labs histories stateful crashes machines growth datacenters cassandra5 clients sample
+DRILLS ?= repair backup restore join labs histories stateful crashes machines growth datacenters cassandra5 clients releases sample
 VENV := .venv
 BIN := $(VENV)/bin
 INSTALLED := $(VENV)/.installed
@@ -64,7 +64,7 @@ schema-drill: $(INSTALLED)  ## Change the schema by twenty at once, among faults
 	@$(BIN)/python -m benchmarks.schema_drill $(ARGS)
 
 .PHONY: drill
-drill: $(INSTALLED)  ## Practise what takes long, before a release: repair, backup, restore, join, labs, histories, stateful, crashes, machines, growth, datacenters, cassandra5, clients, sample (DRILLS=restore for one)
+drill: $(INSTALLED)  ## Practise what takes long, before a release: repair, backup, restore, join, labs, histories, stateful, crashes, machines, growth, datacenters, cassandra5, clients, releases, sample (DRILLS=restore for one)
 	@$(BIN)/python -m pytest $(ARGS) $(DRILLS:%=tests/drills/drill_%.py)
 
 .PHONY: containers
