@@ -11,6 +11,7 @@ from flask import Flask
 
 from store_manager.controllers import (
     batches,
+    catalogue,
     changes,
     counter,
     devices,
@@ -54,6 +55,7 @@ if TYPE_CHECKING:
 
 NAMESPACES = (
     products.ns,
+    catalogue.ns,
     stocks.ns,
     batches.ns,
     spreadsheets.ns,

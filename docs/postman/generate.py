@@ -489,6 +489,10 @@ FOLDERS: dict[str, tuple[Step, ...]] = {
     "11 Clean-up": (
         Step("delete_user", 204, path=THE_USER),
         Step("draw_barcode", 200, path=THE_PRODUCT),
+        Step("read_catalogue", 200, query={"limit": "5"}, checks=("answer.products.length > 0",)),
+        Step(
+            "check_availability", 200, body={"product_ids": ["{{product_id}}"]}, checks=("answer.stocks.length === 1",)
+        ),
         Step("scan_product", 200, query={"code": "{{product_sku}}"}, checks=("answer.quantity === 1",)),
         Step("set_photo", 400, name="Upload a photo that is no image", path=THE_PRODUCT, file="Choose a file here"),
         Step("remove_photo", 204, path=THE_PRODUCT),

@@ -1,17 +1,69 @@
-"""`/counter`: the page for people who sell, in French or English. The browser makes it of the answers of the API."""
+"""`/counter`: the till, and the service worker that lets it open without the server."""
 
 from __future__ import annotations
 
+import base64
+import hashlib
+import json
+import re
+from functools import lru_cache
+from pathlib import Path
 from typing import TYPE_CHECKING
 
-from store_manager.http.html import Page
+from flask import Response
+
+from store_manager.http.html import AppPage
 
 if TYPE_CHECKING:
     from flask import Flask
 
-PAGE = Page("counter")
+WEB = Path(__file__).resolve().parent.parent / "web"
+STATIC = WEB / "static"
+WORKER = STATIC / "till" / "worker.js"
+PAGE = AppPage("counter")
+
+_IMPORT = re.compile(r'^(?:import|export|\})(?: [^\n"]*from| from)? "(\.[^"]+)";', re.MULTILINE)
 
 
 def register(app: Flask) -> None:
-    """Register the page on this application."""
-    app.add_url_rule("/counter", "counter", PAGE.answer, methods=["GET"])
+    """Register the page and its service worker on this application."""
+    app.add_url_rule("/counter", "counter", _send_page, methods=["GET"])
+    app.add_url_rule("/counter-worker.js", "counter_worker", _send_worker, methods=["GET"])
+
+
+def _send_page() -> Response:
+    page = PAGE.answer()
+    page.headers["X-Page-Release"] = describe_release()[0]
+    return page
+
+
+def _send_worker() -> Response:
+    name, files = describe_release()
+    pages = ["counter", *(f"counter?lang={language}" for language in PAGE.texts)]
+    script = f"self.RELEASE = {json.dumps({'name': name, 'pages': pages, 'files': files})};\n"
+    headers = {"Content-Security-Policy": "default-src 'none'; connect-src 'self'"}
+    return Response(script + WORKER.read_text("utf-8"), mimetype="text/javascript", headers=headers)
+
+
+def describe_release() -> tuple[str, dict[str, str]]:
+    """Return a name that changes with anything that the page consists of, and the hash of each file that it loads."""
+    loaded = [STATIC / "till" / "counter.js"]
+    for module in loaded:  # the list grows by what each module imports
+        loaded += [path for path in _examine(module)[1] if path not in loaded and path.is_file()]
+    loaded += [path for path in STATIC.rglob("*") if path.suffix in {".css", ".svg", ".png", ".webmanifest"}]
+    files = {path.relative_to(WEB).as_posix(): _examine(path)[0] for path in sorted(loaded)}
+    others = [_examine(path)[0] for path in (WORKER, WEB / "templates/app.html", WEB / "templates/counter.html")]
+    return hashlib.sha256(json.dumps([files, others, PAGE.texts]).encode()).hexdigest()[:16], files
+
+
+def _examine(path: Path) -> tuple[str, tuple[Path, ...]]:
+    """Return a file's hash for subresource integrity, and the modules that it imports."""
+    return _examine_version(path, path.stat().st_mtime_ns)
+
+
+@lru_cache(maxsize=1000)
+def _examine_version(path: Path, _modified_ns: int) -> tuple[str, tuple[Path, ...]]:
+    content = path.read_bytes()
+    names = dict.fromkeys(_IMPORT.findall(content.decode()) if path.suffix == ".js" else ())
+    digest = base64.b64encode(hashlib.sha256(content).digest()).decode()
+    return f"sha256-{digest}", tuple((path.parent / name).resolve() for name in names)

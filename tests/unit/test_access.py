@@ -47,6 +47,7 @@ PAGES = {
     "/ring",
     "/sign-in",
     "/counter",
+    "/counter-worker.js",
     "/import",
     "/static/<path:filename>",
     "/swaggerui/<path:filename>",

@@ -13,7 +13,7 @@ from store_manager.http.html import read_texts
 
 WEB = Path(store_manager.__file__).parent / "web"
 GAP = re.compile(r"\{(\w+)\}")
-PAGES = {"start": "/", "counter": "/counter", "import": "/import"}
+PAGES = {"start": "/", "import": "/import"}
 NAMED_BY_DATA = ("field_", "reason_", "status_", "amount_", "partly_", "back_", "kind_", "sum_", "problem_", "paid_by_")
 """The beginnings of sentences whose names are put together from what the API answers."""
 

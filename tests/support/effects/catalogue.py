@@ -55,3 +55,23 @@ def list_users(shop):
     shop.user("ada")
     shop.user("grace")
     return shop.pages("/users", {"?search": f"ada {shop.word}", "?email": f"ada@{shop.word}.example"})
+
+
+@case("read_catalogue")
+def read_catalogue(shop):
+    shop.product()
+    shop.product()
+    cursor = shop.client.get("/catalogue?limit=1").json["next"]
+    vary = {"?limit": 2, "?cursor": cursor, "?since": "2999-01-01T00:00:00Z"}
+    return Call("/catalogue?limit=1", vary=vary, only=("products",))
+
+
+@case("check_availability")
+def check_availability(shop):
+    return Call(
+        "/catalogue/availability",
+        {"product_ids": [shop.product(3)]},
+        {"product_ids": [shop.product(5)]},
+        only=("stocks",),
+        ignore=("product_id",),
+    )

@@ -1,0 +1,88 @@
+"""What a till needs to keep its own copy of the catalogue: all products, the changed ones, and what is in stock.
+
+A change is listed after it was made, and a crash in between can leave it unlisted. So a till also reads everything once
+a day, and it sends `expected_total` with each sale.
+"""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from datetime import timedelta
+from functools import partial
+from typing import TYPE_CHECKING
+
+from store_manager.dao import products as product_rows
+from store_manager.dao import stocks
+from store_manager.errors import FieldError, RequestInvalid
+from store_manager.models.changes import KEPT_DAYS, PRODUCT
+from store_manager.services.catalogue import products
+from store_manager.services.common import clocks, parallel
+from store_manager.services.indexes import changes
+
+if TYPE_CHECKING:
+    from collections.abc import Iterable
+    from datetime import datetime
+    from uuid import UUID
+
+    from store_manager.models.products import Product
+
+OVERLAP = timedelta(minutes=1)
+"""How far the next refresh looks back, for changes that are listed late or by a server whose clock is behind."""
+
+
+@dataclass(frozen=True)
+class CataloguePage:
+    """Products on sale, and the ids of those that are not. `as_of` (naive UTC) is where the next refresh begins."""
+
+    products: list[Product]
+    retired: list[UUID]
+    next: str | None
+    as_of: datetime
+
+
+@dataclass(frozen=True)
+class Available:
+    """The units of a product that can be sold."""
+
+    product_id: UUID
+    available: int
+
+
+@dataclass(frozen=True)
+class Availability:
+    """Products as they are now. `stocks` has an entry for each tracked one."""
+
+    products: list[Product]
+    retired: list[UUID]
+    stocks: list[Available]
+
+
+def find_page(*, limit: int, cursor: str | None, since: datetime | None) -> CataloguePage:
+    """Return a page of all products, or of those that changed since a time (naive UTC).
+
+    Raises `RequestInvalid` for a time whose changes have expired.
+    """
+    now = clocks.now()
+    if since is None:
+        page = products.find_page(limit=limit, cursor=cursor)
+        return CataloguePage(page.items, [], page.next, now - OVERLAP)
+    if since < now - timedelta(days=KEPT_DAYS):
+        problem = FieldError("since", f"must be at most {KEPT_DAYS} days ago; leave it out to read all products")
+        raise RequestInvalid("1 field is not valid", [problem])
+    changed = changes.find_page(limit=limit, cursor=cursor, kind=PRODUCT, since=since)
+    return CataloguePage(*_read(change.key for change in changed.items), changed.next, now - OVERLAP)
+
+
+def find_availability(product_ids: list[UUID]) -> Availability:
+    """Return these products with their available units. A product that was never counted has none."""
+    (on_sale, retired), found = parallel.run(partial(_read, product_ids), partial(stocks.find_many, product_ids))
+    tracked = [product.product_id for product in on_sale if product.tracked]
+    return Availability(
+        on_sale, retired, [Available(key, found[key].available if key in found else 0) for key in tracked]
+    )
+
+
+def _read(product_ids: Iterable[UUID]) -> tuple[list[Product], list[UUID]]:
+    keys = list(dict.fromkeys(product_ids))
+    on_sale = {key: row for key, row in product_rows.find_many(keys).items() if products.is_on_sale(row)}
+    return list(on_sale.values()), [key for key in keys if key not in on_sale]

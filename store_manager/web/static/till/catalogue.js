@@ -1,0 +1,202 @@
+// The till's copy of the catalogue. It finds products by code and by words without the server.
+
+import { toDecimal } from "./amounts.js";
+import { identitiesOfScan, identityOfBarcode, identityOfSku, readScaleLabel, wordsOf } from "./codes.js";
+
+/**
+ * @typedef {object} Product What the till keeps of a product. It keeps no cost.
+ * @property {string} product_id
+ * @property {string} sku
+ * @property {string} name
+ * @property {string} price
+ * @property {string} [barcode]
+ * @property {string[]} [barcodes]
+ * @property {string} [category]
+ * @property {string} [tax_class]
+ * @property {string} [family]
+ * @property {Record<string, string>} [options]
+ * @property {"g" | "ml" | "mm"} [unit]
+ * @property {number} [price_per]
+ * @property {boolean} [tracked]
+ * @property {boolean} [open_price]
+ * @property {string} [scale_code]
+ * @property {string} [sale_price]
+ * @property {string} [sale_from]
+ * @property {string} [sale_until]
+ *
+ * @typedef {{product: Product, quantity?: number | undefined, price?: string | undefined}} Picked
+ *   A product on its way into a basket. A scale label gives its quantity or its price.
+ */
+
+const KEPT = new Set([
+  ...["product_id", "sku", "name", "price", "barcode", "barcodes", "category", "tax_class", "family", "options"],
+  ...["unit", "price_per", "tracked", "open_price", "scale_code", "sale_price", "sale_from", "sale_until"],
+]);
+
+/**
+ * Return what the till keeps of a product of the API.
+ * @param {object} product
+ */
+export const compact = (product) =>
+  /** @type {Product} */ (
+    Object.fromEntries(Object.entries(product).filter(([name, value]) => KEPT.has(name) && value !== null))
+  );
+
+/**
+ * Return what a product costs at a time: its sale price while the sale lasts.
+ * @param {Product} product
+ * @param {Date} at
+ */
+export function priceAt({ price, sale_price, sale_from, sale_until }, at) {
+  const isOn = (!sale_from || new Date(sale_from) <= at) && (!sale_until || at < new Date(sale_until));
+  return sale_price !== undefined && isOn ? sale_price : price;
+}
+
+/**
+ * Return a product's name, with those options of a variant that the name lacks.
+ * @param {Product} product
+ */
+export function nameOf({ name, options }) {
+  if (!options) {
+    return name;
+  }
+  const named = wordsOf(name);
+  const missing = Object.values(options).filter((value) => !wordsOf(value).every((word) => named.includes(word)));
+  return [name, ...missing].join(" · ");
+}
+
+/**
+ * Return the keys under which a product is found. Their first letter says barcode, SKU or label.
+ * @param {Product} product
+ */
+function keysOf({ sku, barcode, barcodes = [], scale_code }) {
+  const keys = (barcode ? [barcode, ...barcodes] : barcodes).map((code) => `b${identityOfBarcode(code)}`);
+  keys.push(`s${identityOfSku(sku)}`);
+  return scale_code ? [...keys, `l${scale_code}`] : keys;
+}
+
+export class Catalogue {
+  /** @type {Map<string, Product>} */
+  #byId = new Map();
+  /** @type {Map<string, Product>} */
+  #byCode = new Map();
+  /** @type {WeakMap<Product, {name: string, all: string}>} */
+  #words = new WeakMap();
+  /** Counts the changes, so that what is derived from the products is computed only after one. */
+  revision = 0;
+
+  get products() {
+    return [...this.#byId.values()];
+  }
+
+  /** @param {string} id */
+  get(id) {
+    return this.#byId.get(id);
+  }
+
+  /**
+   * Add or replace products, and remove the retired ones.
+   * @param {Product[]} products
+   * @param {string[]} [retired]
+   */
+  update(products, retired = []) {
+    for (const id of retired) {
+      this.#remove(id);
+    }
+    for (const product of products) {
+      const before = this.#byId.get(product.product_id);
+      if (!before || JSON.stringify(before) !== JSON.stringify(product)) {
+        this.#remove(product.product_id);
+        this.#byId.set(product.product_id, product);
+        for (const key of keysOf(product)) {
+          this.#byCode.set(key, product);
+        }
+        this.revision += 1;
+      }
+    }
+  }
+
+  /** @param {string} id */
+  #remove(id) {
+    const product = this.#byId.get(id);
+    if (product) {
+      this.#byId.delete(id);
+      // Another product may have taken a code over.
+      for (const key of keysOf(product).filter((one) => this.#byCode.get(one) === product)) {
+        this.#byCode.delete(key);
+      }
+      this.revision += 1;
+    }
+  }
+
+  /**
+   * Return what a whole barcode, SKU or scale label means, in this order.
+   * @param {string} code
+   * @param {number} places The decimal places of a price on a label.
+   * @returns {Picked | undefined}
+   */
+  identify(code, places) {
+    const keys = [...identitiesOfScan(code).map((identity) => `b${identity}`), `s${identityOfSku(code)}`];
+    const product = keys.map((key) => this.#byCode.get(key)).find(Boolean);
+    if (product) {
+      return { product };
+    }
+    const label = readScaleLabel(code);
+    const weighed = label && this.#byCode.get(`l${label.scaleCode}`);
+    if (!label || !weighed) {
+      return undefined;
+    }
+    if (!label.value) {
+      return { product: weighed };
+    }
+    return weighed.unit
+      ? { product: weighed, quantity: label.value }
+      : { product: weighed, price: toDecimal(BigInt(label.value), places) };
+  }
+
+  /** @param {Product} product */
+  #wordsOf(product) {
+    let words = this.#words.get(product);
+    if (!words) {
+      const name = ` ${wordsOf(nameOf(product)).join(" ")} `;
+      const { sku, barcode, barcodes, category, family } = product;
+      words = { name, all: `${name}${wordsOf([sku, barcode, barcodes, category, family].join(" ")).join(" ")} ` };
+      this.#words.set(product, words);
+    }
+    return words;
+  }
+
+  /**
+   * Return the products with words that begin like those of a text. Whole words of the name come first.
+   * @param {string} text
+   * @param {number} limit
+   */
+  search(text, limit) {
+    const words = wordsOf(text);
+    // Chinese, Japanese and Korean names have no spaces, so their words may begin anywhere.
+    const beginnings = words.map((word) => (/[\u1100-\u11ff\u2e80-\ud7ff]/.test(word) ? word : ` ${word}`));
+    const found = [];
+    for (const product of words.length ? this.#byId.values() : []) {
+      const { name, all } = this.#wordsOf(product);
+      if (beginnings.every((beginning) => all.includes(beginning))) {
+        const hits = words.filter((word) => name.includes(` ${word} `)).length;
+        found.push({ product, name, score: hits + beginnings.filter((one) => name.includes(one)).length });
+      }
+    }
+    found.sort(
+      (one, other) => other.score - one.score || Number(one.name > other.name) - Number(one.name < other.name),
+    );
+    return found.slice(0, limit).map(({ product }) => product);
+  }
+
+  /**
+   * Tell whether a text names a product by words of its name. A bare number or a part of a code never does.
+   * @param {string} text
+   * @param {Product} product
+   */
+  isNamedBy(text, product) {
+    const { name } = this.#wordsOf(product);
+    const hasWord = text.split(/\s+/).some((part) => /^\p{L}[^\d]+$/u.test(part));
+    return hasWord && wordsOf(text).every((word) => name.includes(/\d/.test(word) ? ` ${word} ` : ` ${word}`));
+  }
+}

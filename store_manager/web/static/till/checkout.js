@@ -1,0 +1,216 @@
+// What becomes of the basket: a sale, an order for pick-up, or a changed order. What these functions throw is shown.
+
+import { call, callOnce, hooks, newKey, Refused, url } from "../ui/api.js";
+import { confirm } from "../ui/dialog.js";
+import { Mistake } from "../ui/errors.js";
+import { quantity } from "../ui/formats.js";
+import { go } from "../ui/routes.js";
+import { loadShop, session } from "../ui/session.js";
+import { texts } from "../ui/texts.js";
+import { nameOf } from "./catalogue.js";
+import { now } from "./connection.js";
+import { readBasketOfOrder } from "./order-basket.js";
+import { countSold } from "./picks.js";
+import { orderRequestOf, saleRequestsOf, slipOf } from "./slips.js";
+
+/**
+ * @import {Sale} from "./outbox.js"
+ * @import {Till} from "./till.js"
+ * @typedef {{product_id: string, requested: number, available: number}} Shortage
+ */
+
+const t = texts("counter");
+
+/** So long the payment step waits for present prices. A later change is caught by `expected_total`. */
+const CHECK_PATIENCE_MS = 1500;
+
+/** Tell whether the basket has a discount that the caller may not give alone. @param {Till} till */
+export const needsApproval = (till) => Boolean(till.cart.request().discounts) && !till.may("batch_prices");
+
+/** Wait for the scans, settle what is open about the basket, and tell whether to go on. @param {Till} till */
+export async function prepare(till) {
+  const { cart } = till;
+  while (cart.scans.isLooking) {
+    await new Promise((resolve) => {
+      const listener = () => resolve(till.listeners.delete(listener));
+      till.listeners.add(listener);
+    });
+  }
+  const open = cart.scans.entries;
+  if (open.length) {
+    const text = open.map((entry) => entry.text).join(", ");
+    if (!(await confirm({ title: t("open_scans", { count: open.length }), text, action: t("go_on_without") }))) {
+      return false;
+    }
+    for (const { id } of open) {
+      cart.dismiss(id);
+    }
+  }
+  await Promise.race([cart.check(), new Promise((resolve) => setTimeout(resolve, CHECK_PATIENCE_MS))]);
+  cart.reprice();
+  const retired = cart.basket.lines.find((line) => !line.orderTaxes && till.copy.retired.has(line.product.product_id));
+  if (retired) {
+    throw new Mistake(t("remove_retired", { name: nameOf(retired.product) }));
+  }
+  return !cart.isEmpty && (cart.shortages.length === 0 || (await bookAsFound(till, cart.shortages)));
+}
+
+/**
+ * Ask whether the goods that the stock lacks are there, and book them as found. Tell whether to go on.
+ * @param {Till} till @param {Shortage[]} shortages
+ */
+async function bookAsFound(till, shortages) {
+  const short = [...new Map(shortages.map((one) => [one.product_id, one])).values()];
+  const sentences = short.map(({ product_id, requested, available }) => {
+    const product = till.cart.basket.lines.find((line) => line.product.product_id === product_id)?.product;
+    const counts = { requested: quantity(requested, product?.unit), available: quantity(available, product?.unit) };
+    return t("short_line", { name: product && nameOf(product), ...counts });
+  });
+  if (!till.mayAsk("adjust_stock")) {
+    throw new Mistake(sentences.join(" "));
+  }
+  const text = [...sentences, t("short_text")].join(" ");
+  if (!(await confirm({ title: t("short_title"), text, action: t("sell_anyway") }))) {
+    return false;
+  }
+  for (const { product_id, requested, available } of short) {
+    const body = { delta: requested - available, reason: /** @type {const} */ ("FOUND"), note: t("found_note") };
+    const request = callOnce("POST", "/stocks/{product_id}/adjustments", { path: { product_id }, body });
+    // Without a response the sale goes on offline, and the server books the missing units with it.
+    const { refusal } = await till.connection.attempt(request);
+    if (refusal) {
+      throw refusal;
+    }
+    till.copy.available.delete(product_id);
+  }
+  return true;
+}
+
+/** @param {Refused} refusal */
+const shortagesOf = (refusal) => /** @type {Shortage[]} */ (refusal.problem.lines ?? []);
+
+/** Read again everything that the total depends on. @param {Till} till */
+async function refresh({ cart, connection }) {
+  const user_id = cart.basket.customer?.user_id;
+  const reading = user_id ? connection.attempt(call("GET", "/users/{user_id}", { path: { user_id } })) : undefined;
+  const [customer] = await Promise.all([reading, cart.check(), loadShop()]);
+  if (customer?.result) {
+    const { name, tax_exemption, exempt_from } = customer.result;
+    cart.setCustomer({ user_id: customer.result.user_id, name: name ?? "", tax_exemption, exempt_from });
+  }
+  cart.reprice();
+}
+
+/**
+ * Hand a sale to the outbox. Return the refusal if nothing was sold.
+ * @param {Till} till @param {Sale} sale @param {object} body @param {Record<string, string>} [headers]
+ */
+async function store(till, sale, body, headers) {
+  till.beginSale(sale.id);
+  try {
+    return await (till.isOnline ? till.outbox.submit(sale, body, headers) : till.outbox.keep(sale));
+  } catch {
+    throw new Mistake(t("disk_refused"));
+  }
+}
+
+/**
+ * Make the basket a sale or an order, and settle refusals with the clerk.
+ * @param {Till} till @param {Pick<Sale, "at" | "path" | "body" | "slip">} content @param {object} body
+ * @returns {Promise<void>}
+ */
+async function submit(till, content, body) {
+  if (!till.isOnline && needsApproval(till)) {
+    throw new Mistake(t("no_approval_offline"));
+  }
+  const key = newKey();
+  /** @type {Sale} */
+  const sale = { ...content, id: key, key, state: "waiting" };
+  let refusal = await store(till, sale, body);
+  if (refusal?.code === "OPERATION_NOT_ALLOWED") {
+    // The outbox does not have the sale while the manager decides, so a reload can't book it unapproved.
+    const headers = await hooks.approve(refusal, {
+      method: "POST",
+      path: sale.path,
+      address: url(sale.path),
+      body,
+      key,
+    });
+    refusal = headers ? await store(till, sale, body, headers) : refusal;
+  }
+  if (!refusal) {
+    countSold(till.cart.basket);
+    return till.endSale(sale.id);
+  }
+  if (refusal.code === "STOCK_SHORT" && (await bookAsFound(till, shortagesOf(refusal)))) {
+    return submit(till, content, body);
+  }
+  await refresh(till);
+  if (refusal.code === "TOTAL_CHANGED") {
+    throw new Mistake(t("total_changed", { before: till.money(sale.slip.total), now: till.money(till.cart.total) }));
+  }
+  throw refusal;
+}
+
+/** @param {Till} till @param {import("./tenders.js").Payment[]} payments @param {import("./tenders.js").Paid[]} paid */
+export function sell(till, payments, paid) {
+  const { cart, places } = till;
+  const at = now().toISOString();
+  const details = { payments, places, at, till: till.code, seller: session()?.name ?? undefined };
+  const { online, offline } = saleRequestsOf(cart.basket, cart.priced, details);
+  const slip = slipOf(cart.basket, cart.priced, paid, places);
+  return cart.hold(() => submit(till, { at, path: "/sales", body: offline, slip }, online));
+}
+
+/** @param {Till} till */
+export function keepForPickUp(till) {
+  const { cart, places } = till;
+  const body = orderRequestOf(cart.basket, cart.priced, places);
+  const slip = slipOf(cart.basket, cart.priced, [], places);
+  return cart.hold(() => submit(till, { at: now().toISOString(), path: "/orders", body, slip }, body));
+}
+
+/**
+ * Give the order the basket's items, unless somebody else has changed it.
+ * @param {Till} till @param {import("./basket.js").ChangedOrder} order
+ * @returns {Promise<void>}
+ */
+export async function saveOrder(till, order, expected_total = till.cart.total) {
+  const { cart } = till;
+  const path = { order_id: order.order_id };
+  try {
+    const body = { ...cart.request(), expected_total };
+    await call("PUT", "/orders/{order_id}/items", { path, body, version: order.version });
+    till.endSale();
+    till.say(t("order_changed", { number: order.number, total: till.money(expected_total) }));
+    go("orders", order.number);
+  } catch (error) {
+    if (!(error instanceof Refused)) {
+      throw error;
+    }
+    if (error.code === "VERSION_STALE") {
+      const present = await readBasketOfOrder(order.order_id, till.copy.catalogue);
+      // A new note or a refused change moves the version on, too.
+      if (present.order && contentOf(present.order) === contentOf(order)) {
+        return saveOrder(till, present.order, expected_total);
+      }
+      cart.set(present);
+      throw new Mistake(t("order_stale"));
+    }
+    if (error.code === "TOTAL_CHANGED") {
+      const total = String(error.problem.total);
+      const isAccepted = await confirm({
+        title: t("other_total", { total: till.money(total) }),
+        action: t("save_order"),
+      });
+      return isAccepted ? saveOrder(till, order, total) : undefined;
+    }
+    if (error.code !== "STOCK_SHORT") {
+      throw error;
+    }
+    return (await bookAsFound(till, shortagesOf(error))) ? saveOrder(till, order, expected_total) : undefined;
+  }
+}
+
+/** @param {import("./basket.js").ChangedOrder} order */
+const contentOf = ({ lines }) => lines.map((line) => [line.product.product_id, line.quantity, line.price]).join();

@@ -1,0 +1,53 @@
+// Starts the page /counter.
+
+import { ROOT } from "../ui/api.js";
+import { start } from "../ui/frame.js";
+import { h, render } from "../ui/preact.js";
+import { useSession } from "../ui/session.js";
+import { texts } from "../ui/texts.js";
+import { guardDoubleTaps, guardScans } from "./input-guards.js";
+import { Waiting } from "./notices.js";
+import { Shell, useTill } from "./shell.js";
+import { Till } from "./till.js";
+
+const t = texts("counter");
+
+const UPDATE_CHECK_MS = 15 * 60 * 1000;
+
+const till = new Till();
+
+/** While nobody is signed in, the frame draws no counter. The waiting sales must still be seen. */
+function WaitingOutside() {
+  useTill(till);
+  const { session } = useSession();
+  return !session && till.waitingSales > 0
+    ? h("aside", { class: "page", "aria-label": t("title") }, h(Waiting, { till }))
+    : null;
+}
+
+/** Let the page open without the server. Browsers allow that only over HTTPS and on this machine. */
+async function install() {
+  const workers = navigator.serviceWorker;
+  let isCached = Boolean(workers.controller);
+  workers.addEventListener("controllerchange", () => {
+    till.hasUpdate = isCached;
+    isCached = true;
+    till.changed();
+  });
+  const register = () =>
+    workers
+      .register(`${ROOT}/counter-worker.js`, { scope: `${ROOT}/counter` })
+      .then((registration) => registration.update())
+      .catch(() => {}); // the server is away, and the next check tries again
+  setInterval(register, UPDATE_CHECK_MS);
+  await register();
+}
+
+guardDoubleTaps();
+guardScans(till.keys, (text) => till.say(t("scan_missed", { text }), "bad"));
+await till.open();
+await start("counter", () => h(Shell, { till }));
+render(h(WaitingOutside, null), /** @type {HTMLElement} */ (document.body.appendChild(document.createElement("div"))));
+if (navigator.serviceWorker) {
+  install();
+}

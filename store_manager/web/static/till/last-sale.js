@@ -1,0 +1,115 @@
+// The slip of a sale that is made. Without the server, it is what the customer gets on paper.
+
+import { dateTime, money, number, quantity as quantityText } from "../ui/formats.js";
+import { Action } from "../ui/notice.js";
+import { Fragment, h } from "../ui/preact.js";
+import { language, texts } from "../ui/texts.js";
+import { focusField } from "./input-guards.js";
+import { printReceipt } from "./orders/printing.js";
+import { priceText } from "./product-text.js";
+
+/** @import {Sale} from "./outbox.js" */
+
+const t = texts("counter");
+
+/** @param {string} label @param {string} amount @param {import("../ui/preact.js").ComponentChildren} [control] */
+export const figure = (label, amount, control) =>
+  h("p", { class: "figure" }, h("span", null, label), control, h("span", { class: "number" }, money(amount)));
+
+/** @param {import("./till.js").Till} till @param {import("./slips.js").Slip} slip */
+export const taxFigures = (till, { taxes, pricesIncludeTax }) =>
+  taxes.map(({ code, percent, amount }) => {
+    const tax = till.shop.taxes.find((one) => one.code === code);
+    const name = (language === "fr" && tax?.name_fr) || tax?.name || code;
+    return figure(t(pricesIncludeTax ? "tax_included" : "tax", { name, percent: number(percent, 4) }), amount);
+  });
+
+/** @param {{till: import("./till.js").Till, sale: Sale}} props */
+export function SlipLines({ till, sale: { slip } }) {
+  return h(
+    Fragment,
+    null,
+    slip.lines.map(({ name, quantity, unit, price, pricePer, total }) =>
+      figure(
+        quantity === 1 && !unit
+          ? name
+          : `${name}, ${quantityText(quantity, unit)} × ${priceText(price, unit, pricePer)}`,
+        total,
+      ),
+    ),
+    slip.cards.map(({ code, amount }) => figure(`${t("GIFT_CARD")} ${code}`, amount)),
+    slip.discounts.map(({ reason, amount }) => figure(t("discount_for", { reason }), `-${amount}`)),
+    taxFigures(till, slip),
+    h("p", { class: "figure total" }, h("span", null, t("total")), h("span", { class: "number" }, money(slip.total))),
+    slip.rounding && figure(t("rounding"), slip.rounding),
+    slip.payments.map(({ method, amount }) => figure(t(method), amount)),
+    slip.change && h("div", { class: "printed" }, figure(t("change"), slip.change)),
+  );
+}
+
+/** @param {{till: import("./till.js").Till, sale: Sale}} props */
+export function LastSale({ till, sale }) {
+  const { order, slip } = sale;
+  const { name, address, phone, business_number, taxes, receipt_footer } = till.shop;
+  const isPaid = sale.path === "/sales";
+  const hasReceipt = order && isPaid && till.isOnline;
+  const title = order ? t(isPaid ? "sold" : "reserved") : t(sale.state === "refused" ? "not_booked" : "kept");
+  const letterhead = [
+    name,
+    address,
+    phone,
+    business_number,
+    ...taxes.map((tax) => tax.number && `${tax.code} ${tax.number}`),
+  ];
+  function next() {
+    till.endSale();
+    focusField();
+  }
+  return h(
+    Fragment,
+    null,
+    h(
+      "div",
+      { class: "printed letterhead" },
+      letterhead.filter(Boolean).map((line) => h("p", null, line)),
+    ),
+    h(
+      "div",
+      { class: "unprinted", role: "status" },
+      h("h2", { id: "sale-title", class: order ? "good" : "" }, title),
+      slip.change &&
+        h(
+          "p",
+          { class: "sum change" },
+          h("span", null, t("change")),
+          h("strong", { id: "change", class: "number" }, money(slip.change)),
+        ),
+    ),
+    h(
+      "p",
+      { class: "soft small" },
+      order && h("span", { class: "order-number" }, order.number, " · "),
+      dateTime(sale.at),
+    ),
+    h(SlipLines, { till, sale }),
+    h(
+      "div",
+      { class: "printed letterhead" },
+      !isPaid && h("p", null, t("not_paid")),
+      !order && h("p", null, t("provisional")),
+      h("p", null, receipt_footer),
+    ),
+    slip.cards.length > 0 && h("p", { class: "notice warn unprinted" }, t("hand_over_code")),
+    !order &&
+      sale.state !== "refused" &&
+      h("p", { class: "soft small unprinted" }, t(isPaid ? "kept_text" : "kept_order_text")),
+    h(
+      "div",
+      { class: "buttons unprinted" },
+      h("button", { type: "button", onClick: next }, t("next_sale")),
+      hasReceipt && h(Action, { class: "quiet", run: () => printReceipt(order.order_id) }, t("print_receipt")),
+      (!hasReceipt || slip.cards.length > 0) &&
+        h("button", { type: "button", class: "quiet", onClick: () => print() }, t("print_slip")),
+    ),
+  );
+}

@@ -1,0 +1,290 @@
+// The payment step: cash with change, a bank card, gift cards and store credit, alone or together.
+
+import { call } from "../ui/api.js";
+import { confirm } from "../ui/dialog.js";
+import { explain, Mistake } from "../ui/errors.js";
+import { money, parseMoney } from "../ui/formats.js";
+import { Notice } from "../ui/notice.js";
+import { h, useEffect, useLayoutEffect, useRef, useState } from "../ui/preact.js";
+import { texts } from "../ui/texts.js";
+import { min, sum, toDecimal, toUnits } from "./amounts.js";
+import { isGiftCardCode } from "./codes.js";
+import { iconButton } from "./icons.js";
+import { focusField } from "./input-guards.js";
+import { likeliest } from "./keystrokes.js";
+import { NumberInput } from "./number-input.js";
+import { roundCash } from "./pricing.js";
+import { GiftCardCode } from "./sale-dialogs.js";
+import { takeText } from "./scan-field.js";
+import { applyTenders, MAX_TENDERS, paymentOf, roundSums } from "./tenders.js";
+
+/**
+ * @import {Paid, Payment, Tender} from "./tenders.js"
+ * @typedef {object} Props
+ * @property {import("./till.js").Till} till
+ * @property {string} total What is due.
+ * @property {string | null} [creditOwner] The customer whose store credit may pay.
+ * @property {boolean} [allowsPart] Whether the step can end with a deposit.
+ * @property {boolean} [isBlocked] Whether the total may still change.
+ * @property {Tender[]} [tenders] What was put down before the step was left.
+ * @property {(tenders: Tender[]) => void} [onTenders]
+ * @property {(payments: Payment[], change: string, paid: Paid[]) => Promise<unknown>} onPay What it throws is shown.
+ * @property {() => void} onCancel
+ */
+
+const t = texts("counter");
+
+/** @param {Props} props */
+export function PaymentStep({ till, total, creditOwner, allowsPart, isBlocked, onPay, onCancel, ...kept }) {
+  const { places } = till;
+  const [tenders, showTenders] = useState(kept.tenders ?? []);
+  const [text, setText] = useState("");
+  const [state, setState] = useState({ isBusy: false, failure: "" });
+  const [asksForCard, setAsksForCard] = useState(false);
+  const isRunning = useRef(false);
+  const step = toUnits(till.shop.cash_step ?? "0", places);
+  const { paid, due } = applyTenders(toUnits(total, places), tenders, step);
+  const format = (/** @type {bigint} */ units) => money(toDecimal(units, places));
+  useLayoutEffect(() => focusField(document.getElementById("tendered")), []);
+  useEffect(() => {
+    const warn = (/** @type {Event} */ event) => tenders.length && event.preventDefault();
+    addEventListener("beforeunload", warn);
+    return () => removeEventListener("beforeunload", warn);
+  }, [tenders]);
+
+  /** @param {Tender[]} next */
+  function setTenders(next) {
+    showTenders(next);
+    kept.onTenders?.(next);
+  }
+
+  /** Run one action at a time, and show its failure. @param {() => Promise<unknown>} action */
+  async function run(action) {
+    if (isRunning.current || isBlocked) {
+      return;
+    }
+    isRunning.current = true;
+    setState({ isBusy: true, failure: "" });
+    let failure = "";
+    try {
+      await action();
+    } catch (error) {
+      failure = explain(error);
+      till.say("", "bad");
+    } finally {
+      isRunning.current = false;
+      setState({ isBusy: false, failure });
+    }
+  }
+
+  /** @param {Tender[]} all */
+  function finish(all) {
+    const result = applyTenders(toUnits(total, places), all, step);
+    if (result.paid.length < all.length) {
+      throw new Mistake(t("paid_too_much"));
+    }
+    return onPay(
+      result.paid.map((one) => paymentOf(one, places)),
+      toDecimal(result.change, places),
+      result.paid,
+    );
+  }
+
+  /** The tender that clears the debt is not kept if the sale is refused: the clerk takes it again. @param {Tender} tender */
+  async function put(tender) {
+    const result = applyTenders(due, [tender], step);
+    if (result.paid.length === 0) {
+      throw new Mistake(t("no_such_coins", { step: format(step) }));
+    }
+    if (result.due === 0n) {
+      return finish([...tenders, tender]);
+    }
+    if (tenders.length + 1 >= MAX_TENDERS) {
+      throw new Mistake(t("too_many_payments"));
+    }
+    setTenders([...tenders, tender]);
+    setText("");
+    focusField(document.getElementById("tendered"));
+  }
+
+  /** Return the typed amount, or undefined for an empty field. */
+  function typedAmount(typed = text) {
+    const amount = parseMoney(typed);
+    if (typed.trim() && !(Number(amount) > 0)) {
+      throw new Mistake(t("not_a_price"));
+    }
+    return amount === null ? undefined : toUnits(amount, places);
+  }
+
+  const payCash = (typed = text) =>
+    run(() => put({ method: "CASH", offered: typedAmount(typed) ?? roundCash(due, step) }));
+
+  async function payCard() {
+    const offered = typedAmount() ?? due;
+    if (offered > due) {
+      throw new Mistake(t("card_above_due", { due: format(due) }));
+    }
+    return put({ method: "CARD", offered });
+  }
+
+  /** @param {"GIFT_CARD" | "STORE_CREDIT"} method @param {{code: string} | {user_id: string} | {order_id: string}} body */
+  async function payFromBalance(method, body, typed = text) {
+    const card = await call("POST", "/gift-cards/lookup", { body });
+    const used = sum(paid.filter((one) => one.cardId === card.card_id).map((one) => one.amount));
+    const balance = toUnits(card.balance ?? "0", places) - used;
+    const wanted = typedAmount(typed);
+    if (balance <= 0n || balance < (wanted ?? 0n)) {
+      throw new Mistake(t("balance_is", { balance: format(balance) }));
+    }
+    const offered = min(wanted ?? balance, due);
+    return put({ method, offered, cardId: card.card_id, source: Object.values(body)[0] });
+  }
+
+  /** @param {string} code A gift card's code, or the number of a return's receipt for its store credit. */
+  async function payByCode(code, typed = text) {
+    if (isGiftCardCode(code) || code.length > 9) {
+      return payFromBalance("GIFT_CARD", { code }, typed);
+    }
+    const { orders } = await call("GET", "/orders", { query: { search: code } });
+    const order = orders.find(({ number }) => number.replace("-", "") === code.replace(/[\s-]/g, "").toUpperCase());
+    if (!order) {
+      throw new Mistake(t("no_such_card"));
+    }
+    return payFromBalance(
+      "STORE_CREDIT",
+      order.user_id ? { user_id: order.user_id } : { order_id: order.order_id },
+      typed,
+    );
+  }
+
+  /** @param {string} scanned */
+  function onScan(scanned) {
+    const code = likeliest(till.keys.readings(scanned));
+    return isGiftCardCode(code) ? run(() => payByCode(code, "")) : takeText(till, scanned);
+  }
+
+  async function cancel() {
+    const taken = paid.filter((one) => !one.source).map((one) => `${t(one.method)} ${format(one.amount)}`);
+    const question = {
+      title: t("leave_payment"),
+      text: t("give_back", { payments: taken.join(", ") }),
+      action: t("back"),
+    };
+    if (!isRunning.current && (taken.length === 0 || (await confirm(question)))) {
+      setTenders([]);
+      onCancel();
+    }
+  }
+
+  const isOff = state.isBusy || Boolean(isBlocked);
+  /** @param {string | undefined} id @param {string} label @param {() => unknown} onClick */
+  const button = (id, label, onClick, style = "quiet") =>
+    h(
+      "button",
+      { key: id ?? label, id, type: "button", class: style, "data-once": "", "aria-disabled": isOff, onClick },
+      label,
+    );
+  const typed = parseMoney(text);
+  const change = typed === null ? -1n : toUnits(typed, places) - roundCash(due, step);
+  const mayUseBalance = till.isOnline && till.may("find_gift_card");
+  return h(
+    "section",
+    {
+      class: "payment stack",
+      "aria-labelledby": "payment-title",
+      onKeyDown: (event) => event.key === "Escape" && !asksForCard && cancel(),
+    },
+    h(
+      "div",
+      { class: "slip-head" },
+      h("h2", { id: "payment-title" }, t("payment")),
+      h("button", { id: "pay-back", type: "button", class: "bare", onClick: cancel }, t("back")),
+    ),
+    tenders.length > 0 &&
+      h(
+        "ul",
+        { class: "tenders" },
+        tenders.map((one) =>
+          h(
+            "li",
+            null,
+            h("span", null, t(one.method)),
+            h("span", { class: "number" }, format(one.offered)),
+            iconButton(
+              "close",
+              t("remove", { name: t(one.method) }),
+              () => isOff || setTenders(tenders.filter((other) => other !== one)),
+            ),
+          ),
+        ),
+      ),
+    h(
+      "p",
+      { class: "sum" },
+      h("span", null, t(paid.length ? "still_due" : "due")),
+      h("strong", { id: "due", class: "number" }, format(due)),
+    ),
+    roundCash(due, step) !== due &&
+      h("p", { class: "soft rounded" }, t("in_cash", { amount: format(roundCash(due, step)) })),
+    state.failure && h(Notice, { kind: "bad" }, state.failure),
+    isBlocked && h(Notice, { kind: "warn" }, t("scans_first")),
+    due === 0n
+      ? button("pay-finish", t("finish"), () => run(async () => finish(tenders)), "large")
+      : [
+          h(
+            "div",
+            { class: "field" },
+            h("label", { for: "tendered" }, t("amount_given")),
+            h(NumberInput, {
+              id: "tendered",
+              till,
+              value: text,
+              onValue: setText,
+              onScan,
+              onEnter: (entered) => (entered.trim() ? payCash(entered) : document.getElementById("pay-cash")?.focus()),
+              "aria-describedby": "tendered-hint",
+            }),
+            h(
+              "span",
+              { id: "tendered-hint", class: "hint" },
+              change >= 0n ? t("change_is", { amount: format(change) }) : t("amount_hint"),
+            ),
+          ),
+          h(
+            "div",
+            { class: "ways" },
+            button("pay-cash", t("CASH"), () => payCash(), "large"),
+            button("pay-card", t("CARD"), () => run(payCard), "large"),
+          ),
+          h(
+            "div",
+            { class: "ways", role: "group", "aria-label": t("round_sums") },
+            roundSums(due, step, places).map((offered) =>
+              button(undefined, format(offered), () => run(() => put({ method: "CASH", offered }))),
+            ),
+          ),
+          mayUseBalance &&
+            h(
+              "div",
+              { class: "ways" },
+              button("pay-gift-card", t("gift_card_or_credit"), () => isOff || setAsksForCard(true)),
+              creditOwner &&
+                button("pay-credit", t("STORE_CREDIT"), () =>
+                  run(() => payFromBalance("STORE_CREDIT", { user_id: creditOwner })),
+                ),
+            ),
+          allowsPart &&
+            paid.length > 0 &&
+            button("pay-part", t("take_deposit"), () => run(async () => finish(tenders))),
+        ],
+    asksForCard &&
+      h(GiftCardCode, {
+        till,
+        onClose: () => setAsksForCard(false),
+        onCode(code) {
+          setAsksForCard(false);
+          run(() => payByCode(code));
+        },
+      }),
+  );
+}

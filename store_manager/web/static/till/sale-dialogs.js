@@ -1,0 +1,182 @@
+// The dialogs of a sale: customer and pick-up, discount, and gift cards.
+
+import { call } from "../ui/api.js";
+import { Dialog } from "../ui/dialog.js";
+import { Field, Form, SearchField, useForm } from "../ui/form.js";
+import { decimalInput, fromShopClock, money, shopClock } from "../ui/formats.js";
+import { loaded, useDebounced, useLoad } from "../ui/loading.js";
+import { Action } from "../ui/notice.js";
+import { h, useState } from "../ui/preact.js";
+import { texts } from "../ui/texts.js";
+import { sum, toDecimal } from "./amounts.js";
+import { priceBasket, setDiscount } from "./basket.js";
+import { nameOf } from "./catalogue.js";
+import { now } from "./connection.js";
+import { likeliest } from "./keystrokes.js";
+
+/** @typedef {{till: import("./till.js").Till, onClose: () => void}} Props */
+
+const t = texts("counter");
+
+const MAX_CARDS = 20;
+
+/** Each input goes into the basket at once, so closing loses nothing. @param {Props & {onReserve?: () => Promise<void>}} props */
+export function CustomerDialog({ till, onClose, onReserve }) {
+  const { cart } = till;
+  const { customer, note, pickupAt } = cart.basket;
+  const [typed, setTyped] = useState("");
+  const search = useDebounced(typed.trim());
+  const found = useLoad(
+    async () => (search.length < 2 ? null : call("GET", "/users", { query: { search, limit: 8 } })),
+    [search],
+  );
+  /** @param {string} label @param {Record<string, unknown>} attributes @param {(value: string) => object} read */
+  const field = (label, attributes, read) =>
+    h(
+      "label",
+      { class: "field" },
+      label,
+      h("input", {
+        ...attributes,
+        onInput: (event) => cart.set({ ...cart.basket, ...read(event.currentTarget.value) }),
+      }),
+    );
+  /** @param {import("../ui/api.js").Schema<"User">} user */
+  function choice({ user_id, name, phone, email, tax_exemption, exempt_from }) {
+    const onClick = () => cart.setCustomer({ user_id, name: name ?? "", tax_exemption, exempt_from });
+    return h("button", { type: "button", class: "quiet", onClick }, [name, phone ?? email].filter(Boolean).join(" · "));
+  }
+  const chooser = customer
+    ? h(
+        "button",
+        { type: "button", class: "quiet", onClick: () => cart.setCustomer(null) },
+        t("remove", { name: customer.name }),
+      )
+    : till.may("list_users") && [
+        h(SearchField, { label: t("customer_search"), value: typed, onInput: setTyped }),
+        loaded(
+          found,
+          (page) => page && (page.users.length ? page.users.map(choice) : h("p", { class: "soft" }, t("no_customer"))),
+        ),
+      ];
+  return h(
+    Dialog,
+    { title: t(onReserve ? "keep_for_pickup" : "customer_and_note"), onClose },
+    h(
+      "div",
+      { class: "stack" },
+      chooser,
+      onReserve &&
+        field(t("pickup_time"), { type: "datetime-local", defaultValue: pickupAt && shopClock(pickupAt) }, (clock) => ({
+          pickupAt: clock && fromShopClock(clock),
+        })),
+      field(t("note"), { defaultValue: note, maxLength: 500 }, (text) => ({ note: text.trim() })),
+      onReserve && h("p", null, t("reserve_text", { total: money(cart.total) })),
+      h(
+        "div",
+        { class: "buttons" },
+        onReserve && h(Action, { run: onReserve }, t("reserve")),
+        h(
+          "button",
+          { type: "button", class: onReserve ? "quiet" : "", onClick: onClose },
+          t(onReserve ? "back" : "done"),
+        ),
+      ),
+    ),
+  );
+}
+
+/** Without a line, the discount is on the whole basket. @param {Props & {line?: import("./basket.js").Line}} props */
+export function DiscountDialog({ till, line, onClose }) {
+  const { cart } = till;
+  const present = cart.basket.discounts.find((one) => one.lineId === line?.id);
+  const form = useForm({
+    kind: present?.amount ? "amount" : "percent",
+    value: decimalInput(present?.amount ?? present?.percent),
+    reason: present?.reason ?? "",
+  });
+  const goods = priceBasket(setDiscount(cart.basket, line?.id, null), till.shop, now()).lines;
+  const left = cart.basket.lines.map((one, index) =>
+    line && line.id !== one.id ? 0n : goods[index].total - (line ? 0n : goods[index].discount),
+  );
+  /** @param {Record<string, any>} values */
+  function onSubmit({ kind, value, reason }) {
+    cart.set(setDiscount(cart.basket, line?.id, Number(value) ? { [kind]: value, reason } : null));
+    onClose();
+  }
+  const kinds = ["percent", "amount"].map((kind) => [kind, t(`by_${kind}`)]);
+  return h(
+    Dialog,
+    { title: line ? t("discount_on", { name: nameOf(line.product) }) : t("discount_on_all"), onClose },
+    h(
+      Form,
+      { form, submit: t("apply"), onSubmit, onCancel: onClose },
+      h(Field, { name: "kind", label: t("discount_kind"), kind: "radio", options: kinds }),
+      form.values.kind === "percent"
+        ? h(Field, {
+            name: "value",
+            label: t("percent_off"),
+            required: true,
+            kind: "decimal",
+            max: 100,
+            autofocus: true,
+          })
+        : h(Field, {
+            name: "value",
+            label: t("amount_off"),
+            required: true,
+            kind: "money",
+            max: toDecimal(sum(left), till.places),
+          }),
+      h(Field, { name: "reason", label: t("reason"), required: true, maxLength: 100 }),
+    ),
+  );
+}
+
+/** Adds a gift card to the basket. It is empty until the sale is booked. @param {Props} props */
+export function SellGiftCard({ till, onClose }) {
+  const { cart } = till;
+  const form = useForm({ amount: "", code: "" });
+  /** @param {Record<string, any>} values */
+  async function onSubmit({ amount, code: typed }) {
+    if (!Number(amount) || cart.basket.cards.length >= MAX_CARDS) {
+      return form.fail("amount", t(Number(amount) ? "too_many_cards" : "not_a_price"));
+    }
+    const known = typed && likeliest(till.keys.readings(typed)).toUpperCase();
+    if (known) {
+      await call("POST", "/gift-cards/lookup", { body: { code: known } });
+    }
+    const code = known || (await call("POST", "/gift-cards")).code;
+    cart.set({ ...cart.basket, cards: [...cart.basket.cards, { code, amount }] });
+    onClose();
+  }
+  return h(
+    Dialog,
+    { title: t("sell_gift_card"), onClose },
+    h(
+      Form,
+      { form, submit: t("add"), onSubmit, onCancel: onClose },
+      h(Field, { name: "amount", label: t("amount"), required: true, kind: "money", max: 9_999_999 }),
+      h(Field, { name: "code", label: t("card_to_reload"), hint: t("card_to_reload_hint"), maxLength: 64 }),
+    ),
+  );
+}
+
+/** @param {Props & {onCode: (code: string) => void}} props */
+export function GiftCardCode({ till, onClose, onCode }) {
+  const form = useForm({ code: "" });
+  return h(
+    Dialog,
+    { title: t("gift_card_or_credit"), onClose },
+    h(
+      Form,
+      {
+        form,
+        submit: t("use_card"),
+        onSubmit: ({ code }) => onCode(likeliest(till.keys.readings(code))),
+        onCancel: onClose,
+      },
+      h(Field, { name: "code", label: t("card_code"), hint: t("card_code_hint"), required: true, maxLength: 64 }),
+    ),
+  );
+}

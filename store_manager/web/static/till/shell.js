@@ -1,0 +1,97 @@
+// The counter's layout: the tabs, the single scan field, and the view that the address names.
+
+import { pageUrl } from "../ui/frame.js";
+import { Empty } from "../ui/notice.js";
+import { h, useLayoutEffect, useState } from "../ui/preact.js";
+import { href, useRoute } from "../ui/routes.js";
+import { loadShop, useSession } from "../ui/session.js";
+import { texts } from "../ui/texts.js";
+import { icon } from "./icons.js";
+import { focusField } from "./input-guards.js";
+import { Notices } from "./notices.js";
+import { SaleView } from "./sale-view.js";
+import { ScanField } from "./scan-field.js";
+import { StockView } from "./stock-view.js";
+
+/**
+ * @import {Till} from "./till.js"
+ * @typedef {import("../ui/preact.js").ComponentType<{till: Till, path: string[]}>} View
+ */
+
+const t = texts("counter");
+
+/** @type {{name: import("./icons.js").IconName, needs: import("../ui/schema.js").Operation, View: View}[]} */
+const VIEWS = [
+  { name: "sale", needs: "make_sale", View: SaleView },
+  { name: "stock", needs: "report_low_stock", View: StockView },
+];
+
+/** Draw the component again whenever the till changes. @param {Till} till */
+export function useTill(till) {
+  const [, setTick] = useState({});
+  useLayoutEffect(() => {
+    const redraw = () => setTick({});
+    till.listeners.add(redraw);
+    redraw();
+    return () => void till.listeners.delete(redraw);
+  }, []);
+}
+
+/** @param {{till: Till}} props */
+export function Shell({ till }) {
+  useTill(till);
+  const { session, shop, mustSignIn } = useSession();
+  const [name, ...path] = useRoute().parts;
+  const allowed = VIEWS.filter((view) => till.may(view.needs));
+  const current = allowed.find((view) => view.name === name) ?? allowed[0];
+  useLayoutEffect(() => void till.sync(), [session?.name, session?.role, mustSignIn]);
+  useLayoutEffect(() => {
+    document.getElementById("main")?.scrollTo(0, 0);
+    if (!document.querySelector("main :focus")) {
+      focusField();
+    }
+  }, [current]);
+  const title = h("h1", { class: "unseen" }, t("title"));
+  if (!shop || !current) {
+    const retry = h("button", { type: "button", onClick: loadShop }, t("try_now"));
+    return h(
+      "main",
+      { id: "main", class: "page" },
+      title,
+      h(Empty, { title: t(current ? "no_shop" : "no_view") }, current && retry),
+    );
+  }
+  const tabs = allowed.map((view) =>
+    h(
+      "a",
+      {
+        id: `tab-${view.name}`,
+        href: href(view.name),
+        "aria-current": view === current ? "page" : undefined,
+        onClick: () => till.say(""),
+      },
+      icon(view.name),
+      t(`tab_${view.name}`),
+    ),
+  );
+  const reports =
+    till.may("report_sales_by_day") &&
+    h("a", { href: `${pageUrl("/office")}#/reports` }, icon("reports"), t("tab_reports"));
+  return h(
+    "div",
+    { class: "counter" },
+    h(
+      "div",
+      { class: "dock" },
+      h("nav", { class: "tabs", "aria-label": t("views") }, tabs, reports),
+      h(ScanField, { till }),
+    ),
+    h(
+      "main",
+      { id: "main" },
+      title,
+      h(Notices, { till }),
+      h("div", { class: `view view-${current.name}` }, h(current.View, { key: current.name, till, path })),
+    ),
+  );
+}

@@ -1,0 +1,259 @@
+// The view of the stock: what is low, or one product with its last movements and a form to receive, count or write off.
+
+import { call, callOnce, Refused } from "../ui/api.js";
+import { confirm } from "../ui/dialog.js";
+import { explain, Mistake } from "../ui/errors.js";
+import { dateTime, money, parseWhole, quantity } from "../ui/formats.js";
+import { loaded, useLoad } from "../ui/loading.js";
+import { Notice } from "../ui/notice.js";
+import { h, useLayoutEffect, useRef, useState } from "../ui/preact.js";
+import { go, href } from "../ui/routes.js";
+import { table } from "../ui/table.js";
+import { hasText, texts } from "../ui/texts.js";
+import { focusField } from "./input-guards.js";
+import { NumberInput } from "./number-input.js";
+import { useScanField } from "./scan-field.js";
+
+/**
+ * @import {Schema} from "../ui/api.js"
+ * @import {Till} from "./till.js"
+ */
+
+const t = texts("counter");
+
+const MAX_LOW = 50;
+const MOVEMENTS = 8;
+/** So many pieces are more likely a short code that was scanned. */
+const UNLIKELY_PIECES = 10_000;
+
+/** @param {{till: Till, path: string[]}} props */
+export function StockView({ till, path: [id] }) {
+  useScanField(till, { label: t("scan"), onProduct: (productId) => go("stock", productId) });
+  return id ? h(OneStock, { key: id, till, id }) : h(LowStock, { till });
+}
+
+/** @param {{till: Till}} props */
+function LowStock({ till }) {
+  const low = useLoad(() => call("GET", "/stocks/reports/low-stock", { query: { limit: MAX_LOW } }), []);
+  return h(
+    "section",
+    { class: "low stack" },
+    h("h2", null, t("low")),
+    loaded(low, ({ stocks, next }) => [
+      h("p", { class: "soft" }, t(stocks.length ? (next ? "low_more" : "low_text") : "nothing_low")),
+      h(
+        "ul",
+        { class: "products" },
+        stocks.map(({ product_id, name, sku, available }) => {
+          const left = t("left", { quantity: quantity(available, till.copy.catalogue.get(product_id)?.unit) });
+          return h(
+            "li",
+            null,
+            h(
+              "a",
+              { href: href("stock", product_id) },
+              h("span", { class: "name" }, name),
+              h("span", { class: "sku" }, sku),
+              h("span", { class: `mark ${available ? "warn" : "bad"}` }, left),
+            ),
+          );
+        }),
+      ),
+    ]),
+  );
+}
+
+/** @param {unknown} error */
+function nullIfUncounted(error) {
+  if (error instanceof Refused && error.code === "STOCK_NOT_FOUND") {
+    return null;
+  }
+  throw error;
+}
+
+/** @param {{till: Till, id: string}} props */
+function OneStock({ till, id }) {
+  const path = { product_id: id };
+  const all = useLoad(
+    () =>
+      Promise.all([
+        call("GET", "/products/{product_id}", { path }),
+        call("GET", "/stocks/{product_id}", { path }).catch(nullIfUncounted),
+        call("GET", "/stocks/{product_id}/movements", { path, query: { limit: MOVEMENTS } }).catch(nullIfUncounted),
+      ]),
+    [id],
+  );
+  return h(
+    "div",
+    { class: "stack" },
+    h("p", null, h("a", { href: href("stock") }, t("back_to_low"))),
+    loaded(all, ([product, stock, page]) => {
+      const units = (/** @type {number | null} */ count) => quantity(count ?? 0, product.unit);
+      const counts = stock
+        ? t("on_hand", { quantity: units(stock.quantity), reserved: units(stock.reserved) })
+        : t("never_counted");
+      return h(
+        "div",
+        { class: "halves" },
+        h(
+          "section",
+          { class: "card stack" },
+          h("h2", { class: "name" }, product.name),
+          h(
+            "p",
+            { class: "soft small" },
+            [product.sku, product.barcode, money(product.price)].filter(Boolean).join(" · "),
+          ),
+          product.tracked === false
+            ? h("p", null, t("untracked"))
+            : [
+                h(
+                  "p",
+                  { class: "big" },
+                  h("strong", { id: "available", class: "number" }, units(stock?.available ?? 0)),
+                  " ",
+                  t("available"),
+                ),
+                h("p", { class: "soft" }, counts),
+                till.may("adjust_stock") && h(Booking, { till, product, stock, reload: all.reload }),
+              ],
+        ),
+        page?.movements.length ? h("div", { class: "card" }, movementsTable(page.movements, units)) : null,
+      );
+    }),
+  );
+}
+
+/** @param {number} count @param {(count: number) => string} units */
+const signed = (count, units) => (count > 0 ? "+" : "") + units(count);
+
+/** @param {Schema<"Movement">[]} rows @param {(count: number) => string} units */
+const movementsTable = (rows, units) =>
+  table({
+    label: t("movements"),
+    rows,
+    columns: [
+      { title: t("units"), isNumber: true, cell: (one) => signed(one.delta || one.reserved_delta || 0, units) },
+      {
+        title: t("reason"),
+        cell: ({ reason, note }) =>
+          [hasText("counter", `reason_${reason}`) ? t(`reason_${reason}`) : reason, note].filter(Boolean).join(" · "),
+      },
+      { title: t("when"), cell: (one) => [dateTime(one.created_at ?? 0), one.created_by].filter(Boolean).join(", ") },
+    ],
+  });
+
+/** @param {{till: Till, product: Schema<"Product">, stock: Schema<"Stock"> | null, reload: () => Promise<void>}} props */
+function Booking({ till, product, stock, reload }) {
+  const [values, setValues] = useState({ kind: "receive", amount: "", reason: "DAMAGED", note: "", failure: "" });
+  const set = (/** @type {Partial<typeof values>} */ changes) => setValues((old) => ({ ...old, ...changes }));
+  const isRunning = useRef(false);
+  const { kind } = values;
+  const { product_id, name, unit } = product;
+  // Scan, number, Enter, and the next scan: a delivery needs no mouse.
+  useLayoutEffect(() => {
+    const { activeElement } = document;
+    if (!(activeElement instanceof HTMLInputElement && activeElement.value)) {
+      focusField(document.getElementById("amount"));
+    }
+  }, []);
+
+  /** Tell whether it was booked. @param {string} typed */
+  async function book(typed) {
+    const amount = parseWhole(typed);
+    if (amount === null || amount < (kind === "recount" ? 0 : 1)) {
+      throw new Mistake(t("not_whole"));
+    }
+    const title = t("really", { quantity: quantity(amount, unit), name });
+    if (!unit && amount >= UNLIKELY_PIECES && !(await confirm({ title, action: t("book") }))) {
+      return false;
+    }
+    if (kind === "recount") {
+      await callOnce("POST", "/stocks", { body: { product_id, quantity: amount }, version: stock?.version });
+    } else {
+      const reason = /** @type {"RECEIVED"} */ (kind === "receive" ? "RECEIVED" : values.reason);
+      const body = { delta: kind === "receive" ? amount : -amount, reason, note: values.note.trim() || null };
+      await callOnce("POST", "/stocks/{product_id}/adjustments", { path: { product_id }, body });
+    }
+    return true;
+  }
+
+  /** @param {string} typed */
+  async function submit(typed) {
+    if (isRunning.current) {
+      return;
+    }
+    isRunning.current = true;
+    focusField(); // the next scan may come before the response
+    try {
+      if (await book(typed)) {
+        set({ amount: "", note: "", failure: "" });
+        till.say(t("booked", { name }));
+      }
+    } catch (error) {
+      set({ failure: explain(error) });
+      till.say(t("not_booked_for", { name }), "bad");
+    } finally {
+      isRunning.current = false;
+      await reload();
+    }
+  }
+
+  const kinds = ["receive", ...(till.may("set_stock") ? ["recount"] : []), "write_off"].map((one) =>
+    h(
+      "label",
+      null,
+      h("input", { type: "radio", name: "booking", checked: one === kind, onChange: () => set({ kind: one }) }),
+      t(one),
+    ),
+  );
+  const reasons = ["DAMAGED", "LOST", "CORRECTION"].map((reason) =>
+    h("option", { value: reason }, t(`reason_${reason}`)),
+  );
+  return h(
+    "div",
+    { class: "stack" },
+    h("fieldset", null, h("legend", { class: "unseen" }, t("movement")), h("div", { class: "choices tight" }, kinds)),
+    h(
+      "div",
+      { class: "field" },
+      h("label", { for: "amount" }, t(`amount_${kind}`), unit && ` (${unit})`),
+      h(NumberInput, {
+        id: "amount",
+        till,
+        inputMode: "numeric",
+        value: values.amount,
+        onValue: (amount) => set({ amount }),
+        onEnter: submit,
+      }),
+    ),
+    kind === "write_off" &&
+      h(
+        "label",
+        { class: "field" },
+        t("reason"),
+        h(
+          "select",
+          {
+            value: values.reason,
+            onChange: (/** @type {{currentTarget: HTMLSelectElement}} */ event) =>
+              set({ reason: event.currentTarget.value }),
+          },
+          reasons,
+        ),
+      ),
+    kind !== "recount" &&
+      h(
+        "label",
+        { class: "field" },
+        t("note"),
+        h("input", {
+          value: values.note,
+          maxLength: 500,
+          onInput: (event) => set({ note: event.currentTarget.value }),
+        }),
+      ),
+    values.failure && h(Notice, { kind: "bad" }, values.failure),
+    h("button", { type: "button", "data-once": "", onClick: () => submit(values.amount) }, t("book")),
+  );
+}

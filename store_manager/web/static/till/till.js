@@ -1,0 +1,245 @@
+// The state of the counter page, and what keeps it in step with the server and with other tabs.
+
+import { newKey, ROOT } from "../ui/api.js";
+import { Mistake } from "../ui/errors.js";
+import { money } from "../ui/formats.js";
+import { go } from "../ui/routes.js";
+import { loadShop, may, session, shop } from "../ui/session.js";
+import { texts } from "../ui/texts.js";
+import { EMPTY } from "./basket.js";
+import { beep } from "./beep.js";
+import { Cart } from "./cart.js";
+import { isOrderNumber } from "./codes.js";
+import { Connection } from "./connection.js";
+import { CatalogueCopy } from "./copy.js";
+import { adoptBasket, adoptSales } from "./former-page.js";
+import { Keystrokes } from "./keystrokes.js";
+import { readBasketOfOrder } from "./order-basket.js";
+import { Outbox } from "./outbox.js";
+import { Database } from "./storage.js";
+
+/**
+ * @import {Schema} from "../ui/api.js"
+ * @import {Operation} from "../ui/schema.js"
+ * @import {Basket} from "./basket.js"
+ * @typedef {{id: string, at: string, basket: Basket, total: string}} Parked
+ * @typedef {{label: string, cart?: Cart, onText?: (text: string) => void, onProduct?: (id: string) => void}} ScanTarget
+ */
+
+const t = texts("counter");
+
+const NAME = `${ROOT}/till`;
+const REFRESH_MS = 30_000;
+const RETRY_MS = 3000;
+
+export class Till {
+  changed = () => {
+    for (const listener of this.listeners) {
+      listener();
+    }
+  };
+  /** @type {Set<() => void>} */
+  listeners = new Set();
+  #database = new Database(NAME);
+  /** @type {import("./storage.js").Table<Parked>} */
+  #parkedTable = this.#database.table("parked");
+  connection = new Connection(this.changed);
+  copy = new CatalogueCopy(this.#database.table("copies"), this.connection, () => this.#reprice());
+  outbox = new Outbox(this.#database.table("sales"), this.connection.post, this.changed);
+  cart = new Cart(this, () => this.#remember());
+  keys = new Keystrokes();
+  /** The main cart, and those that views have opened. */
+  carts = new Set([this.cart]);
+  /** The last of these gets the text of the scan field. @type {ScanTarget[]} */
+  scanTargets = [];
+  /** @type {Parked[]} */
+  parked = [];
+  message = { text: "", kind: "good" };
+  /** The sale that the slip shows until the next one begins. */
+  lastSaleId = "";
+  /** The sale that the basket is becoming. If the outbox has it after a reload, the basket is sold. */
+  #pendingSaleId = "";
+  hasStorage = true;
+  hasUpdate = false;
+  #syncedAt = Number.NEGATIVE_INFINITY;
+  may = may;
+  money = money;
+
+  /** The frame draws no view before it has the settings. */
+  get shop() {
+    return /** @type {Schema<"Shop">} */ (shop());
+  }
+
+  get currency() {
+    return this.shop.currency;
+  }
+
+  get places() {
+    return this.shop.decimal_places;
+  }
+
+  get isOnline() {
+    return this.connection.isOnline;
+  }
+
+  get waitingSales() {
+    return this.outbox.waiting.length + this.outbox.refused.length;
+  }
+
+  /** The code of this device's till. A shop's only till needs no choice. */
+  get code() {
+    const codes = this.shop.tills.map((one) => one.till);
+    return codes.length === 1 ? codes[0] : codes.find((code) => code === localStorage.getItem(`${NAME}/code`));
+  }
+
+  /** @param {string} code */
+  chooseTill(code) {
+    localStorage.setItem(`${NAME}/code`, code);
+    this.changed();
+  }
+
+  /** Tell whether the caller may use an operation, or can ask a manager to approve it. @param {Operation} operation */
+  mayAsk(operation) {
+    return may(operation) || (this.isOnline && Boolean(session()?.staff_id));
+  }
+
+  /** @param {string} text @param {"good" | "bad" | "ask"} [kind] */
+  say(text, kind = "good") {
+    this.message = { text, kind };
+    if (kind !== "good") {
+      beep(kind);
+    }
+    this.changed();
+  }
+
+  /** @param {Cart} cart @param {number} entryId @param {string} code */
+  onUnknownScan(cart, entryId, code) {
+    // With a filled basket it is more likely a mistyped SKU, which must stay visible.
+    if (cart === this.cart && cart.isEmpty && isOrderNumber(code) && this.isOnline && may("get_order")) {
+      cart.dismiss(entryId);
+      go("orders", code);
+    } else {
+      this.say(t("not_added", { text: code }), "bad");
+    }
+  }
+
+  /** Read what this device has stored, and begin to keep it in step with the server. */
+  async open() {
+    const tab = JSON.parse(sessionStorage.getItem(NAME) ?? "null") ?? { basket: adoptBasket(sessionStorage, ROOT) };
+    try {
+      await Promise.all([this.copy.open(), this.outbox.read(), this.#readParked()]);
+    } catch {
+      this.hasStorage = false;
+    }
+    const isSold = this.outbox.sales.some((sale) => sale.id === tab.pendingSaleId);
+    this.lastSaleId = (isSold ? tab.pendingSaleId : tab.lastSaleId) ?? "";
+    this.cart.set(isSold ? EMPTY : tab.basket);
+    navigator.storage?.persist?.();
+    setInterval(() => {
+      const isUrgent = !this.isOnline || this.outbox.waiting.length > 0;
+      if (performance.now() - this.#syncedAt >= (isUrgent ? RETRY_MS : REFRESH_MS)) {
+        this.sync();
+      }
+    }, RETRY_MS / 3);
+    addEventListener("online", () => this.sync());
+    document.addEventListener("visibilitychange", () => document.hidden || this.sync());
+  }
+
+  /**
+   * Send the waiting sales, and read what has changed. One run at a time is due, however long it takes.
+   * @param {{isForced?: boolean}} [options]
+   */
+  async sync(options) {
+    this.#syncedAt = Number.POSITIVE_INFINITY;
+    const send = async () => {
+      await adoptSales(localStorage, ROOT, this.outbox);
+      await Promise.all([this.outbox.send(options), this.#readParked()]);
+      return true;
+    };
+    const sending = send().catch(() => false);
+    try {
+      // The daily reading of all products takes a while, and must not hold up the next sales.
+      this.copy.refresh();
+      await loadShop();
+      this.hasStorage = await sending;
+    } finally {
+      this.#syncedAt = performance.now();
+      this.#reprice();
+    }
+  }
+
+  #reprice() {
+    for (const cart of this.carts) {
+      if (!cart.isPaying && !cart.isHeld) {
+        cart.reprice();
+      }
+    }
+    this.changed();
+  }
+
+  #remember() {
+    const { lastSaleId, cart } = this;
+    sessionStorage.setItem(
+      NAME,
+      JSON.stringify({ basket: cart.basket, pendingSaleId: this.#pendingSaleId, lastSaleId }),
+    );
+  }
+
+  /** Note that the basket is about to become this sale. @param {string} id */
+  beginSale(id) {
+    this.#pendingSaleId = id;
+    this.#remember();
+  }
+
+  /** Empty the basket, and show the sale that it has become. Without an id, show no sale. */
+  endSale(id = "") {
+    this.lastSaleId = id;
+    this.#pendingSaleId = "";
+    this.message = { text: "", kind: "good" };
+    this.cart.clear();
+  }
+
+  async #readParked() {
+    this.parked = (await this.#parkedTable.all()).sort((one, other) => one.at.localeCompare(other.at));
+  }
+
+  /** Put the basket aside on this device, if it has anything, and take up another one. @param {() => Promise<Basket>} next */
+  #swap(next) {
+    return this.cart.hold(async () => {
+      if (!this.cart.isEmpty) {
+        const parked = { id: newKey(), at: new Date().toISOString(), basket: this.cart.basket, total: this.cart.total };
+        await this.#parkedTable.update(parked.id, () => parked);
+      }
+      this.endSale();
+      this.cart.set(await next());
+      this.cart.reprice();
+      await this.#readParked();
+    });
+  }
+
+  park() {
+    return this.#swap(async () => EMPTY);
+  }
+
+  /** Take up a parked basket. Only one tab gets it. @param {string} id */
+  resume(id) {
+    return this.#swap(async () => {
+      let basket = EMPTY;
+      await this.#parkedTable.update(id, (parked) => {
+        basket = parked?.basket ?? EMPTY;
+        return undefined;
+      });
+      return basket;
+    });
+  }
+
+  /** Open an order in the basket, to change its items. @param {Schema<"Order">} order */
+  async changeOrder(order) {
+    if (this.cart.tenders.length > 0) {
+      throw new Mistake(t("finish_payment_first"));
+    }
+    const basket = await readBasketOfOrder(order.order_id, this.copy.catalogue);
+    await this.#swap(async () => basket);
+    go("sale");
+  }
+}

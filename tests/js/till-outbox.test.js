@@ -1,0 +1,98 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { setImmediate } from "node:timers/promises";
+import { adoptSales } from "../../store_manager/web/static/till/former-page.js";
+import { Outbox } from "../../store_manager/web/static/till/outbox.js";
+
+const BOOKED = { order: { order_id: "o", number: "AAAA-BBBB", total: "10.00" } };
+const SILENCE = {};
+const refused = (status, code) => ({ refusal: { status, code, message: code, problem: {} } });
+const sale = (id) => ({
+  id,
+  key: id,
+  at: id,
+  state: "waiting",
+  path: "/sales",
+  body: { sold_at: id },
+  slip: { total: "10.00" },
+});
+
+function memory() {
+  const rows = new Map();
+  return {
+    all: async () => [...rows.values()],
+    async update(key, change) {
+      const value = change(rows.get(key));
+      value === undefined ? rows.delete(key) : rows.set(key, value);
+      return value;
+    },
+  };
+}
+
+/** A tab whose requests get these outcomes in turn. */
+function tab(table, ...outcomes) {
+  const sent = [];
+  const post = async (path, body, key) => sent.push({ path, body, key }) && outcomes.shift();
+  return Object.assign(new Outbox(table, post, () => {}), { sent });
+}
+
+const states = async (table) => (await table.all()).map((one) => one.state);
+
+test("nothing is sent if the disk refuses the sale", async () => {
+  const outbox = tab({ update: () => Promise.reject(new Error("full")) });
+  await assert.rejects(outbox.submit(sale("1"), {}), /full/);
+  assert.deepEqual(outbox.sent, []);
+});
+
+test("a sale without a response is sent again as an offline sale with the same key", async () => {
+  const table = memory();
+  assert.equal(await tab(table, SILENCE).submit(sale("1"), { online: true }), undefined);
+  const reopened = tab(table, BOOKED);
+  await reopened.send();
+  assert.deepEqual(reopened.sent, [{ path: "/sales", body: { sold_at: "1" }, key: "1" }]);
+  assert.deepEqual(await states(table), ["booked"]);
+});
+
+test("a sale that is refused while the clerk waits is never sent later", async () => {
+  const table = memory();
+  assert.equal((await tab(table, refused(409, "TOTAL_CHANGED")).submit(sale("1"), {})).code, "TOTAL_CHANGED");
+  assert.deepEqual(await states(table), []);
+});
+
+test("another tab leaves a first request alone, and a sale that it took over is not given back", async () => {
+  const table = memory();
+  let respond;
+  const submitted = tab(table, new Promise((resolve) => (respond = resolve))).submit(sale("1"), {});
+  await setImmediate();
+  const other = tab(table, SILENCE);
+  await other.send();
+  assert.equal(other.sent.length, 0);
+
+  await other.send({ isForced: true });
+  respond(refused(409, "STOCK_SHORT"));
+  assert.deepEqual([await submitted, await states(table)], [undefined, ["waiting"]]);
+});
+
+test("sales wait for a sign-in, and a refused one stays without holding up the others", async () => {
+  const table = memory();
+  const outbox = tab(table, refused(401), refused(403), refused(400, "REQUEST_INVALID"), BOOKED);
+  await outbox.submit(sale("1"), {});
+  await outbox.keep(sale("2"));
+  await outbox.send();
+  assert.deepEqual([outbox.obstacle, await states(table)], ["locked", ["waiting", "waiting"]]);
+  await outbox.send();
+  assert.deepEqual([outbox.obstacle, await states(table)], [null, ["refused", "booked"]]);
+});
+
+test("a sale of the former page stays there until the outbox has it on disk", async () => {
+  const former = { id: "1", key: "k", at: "1", lines: [{ price: "4.35", quantity: 2 }], method: "CASH" };
+  const storage = Object.create({
+    getItem: (name) => storage[name],
+    removeItem: (name) => delete storage[name],
+  });
+  storage["/counter/sale/1"] = JSON.stringify(former);
+  await assert.rejects(adoptSales(storage, "", { keep: () => Promise.reject(new Error("full")) }));
+  const outbox = tab(memory());
+  await adoptSales(storage, "", outbox);
+  assert.deepEqual([Object.keys(storage), outbox.waiting[0].body.expected_total], [[], "8.70"]);
+});
