@@ -19,6 +19,9 @@ from store_manager.dao import listings as listing_rows
 from store_manager.dao import orders as order_rows
 from store_manager.dao import recovery as checkpoints
 from store_manager.dao import stocks as stock_rows
+from store_manager.database import context
+from store_manager.database.sessions import PreparingSession
+from store_manager.database.statements import Kind
 from store_manager.errors import (
     DatabaseUnavailable,
     OrderNotFound,
@@ -37,6 +40,7 @@ from store_manager.services.common.idempotency_keys import IdempotencyKey
 from store_manager.services.customers import users
 from store_manager.services.indexes import order_listings
 from store_manager.services.orders import lifecycle, placing
+from store_manager.services.orders.items import change as change_items
 from store_manager.services.orders.placing import Item
 from store_manager.services.reports import sales
 from store_manager.services.reports.sales import DayRange
@@ -481,3 +485,41 @@ def test_reports_sum_what_was_sold_and_leave_out_what_was_cancelled() -> None:
     users.delete(user.user_id, None)
     spenders = sales.find_highest_spenders(days, limit=100)
     assert [one.name for one in spenders if one.user_id == user.user_id] == [None]
+
+
+def test_payment_and_handover_of_an_unchanged_order_need_no_serial_read(monkeypatch: pytest.MonkeyPatch) -> None:
+    items = [(shops.new_product(5000).product_id, quantity) for quantity in (1, 2, 3)]
+    order_id = place(shops.new_user().user_id, *items).head.order_id
+    reads, execute = [], PreparingSession.execute
+
+    def note_read(session, statement, *values, level=None, **options):
+        if statement.kind is Kind.READ and context.current().stats is not None:
+            reads.append(level)
+        return execute(session, statement, *values, level=level, **options)
+
+    monkeypatch.setattr(PreparingSession, "execute", note_read)
+    with counted():
+        lifecycle.pay(order_id, "CASH", None)
+        lifecycle.fulfil(order_id)
+    assert reads == [None] * 3, "the order twice, and all its stocks at once"
+    assert [balance(product_id) for product_id, _ in items] == [(4999, 0), (4998, 0), (4997, 0)]
+
+
+def test_an_outdated_plain_read_neither_refuses_nor_repeats_a_step(monkeypatch: pytest.MonkeyPatch) -> None:
+    product_id = shops.new_product(5).product_id
+    order_id = place(shops.new_user().user_id, (product_id, 1)).head.order_id
+    find, outdated = order_rows.find, [order_rows.find(order_id)]
+    change_items(order_id, [Item(product_id, 2)])
+    monkeypatch.setattr(
+        order_rows, "find", lambda key, *, serial=False: find(key, serial=True) if serial else outdated[-1]
+    )
+
+    assert lifecycle.pay(order_id, "CASH", None).paid == Decimal("59.98")
+    with pytest.raises(OrderStateConflict, match="PAID"):
+        lifecycle.pay(order_id, "CASH", None)
+    paid = find(order_id)
+    assert lifecycle.fulfil(order_id).head.status == "FULFILLED"
+    outdated.append(paid)
+    with pytest.raises(OrderStateConflict, match="FULFILLED"):
+        lifecycle.fulfil(order_id)
+    assert balance(product_id) == (3, 0)

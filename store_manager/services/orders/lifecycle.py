@@ -67,6 +67,9 @@ if TYPE_CHECKING:
 POLITENESS = timedelta(seconds=1)
 """How long a change of a confirmed order waits for another one that is under way. It only spares both a repetition."""
 
+UNCHANGED_AND_FULFILLED = FIRST_VERSION + 3
+"""The version of an order that was only confirmed, paid and fulfilled. Each change of its items would add to it."""
+
 MAX_CARD_DEBITS = 100
 """How many debits of cards an order can attempt, including those that failed."""
 
@@ -77,6 +80,17 @@ def get(order_id: UUID, *, serial: bool = False) -> Order:
     if order is None or order.head.status == VOID:
         raise OrderNotFound(f"There is no order {order_id}.", order_id=str(order_id))
     return order
+
+
+def _read_for(status: str, order_id: UUID, version: int | None) -> Order | None:
+    """Return the order by a plain read, if that shows it ready for this status. This saves a round of Paxos.
+
+    The read may be outdated; then the write on its version fails. So nothing may be refused because of this read.
+    """
+    order = orders.find(order_id)
+    if order is None or not order.head.settled or status not in TRANSITIONS.get(order.head.status, ()):
+        return None
+    return order if version in (None, order.head.version) else None
 
 
 def change(order_id: UUID, values: dict[str, Any], version: int | None = None) -> Order:
@@ -102,15 +116,20 @@ def change(order_id: UUID, values: dict[str, Any], version: int | None = None) -
 
 
 def advance(
-    order_id: UUID, version: int | None, key: IdempotencyKey | None, step: Callable[[Order], Order | None]
+    order_id: UUID,
+    version: int | None,
+    key: IdempotencyKey | None,
+    step: Callable[[Order], Order | None],
+    first: Order | None = None,
 ) -> Order:
     """Apply a step to the settled order, once for each key, and return the order.
 
     The step returns None if another call has changed the order first. It is then tried on the new version.
+    `first` is the order for the first attempt, if the caller has read it.
     Raises `OrderNotFound`, `OrderStateConflict`, `VersionStale`, `KeyReused`, and what the step raises.
     """
     for pause_s in conditional.attempts():
-        order = get(order_id, serial=True)
+        order, first = first or get(order_id, serial=True), None
         head = order.head
         made = [
             *head.step_keys.values(),
@@ -174,7 +193,9 @@ def pay(
                 entries.undo_unused_debits(ready)
             return paid
 
-    return advance(order_id, version, key, step)
+    # What is due can make a payment invalid only if it has an amount or a card.
+    is_plain = tender == Tender(method, reference)
+    return advance(order_id, version, key, step, _read_for(PAID, order_id, version) if is_plain else None)
 
 
 def _debit_card(order: Order, payment: Entry) -> Order | None:
@@ -214,8 +235,9 @@ def cancel(order_id: UUID, version: int | None = None, key: IdempotencyKey | Non
 
 
 def _end_once(order_id: UUID, status: str, version: int | None, key: IdempotencyKey | None) -> Order:
+    first = _read_for(status, order_id, version) if status == FULFILLED else None
     for _ in conditional.attempts():
-        order = get(order_id, serial=True)
+        order, first = first or get(order_id, serial=True), None
         if is_repeated(key, order.head.step_keys.get(status)) or _is_already_done(order, status, version):
             return finish(order)
         check_version(order.head.version, version)
@@ -336,8 +358,19 @@ def _work_of_status(order: Order, product_ids: Iterable[UUID]) -> Iterator[Calla
     elif order.terms.review:
         yield partial(order_listings.remove_from_statuses, order, FLAGGED)
     elif head.status == FULFILLED:
-        yield partial(reservations.fulfil, head.order_id, product_ids, made_by)
+        yield partial(_take_units, order, product_ids, made_by)
         yield partial(order_listings.remove_from_statuses, order, *OPEN_STATUSES)
+
+
+def _take_units(order: Order, product_ids: Iterable[UUID], made_by: str | None) -> None:
+    """Take the reserved units. An order that was never changed holds the units of its lines, which saves the reads."""
+    if order.head.version != UNCHANGED_AND_FULFILLED or order.terms.is_sale or order.transfers:
+        reservations.fulfil(order.head.order_id, product_ids, made_by)
+        return
+    tracked = order.stock_demand
+    demand = {product_id: tracked[product_id] for product_id in product_ids}
+    reservations.prefetch_stocks(demand)
+    reservations.take_sold(order.head.order_id, demand, made_by)
 
 
 def _apply_transfer(order: Order, transfer: Handover) -> None:
