@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections import defaultdict
 from datetime import UTC, datetime, timedelta
+from functools import lru_cache
 from typing import TYPE_CHECKING, Any, NamedTuple, cast
 
 from cassandra.cqlengine.connection import get_session
@@ -107,6 +108,7 @@ def microseconds_of(moment: datetime) -> int:
     return int(moment.replace(tzinfo=UTC).timestamp() * 1_000_000)
 
 
+@lru_cache(maxsize=64)  # the dozens of rows of a resource have the same time
 def _timestamp(as_of: datetime | None) -> Any:
     return UNSET_VALUE if as_of is None else microseconds_of(as_of)
 

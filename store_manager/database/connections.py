@@ -199,6 +199,12 @@ def open_database(settings: Settings, keyspace: str | None = None) -> Database:
     return Database(raw, session, keyspace, settings, replicas)
 
 
+class LargeBufferConnection(Cluster.connection_class):  # type: ignore[name-defined]
+    """The driver's connection, with fewer system calls: after each one, its thread waits for the interpreter's lock."""
+
+    in_buffer_size = out_buffer_size = 65_536  # by default 4,096, a sixth of a page of products
+
+
 class PersistentCluster(Cluster):
     """A cluster that also reconnects to nodes which refused the password, or which have other addresses now.
 
@@ -264,10 +270,10 @@ def _make_cluster(settings: Settings, suspects: Suspects, serial: int) -> Cluste
             max_delay=settings.cassandra_reconnect_s,
             max_attempts=None,
         ),
+        connection_class=LargeBufferConnection,
         executor_threads=8,
         prepare_on_all_hosts=False,
-        # The driver splits requests of more than 4 kB, such as a batch of sales. Without TCP_NODELAY, the second part
-        # waits until the node has acknowledged the first one, which may take 40 ms.
+        # Without TCP_NODELAY, a request waits until the node has acknowledged the one before, which may take 40 ms.
         sockopts=[(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)],
         max_schema_agreement_wait=settings.schema_agreement_s,
     )

@@ -10,6 +10,7 @@ from store_manager.services.common.phones import readings_of_person, words_of_ph
 from store_manager.services.common.texts import (
     clean_barcode,
     clean_email,
+    fold,
     identity_of,
     identity_of_barcode,
     identity_of_category,
@@ -226,3 +227,12 @@ def test_the_identity_of_an_email_or_barcode_is_its_own_identity(email, barcode)
 def test_an_address_is_looked_for_in_a_long_text_without_going_back():
     text = "mailto:" * 20_000
     assert clean_email(text) == text
+
+
+@repeatable
+@given(st.text(st.characters(max_codepoint=127)))
+@example("Jane`s  USB-C 2,5 kg")
+def test_plain_text_takes_a_shortcut_to_the_same_result(text):
+    invisible = "\N{ZERO WIDTH SPACE}"
+    for read in (fold, identity_of, words_of):
+        assert read(text) == read(text + invisible)

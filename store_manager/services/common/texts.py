@@ -41,6 +41,8 @@ def identity_of(text: str) -> str:
     Letter case, width, invisible characters, surplus spaces and the shape of quotes and dashes make no difference;
     accents do.
     """
+    if _is_plain(text):
+        return " ".join(text.translate(_ON_KEYBOARDS).split()).upper()
     # Twice: the first step takes some of these characters apart, and makes others.
     plain = normalize("NFKC", text.translate(_ON_KEYBOARDS)).translate(_ON_KEYBOARDS)
     visible = " ".join(_drop_invisible(plain).split())
@@ -99,9 +101,18 @@ def identity_of_barcode(barcode: str) -> str:
 
 def fold(text: str) -> str:
     """Return a text without accents, capitals, wide and invisible characters; its punctuation and spaces stay."""
+    if _is_plain(text):
+        return text.lower()
     letters = normalize("NFKD", _NUMERO.sub("no", normalize("NFKC", text).casefold()))
     return "".join(c for c in _drop_invisible(letters) if category(c)[0] != "M").translate(_PLAIN_LETTERS)
 
 
+def _is_plain(text: str) -> bool:
+    """Tell whether a text is printable ASCII, which needs no look at each character."""
+    return text.isascii() and text.isprintable()
+
+
 def _drop_invisible(text: str) -> str:
+    if _is_plain(text):
+        return text
     return "".join(c for c in _INVISIBLE.sub("", text) if c.isspace() or category(c) not in {"Cc", "Cf"})

@@ -20,6 +20,7 @@ _TO_HIRAGANA = {katakana: katakana - 0x60 for katakana in range(0x30A1, 0x30F7)}
 _SIGN = re.compile(r"(?<=\d)(?:[^\w\s]|_)+(?=\d)")
 _SIGNS = {".": ".", ",": ".", "/": "/", "\N{FRACTION SLASH}": "/", ":": ":"}
 """How a sign between digits is written in a word. Any other one is a hyphen."""
+_SEPARATOR = re.compile("[/:-]")
 _RUN = re.compile(r"(?:[^\W_]|(?<=\d)[./:-](?=\d))+")
 _PART = re.compile(rf"\d+(?:[./:-]\d+)*|{_HANGUL_SYLLABLE}|(?=\w)[{UNSPACED}]|[^\W\d_{UNSPACED}{_HANGUL}]+")
 _COMPLETE = re.compile(rf"[\d{_HANGUL}]")
@@ -77,15 +78,20 @@ def words_of(text: str) -> list[str]:
     """
     words: list[str] = []
     for typed in _normalize(text).split():
+        if typed.isascii() and (typed.isalpha() or typed.isdigit()):  # most words have nothing to split
+            words.append(typed)
+            continue
         runs = _RUN.findall(typed)
         whole = [*_PART.findall(typed), *runs]
-        words += [*whole, *(side for word in whole for side in re.split("[/:-]", word)), "".join(runs)]
+        words += [*whole, *(side for word in whole for side in _SEPARATOR.split(word)), "".join(runs)]
     return [word for word in dict.fromkeys(words) if word]
 
 
 def words_of_code(text: str) -> list[str]:
     """Return the words by which a code is found: those of a name, also without their signs and split at them."""
     words = words_of(text)
+    if all(map(str.isalnum, words)):
+        return words
     sides = (side for word in words for side in _SIGN.split(word))
     return list(dict.fromkeys([*words, *map(drop_signs, words), *sides]))
 

@@ -66,15 +66,29 @@ class Search(Generic[T]):
     def __post_init__(self) -> None:
         self.source.index(words.TABLE, self._rows_of)
 
-    def _texts(self, resource: T, column: str) -> Iterable[str]:
-        value = getattr(self.source.head_of(resource), column) or ()
-        return [value] if isinstance(value, str) else value
+    def _identities_of(self, row: object) -> list[str]:
+        return [read(text)[0] for name, read in self.exact.items() for text in _texts(row, name)]
 
-    def _words_of(self, one: T) -> Words:
-        names = [word + END for name in self.names for text in self._texts(one, name) for word in words_of(text)]
-        exact = [_exact(read(text)[0]) for name, read in self.exact.items() for text in self._texts(one, name)]
-        codes = [word for name, split in self.codes.items() for text in self._texts(one, name) for word in split(text)]
-        return Words(names + exact, [word + END for word in codes])
+    def _names_of(self, row: object) -> list[str]:
+        return [word + END for name in self.names for text in _texts(row, name) for word in words_of(text)]
+
+    def _codes_of(self, row: object) -> list[str]:
+        return [word + END for name, split in self.codes.items() for text in _texts(row, name) for word in split(text)]
+
+    def _words_of(self, resource: T) -> Words:
+        row = self.source.head_of(resource)
+        return Words([*self._names_of(row), *map(_exact, self._identities_of(row))], self._codes_of(row))
+
+    def _find_fit(self, resource: T, identities: list[str], readings: list[Reading]) -> int | None:
+        """Return the number of the first lookup that fits a resource: the exact values, and then the readings."""
+        row = self.source.head_of(resource)
+        if same := set(identities).intersection(self._identities_of(row)):
+            return min(map(identities.index, same))
+        names = self._names_of(row)
+        if readings[0].fits(Words(names, [])):  # usually, so the codes need not be split
+            return len(identities)
+        found = Words(names, self._codes_of(row))
+        return next((number for number, one in enumerate(readings, len(identities)) if one.fits(found)), None)
 
     def _rows_of(self, resource: T) -> list[IndexRow]:
         terms = {term for some in self._words_of(resource) for word in some for term in _terms_of(word)}
@@ -97,16 +111,17 @@ class Search(Generic[T]):
         if not readings:
             message = "must contain a letter or a digit"
             raise RequestInvalid("There is nothing to search for.", [FieldError("search", message)])
-        exact = dict.fromkeys(Reading((_exact(value),)) for read in self.exact.values() for value in read(typed))
-        readings = [*exact, *readings]
-        lookups = [_choose_terms([*reading.words, *words_of(narrowed_by)[-1:]]) for reading in readings]
+        identities = list(dict.fromkeys(value for read in self.exact.values() for value in read(typed)))
+        wanted = [*([_exact(identity)] for identity in identities), *(reading.words for reading in readings)]
+        narrowing = words_of(narrowed_by)[-1:]
+        lookups = [_choose_terms([*some, *narrowing]) for some in wanted]
         items, allowed_s = list[T](), context.require_time()
         first_fit: dict[bytes, int | None] = {}
         for number, position, one in self._walk(lookups, cursor, limit + 1):
             if position not in first_fit:
-                is_shown = one is not None and self.source.is_listed(one) and keep(one)
-                found = self._words_of(one) if one is not None and is_shown else Words([], [])
-                first_fit[position] = next((n for n, reading in enumerate(readings) if reading.fits(found)), None)
+                first_fit[position] = None
+                if one is not None and self.source.is_listed(one) and keep(one):
+                    first_fit[position] = self._find_fit(one, identities, readings)
             if one is not None and first_fit[position] == number:
                 if len(items) == limit:
                     return Page(items, cursor)
@@ -145,6 +160,11 @@ class Search(Generic[T]):
                         yield number, position, read[key]
 
 
+def _texts(row: object, column: str) -> Iterable[str]:
+    value = getattr(row, column) or ()
+    return [value] if isinstance(value, str) else value
+
+
 def _exact(identity: str) -> str:
     """Return the term of an exact value: a digest, so that a long name takes no more room than a short one."""
     return EXACT + hashlib.blake2s(identity.encode(), digest_size=8).hexdigest()
@@ -167,9 +187,10 @@ def _intersect(postings: dict[str, words.Postings], terms: list[str], before: by
     """Return the candidates for all these terms that are older than a position, newest first, from what was read."""
     lists = [postings[term] for term in terms]
     rarest = min(lists, key=lambda one: (one.until is not None, len(one.keys)))
-    possible = [
-        position for position in rarest.keys if position < before and all(one.may_have(position) for one in lists)
-    ]
+    possible = [position for position in rarest.keys if position < before]
+    for other in lists:
+        if other is not rarest:
+            possible = list(filter(other.may_have, possible))
     until = max((one.until for one in lists if one.until is not None), default=None)
     if rarest.until is None and len(possible) <= MAX_CHECKED:
         until = None
