@@ -56,6 +56,7 @@ from benchmarks.failover_reports import (
     Row,
     add_rows,
     describe_as_markdown,
+    describe_slowness,
     find_ignored_latencies,
     find_misses,
     read_rows,
@@ -177,6 +178,7 @@ def measure(testbed: Testbed, side: str, fault: str) -> list[Row]:
     }
     use = dict(zip(PHASES, starmap(processor_use, pairwise(clocks)), strict=True))
     recovery_s = find_recovery_s(load.samples, testbed.returned_s)
+    slow_s = {kind: loads.find_slow_s(load.samples, kind, started_s) for kind in (loads.READ, loads.ORDER)}
     return [
         {
             "side": side,
@@ -188,6 +190,7 @@ def measure(testbed: Testbed, side: str, fault: str) -> list[Row]:
             "stolen": round(use[phase][1], 2),
             "fault_s": round(ended_s - started_s, 1),
             "recovery_s": recovery_s,
+            "slow_s": slow_s[kind],
             **asdict(loads.summarize(load.samples, kind, phases[phase])),
         }
         for kind in (loads.READ, loads.ORDER)
@@ -288,7 +291,8 @@ def main() -> None:
         show(read_rows(options.show), console)
         return
     if options.markdown:
-        print(describe_as_markdown(read_rows(options.markdown)))  # noqa: T201 - to be redirected
+        stored = read_rows(options.markdown)
+        print(describe_as_markdown(stored), describe_slowness(stored), sep="\n\n")  # noqa: T201 - to be redirected
         return
     cut_problem = cuts.missing_requirement()
     faults = ["freeze", "kill"] if options.short else choose(options.faults, cut_problem=cut_problem)
@@ -309,6 +313,7 @@ def main() -> None:
         console.print(f"[red]{error.message}")
         sys.exit(1)
     show(rows, console)
+    print(describe_as_markdown(rows), describe_slowness(rows), sep="\n\n")  # noqa: T201 - for documents
     misses = find_misses(rows, with_latencies=not options.short)
     for sentence in misses:
         console.print(f"[red]{sentence}", markup=True)

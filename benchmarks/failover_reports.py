@@ -7,6 +7,8 @@ other virtual machines took, and `wrong` the number of findings of the audit.
 from __future__ import annotations
 
 import json
+from itertools import groupby
+from operator import itemgetter
 from typing import TYPE_CHECKING, Any
 
 from rich.table import Table
@@ -121,6 +123,22 @@ def _format_latencies(rows: list[Row]) -> str:
     worst_ms = max((row["worst_ms"] for row in since), default=0.0)
     worst = f"**{worst_ms:,.0f}**" if worst_ms > MAX_LATENCY_MS else f"{worst_ms:.0f}"
     return f"{max((row['p99_ms'] for row in since), default=0.0):,.0f} / {worst}"
+
+
+def describe_slowness(rows: list[Row]) -> str:
+    """Return a table of the store's medians before and during each fault, in ms, with a line for each run."""
+    lines = []
+    ours = [row for row in rows if row["side"] == STORE and "slow_s" in row]
+    for (_, fault), of_fault in groupby(ours, key=itemgetter("run", "fault")):
+        found, line = {(row["kind"], row["phase"]): row for row in of_fault}, [TITLES[fault]]
+        for kind in (loads.READ, loads.ORDER):
+            before, during = found[kind, "before"], found[kind, "during"]
+            line += [f"{before['p50_ms']:.0f}", f"{during['p50_ms']:.0f}", str(during["slow_s"])]
+        lines.append(line)
+    slow = "seconds above twice that before"
+    return harness.format_markdown(
+        ("median, ms", "reads before", "during", slow, "orders before", "during", slow), lines
+    )
 
 
 def read_rows(path: Path) -> list[Row]:

@@ -6,9 +6,11 @@ from when it could be sent.
 
 from __future__ import annotations
 
+import math
 import statistics
 import threading
 import time
+from collections import defaultdict
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass, field, replace
 from http import HTTPStatus
@@ -39,6 +41,7 @@ SETTLE_TIMEOUT_S = 60.0
 RETRY_PAUSE_S = 0.1
 CLIENT_TIMEOUT_S = 15.0
 UNANSWERED_PREFIX = "unanswered:"
+SLOW_FACTOR = 2
 
 
 @dataclass(frozen=True)
@@ -200,3 +203,13 @@ def summarize(samples: Iterable[Sample], kind: str, is_in_phase: Callable[[float
         p99_ms=round(latencies_ms[int(0.99 * (len(latencies_ms) - 1))], 1),
         worst_ms=round(latencies_ms[-1], 1),
     )
+
+
+def find_slow_s(samples: Iterable[Sample], kind: str, since_s: float) -> int:
+    """Return in how many seconds from `since_s` on the median latency was more than twice the one before."""
+    before, by_second = [], defaultdict(list)
+    for one in samples:
+        if one.kind == kind:
+            (before if one.due_s < since_s else by_second[int(one.due_s - since_s)]).append(one.latency_s)
+    limit_s = SLOW_FACTOR * statistics.median(before or [math.inf])
+    return sum(statistics.median(latencies_s) > limit_s for latencies_s in by_second.values())

@@ -26,6 +26,9 @@ MAX_QUANTITY = 1_000_000_000
 TABLE_OPTIONS: dict[str, str | int] = {"speculative_retry": "MIN(99p,50ms)"}
 """Every table's options: a coordinator asks a second replica after 50 ms, so that a hung one does not stall a read."""
 
+QUICK_READ_OPTIONS = TABLE_OPTIONS | {"speculative_retry": "MIN(99p,5ms)"}
+"""For the tables that tills read all the time. Nodes take 18 s to notice a dead replica, and ask it until then."""
+
 
 RowT = TypeVar("RowT")
 

@@ -6,7 +6,7 @@ from typing import TYPE_CHECKING, Any, Self
 
 from cassandra.cqlengine import columns
 
-from store_manager.models.base import MAX_QUANTITY, StoreModel
+from store_manager.models.base import MAX_QUANTITY, QUICK_READ_OPTIONS, StoreModel
 from store_manager.models.exposure import RARELY_SET, hidden, on_create, shown, staff_name, writable
 from store_manager.models.listings import Listing, ListingDirectory
 from store_manager.models.product_details import Detail, ProductDetails, read_details, to_columns
@@ -29,6 +29,7 @@ class Product(StoreModel):
     """
 
     __table_name__ = "products"
+    __options__ = QUICK_READ_OPTIONS
     __written_by__ = "store_manager.services.catalogue.products"
 
     product_id = shown(columns.UUID(partition_key=True), "The product's id")

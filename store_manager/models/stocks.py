@@ -17,7 +17,7 @@ from uuid import UUID
 
 from cassandra.cqlengine import columns
 
-from store_manager.models.base import MAX_QUANTITY, StoreModel
+from store_manager.models.base import MAX_QUANTITY, QUICK_READ_OPTIONS, StoreModel
 from store_manager.models.exposure import hidden, on_create, shown, staff_name
 
 HEAD, OPERATION, MOVEMENT = 0, 1, 2
@@ -43,6 +43,7 @@ class StockPartition(StoreModel):
     """The key columns that all rows of a stock partition share."""
 
     __abstract__ = True
+    __options__ = QUICK_READ_OPTIONS
 
     product_id = shown(columns.UUID(partition_key=True), "The product")
     kind = hidden(columns.TinyInt(primary_key=True))

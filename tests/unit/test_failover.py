@@ -244,3 +244,9 @@ def test_the_plain_session_sends_the_store_s_statements_prepared_and_each_page_t
     assert raw.prepared == ["SELECT a FROM ks.t", "INSERT INTO ks.t (a) VALUES (?) IF NOT EXISTS"]
     assert [query.values for query in raw.sent] == [(), (), [UNSET_VALUE], [7]]
     assert [query.consistency_level for query in raw.sent] == [ConsistencyLevel.ONE, ConsistencyLevel.ONE, None, None]
+
+
+def test_slow_seconds_are_those_whose_median_is_above_twice_the_one_before() -> None:
+    latencies_ms = {9: (7, 7, 90), 10: (50, 50, 7), 11: (15, 15, 15), 12: (14, 7, 90), 13: (7, 7, 7)}
+    samples = [Sample(READ, second + 0.5, ms / 1000) for second, some in latencies_ms.items() for ms in some]
+    assert loads.find_slow_s([*samples, Sample(ORDER, 13.5, 1.0)], READ, since_s=10.0) == 2
