@@ -17,6 +17,8 @@ PREACT := store_manager/web/static/vendor/preact.js
 CLASS_ARCHIVE := .lab/jars/classes.jsa
 SITE := build/docs
 SITE_VENV := build/docs-venv
+SHOPS := benchmarks/shops
+PEERS := build/peers
 
 .PHONY: help
 help:  ## Show these commands
@@ -54,6 +56,14 @@ bench: $(INSTALLED)  ## Measure how fast one product sells, against other ways t
 .PHONY: bench-http
 bench-http: $(INSTALLED)  ## Measure the CPU time of each call, beside two small servers (ARGS="--profile 'list 100 products'")
 	@$(BIN)/python -m benchmarks.http_cost $(ARGS)
+
+.PHONY: bench-peers
+bench-peers: $(INSTALLED) $(PEERS)/python/.installed $(PEERS)/vendure/.installed  ## Measure the store beside its last release, Vendure and bare Flask (needs PostgreSQL and npm; ARGS=--short)
+	@$(BIN)/python -m benchmarks.comparison $(ARGS)
+
+.PHONY: bench-scale
+bench-scale: $(INSTALLED)  ## Count the work of the busiest of 3, 6 and 9 nodes for each sale, and plot it (ARGS="--nodes 3,4 --sales 20")
+	@$(BIN)/python -m benchmarks.scaling $(ARGS)
 
 .PHONY: bench-million
 bench-million: $(INSTALLED)  ## Sell one product a million times, and measure whether that made it slow (ARGS="--sales 20000")
@@ -109,6 +119,7 @@ lock: $(INSTALLED)  ## Renew requirements*.lock after a change of pyproject.toml
 	@$(LOCK) --all-build-deps --extra=jmx --output-file=requirements.lock pyproject.toml
 	@$(LOCK) --all-build-deps --extra=lab --extra=management --extra=dev --constraint=requirements.lock --output-file=requirements-dev.lock pyproject.toml
 	@$(BIN)/python -c '$(DOCS_EXTRA)' | $(LOCK) --output-file=requirements-docs.lock -
+	@echo 'psycopg[binary,pool]' | $(LOCK) --output-file=$(SHOPS)/bare_server.lock -
 
 .PHONY: venv
 venv: $(INSTALLED)  ## Install the locked packages into .venv
@@ -127,6 +138,16 @@ WITH_NODE = if command -v npm >/dev/null; then $(1); else echo "make $@ needs No
 $(PREACT): store_manager/vendor.py
 	@$(CHECK_PYTHON)
 	@$(PYTHON) -m store_manager.vendor && touch $@
+
+$(PEERS)/python/.installed: $(SHOPS)/bare_server.lock | $(INSTALLED)
+	@rm -rf $(@D)
+	@$(BIN)/python -m pip install --quiet --disable-pip-version-check --require-hashes --no-deps --target $(@D) -r $<
+	@touch $@
+
+$(PEERS)/vendure/.installed: $(SHOPS)/vendure_server/package-lock.json
+	@mkdir -p $(@D) && cp $(<D)/{package.json,package-lock.json,.npmrc} $(@D)
+	@cd $(@D) && npm ci --ignore-scripts --no-progress --loglevel=error
+	@touch $@
 
 # The tests start some twenty nodes. Making it takes as long as it saves in one run; it is there for all later ones.
 $(CLASS_ARCHIVE): store_manager/lab/jars.lock $(INSTALLED)

@@ -25,7 +25,7 @@ from store_manager.schema.syncs import sync
 from store_manager.settings import Settings
 
 if TYPE_CHECKING:
-    from collections.abc import Callable, Iterator
+    from collections.abc import Callable, Iterable, Iterator, Sequence
 
 NETWORK = "127.0.10"
 LAB = Path(__file__).parent.parent / ".lab"
@@ -91,6 +91,12 @@ def new_table(*headings: str) -> Table:
     for heading in headings:
         table.add_column(heading, justify="left" if heading in {"strategy", "call"} else "right", no_wrap=True)
     return table
+
+
+def format_markdown(headings: Sequence[str], rows: Iterable[Sequence[str]]) -> str:
+    """Return a table as the documents have it."""
+    head, *body = (f"| {' | '.join(cells)} |" for cells in (headings, *rows))
+    return "\n".join([head, f"{'|---' * len(headings)}|", *body])
 
 
 def describe_run() -> dict[str, Any]:

@@ -1,19 +1,21 @@
 """What a request costs: CPU time of the serving process, beside a floor and a tutorial's server on the same node.
 
     make bench-http                                   all of it, in some four minutes
+    make bench-http ARGS="--against ad2872d"          also that commit or checkout, in turns with this one
     make bench-http ARGS="--profile 'list 100 products'"   where the time of one call goes
 
 CPU time holds on a busy machine, where wall time does not; the servers take turns all the same, so that a machine
 whose speed changes is the same for all. The unit is one product read by the floor (`benchmarks.peers`).
 
-The table has the median of the rounds, the lowest and the highest, and the CQL statements of one request. The goals are
-in `docs/reference/measurements.md`.
+The table has the median of the rounds, the lowest and the highest, the goal, and the CQL statements of one request.
+A median that misses its goal is bold, and so is one that is more than 10 % above that of the other version.
 """
 
 from __future__ import annotations
 
 import cProfile
 import io
+import json
 import pstats
 import statistics
 import sys
@@ -26,12 +28,14 @@ from dataclasses import dataclass, field, replace
 from itertools import cycle
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
+from uuid import UUID
 
 import click
 from rich.console import Console
 
-from benchmarks import catalogues, harness
-from benchmarks.server_processes import SERVE, ServerProcess
+from benchmarks import catalogues, checkouts, harness
+from benchmarks.catalogues import Catalogue
+from benchmarks.server_processes import SERVE, ServerProcess, run_command
 from benchmarks.thresholds import quantile
 from history_checker.clients import HttpServer, get_until_answered
 from store_manager import app
@@ -40,7 +44,6 @@ from store_manager.database.connections import connect
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterator
 
-    from benchmarks.catalogues import Catalogue
     from store_manager.settings import Settings
 
 HOST, FIRST_PORT = "127.0.0.1", 5161
@@ -52,6 +55,22 @@ PROGRAMS = {
     FLOOR: ("from benchmarks.peers import main; main()", "floor"),
     TUTORIAL: ("from benchmarks.peers import main; main()", "tutorial"),
 }
+OTHER_VERSION = {STORE: "other store", SMALL_SHOP: "other small shop"}
+"""The servers of the version that `--against` names."""
+
+MAX_GROWTH = 1.1
+WRITE_SHOP = """
+import json
+from benchmarks import catalogues
+from store_manager import logs
+from store_manager.database.connections import connect
+from store_manager.settings import load
+logs.configure("ERROR", "console")
+shop = catalogues.write(connect(load()), number=int(sys.argv[1]), a_day=int(sys.argv[2]))
+print(json.dumps(list(vars(shop).values()), default=str))
+"""
+"""Another version fills its own tables."""
+
 UNIT = "read a product"
 
 Request = tuple[str, str, Any]
@@ -65,6 +84,7 @@ class Call:
     name: str
     make: Callable[[Catalogue], Iterator[Request]]
     requests: int
+    goal: float
     servers: tuple[str, ...] = (STORE,)
 
 
@@ -88,16 +108,16 @@ def _order(lines: int) -> Callable[[Catalogue], Iterator[Request]]:
 
 ALL = (STORE, TUTORIAL, FLOOR)
 CALLS = (
-    Call(UNIT, _each_product("/products/{}"), 400, ALL),
-    Call("read a stock", _each_product("/stocks/{}"), 400, ALL),
-    Call("list 100 products", _always("/products?limit=100"), 60, ALL),
-    Call("list 100, 3 new a day", _always("/products?limit=100"), 60, (SMALL_SHOP,)),
-    Call("list 20 products", _always("/products?limit=20"), 100),
-    Call("a user's 20 orders, one day", _always("/orders?user_id={busy}&limit=20"), 100),
-    Call("a user's 20 orders, 20 days", _always("/orders?user_id={faithful}&limit=20"), 100),
-    Call("stock overview, 20", _always("/stocks/reports/overview-stocks?limit=20"), 100),
-    Call("an order of one line", _order(1), 60),
-    Call("an order of five lines", _order(5), 60),
+    Call(UNIT, _each_product("/products/{}"), 400, 1.4, ALL),
+    Call("read a stock", _each_product("/stocks/{}"), 400, 1.4, ALL),
+    Call("list 100 products", _always("/products?limit=100"), 60, 6, ALL),
+    Call("list 100, 3 new a day", _always("/products?limit=100"), 60, 6, (SMALL_SHOP,)),
+    Call("list 20 products", _always("/products?limit=20"), 100, 3),
+    Call("a user's 20 orders, one day", _always("/orders?user_id={busy}&limit=20"), 100, 5),
+    Call("a user's 20 orders, 20 days", _always("/orders?user_id={faithful}&limit=20"), 100, 5),
+    Call("stock overview, 20", _always("/stocks/reports/overview-stocks?limit=20"), 100, 4),
+    Call("an order of one line", _order(1), 60, 9),
+    Call("an order of five lines", _order(5), 60, 16),
 )
 
 
@@ -150,8 +170,9 @@ class Costs:
 @click.option("--products", default=10_000, show_default=True, help="How many products the large shop has.")
 @click.option("--rounds", default=5, show_default=True, help="How often each call is measured; medians are shown.")
 @click.option("--profile", metavar="CALL", help="Profile this call in one process instead, and print where time goes.")
+@click.option("--against", metavar="VERSION", help="A commit, or a checkout's directory, to measure as well.")
 @click.option("--json", "path", metavar="FILE", help="Write all figures to this file as well.")
-def main(products: int, rounds: int, profile: str | None, path: str | None) -> None:
+def main(products: int, rounds: int, profile: str | None, against: str | None, path: str | None) -> None:
     """Measure what each call costs."""
     console = Console(width=harness.TABLE_WIDTH)
     console.print(harness.format_run())
@@ -163,14 +184,26 @@ def main(products: int, rounds: int, profile: str | None, path: str | None) -> N
                 _profile(harness.create_keyspace(node), products, next(call for call in CALLS if call.name == profile))
             )
             return
-        large, small = harness.create_keyspace(node), harness.create_keyspace(node)
-        shops = {id(large): _write_shop(large, products, products), id(small): _write_shop(small, 2_190, 3)}
+        sizes = {STORE: (products, products), SMALL_SHOP: (2_190, 3)}
+        keyspaces = {name: harness.create_keyspace(node) for name in sizes}
+        shops = {name: _write_shop(keyspaces[name], *size) for name, size in sizes.items()}
         servers: dict[str, Server] = {}
-        for place, (name, program) in enumerate(PROGRAMS.items()):
-            settings = small if name == SMALL_SHOP else large
-            servers[name] = start_server(stack, place, settings, directory, program, shops[id(settings)])
+        for name, program in PROGRAMS.items():
+            size = name if name in sizes else STORE
+            servers[name] = start_server(stack, len(servers), keyspaces[size], directory, program, shops[size])
+        if against:
+            checkout = checkouts.find(against)
+            for name, other in OTHER_VERSION.items():
+                settings = checkouts.create_keyspace(checkout, keyspaces[name])
+                shop, program = (
+                    _write_other_shop(checkout, settings, *sizes[name]),
+                    (checkouts.cli_of(checkout), "serve"),
+                )
+                servers[other] = start_server(stack, len(servers), settings, directory, program, shop)
         costs = _measure(servers, rounds)
-        _show(console, costs, servers)
+        click.echo(describe_costs(costs, against))
+        for name, server in servers.items():
+            console.print(f"{name}: {server.memory_mb():.0f} MB, ready after {server.start_cpu_s:.1f} s of CPU time")
         waits = _measure_waits(servers, costs)
         for name, wait_ms in waits.items():
             console.print(f"{UNIT} at half load, {name}: p50 {wait_ms[0]:.1f} ms, p99 {wait_ms[1]:.1f} ms")
@@ -182,6 +215,12 @@ def main(products: int, rounds: int, profile: str | None, path: str | None) -> N
 def _write_shop(settings: Settings, number: int, a_day: int) -> Catalogue:
     with closing(connect(settings)) as database:
         return catalogues.write(database, number=number, a_day=a_day)
+
+
+def _write_other_shop(checkout: Path, settings: Settings, number: int, a_day: int) -> Catalogue:
+    printed = run_command(settings, str(number), str(a_day), cli=checkouts.cli_of(checkout, WRITE_SHOP))
+    product_ids, *user_ids = json.loads(printed)
+    return Catalogue(list(map(UUID, product_ids)), *map(UUID, user_ids))
 
 
 def start_server(
@@ -199,7 +238,7 @@ def start_server(
     stack.callback(service.kill)
     service.start()
     http = HttpServer(HOST, own.http_port, timeout_s=30.0, connections=CALLERS)
-    get_until_answered(http, "/readyz" if program is SERVE else "/livez", timeout_s=60.0)
+    get_until_answered(http, "/readyz" if program[-1] == "serve" else "/livez", timeout_s=60.0)
     server = Server(service, http, shop)
     server.start_cpu_s = server.cpu_s()
     return server
@@ -210,7 +249,8 @@ def _measure(servers: dict[str, Server], rounds: int) -> dict[tuple[str, str], C
     with ThreadPoolExecutor(CALLERS) as pool:
         for number in range(-1, rounds):  # the first round warms everything up
             for call in CALLS:
-                for name in call.servers[number % len(call.servers) :] + call.servers[: number % len(call.servers)]:
+                names = [name for name in (*call.servers, OTHER_VERSION[call.servers[0]]) if name in servers]
+                for name in names[number % len(names) :] + names[: number % len(names)]:
                     cpu_ms, per_s, statements = _measure_once(pool, servers[name], call)
                     if number >= 0:
                         cost = costs[call.name, name]
@@ -247,33 +287,29 @@ def _measure_waits(servers: dict[str, Server], costs: dict[tuple[str, str], Cost
     return {name: (quantile(took_ms, 0.5), quantile(took_ms, 0.99)) for name, took_ms in found.items()}
 
 
-def _show(console: Console, costs: dict[tuple[str, str], Costs], servers: dict[str, Server]) -> None:
-    units_ms = costs[UNIT, FLOOR].cpu_ms
-    console.print(f"The unit, {UNIT} by the floor: {min(units_ms):.2f} to {max(units_ms):.2f} ms of CPU")
+def describe_costs(costs: dict[tuple[str, str], Costs], against: str | None) -> str:
+    """Return the table in Markdown. Each figure is compared with the unit, or the other version, of the same round."""
+    unit, rows = costs[UNIT, FLOOR], []
 
-    def in_units(cost: Costs) -> list[float]:
-        """Return the CPU time of each round in the unit of the same round, lowest first."""
-        return sorted(cpu_ms / unit_ms for cpu_ms, unit_ms in zip(cost.cpu_ms, units_ms, strict=True))
+    def compare(cost: Costs, base: Costs) -> list[float]:
+        return [cpu_ms / base_ms for cpu_ms, base_ms in zip(cost.cpu_ms, base.cpu_ms, strict=True)]
 
-    table = harness.new_table(
-        "call", "store, units", "lowest to highest", "statements", "tutorial", "floor", "throughput"
-    )
     for call in CALLS:
-        mine = costs[call.name, call.servers[0]]
-        units = in_units(mine)
-        others = [costs.get((call.name, name)) for name in (TUTORIAL, FLOOR)]
-        table.add_row(
-            call.name,
-            f"{statistics.median(units):.1f}",
-            f"{units[0]:.1f} to {units[-1]:.1f}",
-            f"{mine.statements:.1f}",
-            *("" if other is None else f"{statistics.median(in_units(other)):.1f}" for other in others),
-            "" if others[1] is None else f"{statistics.median(mine.per_s) / statistics.median(others[1].per_s):.2f}",
-        )
-    console.print(table)
-    console.print("Throughput is that of the store, as a part of the floor's.")
-    for name, server in servers.items():
-        console.print(f"{name}: {server.memory_mb():.0f} MB, ready after {server.start_cpu_s:.1f} s of CPU time")
+        mine, peers = costs[call.name, call.servers[0]], [costs.get((call.name, name)) for name in (TUTORIAL, FLOOR)]
+        row = [call.name, _format_ratios(compare(mine, unit), call.goal), f"{call.goal:g}", f"{mine.statements:.1f}"]
+        row += [f"{statistics.median(compare(peer, unit)):.1f}" if peer else "" for peer in peers]
+        if against:
+            row.append(_format_ratios(compare(mine, costs[call.name, OTHER_VERSION[call.servers[0]]]), MAX_GROWTH))
+        rows.append(row)
+    headings = ["endpoint", "store", "goal", "statements", "tutorial", "floor"]
+    table = harness.format_markdown([*headings, f"store / `{against}`"] if against else headings, rows)
+    return f"The unit, {UNIT} by the floor: {min(unit.cpu_ms):.2f} to {max(unit.cpu_ms):.2f} ms of CPU\n\n{table}\n"
+
+
+def _format_ratios(ratios: list[float], goal: float) -> str:
+    median = statistics.median(ratios)
+    mark = "**" if median > goal else ""
+    return f"{mark}{median:.2f}{mark} ({min(ratios):.2f}\N{EN DASH}{max(ratios):.2f})"
 
 
 def _profile(settings: Settings, products: int, call: Call) -> str:

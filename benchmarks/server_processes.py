@@ -96,9 +96,9 @@ def _listens(server: HttpServer) -> bool:
     return False
 
 
-def run_command(settings: Settings, *arguments: str) -> str:
+def run_command(settings: Settings, *arguments: str, cli: str = CLI) -> str:
     """Return the output of a `store-manager` command; raises ChaosError if it fails without any."""
-    command, environment = [sys.executable, "-c", CLI, *arguments], {**os.environ, **to_environment(settings)}
+    command, environment = [sys.executable, "-c", cli, *arguments], {**os.environ, **to_environment(settings)}
     done = subprocess.run(command, env=environment, capture_output=True, text=True, check=False)  # noqa: S603
     if done.returncode and not done.stdout:
         raise ChaosError(f"`store-manager {' '.join(arguments)}` failed ({done.returncode}): {done.stderr.strip()}")

@@ -1,0 +1,179 @@
+"""The store beside its last release, Vendure on PostgreSQL, and bare Flask on PostgreSQL, in one run.
+
+    make bench-peers                    all of it, in about eight minutes
+    make bench-peers ARGS=--short       only tries the steps; the figures mean nothing
+
+Each shop has one server process, and a database that flushes to disk before it responds. The two stores use the same
+node, each with its own keyspace. The shops take turns in an order that rotates. Every response is checked, and so is
+the stock at the end.
+
+Rates, CPU time and flushes are medians of the rounds; latencies are of all rounds together. Flushes are those of all
+disks, so they need a quiet machine. Vendure builds its search index after the imports, and that time is not counted.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import random
+import time
+from collections import defaultdict
+from contextlib import ExitStack
+from dataclasses import dataclass
+from functools import partial
+from pathlib import Path
+from tempfile import TemporaryDirectory
+from typing import TYPE_CHECKING, cast
+
+import click
+
+from benchmarks import checkouts, comparison_reports, harness
+from benchmarks.comparison_reports import IMPORTS, ONE_TILL, READS, SALES, SALES_IN_STEPS, SEARCHES, TILLS
+from benchmarks.shops import postgres, store
+from benchmarks.shops.bare import BareShop
+from benchmarks.shops.base import HITS, NOUNS, list_articles, require
+from benchmarks.shops.store import ReleasedStore, Store
+from benchmarks.shops.turns import take_turn
+from benchmarks.shops.vendure import Vendure
+from store_manager.errors import StoreError
+
+if TYPE_CHECKING:
+    from collections.abc import Awaitable, Callable, Iterator, Sequence
+
+    from benchmarks.comparison_reports import Results
+    from benchmarks.shops.base import Shop
+    from benchmarks.shops.tills import Till
+
+NETWORK, HEAP_MB = "127.0.11", 1024
+PORTS = range(5171, 5177)
+LINES = 3
+ROWS = 200
+"""How many products one round imports."""
+
+BARE_SHARE = 0.4
+"""The bare shop needs only this part of a turn's time for enough operations."""
+
+
+async def read_product(shop: Shop, skus: Sequence[str], till: Till) -> None:
+    """Read a random product."""
+    sku = random.choice(skus)  # noqa: S311 - no secret
+    require(await shop.read_sku(till, sku) == sku, f"{shop.name} returned another product than {sku}")
+
+
+async def search(shop: Shop, skus: Sequence[str], till: Till) -> None:
+    """Search for a random noun."""
+    found = await shop.search(till, random.choice(NOUNS))  # noqa: S311 - no secret
+    require(len(found) == min(HITS, len(skus) // len(NOUNS)), f"{shop.name} found {len(found)} products")
+
+
+async def sell(shop: Shop, skus: Sequence[str], till: Till, *, in_steps: bool = False) -> None:
+    """Sell three random products. They are sorted, so that no shop can deadlock."""
+    chosen = sorted(random.sample(skus, LINES))
+    await (shop.sell_in_steps if in_steps and isinstance(shop, Store) else shop.sell)(till, chosen)
+    shop.sold.update(chosen)
+
+
+@dataclass(frozen=True)
+class Work:
+    """What the tills do in a turn, for how long, and for how long beforehand to warm the shop up."""
+
+    title: str
+    do: Callable[[Shop, Sequence[str], Till], Awaitable[None]]
+    tills: int
+    seconds: float
+    warm_up_s: float
+
+
+WORK = (
+    Work(READS, read_product, TILLS, 1.5, 2.0),
+    Work(SEARCHES, search, TILLS, 1.5, 2.0),
+    Work(ONE_TILL, sell, 1, 2.0, 0.0),
+    Work(SALES, sell, TILLS, 4.0, 10.0),
+    Work(SALES_IN_STEPS, partial(sell, in_steps=True), TILLS, 4.0, 3.0),
+)
+
+
+def start_shops(stack: ExitStack, against: str, *, with_others: bool) -> list[Shop]:
+    """Start this store, the other version, and the other shops; they end with the stack."""
+    logs, ports = Path(stack.enter_context(TemporaryDirectory())), iter(PORTS)
+    checkout = checkouts.find(against)
+    others: list[Shop] = [
+        kind(stack, postgres.start(stack, next(ports), logs), next(ports), logs)
+        for kind in ((Vendure, BareShop) if with_others else ())
+    ]
+    cluster = stack.enter_context(harness.new_cluster("peers", 1, network=NETWORK, heap_mb=HEAP_MB))
+    ours = harness.create_keyspace(cluster)
+    versions = (
+        (Store, "store", ours, checkouts.cli_of(checkouts.ROOT)),
+        (ReleasedStore, f"store at `{against}`", checkouts.create_keyspace(checkout, ours), checkouts.cli_of(checkout)),
+    )
+    stores: list[Shop] = []
+    for kind, name, settings, cli in versions:
+        headers, port = store.create_key(settings, cli), next(ports)
+        server = store.start_server(stack, settings, port, logs, cli)
+        stores.append(kind(name, port, server, cluster.process(cluster.node(1))))
+        stores[-1].headers = headers
+    return stores + others
+
+
+def rotate(shops: list[Shop], rounds: int) -> Iterator[tuple[int, list[Shop]]]:
+    """Yield the number of each round with the order of its turns. Round 0 only warms the shops up."""
+    for number in range(rounds + 1):
+        click.echo(f"{time.strftime('%X')} {f'round {number} of {rounds}' if number else 'warm-up'}", err=True)
+        first = number % len(shops)
+        yield number, shops[first:] + shops[:first]
+
+
+async def measure_imports(shops: list[Shop], rounds: int, rows: int) -> Results:
+    """Import so many products into each shop in each round, and leave the shops ready to sell them."""
+    results: Results = defaultdict(list)
+    for number, ordered in rotate(shops, rounds):
+        articles = list_articles(number * rows, rows)
+        for shop in ordered:
+            turn = await take_turn(shop, partial(shop.add, articles=articles), tills=1, seconds=0, size=rows)
+            if number:
+                results[IMPORTS, shop.name].append(turn)
+    for shop in shops:
+        await take_turn(shop, shop.finish_imports, tills=1, seconds=0)
+    return results
+
+
+async def measure(shops: list[Shop], rounds: int, share: float) -> Results:
+    """Measure the imports, and then all other work on the imported products. `share` shortens the turns."""
+    await cast("Store", shops[0]).set_up(TILLS)
+    results = await measure_imports(shops, rounds, round(ROWS * share))
+    skus = list(shops[0].ids)
+    for number, ordered in rotate(shops, rounds):
+        for work in WORK:
+            for shop in ordered if work.title != SALES_IN_STEPS else shops[:1]:
+                seconds = (work.seconds if number else work.warm_up_s) * share
+                seconds *= BARE_SHARE if isinstance(shop, BareShop) else 1
+                turn = await take_turn(shop, partial(work.do, shop, skus), tills=work.tills, seconds=seconds)
+                if number:
+                    results[work.title, shop.name].append(turn)
+    for shop in shops:
+        await shop.check_stock()
+    return results
+
+
+@click.command(help=__doc__)
+@click.option("--against", default=checkouts.BASELINE, show_default=True, help="A commit, or a checkout's directory.")
+@click.option("--rounds", default=5, type=click.IntRange(1), show_default=True)
+@click.option("--short", is_flag=True, help="One round of very short turns.")
+@click.option("--stores-only", is_flag=True, help="Leave out Vendure and the bare shop.")
+@click.option("--json", "path", metavar="FILE", help="Write the figures of each turn to this file as well.")
+def main(against: str, rounds: int, path: str | None, *, short: bool, stores_only: bool) -> None:
+    """Measure all shops, and print the tables."""
+    click.echo(harness.format_run())
+    try:
+        with ExitStack() as stack:
+            shops = start_shops(stack, against, with_others=not stores_only)
+            results = asyncio.run(measure(shops, 1, 0.1) if short else measure(shops, rounds, 1.0))
+            click.echo(comparison_reports.describe(results, shops))
+    except StoreError as error:
+        raise click.ClickException(error.message) from error
+    if path:
+        harness.write_json(path, comparison_reports.list_rows(results))
+
+
+if __name__ == "__main__":
+    main()
