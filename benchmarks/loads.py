@@ -207,7 +207,7 @@ def summarize(samples: Iterable[Sample], kind: str, is_in_phase: Callable[[float
 
 def find_slow_s(samples: Iterable[Sample], kind: str, since_s: float) -> int:
     """Return in how many seconds from `since_s` on the median latency was more than twice the one before."""
-    before, by_second = [], defaultdict(list)
+    before, by_second = list[float](), defaultdict[int, list[float]](list)
     for one in samples:
         if one.kind == kind:
             (before if one.due_s < since_s else by_second[int(one.due_s - since_s)]).append(one.latency_s)

@@ -31,7 +31,7 @@ class Postgres:
 
     def run(self, sql: str) -> str:
         """Run statements, and return what they print."""
-        command = [find_programs() / "psql", "-XAtq", "-v", "ON_ERROR_STOP=1", self.url]
+        command = [str(find_programs() / "psql"), "-XAtq", "-v", "ON_ERROR_STOP=1", self.url]
         return subprocess.run(command, input=sql, stdout=subprocess.PIPE, text=True, check=True).stdout.strip()  # noqa: S603
 
     def analyze(self) -> None:

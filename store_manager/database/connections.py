@@ -199,7 +199,7 @@ def open_database(settings: Settings, keyspace: str | None = None) -> Database:
     return Database(raw, session, keyspace, settings, replicas)
 
 
-class LargeBufferConnection(Cluster.connection_class):  # type: ignore[name-defined]
+class LargeBufferConnection(Cluster.connection_class):
     """The driver's connection, with fewer system calls: after each one, its thread waits for the interpreter's lock."""
 
     in_buffer_size = out_buffer_size = 65_536  # by default 4,096, a sixth of a page of products
