@@ -1,0 +1,212 @@
+// One file on its way in: its options, the preview, and the import.
+
+import { call, Refused } from "../../ui/api.js";
+import { Mistake } from "../../ui/errors.js";
+import { Field, Form, useForm } from "../../ui/form.js";
+import { dateTime, fromShopClock } from "../../ui/formats.js";
+import { Action, Notice } from "../../ui/notice.js";
+import { h, useEffect, useId, useRef, useState } from "../../ui/preact.js";
+import { may } from "../../ui/session.js";
+import { texts } from "../../ui/texts.js";
+import { countRows, hasUndatedCounts, sendLines } from "./batches.js";
+import { ColumnChoices, kindFields, NO_OPTIONS, queryOf, rareFields } from "./options.js";
+import { useProgress } from "./progress.js";
+import { Rows, Summary } from "./rows.js";
+
+/** @import { Values } from "../../ui/form.js" */
+/** @import { Row, Sheet } from "./batches.js" */
+/** @import { Column, FileQuery } from "./options.js" */
+/**
+ * @typedef {object} Preview
+ * @property {File} file
+ * @property {FileQuery} query
+ * @property {Sheet} sheet
+ * @property {Row[]} rows
+ * @property {boolean} needsTime Whether people must first say when the stock was counted.
+ * @property {boolean} [isDone]
+ */
+
+const t = texts("import");
+
+const MAX_BYTES = 2_000_000;
+
+/** @param {File} file @param {FileQuery} query */
+async function readFile(file, query) {
+  // A browser refuses to read a file that was saved again after it was chosen.
+  const content = await file.arrayBuffer().catch(() => Promise.reject(new Mistake(t("file_changed"))));
+  return call("POST", "/spreadsheets", {
+    query: { ...query, name: file.name },
+    file: new Blob([content]),
+    timeoutMs: 60000,
+  });
+}
+
+/** @param {{ undos: number, onImported: () => void }} props A preview no longer holds when `undos` changes. */
+export function FileImport({ undos, onImported }) {
+  const id = useId();
+  const form = useForm(NO_OPTIONS);
+  const progress = useProgress();
+  const [file, setFile] = useState(/** @type {File | undefined} */ (undefined));
+  const [found, setFound] = useState({ columns: /** @type {Column[]} */ ([]), isAsked: false });
+  const [assigned, setAssigned] = useState(/** @type {Record<string, string>} */ ({}));
+  const [result, setResult] = useState(/** @type {{ inputs: string, preview: Preview } | null} */ (null));
+  const inputs = JSON.stringify([form.values, assigned, undos]);
+  const preview = result?.inputs === inputs && result.preview.file === file ? result.preview : null;
+
+  /** @param {File} chosen @param {FileQuery} query */
+  async function look(chosen, query, isDated = false) {
+    await progress.run("comparing", async (onProgress) => {
+      const sheet = await readFile(chosen, query).catch((error) => {
+        const { columns, reason } = /** @type {{ columns?: Column[], reason?: string }} */ (error.problem ?? {});
+        if (columns) {
+          setFound({ columns, isAsked: reason !== "unclear_kind" });
+        }
+        // The store has explained it in the page's language.
+        throw error instanceof Refused && error.code === "SPREADSHEET_UNREADABLE" ? new Mistake(error.message) : error;
+      });
+      setFound({ columns: sheet.columns, isAsked: false });
+      const rows = await sendLines(sheet, { isPreview: true, onProgress });
+      const needsTime = !isDated && rows.length > 0 && hasUndatedCounts(sheet);
+      setResult({ inputs, preview: { file: chosen, query, sheet, rows, needsTime } });
+    });
+  }
+
+  /** @param {Values} values */
+  function onSubmit(values) {
+    setResult(null);
+    if (!file || file.size > MAX_BYTES) {
+      throw new Mistake(t(file ? "too_large" : "no_file"));
+    }
+    return look(file, queryOf(values, assigned));
+  }
+
+  /** @param {Preview} shown */
+  async function start(shown) {
+    const rows = await progress
+      .run("importing", async (onProgress) => {
+        if (shown.query.columns && may("batch_products")) {
+          await readFile(shown.file, { ...shown.query, remember: true });
+        }
+        return sendLines(shown.sheet, { isPreview: false, onProgress });
+      })
+      .finally(onImported);
+    setResult({ inputs, preview: { ...shown, rows, isDone: true } });
+  }
+
+  /** @param {Event} event */
+  function choose(event) {
+    setFile(/** @type {HTMLInputElement} */ (event.target).files?.[0]);
+    setFound({ columns: [], isAsked: false });
+    setAssigned({});
+  }
+
+  return [
+    h(
+      "fieldset",
+      { class: "card stack", disabled: progress.isRunning, "aria-label": t("import") },
+      h("h2", null, t("import")),
+      h("p", { class: "soft" }, t("intro")),
+      h(
+        Form,
+        { form, submit: t("look"), onSubmit },
+        h(
+          "div",
+          { class: "field" },
+          h("label", { for: id }, t("file")),
+          h("input", {
+            id,
+            type: "file",
+            accept: ".csv,.tsv,.txt,.xlsx,.xls,.ods",
+            "aria-describedby": `${id}-hint`,
+            onChange: choose,
+          }),
+          h("span", { id: `${id}-hint`, class: "hint" }, t("file_hint")),
+        ),
+        kindFields(),
+        found.columns.length > 0 &&
+          h(ColumnChoices, {
+            ...found,
+            assigned,
+            onAssign: (key, field) => setAssigned({ ...assigned, [key]: field }),
+          }),
+        rareFields(),
+      ),
+    ),
+    progress.bar,
+    preview &&
+      h(Result, {
+        preview,
+        onStart: () => start(preview),
+        onDated: (counted_at) => look(preview.file, { ...preview.query, counted_at }, true),
+      }),
+  ];
+}
+
+/** @param {{ preview: Preview, onStart: () => Promise<void>, onDated: (time: string | null) => Promise<void> }} props */
+function Result({ preview, onStart, onDated }) {
+  const { file, query, sheet, rows, needsTime, isDone = false } = preview;
+  const title = useRef(/** @type {HTMLHeadingElement | null} */ (null));
+  useEffect(() => title.current?.focus(), [preview]);
+  const { created, changed, before, refused } = countRows(sheet, rows);
+  const isPartOfDelivery = sheet.kind === "delivery" && sheet.wrong.length > 0;
+  const hasWork = created + changed + before > 0;
+
+  async function saveCorrections() {
+    const { corrections } = await readFile(file, { ...query, corrections: true });
+    const href = URL.createObjectURL(new Blob([corrections ?? ""], { type: "text/csv" }));
+    Object.assign(document.createElement("a"), { href, download: `${t("rows_wrong")}.csv` }).click();
+    URL.revokeObjectURL(href);
+  }
+
+  return h(
+    "section",
+    { class: "card stack" },
+    h("h2", { ref: title, tabIndex: -1, class: "lead" }, t(isDone ? "outcome" : "result")),
+    isDone &&
+      h(Notice, { kind: refused ? "warn" : "good" }, refused ? t("done_partly", { count: refused }) : t("done")),
+    isPartOfDelivery && h(Notice, { kind: "warn" }, t("delivery_whole")),
+    !isDone && !hasWork && h(Notice, null, t("nothing_to_do")),
+    h(Summary, { sheet, rows }),
+    needsTime && h(CountTime, { file, onDated }),
+    h(
+      "div",
+      { class: "buttons" },
+      hasWork && !isDone && !isPartOfDelivery && !needsTime && h(Action, { run: onStart }, t("start")),
+      (refused > 0 || sheet.wrong.length > 0) && h(Action, { class: "quiet", run: saveCorrections }, t("corrections")),
+    ),
+    !needsTime && h(Rows, { sheet, rows, isDone }),
+  );
+}
+
+/** Asks when the stock was counted, because the sales since then must stay. @param {{ file: File, onDated: (time: string | null) => unknown }} props */
+function CountTime({ file, onDated }) {
+  const form = useForm({ when: "" });
+  /** @param {Values} values */
+  const onSubmit = ({ when, time }) =>
+    onDated(
+      when === "saved" ? new Date(file.lastModified).toISOString() : when === "other" ? fromShopClock(time) : null,
+    );
+  const options = [
+    ["saved", t("when_saved", { time: dateTime(file.lastModified) })],
+    ["other", t("when_other")],
+    ["now", t("when_now")],
+  ];
+  return h(
+    "div",
+    { class: "notice warn" },
+    h(
+      Form,
+      { form, submit: t("continue"), onSubmit },
+      h(Field, {
+        name: "when",
+        label: t("when_counted"),
+        hint: t("when_hint"),
+        kind: "radio",
+        required: true,
+        options,
+      }),
+      form.values.when === "other" &&
+        h(Field, { name: "time", label: t("field_counted_at"), kind: "datetime-local", required: true }),
+    ),
+  );
+}

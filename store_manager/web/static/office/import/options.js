@@ -1,0 +1,144 @@
+// What people say about a file: what is in it, which column is what, and how to read it.
+
+import { Choice } from "../../till/orders/period.js";
+import { Field } from "../../ui/form.js";
+import { h } from "../../ui/preact.js";
+import { may } from "../../ui/session.js";
+import { language, texts } from "../../ui/texts.js";
+import { nameColumn } from "./rows.js";
+
+/** @import { Schema } from "../../ui/api.js" */
+/** @import { Values } from "../../ui/form.js" */
+/** @import { Operation, Options } from "../../ui/schema.js" */
+/** @typedef {Schema<"SpreadsheetColumn">} Column */
+/** @typedef {NonNullable<Options<"POST", "/spreadsheets">["query"]>} FileQuery */
+
+const t = texts("import");
+
+/** @type {[string, Operation][]} */
+const KINDS = [
+  ["products", "batch_products"],
+  ["prices", "batch_prices"],
+  ["stock", "batch_counts"],
+  ["delivery", "batch_adjustments"],
+  ["customers", "batch_customers"],
+  ["history", "batch_history"],
+];
+
+const FIELDS = `
+  sku name price on_hand barcode barcodes category description cost supplier sale_price sale_from sale_until
+  open_price currency tax_class taxable low_stock_at received quantity counted_at location tracked by_weight unit
+  price_per option option_name handle parent id goods_type active archived first_name email phone tax_exemption
+  exempt_from order sold_at family options scale_code
+`
+  .trim()
+  .split(/\s+/);
+
+const ENCODINGS = [
+  ["utf-8", "UTF-8"],
+  ["windows-1252", "Windows (1252)"],
+  ["macintosh", "Mac"],
+  ["cp850", "MS-DOS (850)"],
+];
+
+export const NO_OPTIONS = {
+  kind: "",
+  reference: "",
+  replace_stock: false,
+  negative_as_zero: false,
+  decimal: "",
+  encoding: "",
+  sheet: "",
+};
+
+/** @param {Values} values @param {Record<string, string>} assigned Fields by `@` and a column's letter. @returns {FileQuery} */
+export function queryOf({ kind, reference, replace_stock, negative_as_zero, decimal, encoding, sheet }, assigned) {
+  const columns = Object.keys(assigned).length ? JSON.stringify(assigned) : null;
+  return {
+    kind,
+    reference,
+    replace_stock,
+    negative_as_zero,
+    decimal,
+    encoding,
+    sheet,
+    columns,
+    language: language === "fr" ? "fr" : "en",
+  };
+}
+
+export const kindFields = () => [
+  h(Field, {
+    name: "kind",
+    label: t("kind"),
+    kind: "radio",
+    options: [
+      ["", t("kind_auto")],
+      ...KINDS.filter(([, needs]) => may(needs)).map(([kind]) => [kind, t(`kind_${kind}`)]),
+    ],
+  }),
+  h(Field, { name: "reference", label: t("reference"), hint: t("reference_hint"), maxLength: 100 }),
+];
+
+export const rareFields = () =>
+  h(
+    "details",
+    null,
+    h("summary", null, t("more")),
+    h(
+      "div",
+      { class: "stack" },
+      may("batch_counts") && [
+        h(Field, { name: "replace_stock", label: t("replace_stock"), hint: t("replace_stock_hint"), kind: "checkbox" }),
+        h(Field, { name: "negative_as_zero", label: t("negative_as_zero"), kind: "checkbox" }),
+      ],
+      h(
+        "div",
+        { class: "columns" },
+        h(Field, {
+          name: "decimal",
+          label: t("decimal"),
+          kind: "select",
+          options: [
+            ["", t("automatic")],
+            [",", t("comma")],
+            [".", t("point")],
+          ],
+        }),
+        h(Field, {
+          name: "encoding",
+          label: t("encoding"),
+          kind: "select",
+          options: [["", t("automatic")], ...ENCODINGS],
+        }),
+        h(Field, { name: "sheet", label: t("sheet"), maxLength: 100 }),
+      ),
+    ),
+  );
+
+/**
+ * A choice of field for each column. If the store asks, the list is open, and rival columns start unassigned.
+ * @param {{ columns: Column[], isAsked: boolean, assigned: Record<string, string>, onAssign: (key: string, field: string) => void }} props
+ */
+export function ColumnChoices({ columns, isAsked, assigned, onAssign }) {
+  const options = FIELDS.map((field) => [field, t(`field_${field}`)]).sort((one, other) =>
+    one[1].localeCompare(other[1], language),
+  );
+  const choices = columns.map((column) => {
+    const key = `@${column.letter}`;
+    const hasRival = isAsked && columns.some((other) => other !== column && other.read_as === column.read_as);
+    return h(Choice, {
+      label: nameColumn(column),
+      value: assigned[key] ?? (hasRival ? "" : (column.read_as ?? "")),
+      options: [["", t("not_read")], ...options],
+      onChange: (field) => onAssign(key, field),
+    });
+  });
+  return h(
+    "details",
+    { open: isAsked || Object.keys(assigned).length > 0 },
+    h("summary", null, t("assign")),
+    h("p", { class: "soft small" }, t("assign_hint")),
+    h("div", { class: "columns" }, choices),
+  );
+}

@@ -1,0 +1,130 @@
+// Says what becomes of every row of a file.
+
+import { Refused } from "../../ui/api.js";
+import { explain } from "../../ui/errors.js";
+import { number } from "../../ui/formats.js";
+import { Notice } from "../../ui/notice.js";
+import { h } from "../../ui/preact.js";
+import { table } from "../../ui/table.js";
+import { hasText, texts } from "../../ui/texts.js";
+import { countRows } from "./batches.js";
+
+/** @import { Schema } from "../../ui/api.js" */
+/** @import { Row, Sheet } from "./batches.js" */
+
+const t = texts("import");
+
+const MAX_SHOWN_ROWS = 200;
+const MAX_VALUE_LENGTH = 60;
+
+/** @type {Record<string, string>} */
+const MARKS = { created: "good", changed: "good", refused: "bad" };
+
+/** @param {Schema<"SpreadsheetColumn">} column */
+export const nameColumn = ({ letter, header }) => t("column", { letter, header });
+
+/** @param {Row} row */
+const nameRow = ({ values }) =>
+  values.sku ?? values.barcode ?? values.email ?? values.phone ?? values.number ?? values.name;
+
+/** @param {unknown} value */
+function brief(value) {
+  const text = value instanceof Object ? Object.values(value).join(" / ") : String(value ?? t("nothing_there"));
+  return text.length > MAX_VALUE_LENGTH ? `${text.slice(0, MAX_VALUE_LENGTH)}…` : text;
+}
+
+/** @param {Sheet} sheet @param {Row} row */
+function describeChange(sheet, row) {
+  const { from, values } = row;
+  const to = row.to ?? {};
+  if (from === null) {
+    const stock = "quantity" in to && t("in_stock", { units: number(to.quantity) });
+    const shown = [to.name, to.price, to.category, to.phone, values.sold_at, stock].filter(Boolean);
+    return `${nameRow(row)} · ${t("new_row", { values: shown.join(", ") })}`;
+  }
+  const changes = Object.keys(to).map((name) => {
+    const own = name === "quantity" ? t("field_on_hand") : sheet.columns.find((one) => one.field === name)?.header;
+    const field = own ?? (hasText("import", `field_${name}`) ? t(`field_${name}`) : name);
+    return t("change", { field, before: brief(from[name]), after: brief(to[name]) });
+  });
+  return `${nameRow(row)} · ${changes.join(", ")}`;
+}
+
+/** @param {Sheet} sheet @param {Row} row @param {Schema<"Problem">} problem */
+function describeRefusal(sheet, row, problem) {
+  const letter = sheet.columns.find((one) => one.field === problem.errors?.[0]?.param)?.letter ?? "";
+  const reason =
+    problem.code === "REFERENCE_INVALID" ? t("no_such_product") : explain(new Refused(problem.status, problem));
+  return [`${letter}${row.row}`, `${nameRow(row)} · ${reason}`];
+}
+
+/** @param {string} name @param {string} place @param {string[][]} rows */
+function listRows(name, place, rows, isOpen = true) {
+  const columns = [place, "what"].map((title, index) => ({
+    title: t(title),
+    cell: (/** @type {string[]} */ row) => row[index],
+  }));
+  return (
+    rows.length > 0 &&
+    h(
+      "details",
+      { open: isOpen },
+      h("summary", null, `${t(name)} (${number(rows.length)})`),
+      table({ label: t(name), rows: rows.slice(0, MAX_SHOWN_ROWS), columns }),
+      rows.length > MAX_SHOWN_ROWS && h("p", { class: "soft" }, t("further", { count: rows.length - MAX_SHOWN_ROWS })),
+    )
+  );
+}
+
+/** The counts, and how the columns were read. @param {{ sheet: Sheet, rows: Row[] }} props */
+export function Summary({ sheet, rows }) {
+  const counts = Object.entries(countRows(sheet, rows)).filter(([, count]) => count > 0);
+  const read = sheet.columns
+    .filter((one) => one.field)
+    .map((one) => `${nameColumn(one)} → ${t(`field_${one.read_as}`)}`);
+  const unread = sheet.columns.filter((one) => !one.field).map(nameColumn);
+  const remarks = [
+    [t(`kind_${sheet.kind}`), sheet.program].filter(Boolean).join(" · "),
+    t("read", { columns: read.join(", ") }),
+    ...sheet.notes,
+  ];
+  return [
+    h(
+      "p",
+      { class: "buttons" },
+      counts.map(([name, count]) => h("span", { class: `mark ${MARKS[name] ?? ""}` }, t(`sum_${name}`, { count }))),
+    ),
+    h(
+      "div",
+      { class: "soft small" },
+      remarks.map((text) => h("p", null, text)),
+    ),
+    unread.length > 0 && h(Notice, { kind: "warn" }, t("unread", { columns: unread.join(", ") })),
+  ];
+}
+
+/** The rows, the wrong ones first. @param {{ sheet: Sheet, rows: Row[], isDone: boolean }} props */
+export function Rows({ sheet, rows, isDone }) {
+  const wrong = [
+    ...sheet.wrong.map(({ cell, message, refuses_row }) => [
+      cell,
+      refuses_row ? message : t("without_cell", { message }),
+    ]),
+    ...rows.flatMap((row) => (row.problem ? [describeRefusal(sheet, row, row.problem)] : [])),
+  ];
+  const changed = rows.filter((row) => row.outcome === "created" || row.outcome === "changed");
+  return [
+    listRows("rows_wrong", "cell", wrong),
+    listRows(
+      "rows_skipped",
+      "row",
+      sheet.skipped.map((one) => [String(one.row), one.message]),
+    ),
+    listRows(
+      isDone ? "rows_done" : "rows_changed",
+      "row",
+      changed.map((row) => [String(row.row), describeChange(sheet, row)]),
+      !isDone,
+    ),
+  ];
+}

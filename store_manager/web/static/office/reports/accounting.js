@@ -1,0 +1,138 @@
+// The reports on money: takings, taxes, the journal, and the closings of tills.
+
+import { taxName } from "../../till/orders/details.js";
+import { methodName } from "../../till/orders/labels.js";
+import { differenceMark, ShiftReport } from "../../till/shift/report.js";
+import { call } from "../../ui/api.js";
+import { date, dateTime, money, number } from "../../ui/formats.js";
+import { loaded, useLoad, usePages } from "../../ui/loading.js";
+import { Empty } from "../../ui/notice.js";
+import { h } from "../../ui/preact.js";
+import { href } from "../../ui/routes.js";
+import { pagedTable, table } from "../../ui/table.js";
+import { hasText, texts } from "../../ui/texts.js";
+import { cutNote, moneyColumn, moneyPoint, tiles, total, useReport } from "./parts.js";
+import { barPlot } from "./plots.js";
+
+/** @import { ReportProps } from "./parts.js" */
+
+const t = texts("reports");
+
+const MAX_JOURNAL_LINES = 500;
+
+/** @param {ReportProps} props */
+export function Takings(props) {
+  const load = async () => (await call("GET", "/orders/reports/takings", { query: { day: props.days.to } })).methods;
+  return useReport(props, load, (rows) => [
+    tiles({ taken: money(total(rows, (row) => row.total)), paid_back: money(total(rows, (row) => row.refunded)) }),
+    barPlot(
+      t("taken"),
+      rows.map((row) => moneyPoint(methodName(row.method), row.total)),
+    ),
+    table({
+      label: t("report_takings"),
+      rows,
+      columns: [
+        { title: t("method"), cell: (row) => methodName(row.method) },
+        { title: t("payments"), isNumber: true, isWide: true, cell: (row) => number(row.payments) },
+        moneyColumn("paid", (row) => row.paid, true),
+        moneyColumn("paid_back", (row) => row.refunded),
+        moneyColumn("taken", (row) => row.total),
+      ],
+    }),
+  ]);
+}
+
+/** @param {ReportProps} props */
+export function Taxes({ days }) {
+  const load = useLoad(() => call("GET", "/orders/reports/taxes", { query: days }), [days.from, days.to]);
+  return loaded(load, ({ taxes, sales, returns, discounts, gift_cards_sold }) => [
+    tiles({
+      net_sales: money(sales),
+      returns: money(returns),
+      discounts: money(discounts),
+      gift_cards_sold: money(gift_cards_sold),
+    }),
+    taxes.length === 0
+      ? h(Empty, { title: t("no_taxes") })
+      : table({
+          label: t("report_taxes"),
+          rows: taxes,
+          columns: [
+            { title: t("tax"), cell: taxName },
+            moneyColumn("taxable", (row) => row.taxable),
+            moneyColumn("exempt", (row) => row.exempt, true),
+            moneyColumn("collected", (row) => row.collected, true),
+            moneyColumn("paid_back", (row) => row.refunded, true),
+            moneyColumn("owed", (row) => row.total),
+          ],
+        }),
+  ]);
+}
+
+/** @param {string} account Such as `sales` or `payments:CASH`. */
+function accountName(account) {
+  const [kind, ...rest] = account.split(":");
+  const detail = kind === "payments" ? methodName(rest.join(":")) : rest.join(":");
+  return hasText("reports", `account_${kind}`) ? t(`account_${kind}`, { detail }) : account;
+}
+
+/** @param {ReportProps} props */
+export function Journal(props) {
+  const query = { ...props.days, per: /** @type {"day" | "document"} */ (props.option) };
+  const load = async () => (await call("GET", "/orders/reports/journal", { query, timeoutMs: 60000 })).lines;
+  /** @param {string} amount */
+  const unlessZero = (amount) => (Number(amount) ? money(amount) : "");
+  return useReport(props, load, (rows) => [
+    tiles({ debit: money(total(rows, (row) => row.debit)), credit: money(total(rows, (row) => row.credit)) }),
+    table({
+      label: t("report_journal"),
+      rows: rows.slice(0, MAX_JOURNAL_LINES),
+      columns: [
+        { title: t("day"), cell: (row) => date(row.date) },
+        query.per === "document" && { title: t("document"), isWide: true, cell: (row) => row.document },
+        {
+          title: t("account"),
+          cell: (row) => [row.account_number, accountName(row.account)].filter(Boolean).join(" "),
+        },
+        { title: t("debit"), isNumber: true, cell: (row) => unlessZero(row.debit) },
+        { title: t("credit"), isNumber: true, cell: (row) => unlessZero(row.credit) },
+      ],
+    }),
+    rows.length > MAX_JOURNAL_LINES && cutNote(MAX_JOURNAL_LINES),
+  ]);
+}
+
+/** @param {ReportProps} props */
+export function Closings({ option: till }) {
+  const pages = usePages(
+    async (cursor) => {
+      const page = till ? await call("GET", "/tills/{till}/shifts", { path: { till }, query: { cursor } }) : null;
+      return { rows: page?.shifts ?? [], next: page?.next };
+    },
+    [till],
+  );
+  const shifts = texts("shift");
+  return pagedTable({
+    label: t("report_closings"),
+    pages,
+    empty: h(Empty, { title: shifts("no_tills"), text: shifts("no_tills_text") }),
+    columns: [
+      {
+        title: shifts("shift"),
+        cell: ({ shift }) =>
+          h("a", { href: href("reports", "closings", till, String(shift)) }, shifts("shift_number", { shift })),
+      },
+      { title: shifts("closed"), cell: (row) => (row.closed_at ? dateTime(row.closed_at) : shifts("still_open")) },
+      { title: shifts("closed_by"), isWide: true, cell: (row) => row.closed_by },
+      moneyColumn("net_sales", (row) => row.sales, true),
+      { title: shifts("difference"), isNumber: true, cell: differenceMark },
+    ],
+  });
+}
+
+/** @param {{ till: string, shift: number }} path */
+export function Closing({ till, shift }) {
+  const load = useLoad(() => call("GET", "/tills/{till}/shifts/{shift}", { path: { till, shift } }), [till, shift]);
+  return loaded(load, (report) => h(ShiftReport, { shift: report }));
+}

@@ -1,0 +1,158 @@
+// The reports: the choice of a report and its period, and its whole table as CSV.
+
+import { Choice, DayField, daysOf, PeriodFields, periodNamed } from "../../till/orders/period.js";
+import { download } from "../../ui/api.js";
+import { today } from "../../ui/formats.js";
+import { Heading } from "../../ui/heading.js";
+import { Action } from "../../ui/notice.js";
+import { h, useState } from "../../ui/preact.js";
+import { href } from "../../ui/routes.js";
+import { may, shop } from "../../ui/session.js";
+import { texts } from "../../ui/texts.js";
+import { Closing, Closings, Journal, Takings, Taxes } from "./accounting.js";
+import { BestSellers, HighestSpenders, Margins, SalesByDay, StockValue } from "./selling.js";
+
+/** @import { ComponentType } from "../../ui/preact.js" */
+/** @import { Route } from "../../ui/routes.js" */
+/** @import { Operation } from "../../ui/schema.js" */
+/** @import { ReportProps } from "./parts.js" */
+/**
+ * @typedef {object} Report
+ * @property {string} name
+ * @property {Operation} needs
+ * @property {ComponentType<ReportProps>} component
+ * @property {string} path Its endpoint, for the CSV.
+ * @property {"period" | "day" | "now"} covers
+ * @property {{ name: string, values: () => string[][] }} [option] A parameter of the endpoint that people choose.
+ */
+
+const t = texts("reports");
+
+/** @param {...string} names */
+const named =
+  (...names) =>
+  () =>
+    names.map((name) => [name, t(name)]);
+const tills = () => (shop()?.tills ?? []).map(({ till, name }) => [till, name || till]);
+
+/** @type {Report[]} */
+const REPORTS = [
+  {
+    name: "sales",
+    needs: "report_sales_by_day",
+    component: SalesByDay,
+    path: "/orders/reports/sales-by-day",
+    covers: "period",
+  },
+  { name: "takings", needs: "report_takings", component: Takings, path: "/orders/reports/takings", covers: "day" },
+  {
+    name: "best-sellers",
+    needs: "report_best_sellers",
+    component: BestSellers,
+    path: "/orders/reports/best-sellers",
+    covers: "period",
+  },
+  {
+    name: "highest-spenders",
+    needs: "report_highest_spenders",
+    component: HighestSpenders,
+    path: "/orders/reports/highest-spenders",
+    covers: "period",
+  },
+  {
+    name: "margins",
+    needs: "report_margins",
+    component: Margins,
+    path: "/orders/reports/margins",
+    covers: "period",
+    option: { name: "by", values: named("product", "category", "day", "month") },
+  },
+  {
+    name: "stock-value",
+    needs: "report_stock_value",
+    component: StockValue,
+    path: "/stocks/reports/value",
+    covers: "now",
+  },
+  { name: "taxes", needs: "report_taxes", component: Taxes, path: "/orders/reports/taxes", covers: "period" },
+  {
+    name: "journal",
+    needs: "report_journal",
+    component: Journal,
+    path: "/orders/reports/journal",
+    covers: "period",
+    option: { name: "per", values: named("day", "document") },
+  },
+  {
+    name: "closings",
+    needs: "list_shifts",
+    component: Closings,
+    path: "/tills/{till}/shifts",
+    covers: "now",
+    option: { name: "till", values: tills },
+  },
+];
+
+/** @param {Route} route */
+export function View({ parts: [name, till, shift] }) {
+  const [period, setPeriod] = useState(periodNamed("days30"));
+  const [day, setDay] = useState(today());
+  const [options, setOptions] = useState(/** @type {Record<string, string>} */ ({}));
+  const allowed = REPORTS.filter((one) => may(one.needs));
+  const report = allowed.find((one) => one.name === name) ?? allowed[0];
+  if (shift) {
+    return [
+      h(Heading, { title: t("closing"), back: [href("reports", "closings"), t("report_closings")] }),
+      h(Closing, { till, shift: Number(shift) }),
+    ];
+  }
+  const { covers, option } = report;
+  const values = option?.values() ?? [];
+  const chosen = options[report.name] ?? values[0]?.[0] ?? "";
+  const days =
+    covers === "period"
+      ? daysOf(period)
+      : { from: covers === "day" ? day : today(), to: covers === "day" ? day : today() };
+  const title = t(`report_${report.name}`);
+  const span = days.from === days.to ? days.to : `${days.from} ${days.to}`;
+
+  function save() {
+    const query = {
+      ...(covers === "period" && days),
+      ...(covers === "day" && { day }),
+      ...(option && option.name !== "till" && { [option.name]: chosen }),
+    };
+    return download(report.path.replace("{till}", chosen), query, `${title} ${span}.csv`);
+  }
+  const saveSales = () => download("/orders", { ...days, sort: "oldest" }, `${texts("sales")("title")} ${span}.csv`);
+  const links = allowed.map((one) =>
+    h(
+      "a",
+      { href: href("reports", one.name), "aria-current": one === report ? "page" : undefined },
+      t(`report_${one.name}`),
+    ),
+  );
+  return [
+    h(Heading, { title: t("title") }),
+    h("nav", { class: "pills", "aria-label": t("title") }, links),
+    h(
+      "div",
+      { class: "toolbar report-tools" },
+      covers === "period" && h(PeriodFields, { period, onChange: setPeriod }),
+      covers === "day" && h(DayField, { label: t("day"), value: day, onChange: setDay }),
+      option &&
+        values.length > 0 &&
+        h(Choice, {
+          label: t(`option_${option.name}`),
+          value: chosen,
+          options: values,
+          onChange: (value) => setOptions({ ...options, [report.name]: value }),
+        }),
+      (!option || chosen) && h(Action, { key: report.name, class: "quiet", run: save }, t("export")),
+      report.name === "sales" && may("list_orders") && h(Action, { class: "quiet", run: saveSales }, t("export_sales")),
+    ),
+    h("h2", null, title),
+    h("p", { class: "soft" }, t(`about_${report.name}`)),
+    h(report.component, { key: `${report.name} ${chosen}`, days, option: chosen }),
+  ];
+}

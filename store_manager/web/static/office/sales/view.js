@@ -1,0 +1,84 @@
+// The history of sales, and the offline sales that wait for a manager.
+
+import { OrderList } from "../../till/orders/list.js";
+import { Choice, daysOf, PeriodFields, periodNamed } from "../../till/orders/period.js";
+import { call, download } from "../../ui/api.js";
+import { SearchField } from "../../ui/form.js";
+import { Heading } from "../../ui/heading.js";
+import { useDebounced, useLoad } from "../../ui/loading.js";
+import { Action, Empty, Notice } from "../../ui/notice.js";
+import { h, useState } from "../../ui/preact.js";
+import { href } from "../../ui/routes.js";
+import { may } from "../../ui/session.js";
+import { texts } from "../../ui/texts.js";
+import { FlaggedSales } from "./flags.js";
+import { Sale } from "./sale.js";
+
+/** @import { OrderQuery } from "../../till/orders/list.js" */
+/** @import { Period } from "../../till/orders/period.js" */
+/** @import { Route } from "../../ui/routes.js" */
+/** @typedef {{ period: Period, status: string, search: string }} Filters */
+
+const t = texts("sales");
+
+const STATUSES = ["CONFIRMED", "PAID", "FULFILLED", "CANCELLED"];
+
+/** @param {Route} route */
+export function View({ parts: [id], query }) {
+  const day = query.get("day");
+  const [filters, setFilters] = useState({
+    period: day ? { name: "other", from: day, to: day } : periodNamed("today"),
+    status: "",
+    search: "",
+  });
+  if (id === "flagged") {
+    return h(FlaggedSales, null);
+  }
+  return id
+    ? h(Sale, { key: id, id })
+    : h(History, { filters, onChange: (some) => setFilters({ ...filters, ...some }) });
+}
+
+/** @param {{ filters: Filters, onChange: (some: Partial<Filters>) => void }} props */
+function History({ filters: { period, status, search }, onChange }) {
+  const typed = useDebounced(search.trim(), 400);
+  const words = /[\p{L}\p{N}]/u.test(typed) ? typed : "";
+  const days = daysOf(period);
+  // Somebody who types a number or a name does not know the day.
+  const query = /** @type {OrderQuery} */ ({ status, ...(words ? { search: words } : days) });
+  const flagged = useLoad(
+    async () =>
+      may("list_flagged_sales") ? (await call("GET", "/sales/flagged", { query: { limit: 1 } })).orders : [],
+    [],
+  );
+  const filename = `${t("title")} ${words || `${days.from} ${days.to}`}.csv`;
+  const statuses = [["", t("any_status")], ...STATUSES.map((one) => [one, texts("orders")(`status_${one}`)])];
+  return [
+    h(
+      Heading,
+      { title: t("title") },
+      h(Action, { class: "quiet", run: () => download("/orders", query, filename) }, t("export")),
+    ),
+    Boolean(flagged.data?.length) &&
+      h(
+        Notice,
+        { kind: "warn" },
+        t("flagged_wait"),
+        " ",
+        h("a", { href: href("sales", "flagged") }, t("flagged_link")),
+      ),
+    h(
+      "div",
+      { class: "toolbar" },
+      h(SearchField, { label: t("search"), value: search, onInput: (text) => onChange({ search: text }) }),
+      !words && h(PeriodFields, { period, onChange: (chosen) => onChange({ period: chosen }) }),
+      h(Choice, { label: t("status"), value: status, options: statuses, onChange: (one) => onChange({ status: one }) }),
+    ),
+    h(OrderList, {
+      label: t("title"),
+      query,
+      linkTo: (orderId) => href("sales", orderId),
+      empty: h(Empty, words ? { title: t("none_found", { words }) } : { title: t("none"), text: t("none_text") }),
+    }),
+  ];
+}

@@ -1,0 +1,236 @@
+// The steps in which goods are scanned: an exchange, and a return without an order.
+
+import { call, callOnce, Refused, Unanswered, versionOf } from "../../ui/api.js";
+import { confirm } from "../../ui/dialog.js";
+import { Mistake } from "../../ui/errors.js";
+import { Field, Form, useForm } from "../../ui/form.js";
+import { money } from "../../ui/formats.js";
+import { Action, Notice } from "../../ui/notice.js";
+import { h, useEffect, useState } from "../../ui/preact.js";
+import { go, href } from "../../ui/routes.js";
+import { texts } from "../../ui/texts.js";
+import { CartLines, useCart } from "../cart-lines.js";
+import { PaymentStep } from "../payment-step.js";
+import { useScanField } from "../scan-field.js";
+import { decimalOf, figures, methodName, methodOptions, moneyOf, places, unitsOf } from "./labels.js";
+import { drawOutcome, moneyToGive, outcomeOf } from "./outcome.js";
+import { refundFor, unitsToReturn } from "./refunds.js";
+import { refundMethodField, refundNotice } from "./steps.js";
+import { chosenUnits, namedLine, unitFields } from "./units.js";
+
+/** @import { Values } from "../../ui/form.js" */
+/** @import { Cart } from "../cart.js" */
+/** @import { Payment } from "../tenders.js" */
+/** @import { Till } from "../till.js" */
+/** @import { Outcome } from "./outcome.js" */
+/** @import { Order } from "./refunds.js" */
+
+const t = texts("orders");
+
+/**
+ * These requests name no version, so a changed one would be booked beside one whose response was lost. After a lost
+ * response, `question` therefore replaces the form, and offers only the same request.
+ * @param {Cart} cart
+ */
+function useBooking(cart) {
+  const [unanswered, setUnanswered] = useState(/** @type {{ request: () => Promise<void> } | null} */ (null));
+  /** @param {() => Promise<void>} request */
+  async function book(request) {
+    try {
+      await cart.hold(request);
+      setUnanswered(null);
+    } catch (error) {
+      if (error instanceof Unanswered) {
+        setUnanswered({ request });
+      } else if (error instanceof Refused && error.code === "TOTAL_CHANGED") {
+        cart.setPaying(false);
+        await cart.check();
+      }
+      throw error;
+    }
+  }
+  const question =
+    unanswered &&
+    h(
+      Notice,
+      { kind: "bad" },
+      h("p", null, t("outcome_unknown")),
+      h(Action, { run: () => book(unanswered.request) }, texts("ui")("retry")),
+    );
+  return { book, question };
+}
+
+/** @param {Cart} cart */
+function requireGoods(cart) {
+  if (cart.scans.entries.length > 0 || cart.isEmpty) {
+    throw new Mistake(t(cart.scans.entries.length > 0 ? "scans_wait" : "no_goods"));
+  }
+}
+
+/** @param {Till} till @param {Cart} cart @param {string} hint */
+const drawCart = (till, cart, hint) =>
+  cart.isEmpty && cart.scans.entries.length === 0 ? h("p", { class: "soft" }, t(hint)) : h(CartLines, { till, cart });
+
+/** @param {{ till: Till, order: Order, onEnd: (outcome: Outcome | null) => Promise<void> }} props */
+export function Exchange({ till, order, onEnd }) {
+  const cart = useCart(till);
+  const form = useForm({ restock: true, method: "" });
+  const { book, question } = useBooking(cart);
+  const path = { order_id: order.order_id };
+  useScanField(till, { label: t("scan_new"), cart });
+  useEffect(() => {
+    // The customer's tax exemption applies. Without it, the store refuses the total that the page expects.
+    if (order.user_id) {
+      call("GET", "/users/{user_id}", { path: { user_id: order.user_id } }).then(
+        (user) => cart.setCustomer(user),
+        () => {},
+      );
+    }
+  }, []);
+  const chosen = chosenUnits(order, form.values, unitsToReturn);
+  const credit = refundFor(order, chosen, places());
+  const due = unitsOf(cart.total) - credit;
+
+  /** End the step if the order is no longer the one that it shows. @param {string} sentence */
+  async function endIfChanged(sentence) {
+    const isChanged = versionOf(await call("GET", "/orders/{order_id}", { path })) !== versionOf(order);
+    if (isChanged) {
+      await onEnd({ kind: "bad", sentences: [t(sentence)] });
+    }
+    return isChanged;
+  }
+
+  /** @param {Payment[]} payments */
+  async function exchange(payments) {
+    const { items, expected_total } = cart.request();
+    const { restock, method } = form.values;
+    const returned = chosen.map((units) => ({ ...namedLine(units), restock }));
+    const body = {
+      returned,
+      items,
+      expected_total,
+      payments,
+      till: till.code,
+      method: (due < 0n && method) || undefined,
+    };
+    if (await endIfChanged("changed_meanwhile")) {
+      return;
+    }
+    await book(async () => {
+      try {
+        const { returned: after, sale } = await callOnce("POST", "/orders/{order_id}/exchanges", { path, body });
+        const entries = after.entries.slice(order.entries.length);
+        await onEnd({
+          kind: "good",
+          sentences: [t("exchanged", { number: sale.number }), ...moneyToGive([...entries, ...sale.entries])],
+          receipts: [
+            { label: t("print_receipt"), orderId: sale.order_id },
+            ...entries
+              .slice(-1)
+              .map(({ number }) => ({ label: t("print_refund"), orderId: order.order_id, entry: number })),
+          ],
+        });
+      } catch (error) {
+        if (!(error instanceof Refused && (await endIfChanged("exchange_interrupted")))) {
+          throw error;
+        }
+      }
+    });
+  }
+
+  function onSubmit() {
+    if (chosen.length === 0) {
+      throw new Mistake(t("no_units"));
+    }
+    requireGoods(cart);
+    return due > 0n ? cart.setPaying(true) : exchange([]);
+  }
+
+  if (question) {
+    return question;
+  }
+  if (cart.isPaying && due > 0n) {
+    const step = {
+      till,
+      total: decimalOf(due),
+      isBlocked: cart.isBusy,
+      onPay: exchange,
+      onCancel: () => cart.setPaying(false),
+    };
+    return h("div", { class: "card order-step" }, h(PaymentStep, step));
+  }
+  return h(
+    "div",
+    { class: "card order-step" },
+    h(
+      Form,
+      { form, submit: t(due > 0n ? "to_payment" : "exchange_now"), onSubmit, onCancel: () => onEnd(null) },
+      h("h3", null, t("comes_back")),
+      unitFields(order, form, unitsToReturn),
+      h(Field, { name: "restock", label: t("restock"), kind: "checkbox" }),
+      h("h3", null, t("goes_out")),
+      drawCart(till, cart, "scan_new"),
+      figures([
+        [t("new_value"), money(cart.total)],
+        [t("returned_value"), moneyOf(-credit)],
+      ]),
+      due < 0n && refundMethodField(),
+      due > 0n
+        ? h(Notice, null, h("strong", null, t("to_pay", { amount: moneyOf(due) })))
+        : refundNotice(order, -due, form.values.method, credit + due),
+    ),
+  );
+}
+
+/** @param {{ till: Till }} props */
+export function UnlistedReturn({ till }) {
+  const cart = useCart(till);
+  const form = useForm({ restock: true, method: "" });
+  const { book, question } = useBooking(cart);
+  const [outcome, setOutcome] = useState(/** @type {Outcome | null} */ (null));
+  useScanField(till, { label: t("scan_returned"), cart });
+
+  /** @param {Values} values */
+  async function onSubmit({ restock, method, note }) {
+    requireGoods(cart);
+    const { items, expected_total } = cart.request();
+    const body = { items: items.map((item) => ({ ...item, restock })), expected_total, method, note, till: till.code };
+    const title = t("unlisted_title", { amount: money(expected_total) });
+    if (
+      await confirm({ title, text: t("unlisted_question", { method: methodName(method) }), action: t("return_now") })
+    ) {
+      await book(async () => {
+        setOutcome(outcomeOf(t("returned"), await callOnce("POST", "/returns", { body }), 0));
+        cart.clear();
+      });
+    }
+  }
+
+  return [
+    h("a", { class: "back", href: href("orders") }, h("span", { "aria-hidden": "true" }, "‹ "), t("all_orders")),
+    h("h2", null, t("unlisted_return")),
+    question ??
+      (outcome && cart.isEmpty && cart.scans.entries.length === 0
+        ? drawOutcome(outcome)
+        : h(
+            "div",
+            { class: "card order-step" },
+            h(
+              Form,
+              { form, submit: t("return_now"), onSubmit, onCancel: () => go("orders") },
+              h("p", { class: "soft" }, t("unlisted_text")),
+              drawCart(till, cart, "scan_returned"),
+              figures([[t("to_refund"), money(cart.total), true]]),
+              h(Field, { name: "restock", label: t("restock"), kind: "checkbox" }),
+              h(Field, {
+                name: "method",
+                label: t("refund_method"),
+                kind: "radio",
+                required: true,
+                options: methodOptions("CASH", "CARD", "STORE_CREDIT"),
+              }),
+              h(Field, { name: "note", label: t("reason"), maxLength: 500 }),
+            ),
+          )),
+  ];
+}

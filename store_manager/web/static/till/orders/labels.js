@@ -1,0 +1,79 @@
+// How amounts, payment methods, statuses and customers of orders are written.
+
+import { call } from "../../ui/api.js";
+import { money, quantity } from "../../ui/formats.js";
+import { useLoad } from "../../ui/loading.js";
+import { h } from "../../ui/preact.js";
+import { may, shop } from "../../ui/session.js";
+import { hasText, texts } from "../../ui/texts.js";
+import { toDecimal, toUnits } from "../amounts.js";
+
+/** @import { Schema } from "../../ui/api.js" */
+
+const t = texts("orders");
+
+/** @type {Record<string, string>} */
+const MARKS = { CONFIRMED: "warn", PAID: "good", CANCELLED: "bad", REJECTED: "bad" };
+
+export const places = () => shop()?.decimal_places ?? 2;
+
+/** @param {string} amount */
+export const unitsOf = (amount) => toUnits(amount, places());
+
+/** @param {bigint} units */
+export const decimalOf = (units) => toDecimal(units, places());
+
+/** Write an amount that is in minor units. @param {bigint} units */
+export const moneyOf = (units) => money(decimalOf(units));
+
+/** A method is any text. The store compares methods whatever their case. @param {string | null} method */
+export const methodKey = (method) => (method ?? "").trim().toUpperCase();
+
+/** @param {string | null} method */
+export const methodName = (method) =>
+  hasText("orders", `method_${methodKey(method)}`) ? t(`method_${methodKey(method)}`) : String(method);
+
+/** Return the values and labels of a choice among methods. @param {...string} methods */
+export const methodOptions = (...methods) => methods.map((method) => [method, methodName(method)]);
+
+/** @param {{ status: string, lines: unknown[], refunded: string }} order */
+export function statusMark({ status, lines, refunded }) {
+  const hasReturn = status === "FULFILLED" && Number(refunded) > 0;
+  const name = hasReturn ? (lines.length ? "with_refund" : "refund_only") : `status_${status}`;
+  return h("span", { class: `mark ${MARKS[status] ?? ""}` }, t(name));
+}
+
+/** @param {Schema<"OrderLineSummary">} line @param {number} units */
+export const nameUnits = (line, units) => `${quantity(units, line.unit)}${line.unit ? "" : " ×"} ${line.name}`;
+
+/** Rows of one customer share a request. It is dropped once it is answered. @type {Map<string, Promise<string>>} */
+const loadingNames = new Map();
+
+/** @param {string} user_id */
+function loadName(user_id) {
+  const loading =
+    loadingNames.get(user_id) ??
+    call("GET", "/users/{user_id}", { path: { user_id }, quiet: true })
+      .then(
+        (user) => user.name,
+        (error) => t(error.code === "USER_NOT_FOUND" ? "erased_customer" : "customer"),
+      )
+      .finally(() => loadingNames.delete(user_id));
+  loadingNames.set(user_id, loading);
+  return loading;
+}
+
+/** @param {{ id: string | null }} props */
+export function CustomerName({ id }) {
+  return useLoad(async () => (id && may("get_user") ? loadName(id) : ""), [id]).data ?? "";
+}
+
+/** Draw names with their values. The row that is marked is the sum. @param {(false | [string, unknown, boolean?])[]} rows */
+export const figures = (rows) =>
+  h(
+    "dl",
+    { class: "figures" },
+    rows.map(
+      (row) => row && h("div", { class: row[2] ? "result" : "" }, h("dt", null, row[0]), h("dd", null, `${row[1]}`)),
+    ),
+  );

@@ -1,0 +1,69 @@
+// A list of orders, at the counter and in the back office.
+
+import { call } from "../../ui/api.js";
+import { dateTime, money } from "../../ui/formats.js";
+import { usePages } from "../../ui/loading.js";
+import { h } from "../../ui/preact.js";
+import { pagedTable } from "../../ui/table.js";
+import { texts } from "../../ui/texts.js";
+import { CustomerName, nameUnits, statusMark } from "./labels.js";
+
+/** @import { Schema } from "../../ui/api.js" */
+/** @import { ComponentChildren } from "../../ui/preact.js" */
+/** @import { Options } from "../../ui/schema.js" */
+/** @typedef {NonNullable<Options<"GET", "/orders">["query"]>} OrderQuery */
+
+const t = texts("orders");
+
+const MAX_NAMED_LINES = 3;
+
+/**
+ * @param {object} props
+ * @param {string} props.label
+ * @param {OrderQuery} props.query
+ * @param {string[]} [props.productIds] Only orders with one of these. The store has no index for that: set a period.
+ * @param {(orderId: string) => string} props.linkTo
+ * @param {ComponentChildren} props.empty
+ */
+export function OrderList({ label, query, productIds, linkTo, empty }) {
+  const pages = usePages(
+    async (cursor) => {
+      const { orders, next } = await call("GET", "/orders", {
+        query: { limit: productIds ? 100 : 25, ...query, cursor },
+      });
+      const rows = orders.filter(
+        ({ lines }) => !productIds || lines.some((one) => productIds.includes(one.product_id)),
+      );
+      return { rows, next };
+    },
+    [JSON.stringify([query, productIds])],
+  );
+  return pagedTable({
+    label,
+    pages,
+    empty,
+    keyOf: (order) => order.order_id,
+    columns: [
+      { title: t("order"), cell: (order) => describe(order, linkTo(order.order_id)) },
+      { title: t("placed"), isWide: true, cell: (order) => h("span", { class: "number" }, dateTime(order.created_at)) },
+      { title: t("total"), isNumber: true, cell: (order) => [h("div", null, totalOf(order)), statusMark(order)] },
+    ],
+  });
+}
+
+/** A return without an order has only a refund. @param {Schema<"OrderSummary">} order */
+const totalOf = (order) => money(order.lines.length ? order.total : `-${order.refunded}`, order.currency);
+
+/** @param {Schema<"OrderSummary">} order @param {string} href */
+function describe({ number, user_id, lines, pickup_at, status, created_at }, href) {
+  const named = lines.slice(0, MAX_NAMED_LINES).map((line) => nameUnits(line, line.quantity));
+  const isOpen = status === "CONFIRMED" || status === "PAID";
+  return h(
+    "div",
+    { class: "order-summary" },
+    h("a", { href }, h("strong", null, number), " ", h(CustomerName, { id: user_id })),
+    h("span", { class: "soft small" }, named.join(", "), lines.length > named.length && ", …"),
+    h("span", { class: "soft small narrow-only" }, dateTime(created_at)),
+    isOpen && pickup_at && h("span", { class: "small" }, t("pickup_at", { time: dateTime(pickup_at) })),
+  );
+}

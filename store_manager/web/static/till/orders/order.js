@@ -1,0 +1,197 @@
+// One order at the counter, with the steps that its status allows.
+
+import { call, callOnce, Refused } from "../../ui/api.js";
+import { Dialog } from "../../ui/dialog.js";
+import { explain } from "../../ui/errors.js";
+import { dateTime, money } from "../../ui/formats.js";
+import { loaded, useLoad } from "../../ui/loading.js";
+import { Action } from "../../ui/notice.js";
+import { h, useState } from "../../ui/preact.js";
+import { go, href } from "../../ui/routes.js";
+import { may, session } from "../../ui/session.js";
+import { texts } from "../../ui/texts.js";
+import { PaymentStep } from "../payment-step.js";
+import { useScanField } from "../scan-field.js";
+import { OrderDetails } from "./details.js";
+import { Exchange } from "./goods.js";
+import { CustomerName, places, statusMark } from "./labels.js";
+import { drawOutcome, outcomeOf } from "./outcome.js";
+import { refundable, unitsToReturn } from "./refunds.js";
+import { Cancellation, Correction, correctablePayments, HandOver, Notes, Refund, Return, targetOf } from "./steps.js";
+
+/** @import { Operation } from "../../ui/schema.js" */
+/** @import { Payment } from "../tenders.js" */
+/** @import { Till } from "../till.js" */
+/** @import { Outcome } from "./outcome.js" */
+/** @import { Order } from "./refunds.js" */
+
+const t = texts("orders");
+
+const DIALOGS = {
+  hand_over: HandOver,
+  return: Return,
+  refund: Refund,
+  cancel: Cancellation,
+  correct: Correction,
+  notes: Notes,
+};
+
+/** @typedef {keyof typeof DIALOGS | "pay" | "exchange"} Step */
+
+/** Tell whether the caller may use an operation, or could ask a manager to approve it. @param {Operation} operation */
+export const mayAsk = (operation) => may(operation) || Boolean(session()?.staff_id);
+
+/** Return the steps that an order and the caller's role allow. The first is the likeliest. @param {Order} order @returns {Step[]} */
+function stepsOf(order) {
+  const { status, lines } = order;
+  const isOpen = status === "CONFIRMED" || status === "PAID";
+  const isSold = status === "PAID" || status === "FULFILLED";
+  const hasGoodsOut = lines.some((line) => unitsToReturn(line) > 0);
+  /** @type {[Step, boolean][]} */
+  const steps = [
+    ["pay", status === "CONFIRMED" && may("pay_order")],
+    ["hand_over", status === "PAID" && may("fulfil_order")],
+    ["return", hasGoodsOut && mayAsk("return_items")],
+    ["exchange", hasGoodsOut && mayAsk("exchange_items")],
+    ["notes", isOpen && may("change_order")],
+    [
+      "refund",
+      isSold && Number(order.paid) > 0 && lines.some((line) => refundable(line, places())) && mayAsk("return_items"),
+    ],
+    ["correct", status !== "CANCELLED" && correctablePayments(order).length > 0 && mayAsk("correct_payment")],
+    ["cancel", isOpen && mayAsk("give_up_items")],
+  ];
+  return steps.filter(([, isAllowed]) => isAllowed).map(([step]) => step);
+}
+
+/** @param {{ till: Till, id: string }} props */
+export function OrderPage({ till, id }) {
+  const load = useLoad(() => call("GET", "/orders/{order_id}", { path: { order_id: id } }), [id]);
+  const [step, setStep] = useState(/** @type {Step | null} */ (null));
+  const [outcome, setOutcome] = useState(/** @type {Outcome | null} */ (null));
+
+  // An exchange takes the scans for its cart. During a payment, they must not lead away.
+  const onText = (/** @type {string} */ typed) => (step ? till.say(t("finish_step"), "bad") : go("orders", typed));
+  useScanField(till, { label: t("find"), onText });
+
+  /** End the step. The order is read again, because a step without a response may have been booked. @param {Outcome | null} ended */
+  async function end(ended) {
+    await load.reload();
+    setStep(null);
+    setOutcome(ended);
+  }
+
+  /** @param {Order} order @param {Promise<Order>} request @param {string} sentence */
+  async function finish(order, request, sentence) {
+    try {
+      await end(outcomeOf(sentence, await request, order.entries.length));
+    } catch (error) {
+      if (!(error instanceof Refused && error.code === "VERSION_STALE")) {
+        throw error;
+      }
+      await end({ kind: "bad", sentences: [t("changed_meanwhile")] });
+    }
+  }
+
+  /** Book the payments in turn, each on the version that the one before has left. @param {Order} order @param {Payment[]} payments */
+  async function pay(order, payments) {
+    let latest = order;
+    try {
+      for (const payment of payments.length ? payments : [{}]) {
+        latest = await callOnce("POST", "/orders/{order_id}/payment", {
+          ...targetOf(latest),
+          body: { ...payment, till: till.code },
+        });
+      }
+    } catch (error) {
+      if (latest === order) {
+        return finish(order, Promise.reject(error), "");
+      }
+      return end({ kind: "bad", sentences: [`${t("paid_partly")} ${explain(error)}`] });
+    }
+    const sentence = latest.status === "PAID" ? t("paid") : t("deposit_paid", { due: money(latest.due) });
+    await end(outcomeOf(sentence, latest, order.entries.length));
+  }
+
+  /** @param {Order} order */
+  function drawBody(order) {
+    const onCancel = () => end(null);
+    if (step === "pay") {
+      const creditOwner = order.user_id ?? undefined;
+      return h(
+        "div",
+        { class: "card order-step" },
+        h(PaymentStep, {
+          till,
+          total: order.due,
+          creditOwner,
+          allowsPart: true,
+          onPay: (payments) => pay(order, payments),
+          onCancel,
+        }),
+      );
+    }
+    if (step === "exchange") {
+      return h(Exchange, { till, order, onEnd: end });
+    }
+    return [
+      outcome && drawOutcome(outcome),
+      h(Steps, { till, order, onStep: setStep }),
+      h(OrderDetails, { order }),
+      step &&
+        h(
+          Dialog,
+          { title: t(`title_${step}`, { number: order.number }), onClose: onCancel },
+          h(DIALOGS[step], {
+            order,
+            till: till.code,
+            finish: (request, sentence) => finish(order, request, sentence),
+            onCancel,
+          }),
+        ),
+    ];
+  }
+
+  return [
+    h("a", { class: "back", href: href("orders") }, h("span", { "aria-hidden": "true" }, "‹ "), t("all_orders")),
+    loaded(load, (order) => [
+      h(
+        "div",
+        { class: "order-facts" },
+        h("h2", null, t("order_number", { number: order.number })),
+        statusMark(order),
+        h("strong", null, h(CustomerName, { id: order.user_id })),
+        h("span", { class: "soft" }, dateTime(order.created_at)),
+      ),
+      drawBody(order),
+    ]),
+  ];
+}
+
+/** @param {{ till: Till, order: Order, onStep: (step: Step) => void }} props */
+function Steps({ till, order, onStep }) {
+  const buttons = stepsOf(order).map((step) => {
+    const look = step === "pay" || step === "hand_over" ? "" : step === "cancel" ? "danger" : "quiet";
+    return h(
+      "button",
+      { key: step, type: "button", class: look, onClick: () => onStep(step) },
+      t(`step_${step}`, { due: money(order.due) }),
+    );
+  });
+  async function repeat() {
+    go(
+      "orders",
+      (await callOnce("POST", "/orders/{order_id}/repeat", { path: { order_id: order.order_id } })).order_id,
+    );
+  }
+  const mayChange = order.status === "CONFIRMED" && order.entries.length === 0 && may("change_items");
+  const mayRepeat = ["FULFILLED", "CANCELLED"].includes(order.status) && order.lines.length > 0 && may("repeat_order");
+  return h(
+    "div",
+    { class: "buttons" },
+    buttons.slice(0, 1),
+    mayChange && h(Action, { class: "quiet", run: () => till.changeOrder(order) }, t("change_items")),
+    buttons.slice(1),
+    mayRepeat && h(Action, { class: "quiet", run: repeat }, t("repeat")),
+  );
+}

@@ -1,0 +1,66 @@
+// Says what a step has booked, and what money to hand to the customer.
+
+import { money } from "../../ui/formats.js";
+import { Action, Notice } from "../../ui/notice.js";
+import { h } from "../../ui/preact.js";
+import { texts } from "../../ui/texts.js";
+import { collected } from "./details.js";
+import { methodKey, methodName, moneyOf } from "./labels.js";
+import { printReceipt } from "./printing.js";
+
+/** @import { Schema } from "../../ui/api.js" */
+/** @import { Order } from "./refunds.js" */
+/**
+ * @typedef {object} Outcome
+ * @property {"good" | "warn" | "bad"} kind
+ * @property {string[]} sentences
+ * @property {{ label: string, orderId: string, entry?: number }[]} [receipts]
+ */
+
+const t = texts("orders");
+
+/** Return what the clerk must give for new entries, by the store's own figures. @param {Schema<"OrderEntry">[]} entries */
+export function moneyToGive(entries) {
+  /** @type {Map<string, bigint>} */
+  const refunds = new Map();
+  // The credit of an exchange is spent at once.
+  for (const entry of entries.filter((one) => one.kind === "REFUND" && one.reference !== "Exchange")) {
+    const method = methodKey(entry.method);
+    refunds.set(method, (refunds.get(method) ?? 0n) - collected(entry));
+  }
+  return [
+    ...entries
+      .filter((one) => Number(one.change) > 0)
+      .map((one) => t("give_change", { amount: money(one.change ?? 0) })),
+    ...[...refunds].map(([method, units]) => {
+      const name = ["CASH", "GIFT_CARD", "STORE_CREDIT"].includes(method) ? `give_${method}` : "give_other";
+      return t(name, { amount: moneyOf(units), method: methodName(method) });
+    }),
+  ];
+}
+
+/** @param {string} sentence @param {Order} order @param {number} entriesBefore @returns {Outcome} */
+export function outcomeOf(sentence, order, entriesBefore) {
+  const entries = order.entries.slice(entriesBefore);
+  const receipts = entries
+    .slice(-1)
+    .map(({ number }) => ({ label: t("print_receipt"), orderId: order.order_id, entry: number }));
+  return { kind: "good", sentences: [sentence, ...moneyToGive(entries)], receipts };
+}
+
+/** @param {Outcome} outcome */
+export const drawOutcome = ({ kind, sentences: [first, ...others], receipts = [] }) =>
+  h(
+    Notice,
+    { kind },
+    h("p", null, first),
+    others.map((text) => h("p", { class: "to-give" }, text)),
+    receipts.length > 0 &&
+      h(
+        "div",
+        { class: "buttons" },
+        receipts.map(({ label, orderId, entry }) =>
+          h(Action, { class: "quiet", run: () => printReceipt(orderId, entry) }, label),
+        ),
+      ),
+  );

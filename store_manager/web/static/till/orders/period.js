@@ -1,0 +1,82 @@
+// The choice of a period of the shop's days.
+
+import { today } from "../../ui/formats.js";
+import { h, useId } from "../../ui/preact.js";
+import { texts } from "../../ui/texts.js";
+
+/** @typedef {{ name: string, from: string, to: string }} Period `name` is that of a preset, or "other". */
+
+const t = texts("orders");
+
+/** Return the presets with their first and last days. @returns {Record<string, string[]>} */
+function presets() {
+  const now = today();
+  const endOfLastMonth = today(-Number(now.slice(8)));
+  return {
+    today: [now, now],
+    yesterday: [today(-1), today(-1)],
+    week: [today(-6), now],
+    days30: [today(-29), now],
+    month: [`${now.slice(0, 8)}01`, now],
+    last_month: [`${endOfLastMonth.slice(0, 8)}01`, endOfLastMonth],
+    year: [`${now.slice(0, 5)}01-01`, now],
+  };
+}
+
+/** @param {string} name @returns {Period} */
+export function periodNamed(name) {
+  const [from, to] = presets()[name];
+  return { name, from, to };
+}
+
+/** Return the days of a period in their order, also if they were typed the other way round. @param {Period} period */
+export const daysOf = ({ from, to }) => (from <= to ? { from, to } : { from: to, to: from });
+
+/** @param {{ label: string, value: string, onChange: (day: string) => void }} props */
+export function DayField({ label, value, onChange }) {
+  const id = useId();
+  /** @param {Event} event */
+  function onInput(event) {
+    const input = /** @type {HTMLInputElement} */ (event.target);
+    // While somebody types the year, the field passes through the years 2, 20 and 202.
+    if (input.value && input.validity.valid) {
+      onChange(input.value);
+    }
+  }
+  const limits = { min: "1990-01-01", max: "2999-12-31" };
+  return h(
+    "div",
+    { class: "field" },
+    h("label", { for: id }, label),
+    h("input", { id, type: "date", value, onInput, ...limits }),
+  );
+}
+
+/** @param {{ label: string, value: string, options: string[][], onChange: (value: string) => void }} props */
+export function Choice({ label, value, options, onChange }) {
+  const id = useId();
+  const choose = (/** @type {Event} */ event) => onChange(/** @type {HTMLSelectElement} */ (event.target).value);
+  const choices = options.map(([one, text]) => h("option", { value: one }, text));
+  return h(
+    "div",
+    { class: "field" },
+    h("label", { for: id }, label),
+    h("select", { id, value, onChange: choose }, choices),
+  );
+}
+
+/** The fields of a period, for a `.toolbar`. @param {{ period: Period, onChange: (period: Period) => void }} props */
+export function PeriodFields({ period, onChange }) {
+  return [
+    h(Choice, {
+      label: t("period"),
+      value: period.name,
+      options: [...Object.keys(presets()), "other"].map((name) => [name, t(`period_${name}`)]),
+      onChange: (name) => onChange(name === "other" ? { ...period, name } : periodNamed(name)),
+    }),
+    period.name === "other" && [
+      h(DayField, { label: t("from"), value: period.from, onChange: (from) => onChange({ ...period, from }) }),
+      h(DayField, { label: t("to"), value: period.to, onChange: (to) => onChange({ ...period, to }) }),
+    ],
+  ];
+}

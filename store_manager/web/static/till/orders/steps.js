@@ -1,0 +1,202 @@
+// The dialogs that change an order. Each sends the version that it shows, so nobody acts on an order they have not seen.
+
+import { call, callOnce, versionOf } from "../../ui/api.js";
+import { Mistake } from "../../ui/errors.js";
+import { Field, Form, useForm } from "../../ui/form.js";
+import { fromShopClock, money, parseMoney, shopClock } from "../../ui/formats.js";
+import { Notice } from "../../ui/notice.js";
+import { h } from "../../ui/preact.js";
+import { texts } from "../../ui/texts.js";
+import { sum } from "../amounts.js";
+import { decimalOf, methodKey, methodName, methodOptions, moneyOf, places, unitsOf } from "./labels.js";
+import { paymentsOf, refundable, refundFor, splitByMethod, unitsToHandOver, unitsToReturn } from "./refunds.js";
+import { chosenUnits, namedLine, typedUnits, unitFields } from "./units.js";
+
+/** @import { Order } from "./refunds.js" */
+/** @import { Values } from "../../ui/form.js" */
+/**
+ * @typedef {object} StepProps
+ * @property {Order} order
+ * @property {string | undefined} till
+ * @property {(request: Promise<Order>, outcome: string) => Promise<void>} finish Awaits the change, and shows `outcome`.
+ * @property {() => void} onCancel
+ */
+
+const t = texts("orders");
+
+/** @param {Order} order */
+export const targetOf = (order) => ({ path: { order_id: order.order_id }, version: versionOf(order) });
+
+/** The choice of how money goes back. An empty value means the way it was paid. */
+export const refundMethodField = () =>
+  h(Field, {
+    name: "method",
+    label: t("refund_method"),
+    kind: "select",
+    options: [["", t("as_paid")], ...methodOptions("CASH", "CARD", "STORE_CREDIT")],
+  });
+
+/**
+ * Say what will be paid back, by which method.
+ * @param {Order} order @param {bigint} refund @param {string} method @param {bigint} [credit] As in `splitByMethod`.
+ */
+export function refundNotice(order, refund, method, credit) {
+  const parts = method ? new Map([[method, refund]]) : splitByMethod(order, refund, places(), credit);
+  const sentences = [...parts].map(([way, part]) =>
+    t("to_pay_back", { amount: moneyOf(part), method: methodName(way) }),
+  );
+  return refund > 0n
+    ? h(
+        Notice,
+        { kind: "warn" },
+        sentences.map((text) => h("p", null, h("strong", null, text))),
+      )
+    : h(Notice, null, t("nothing_to_pay_back"));
+}
+
+/** @param {StepProps} props */
+export function HandOver({ order, finish, onCancel }) {
+  const form = useForm(typedUnits(order, unitsToHandOver));
+  /** @param {Values} values */
+  function onSubmit(values) {
+    const chosen = chosenUnits(order, values, unitsToHandOver);
+    if (chosen.length === 0) {
+      throw new Mistake(t("no_units"));
+    }
+    const isAll =
+      sum(chosen.map((one) => BigInt(one.quantity))) === sum(order.lines.map((one) => BigInt(unitsToHandOver(one))));
+    const items = chosen.map(({ line, quantity }) => ({ product_id: line.product_id, quantity }));
+    const request = callOnce("POST", "/orders/{order_id}/fulfilment", {
+      ...targetOf(order),
+      body: isAll ? {} : { items },
+    });
+    return finish(request, t(isAll ? "handed_over" : "handed_over_partly"));
+  }
+  return h(Form, { form, submit: t("hand_over_now"), onSubmit, onCancel }, unitFields(order, form, unitsToHandOver));
+}
+
+/** @param {StepProps} props */
+export function Return({ order, till, finish, onCancel }) {
+  const form = useForm({ restock: true, method: "" });
+  const refund = refundFor(order, chosenUnits(order, form.values, unitsToReturn), places());
+  /** @param {Values} values */
+  function onSubmit({ restock, method, note, ...values }) {
+    const items = chosenUnits(order, values, unitsToReturn).map((units) => ({ ...namedLine(units), restock }));
+    if (items.length === 0) {
+      throw new Mistake(t("no_units"));
+    }
+    const body = { items, note, till, method: method ?? undefined };
+    return finish(callOnce("POST", "/orders/{order_id}/returns", { ...targetOf(order), body }), t("returned"));
+  }
+  return h(
+    Form,
+    { form, submit: t("return_now"), onSubmit, onCancel },
+    unitFields(order, form, unitsToReturn),
+    h(Field, { name: "restock", label: t("restock"), kind: "checkbox" }),
+    refundMethodField(),
+    h(Field, { name: "note", label: t("reason"), maxLength: 500 }),
+    refundNotice(order, refund, form.values.method),
+  );
+}
+
+/** Pays money back while the customer keeps the goods. @param {StepProps} props */
+export function Refund({ order, till, finish, onCancel }) {
+  const form = useForm({ method: "" });
+  const most = sum(order.lines.map((line) => refundable(line, places())));
+  const typed = parseMoney(form.values.refund ?? "");
+  const refund = typed ? unitsOf(typed) : 0n;
+  /** @param {Values} values */
+  function onSubmit({ refund, method, note }) {
+    const body = { refund, note, till, method: method ?? undefined };
+    return finish(callOnce("POST", "/orders/{order_id}/returns", { ...targetOf(order), body }), t("refunded"));
+  }
+  const limits = { min: decimalOf(1n), max: decimalOf(most), hint: t("at_most", { amount: moneyOf(most) }) };
+  return h(
+    Form,
+    { form, submit: t("refund_now"), onSubmit, onCancel },
+    h(Field, { name: "refund", label: t("amount"), kind: "money", required: true, ...limits }),
+    refundMethodField(),
+    h(Field, { name: "note", label: t("reason"), maxLength: 500 }),
+    refundNotice(order, refund <= most ? refund : 0n, form.values.method),
+  );
+}
+
+/** Cancels what was not handed over. Of a paid order, some units may stay. @param {StepProps} props */
+export function Cancellation({ order, till, finish, onCancel }) {
+  const form = useForm({ ...typedUnits(order, unitsToHandOver), method: "" });
+  const chosen = chosenUnits(order, form.values, unitsToHandOver);
+  const isAll = order.lines.every(
+    (line) => (chosen.find((one) => one.line === line)?.quantity ?? 0) === unitsToHandOver(line),
+  );
+  const isWhole = isAll && order.lines.every((line) => !line.handed_over);
+  const refund = isWhole ? unitsOf(order.paid) - unitsOf(order.paid_back) : refundFor(order, chosen, places());
+  /** @param {Values} values */
+  function onSubmit({ method }) {
+    if (chosen.length === 0) {
+      throw new Mistake(t("no_units"));
+    }
+    const body = { items: isAll ? undefined : chosen.map(namedLine), till, method: method || undefined };
+    const request = callOnce("POST", "/orders/{order_id}/cancellations", { ...targetOf(order), body });
+    return finish(request, t(isWhole ? "cancelled" : "cancelled_partly"));
+  }
+  // The focus starts on the text, so that a scanner's Enter cancels nothing.
+  return h(
+    Form,
+    { form, submit: t(isWhole ? "cancel_now" : "cancel_units"), onSubmit },
+    h("p", { tabIndex: -1, autofocus: true, class: "lead" }, t("cancel_warning")),
+    order.status === "PAID" && unitFields(order, form, unitsToHandOver),
+    Number(order.paid) > 0 && refundMethodField(),
+    refundNotice(order, refund, form.values.method),
+    h("div", { class: "buttons" }, h("button", { type: "button", class: "quiet", onClick: onCancel }, t("keep_order"))),
+  );
+}
+
+/** Return the payments whose method can be corrected: a card that was debited can only be refunded. @param {Order} order */
+export const correctablePayments = (order) =>
+  paymentsOf(order).filter(({ method }) => !["GIFT_CARD", "STORE_CREDIT"].includes(methodKey(method)));
+
+/** @param {StepProps} props */
+export function Correction({ order, finish, onCancel }) {
+  const payments = correctablePayments(order);
+  const [first] = payments;
+  const form = useForm({ entry: String(first.number), method: methodKey(first.method) === "CASH" ? "CARD" : "CASH" });
+  /** @param {Values} values */
+  function onSubmit(values) {
+    const body = { entry: Number(values.entry), method: values.method || values.other };
+    if (methodKey(body.method) === methodKey(payments.find((one) => one.number === body.entry)?.method ?? null)) {
+      throw new Mistake(t("same_method"));
+    }
+    const request = call("PATCH", "/orders/{order_id}/payment", { ...targetOf(order), body });
+    return finish(request, t("corrected", { method: methodName(body.method) }));
+  }
+  const options = payments.map((one) => [String(one.number), `${money(one.amount)} · ${methodName(one.method)}`]);
+  return h(
+    Form,
+    { form, submit: t("correct_now"), onSubmit, onCancel },
+    h("p", { class: "soft" }, t("correction_text")),
+    h(Field, { name: "entry", label: t("booked_as"), kind: "radio", options }),
+    h(Field, {
+      name: "method",
+      label: t("right_method"),
+      kind: "radio",
+      options: [...methodOptions("CASH", "CARD"), ["", t("other_method")]],
+    }),
+    !form.values.method && h(Field, { name: "other", label: t("method_name"), required: true, maxLength: 64 }),
+  );
+}
+
+/** Changes the note and the pick-up time. @param {StepProps} props */
+export function Notes({ order, finish, onCancel }) {
+  const form = useForm({ note: order.note, pickup_at: order.pickup_at && shopClock(order.pickup_at) });
+  /** @param {Values} values */
+  function onSubmit({ note, pickup_at }) {
+    const body = { note, pickup_at: pickup_at && fromShopClock(pickup_at) };
+    return finish(call("PATCH", "/orders/{order_id}", { ...targetOf(order), body }), t("saved"));
+  }
+  return h(
+    Form,
+    { form, submit: texts("ui")("save"), onSubmit, onCancel },
+    h(Field, { name: "pickup_at", label: t("pickup"), kind: "datetime-local" }),
+    h(Field, { name: "note", label: t("note"), kind: "textarea", maxLength: 500 }),
+  );
+}

@@ -1,0 +1,114 @@
+// The dialogs that record cash and close a shift.
+
+import { call, callOnce, Refused, versionOf } from "../../ui/api.js";
+import { confirm, Dialog } from "../../ui/dialog.js";
+import { Mistake } from "../../ui/errors.js";
+import { Field, Form, useForm } from "../../ui/form.js";
+import { money } from "../../ui/formats.js";
+import { Notice, notify } from "../../ui/notice.js";
+import { h, useState } from "../../ui/preact.js";
+import { texts } from "../../ui/texts.js";
+import { decimalOf, unitsOf } from "../orders/labels.js";
+import { describeDifference } from "./report.js";
+
+/** @import { Values } from "../../ui/form.js" */
+/** @import { Shift } from "./report.js" */
+
+const t = texts("shift");
+
+/** It keeps a scanned barcode from being taken for an amount. */
+const MAX_MINOR_UNITS = 999_999_999n;
+
+/** @param {{ kind: "FLOAT" | "IN" | "OUT", shift: Shift, onClose: () => unknown }} props */
+export function CashDialog({ kind, shift: { till, shift }, onClose }) {
+  const form = useForm({ amount: "", note: "" });
+  /** @param {Values} values */
+  async function onSubmit({ amount, note }) {
+    await callOnce("POST", "/tills/{till}/shifts/{shift}/cash-movements", {
+      path: { till, shift },
+      body: { kind, amount, note },
+    }).catch((error) => {
+      const isTooMuch = error instanceof Refused && error.code === "INSUFFICIENT_BALANCE";
+      throw isTooMuch ? new Mistake(t("too_much_out")) : error;
+    });
+    notify(t("recorded", { what: t(`movement_${kind}`), amount: money(amount) }));
+    await onClose();
+  }
+  return h(
+    Dialog,
+    { title: t(`record_${kind}`), onClose },
+    h(
+      Form,
+      { form, submit: t("record"), onSubmit, onCancel: onClose },
+      h(Field, {
+        name: "amount",
+        label: t("amount"),
+        hint: t(`hint_${kind}`),
+        kind: "money",
+        required: true,
+        min: decimalOf(1n),
+        max: decimalOf(MAX_MINOR_UNITS),
+      }),
+      h(Field, { name: "note", label: t("reason"), required: kind !== "FLOAT", maxLength: 200 }),
+    ),
+  );
+}
+
+/** @param {{ shift: Shift, waitingSales: number, onClose: () => unknown, onClosed: () => void }} props */
+export function ClosingDialog({ shift: first, waitingSales, onClose, onClosed }) {
+  const [shift, setShift] = useState(first);
+  const form = useForm({ counted: "", left_in_drawer: "", note: "" });
+  const path = { till: shift.till, shift: shift.shift };
+
+  /** @param {Values} values */
+  async function onSubmit({ counted, left_in_drawer, note }) {
+    const left = left_in_drawer ?? counted;
+    if (unitsOf(left) > unitsOf(counted)) {
+      return form.fail("left_in_drawer", t("left_too_much"));
+    }
+    const difference = describeDifference(decimalOf(unitsOf(counted) - unitsOf(shift.expected)));
+    const text = t("close_text", {
+      counted: money(counted),
+      expected: money(shift.expected),
+      difference,
+      left: money(left),
+    });
+    if (!(await confirm({ title: t("close_title", { shift: shift.shift }), text, action: t("close_now") }))) {
+      return;
+    }
+    try {
+      await call("POST", "/tills/{till}/shifts/{shift}/closing", {
+        path,
+        version: versionOf(shift),
+        body: { counted, left_in_drawer: left, note },
+      });
+    } catch (error) {
+      if (error instanceof Refused && error.code === "VERSION_STALE") {
+        setShift(await call("GET", "/tills/{till}/shifts/{shift}", { path }));
+        throw new Mistake(t("changed_during_count"));
+      }
+      throw error;
+    }
+    onClosed();
+  }
+
+  return h(
+    Dialog,
+    { title: t("close"), onClose },
+    h(
+      Form,
+      { form, submit: t("compare"), onSubmit, onCancel: onClose },
+      waitingSales > 0 && h(Notice, { kind: "warn" }, t("sales_wait", { count: waitingSales })),
+      h(Field, {
+        name: "counted",
+        label: t("counted_field"),
+        hint: t("counted_hint"),
+        kind: "money",
+        required: true,
+        max: decimalOf(MAX_MINOR_UNITS),
+      }),
+      h(Field, { name: "left_in_drawer", label: t("left_field"), hint: t("left_hint"), kind: "money" }),
+      h(Field, { name: "note", label: t("remark"), maxLength: 500 }),
+    ),
+  );
+}
