@@ -11,6 +11,7 @@ from types import SimpleNamespace
 from typing import TYPE_CHECKING, Any
 
 import orjson
+from flask import redirect, request, url_for
 from flask_restx import Namespace
 from flask_restx import fields as restx
 
@@ -26,7 +27,6 @@ from store_manager.errors import FieldError, ReferenceTaken, RequestInvalid, Spr
 from store_manager.http.access import require_operation
 from store_manager.http.contexts import store
 from store_manager.http.fields import FlagField, ObjectField, TextField, TimeField, WholeField
-from store_manager.http.html import Page
 from store_manager.http.operations import Answer, Contract, StoreResource, answer, operation
 from store_manager.http.representations import Query, Representation, given_field
 from store_manager.models import BatchLine
@@ -44,15 +44,13 @@ if TYPE_CHECKING:
     from collections.abc import Iterator
 
     from flask import Flask, Response
+    from werkzeug.wrappers import Response as BaseResponse
 
     from store_manager.http.representations import Input
     from store_manager.spreadsheets.imports import Plan
     from store_manager.spreadsheets.sheets import Sheet
 
 ns = Namespace("spreadsheets", description="Files of products, prices, stock or customers")
-
-PAGE = Page("import")
-"""For people: look at a file, bring it in, take it back, and export."""
 
 LIMITS = Limits(rows=5_000, file_bytes=2_000_000, unpacked_bytes=50_000_000, elements=400_000)
 """How large a file one call reads; the command line reads larger ones."""
@@ -295,6 +293,10 @@ def _body_of(lines: list[dict[str, Any]]) -> Any:
     return json.loads(orjson.dumps({"lines": lines}), parse_float=Decimal)
 
 
+def _open_page() -> BaseResponse:
+    return redirect(url_for("office", lang=request.args.get("lang"), _anchor="/import"))
+
+
 def register(app: Flask) -> None:
-    """Register the page on this application."""
-    app.add_url_rule("/import", "import", PAGE.answer, methods=["GET"])
+    """Register `/import`, which leads to the import in the back office."""
+    app.add_url_rule("/import", "import", _open_page, methods=["GET"])

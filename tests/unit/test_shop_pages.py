@@ -13,7 +13,7 @@ from store_manager.http.html import read_texts
 
 WEB = Path(store_manager.__file__).parent / "web"
 GAP = re.compile(r"\{(\w+)\}")
-PAGES = {"start": "/", "import": "/import"}
+PAGES = {"start": "/"}
 NAMED_BY_DATA = ("field_", "reason_", "status_", "amount_", "partly_", "back_", "kind_", "sum_", "problem_", "paid_by_")
 """The beginnings of sentences whose names are put together from what the API answers."""
 
@@ -32,7 +32,7 @@ def test_a_page_loads_its_own_files_only_and_all_that_it_names_is_there(client: 
 
     for address in [one for one in links if not one.startswith(("?", "#"))] + sorted(imported):
         assert address.startswith("/")
-        assert client.get(address).status_code == 200, address
+        assert client.get(address, follow_redirects=True).status_code == 200, address
     assert "script-src 'self';" in answered.headers["Content-Security-Policy"]
     assert not re.search(r' (on\w+|style)="', answered.text)
 

@@ -20,5 +20,10 @@ export const VIEWS = [
   { name: "stocktake", needs: "batch_counts", load: () => import("./stocktake/view.js") },
   { name: "labels", needs: "draw_barcode", load: () => import("./labels/view.js") },
   // Selling
+  { name: "sales", needs: "list_orders", load: () => import("./sales/view.js") },
+  { name: "customers", needs: "list_users", load: () => import("./customers/view.js") },
+  { name: "gift-cards", needs: "find_gift_card", load: () => import("./gift-cards/view.js") },
+  { name: "reports", needs: "report_sales_by_day", load: () => import("./reports/view.js") },
+  { name: "import", needs: "list_products", load: () => import("./import/view.js") },
   // The shop
 ];

@@ -1,0 +1,111 @@
+"""Import and export in a real browser: a file is previewed, imported while the store fails, and undone."""
+
+import os
+from datetime import UTC, datetime
+
+from store_manager.http import csv as tables
+from tests.support.order_pages import items_of, save_file
+from tests.support.sites import unique_word
+
+
+def preview(page, file):
+    page.fill("File", file)
+    page.click("See what changes")
+
+
+def find(site, sku):
+    return next(iter(site.get(f"/products?sku={sku}")["products"]), None)
+
+
+def on_hand(site, product):
+    return site.get(f"/stocks/{product['product_id']}")["quantity"]
+
+
+def test_errand_06_a_catalogue_comes_in_once_with_its_stock_and_is_undone(page, site, tmp_path):
+    known, same, new, file = site.product(name="Cup"), site.product(), unique_word(), tmp_path / f"{unique_word()}.csv"
+    rows = [f"{known['sku']};<b>Mug</b>;4,35", f"{same['sku']};{same['name']};4,35", f"{new};Lampe;1 234,50 $;7"]
+    file.write_text("\n".join(["Réf;Nom;Prix;Stock;Couleur", *rows, f"{unique_word()};Tasse;5 €"]), "cp1252")
+    page.open("/import", width=390)
+    preview(page, file)
+    page.see("New: 1 Changed: 1 Unchanged: 1 Refused: 1", "not imported: E “Couleur”", "C5 “5 €” is not in")
+    page.see("Nom: Cup → <b>Mug</b>", "new: Lampe, 1234.50, 7 in stock")
+    page.check("import-preview")
+    assert find(site, new) is None
+
+    site.line.is_cut_by = "/batches/products"
+    page.click("Import these rows")
+    page.see("This page tries again")
+    site.line.mend()
+    page.see("The import is done, except for 1 refused row.", "New: 1")
+    assert on_hand(site, find(site, new)) == 7
+
+    page.click("Undo", row=file.name)
+    page.click("Undo the import")
+    page.see("2 rows are undone.")
+    assert (find(site, new), find(site, known["sku"])["name"]) == (None, "Cup")
+
+
+def test_a_file_of_counts_asks_for_their_time_and_keeps_the_sales_since(page, site, tmp_path):
+    tea, file = site.product(quantity=50), tmp_path / "count.csv"
+    file.write_text(f"SKU,Stock\n{tea['sku']},60\n")
+    os.utime(file, (datetime.now(UTC).timestamp(),) * 2)
+    page.open("/office#/import")
+    preview(page, file)
+    page.see("When was this stock counted?")
+    site.post("/sales", {"items": items_of(tea, 2), "payments": [{"method": "CASH"}]})
+    assert page.find("button", "Import these rows") is None
+    page.check("import-count")
+    page.click("When the file was saved")
+    page.click("Continue")
+    page.see("Stock: 48 → 58")
+    page.click("Import these rows")
+    page.see("The import is done.")
+    assert on_hand(site, tea) == 58
+
+
+def test_a_quantity_is_a_delivery_if_people_say_so(page, site, tmp_path):
+    mouse, file = site.product(quantity=5), tmp_path / "delivery.csv"
+    file.write_text(f"sku;qty\n{mouse['sku']};30\n")
+    page.open("/office#/import")
+    preview(page, file)
+    page.see("Say what the file is")
+    page.click("A delivery")
+    page.click("See what changes")
+    page.see("Give the delivery a reference")
+    page.fill("Reference", unique_word())
+    page.click("See what changes")
+    page.see("Stock: 5 → 35")
+    page.click("Import these rows")
+    page.see("The import is done.")
+    assert on_hand(site, mouse) == 35
+
+
+def test_an_unclear_price_is_assigned_once_and_refused_rows_are_saved(page, site, tmp_path):
+    sku, file = unique_word(), tmp_path / "list.csv"
+    file.write_text(f"SKU,Name,Price,Retail price,{unique_word()}\n{sku},Mug,4,10,\nB2,Cup,1,ask,\n")
+    page.open("/office#/import", dark=True)
+    preview(page, file)
+    page.see("Several columns")
+    page.fill("D “Retail price”", "Price")
+    page.check("import-columns")
+    page.click("See what changes")
+    page.click("Import these rows")
+    page.see("The import is done, except")
+    assert find(site, sku)["price"] == "10.00"
+
+    page.open("/office#/import")
+    preview(page, file)
+    page.see("D “Retail price” → Price")
+    assert "B2,Cup,1,ask,,D3" in save_file(page, tmp_path, "Save the rows to correct").read_text()
+
+
+def test_an_export_has_all_parts_of_a_long_table(page, site, monkeypatch, tmp_path):
+    for _ in range(3):
+        site.post("/users", {"name": "Zoé"})
+    whole = site.app.test_client().get("/users", headers={"Accept": "text/csv"}).data
+    monkeypatch.setattr(tables, "MAX_PAGES", 1)
+    monkeypatch.setattr(tables, "MAX_ENTRIES", min(whole.count(b"\n") // 3, 100))
+    page.open("/import", language="fr")
+    page.see("Exporter")
+    page.driver.execute_script("document.querySelector('.menu').remove()")  # it has a link of the same name
+    assert save_file(page, tmp_path, "Clients").read_bytes() == whole

@@ -1,0 +1,275 @@
+"""Orders, returns, receipts and shifts at the counter, in a real browser."""
+
+from selenium.webdriver import Keys
+
+from tests.support.order_pages import items_of, press, printed, scan
+from tests.support.sites import unique_word
+
+
+def open_order(page, order, **options):
+    page.open(f"/counter#/orders/{order['order_id']}", **options)
+    page.see(order["number"])
+
+
+def test_errand_03_a_paid_order_waits_and_is_handed_over_in_two_parts(page, site, seller):
+    tea = site.product()
+    order = seller.place(tea, 3, {"method": "CARD"})
+    page.open("/counter#/orders", width=390)
+    page.see("To hand over")
+    # Other tests leave older orders open.
+    page.wait(lambda: order["number"] in page.text() or ((more := page.find("button", "Show more")) and more.click()), "its row")
+    assert f"3 × {tea['name']}" in page.row(order["number"])
+    page.check("orders-open")
+    page.click(order["number"])
+    page.click("Hand over")
+    page.fill(tea["name"], "4")
+    page.click("Confirm the hand-over")
+    page.see("Enter 3 or less.")
+    page.fill(tea["name"], "1")
+    page.click("Confirm the hand-over")
+    page.see("The rest stays reserved.", "Handed over: 1")
+    assert seller.on_hand(tea) == 9
+    page.click("Hand over")
+    page.type(Keys.ENTER)
+    page.see("Everything is handed over.")
+    assert (seller.read(order)["status"], seller.on_hand(tea)) == ("FULFILLED", 7)
+
+
+def test_errand_11_an_order_is_found_by_its_buyer_and_by_its_number(page, site, seller):
+    name = f"Zoé {unique_word()}"
+    order = seller.place(site.product(), user_id=site.post("/users", {"name": name})["user_id"])
+    page.open("/counter#/orders", language="fr", dark=True)
+    page.see("À remettre")
+    scan(page, name.upper())
+    page.see(f"{order['number']} {name}")
+    page.check("orders-search")
+    scan(page, "nobody-has-this")
+    page.see("Rien ne correspond")
+    scan(page, order["number"].lower().replace("-", ""))
+    page.see(f"Commande {order['number']} À payer {name}")
+
+
+def test_an_order_that_another_till_changed_is_not_paid_at_the_old_total(page, site, seller):
+    tea = site.product(price="10.00")
+    order = seller.place(tea)
+    open_order(page, order)
+    page.click("Take payment of $11.50")
+    site.put(f"/orders/{order['order_id']}/items", {"items": items_of(tea, 3)})
+    press(page, "pay-cash")
+    page.see("this step was not booked", "Take payment of $34.49")
+    assert seller.read(order)["paid"] == "0.00"
+
+    page.click("Take payment")
+    page.fill("Amount given", "20")
+    press(page, "pay-card")
+    page.see("$14.49")
+    page.check("order-payment")
+    page.fill("Amount given", "20")
+    press(page, "pay-cash")
+    page.see("The order is paid.", "Give $5.50 in change.")
+    assert [(one["method"], one["amount"]) for one in seller.read(order)["entries"]] == [("CARD", "20.00"), ("CASH", "14.49")]
+    assert seller.shift()["expected"] == "14.50"
+
+
+def test_cancelling_asks_first_and_says_what_to_pay_back_by_which_method(page, site, seller):
+    order = seller.place(site.product(price="10.00"), 3, {"method": "CARD", "amount": "20.00"}, {"tendered": "20.00"})
+    open_order(page, order, width=390)
+    page.click("Cancel the order")
+    page.see("To pay back: $14.49 (Cash)", "To pay back: $20.00 (Card)")
+    page.check("order-cancel")
+    page.type(Keys.ENTER)  # as the end of a scan
+    page.click("Keep the order")
+    page.see_no("To pay back")
+    assert seller.read(order)["status"] == "PAID"
+
+    page.click("Cancel the order")
+    page.click("Yes, cancel the order")
+    page.see("The order is cancelled.", "Give back $14.50 in cash.", "Pay back $20.00 (Card).")
+    assert (seller.read(order)["status"], seller.shift()["expected"]) == ("CANCELLED", "0.00")
+
+
+def test_the_second_tap_on_cancel_does_not_confirm_it(page, site, seller):
+    order = seller.place(site.product(), 1, {"method": "CASH"})
+    open_order(page, order, width=390)
+    page.click("Cancel the order")
+    button = page.wait(lambda: page.find("button", "Yes, cancel"), "the question")
+    centre = "const box = arguments[0].getBoundingClientRect(); return {x: box.x + 9, y: box.y + 9}"
+    tap = page.driver.execute_script(centre, button) | {"button": "left", "clickCount": 2}
+    for kind in ("mousePressed", "mouseReleased"):
+        page.driver.execute_cdp_cmd("Input.dispatchMouseEvent", tap | {"type": kind})
+    page.click("Keep the order")
+    page.click("Hand over")
+    page.click("Confirm the hand-over")
+    page.see("Everything is handed over.")
+
+
+def test_errand_09_a_scanned_receipt_takes_one_product_back_once(page, site, seller):
+    tea = site.product(price="3.33")
+    order = seller.sell(tea, 3, "CARD", discounts=[{"percent": 10, "reason": "Regular"}])
+    page.open("/counter")
+    page.field("Scan")
+    scan(page, order["number"])
+    page.click("Return items")
+    page.fill(tea["name"], "1")
+    page.see("To pay back: $3.45 (Card)")
+    page.check("order-return")
+    site.line.is_cut_by = f"/orders/{order['order_id']}/returns"
+    page.click("Book the return")
+    page.see("did not answer")
+    site.line.mend()
+    page.click("Book the return")
+    page.see("Pay back $3.45 (Card).", "Returned: 1")
+    page.check("order-returned")
+    assert (seller.read(order)["paid_back"], seller.on_hand(tea)) == ("3.45", 8)
+
+
+def test_errand_37_an_exchange_costs_or_refunds_only_the_difference(page, site, seller):
+    small, large, cheap = (site.product(price=price) for price in ("10.00", "20.00", "4.00"))
+    order = seller.sell(small, 2)
+    open_order(page, order)
+    page.click("Exchange")
+    page.fill(small["name"], "1")
+    scan(page, large["barcode"])
+    page.see("To pay: $11.50")
+    page.check("order-exchange")
+    page.click("Continue to payment")
+    press(page, "pay-card")
+    page.see("The exchange is booked")
+
+    page.click("Exchange")
+    page.fill(small["name"], "1")
+    scan(page, cheap["barcode"])
+    page.see("To pay back: $6.90 (Cash)")
+    site.line.is_cut_by = f"/orders/{order['order_id']}/exchanges"
+    page.click("Book the exchange")
+    page.see("may or may not be booked")
+    site.line.mend()
+    page.click("Try again")
+    page.see("Give back $6.90 in cash.")
+    assert [seller.on_hand(one) for one in (small, large, cheap)] == [10, 9, 9]
+    assert {one["method"]: one["total"] for one in seller.shift()["methods"]} == {"CARD": "11.50", "CASH": "16.10", "STORE_CREDIT": "0.00"}
+
+
+def test_errand_38_a_product_finds_its_order_or_comes_back_without_one(page, site, seller):
+    sold, other = site.product(), site.product(price="10.00")
+    order = seller.sell(sold)
+    seller.sell(other)
+    page.open("/counter#/orders", width=390)
+    page.see("To hand over")
+    scan(page, sold["barcode"])
+    page.see(f"Orders with “{sold['name']}”", order["number"])
+    assert other["name"] not in page.text()
+
+    page.click("Return without a receipt")
+    page.field("Scan what comes back")
+    scan(page, other["barcode"])
+    page.see("To pay back $11.50")
+    page.click("Cash")
+    page.check("return-without-order")
+    page.click("Book the return")
+    page.see("Pay back $11.50?")
+    page.click("Book the return")
+    page.see("Give back $11.50 in cash.")
+    assert seller.on_hand(other) == 10
+
+
+def test_errand_24_cash_that_was_pressed_for_card_is_corrected(page, site, seller):
+    order = seller.sell(site.product(price="10.00"))
+    open_order(page, order)
+    page.click("Correct the payment method")
+    page.check("order-correction")
+    page.click("Book the correction")
+    page.see("The payment now counts as: Card.")
+    assert (seller.read(order)["payment_method"], seller.shift()["expected"]) == ("CARD", "0.00")
+
+    page.click("Refund an amount")
+    page.fill("Amount", "2")
+    page.see("To pay back: $2.00 (Card)")
+    page.click("Book the refund")
+    page.see("Pay back $2.00 (Card).")
+
+
+def test_a_clerk_without_a_manager_at_hand_sees_no_refund_or_correction(page, site, seller):
+    order = seller.place(site.product(), 1, {"method": "CASH"})
+    page.sign_in("clerk")
+    open_order(page, order)
+    page.click("Note and pick-up")
+    page.fill("Note", "Ring twice")
+    page.click("Save")
+    page.see("Saved.", "Ring twice")
+    assert not any(words in page.text() for words in ("Cancel the order", "Refund", "Correct"))
+
+
+BROKEN_WORDS = """
+const broken = [];
+const texts = document.createTreeWalker(document.body, NodeFilter.SHOW_TEXT);
+while (texts.nextNode()) {
+  for (const word of texts.currentNode.data.matchAll(/\\p{L}+/gu)) {
+    const range = new Range();
+    range.setStart(texts.currentNode, word.index);
+    range.setEnd(texts.currentNode, word.index + word[0].length);
+    if (range.getClientRects().length > 1) broken.push(word[0]);
+  }
+}
+return broken;
+"""
+
+
+def test_errand_39_a_receipt_is_printed_again_whole_on_narrow_paper(page, site, seller):
+    order = seller.sell(site.product(name="Baguette anticonstitutionnelle", price="12490.00"), 2, "CARD")
+    open_order(page, order)
+    page.fill("Paper of this device", "Roll, 58 mm")
+    page.click("Print receipt 1")
+    receipt = printed(page)
+    assert all(part in receipt for part in ("Paper & Bean", "2 × 12,490.00", "Card", order["number"]))
+
+    page.driver.get(page.driver.find_element("id", "receipt").get_attribute("src"))
+    page.screenshot("receipt-58mm")
+    assert page.driver.execute_script(BROKEN_WORDS) == []
+    barcode, paper = (page.driver.find_element("css selector", one).size["width"] for one in ("img.bars", "body"))
+    assert barcode <= paper <= 48 / 25.4 * 96 + 1
+
+
+def test_errand_42_a_float_and_cash_in_and_out_are_recorded(page, seller):
+    page.open("/counter#/shift", width=390)
+    page.see("The drawer is empty.")
+    page.check("shift-new")
+    page.click("Add a float")
+    page.type("100,50", Keys.ENTER)
+    page.see("Expected in the drawer $100.50")
+    for button, amount, reason in (("Put cash in", "5", "Coins"), ("Take cash out", "20", "Window cleaner")):
+        page.click(button)
+        page.type(amount, Keys.TAB, reason, Keys.ENTER)
+        page.see(f"· {reason}")
+    page.see("Expected in the drawer $85.50")
+    page.click("Take cash out")
+    page.type("90", Keys.TAB, "Bank", Keys.ENTER)
+    page.see("The drawer should hold less than that.")
+    assert seller.shift()["expected"] == "85.50"
+
+
+def test_errand_21_a_clerk_counts_and_closes_the_till_and_a_sale_meanwhile_is_noticed(page, site, seller):
+    tea = site.product(price="10.00")
+    seller.sell(tea)
+    page.sign_in("clerk")
+    page.open("/counter#/shift")
+    page.see("Sale no. 1")
+    page.check("shift-open")
+    page.click("Count and close")
+    page.fill("Cash counted", "22.50")
+    page.fill("Cash that stays", "10")
+    seller.sell(tea)
+    page.click("Compare the count")
+    page.click("Close the shift")
+    page.see("Money was booked during the count")
+    page.click("Compare the count")
+    page.see("$23.00 is expected. $0.50 short.")
+    page.click("Close the shift")
+    page.see("Difference $0.50 short", "Taken out at the closing $12.50", "Cash (2) $23.00")
+    page.check("shift-report")
+    assert (seller.shift()["closed_by"], seller.shift(2)["opening_cash"]) == ("Marie", "10.00")
+
+    page.driver.execute_cdp_cmd("Emulation.setEmulatedMedia", {"media": "print"})
+    page.screenshot("shift-report-printed")
+    assert page.text().startswith("Paper & Bean")
+    assert "Print the report" not in page.text()

@@ -1,0 +1,179 @@
+"""Customers, sales, gift cards and reports in the back office, in a real browser."""
+
+from datetime import UTC, datetime, timedelta
+from zoneinfo import ZoneInfo
+
+from selenium.webdriver import Keys
+
+from store_manager.http import csv as tables
+from tests.support.order_pages import items_of, printed, save_file, save_table
+from tests.support.sites import unique_word
+
+
+def noon(site, days_ago):
+    """Return the shop's noon of an earlier day."""
+    now = datetime.now(ZoneInfo(site.get("/shop")["timezone"]))
+    return (now - timedelta(days=days_ago)).replace(hour=12)
+
+
+def test_errand_40_a_customer_needs_only_a_name_and_can_be_exempt_and_erased(page, site, seller):
+    word = unique_word()
+    page.open("/office#/customers", width=390)
+    page.click("Add a customer")
+    page.type(f"<b>Zoé</b> {word}", Keys.ENTER)
+    page.see("Customer since", "No orders yet.")
+    [user] = site.get(f"/users?search={word}")["users"]
+    assert (user["name"], user["email"]) == (f"<b>Zoé</b> {word}", None)
+
+    page.click("Edit")
+    page.click("Exempt from tax")
+    page.fill("Reason for the exemption", "Certificate 12")
+    page.click("Pays no GST")
+    page.check("customer-form")
+    site.patch(f"/users/{user['user_id']}", {"phone": "514 555-0100"})
+    page.click("Save")
+    page.see("Somebody changed this customer")
+    page.click("Save")
+    page.see("Certificate 12 (QST)", "514 555-0100")
+    assert seller.sell(site.product(price="10.00"), user_id=user["user_id"])["total"] == "10.50"
+
+    page.click("Erase")
+    page.click("Erase for good")
+    page.see("The customer is erased.")
+    assert site.get(f"/users?search={word}")["users"] == []
+
+
+def test_errand_12_a_customer_is_found_with_orders_and_store_credit(page, site, seller):
+    word, tea = unique_word(), site.product(price="10.00")
+    user = site.post("/users", {"name": f"Émile {word}"})
+    order = seller.sell(tea, 2, user_id=user["user_id"])
+    site.post(f"/orders/{order['order_id']}/returns", {"items": items_of(tea), "method": "STORE_CREDIT"})
+    page.sign_in("clerk")
+    page.open("/office#/customers", dark=True)
+    page.fill("Search by name", f"emile {word}")
+    page.see(user["name"])
+    page.check("customers")
+    page.click(user["name"])
+    page.see("Store credit $11.50", order["number"])
+    page.check("customer")
+    assert "Erase" not in page.text()
+    assert "Reports" not in page.text()
+    page.click(order["number"])
+    page.see("Refund · Store credit")
+    page.check("sale")
+
+
+def test_errand_02_yesterdays_orders_are_listed(page, site, seller):
+    tea = site.product()
+    before, yesterday = (seller.sell(tea, sold_at=noon(site, days).isoformat()) for days in (2, 1))
+    today = seller.sell(tea)
+    page.open("/office#/sales")
+    page.see(today["number"])
+    page.fill("Period", "Yesterday")
+    page.see(yesterday["number"])
+    assert not any(order["number"] in page.text() for order in (before, today))
+    page.check("sales")
+
+
+def test_a_flagged_sale_says_what_differs_until_a_manager_reviews_it(page, site, seller):
+    tea = site.product(quantity=1, price="12.00")
+    items = [items_of(tea, 2)[0] | {"unit_price": "10.00"}]
+    order = seller.sell(tea, items=items, sold_at=datetime.now(UTC).isoformat())
+    page.open("/office#/sales", width=390)
+    page.click("Review them")
+    page.see("Check each difference.")
+    page.wait(lambda: order["number"] in page.text() or ((more := page.find("button", "Show more")) and more.click()), "its row")
+    page.check("flagged")
+    page.click(order["number"])
+    page.see("was sold at $10.00. The store’s price was $12.00.", "2 sold, but only 1 in stock")
+    page.fill("Note", "Old price tag")
+    page.click("Mark as reviewed")
+    page.see("This offline sale was reviewed")
+    assert seller.read(order)["reviews"][0]["note"] == "Old price tag"
+
+
+def test_a_gift_card_shows_its_balance_and_is_paid_out_of_the_drawer(page, site, seller):
+    code = site.post("/gift-cards")["code"]
+    site.post("/sales", {"gift_cards": [{"code": code, "amount": 25}], "payments": [{"method": "CASH"}], "till": seller.till})
+    page.open("/office#/gift-cards")
+    page.fill("Code of the card", code.lower() + Keys.ENTER)
+    page.see("Balance $25.00")
+    page.click("Pay out")
+    page.fill("Amount", "4,50")
+    page.click("Book the payout")
+    page.see("Give the customer $4.50 (Cash).", "Balance $20.50")
+    page.check("gift-card")
+    page.click("Print")
+    assert "Balance payout" in printed(page)
+    assert seller.shift()["expected"] == "20.50"
+
+
+def test_errand_22_a_months_sales_are_saved_whole(page, site, seller, monkeypatch, tmp_path):
+    word = unique_word()
+    times = ["2019-02-28T12:00:00Z", "2019-03-01T12:00:00Z", "2019-03-15T12:00:00Z", "2019-03-31T12:00:00Z", "2019-04-01T12:00:00Z"]
+    item = {"sku": word, "name": "Tea", "quantity": 1, "unit_price": "5.00"}
+    site.post("/batches/history", {"lines": [{"number": f"{word}-{at[5:10]}", "sold_at": at, "items": [item]} for at in times]})
+    monkeypatch.setattr(tables, "MAX_PAGES", 1)
+    monkeypatch.setattr(tables, "MAX_ENTRIES", 2)
+    page.open("/office#/reports")
+    page.fill("Period", "Other days")
+    page.fill("To", "2019-03-31")
+    page.fill("From", "2019-03-01")
+    page.see("Revenue $15.00 Orders 3")
+    page.check("report-sales")
+    rows = save_table(page, tmp_path, "Save every sale as CSV")
+    assert [row["day"] for row in rows] == ["2019-03-01", "2019-03-15", "2019-03-31"]
+    assert [row["revenue"] for row in save_table(page, tmp_path, "Save as CSV")] == ["5.00"] * 3
+
+
+def test_a_period_of_orders_is_refused_if_it_is_empty_or_said_twice(site):
+    for query, param in (("from=2026-02-02&to=2026-02-01", "to"), ("day=2026-02-02&from=2026-02-01", "day")):
+        assert site.app.test_client().get(f"/orders?{query}").json["errors"][0]["param"] == param
+
+
+def test_errand_45_the_stock_value_names_what_has_no_cost(page, site):
+    category = unique_word()
+    site.product(quantity=10, price="5.00", cost="2.00", category=category)
+    site.product(quantity=1, price="7.00", category=category)
+    page.open("/office#/reports/stock-value")
+    assert page.row(category) == f"{category} 2 $20.00 $57.00"
+    page.see("no cost. The value at cost leaves")
+
+
+def test_errand_46_the_margin_is_shown_by_product_and_category(page, site, seller):
+    category = unique_word()
+    tea = site.product(price="5000.00", cost="2000.00", category=category)
+    seller.sell(tea, 2)
+    page.open("/office#/reports/margins")
+    assert page.row(tea["name"]).endswith("$10,000.00 $4,000.00 $6,000.00 60%")
+    page.fill("For each", "Category")
+    assert page.row(category).endswith("$6,000.00 60%")
+    page.check("report-margins")
+
+
+def test_errand_47_the_best_sellers_are_plotted_and_saved(page, site, seller, tmp_path):
+    tea = site.product(quantity=90_000, price="1.00")
+    seller.sell(tea, 90_000)
+    page.open("/office#/reports/best-sellers", width=390, dark=True)
+    assert page.row(tea["name"]).endswith("90,000 $90,000.00")
+    page.check("report-best-sellers")
+    assert "Highest: " in page.driver.find_element("css selector", "svg[role=img]").get_attribute("aria-label")
+    assert len(save_table(page, tmp_path, "Save as CSV")) >= len(page.driver.find_elements("css selector", "tbody tr"))
+
+
+def test_the_accountant_gets_takings_taxes_the_journal_and_closings_in_french(page, site, seller, tmp_path):
+    method = unique_word().upper()
+    seller.sell(site.product(price="10.00"), method=method)
+    site.post(f"/tills/{seller.till}/shifts/1/closing", {"counted": "1.00"})
+    page.open("/office#/reports/takings", language="fr", width=390)
+    assert "11,50" in page.row(method)
+    page.click("Taxes")
+    page.see("TVQ 9,975 %")
+    page.click("Journal")
+    page.see("Débit")
+    assert f"payments:{method}" in save_file(page, tmp_path, "Enregistrer en CSV").read_text()
+    page.check("report-journal")
+    page.click("Fermetures de caisse")
+    assert "1,00 $ en trop" in page.row("Quart 1")
+    page.click("Quart 1")
+    page.see("Compté 1,00 $")
