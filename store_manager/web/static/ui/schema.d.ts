@@ -17,7 +17,7 @@ export type Result<M extends Method, P extends keyof paths> =
   Endpoint<M, P> extends { responses: infer R } ? Json<R[keyof R & (200 | 201 | 207)]> : never;
 
 export type Options<M extends Method, P extends keyof paths> = {
-  path?: Endpoint<M, P> extends { parameters: { path: infer Values } } ? Values : never;
+  path?: Endpoint<M, P> extends { parameters: { path: infer Values } } ? Record<keyof Values, string | number> : never;
   /** Empty values are left out. */
   query?: Endpoint<M, P> extends { parameters: { query?: infer Values } } ? Optional<NonNullable<Values>> : never;
   body?: Endpoint<M, P> extends { requestBody?: infer Body } ? Json<Body> : never;
