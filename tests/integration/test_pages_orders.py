@@ -17,7 +17,10 @@ def test_errand_03_a_paid_order_waits_and_is_handed_over_in_two_parts(page, site
     page.open("/counter#/orders", width=390)
     page.see("To hand over")
     # Other tests leave older orders open.
-    page.wait(lambda: order["number"] in page.text() or ((more := page.find("button", "Show more")) and more.click()), "its row")
+    page.wait(
+        lambda: order["number"] in page.text() or ((more := page.find("button", "Show more")) and more.click()),
+        "its row",
+    )
     assert f"3 × {tea['name']}" in page.row(order["number"])
     page.check("orders-open")
     page.click(order["number"])
@@ -67,7 +70,10 @@ def test_an_order_that_another_till_changed_is_not_paid_at_the_old_total(page, s
     page.fill("Amount given", "20")
     press(page, "pay-cash")
     page.see("The order is paid.", "Give $5.50 in change.")
-    assert [(one["method"], one["amount"]) for one in seller.read(order)["entries"]] == [("CARD", "20.00"), ("CASH", "14.49")]
+    assert [(one["method"], one["amount"]) for one in seller.read(order)["entries"]] == [
+        ("CARD", "20.00"),
+        ("CASH", "14.49"),
+    ]
     assert seller.shift()["expected"] == "14.50"
 
 
@@ -147,7 +153,11 @@ def test_errand_37_an_exchange_costs_or_refunds_only_the_difference(page, site, 
     page.click("Try again")
     page.see("Give back $6.90 in cash.")
     assert [seller.on_hand(one) for one in (small, large, cheap)] == [10, 9, 9]
-    assert {one["method"]: one["total"] for one in seller.shift()["methods"]} == {"CARD": "11.50", "CASH": "16.10", "STORE_CREDIT": "0.00"}
+    assert {one["method"]: one["total"] for one in seller.shift()["methods"]} == {
+        "CARD": "11.50",
+        "CASH": "16.10",
+        "STORE_CREDIT": "0.00",
+    }
 
 
 def test_errand_38_a_product_finds_its_order_or_comes_back_without_one(page, site, seller):

@@ -82,7 +82,10 @@ def test_a_flagged_sale_says_what_differs_until_a_manager_reviews_it(page, site,
     page.open("/office#/sales", width=390)
     page.click("Review them")
     page.see("Check each difference.")
-    page.wait(lambda: order["number"] in page.text() or ((more := page.find("button", "Show more")) and more.click()), "its row")
+    page.wait(
+        lambda: order["number"] in page.text() or ((more := page.find("button", "Show more")) and more.click()),
+        "its row",
+    )
     page.check("flagged")
     page.click(order["number"])
     page.see("was sold at $10.00. The store’s price was $12.00.", "2 sold, but only 1 in stock")
@@ -94,7 +97,9 @@ def test_a_flagged_sale_says_what_differs_until_a_manager_reviews_it(page, site,
 
 def test_a_gift_card_shows_its_balance_and_is_paid_out_of_the_drawer(page, site, seller):
     code = site.post("/gift-cards")["code"]
-    site.post("/sales", {"gift_cards": [{"code": code, "amount": 25}], "payments": [{"method": "CASH"}], "till": seller.till})
+    site.post(
+        "/sales", {"gift_cards": [{"code": code, "amount": 25}], "payments": [{"method": "CASH"}], "till": seller.till}
+    )
     page.open("/office#/gift-cards")
     page.fill("Code of the card", code.lower() + Keys.ENTER)
     page.see("Balance $25.00")
@@ -110,9 +115,18 @@ def test_a_gift_card_shows_its_balance_and_is_paid_out_of_the_drawer(page, site,
 
 def test_errand_22_a_months_sales_are_saved_whole(page, site, seller, monkeypatch, tmp_path):
     word = unique_word()
-    times = ["2019-02-28T12:00:00Z", "2019-03-01T12:00:00Z", "2019-03-15T12:00:00Z", "2019-03-31T12:00:00Z", "2019-04-01T12:00:00Z"]
+    times = [
+        "2019-02-28T12:00:00Z",
+        "2019-03-01T12:00:00Z",
+        "2019-03-15T12:00:00Z",
+        "2019-03-31T12:00:00Z",
+        "2019-04-01T12:00:00Z",
+    ]
     item = {"sku": word, "name": "Tea", "quantity": 1, "unit_price": "5.00"}
-    site.post("/batches/history", {"lines": [{"number": f"{word}-{at[5:10]}", "sold_at": at, "items": [item]} for at in times]})
+    site.post(
+        "/batches/history",
+        {"lines": [{"number": f"{word}-{at[5:10]}", "sold_at": at, "items": [item]} for at in times]},
+    )
     monkeypatch.setattr(tables, "MAX_PAGES", 1)
     monkeypatch.setattr(tables, "MAX_ENTRIES", 2)
     page.open("/office#/reports")

@@ -8,7 +8,15 @@ test("any sequence of returns ends at exactly what was paid", () => {
   for (const prices_include_tax of [false, true]) {
     for (const steps of [[1, 1, 1, 1, 1, 1, 1], [3, 4], [6, 1], [7]]) {
       const taxes = [{ amount: "0.45" }, { amount: "0.90" }];
-      const line = { product_id: "a", quantity: 7, returned: 0, given_up: 0, payable: "10.34", refunded: "0.00", taxes };
+      const line = {
+        product_id: "a",
+        quantity: 7,
+        returned: 0,
+        given_up: 0,
+        payable: "10.34",
+        refunded: "0.00",
+        taxes,
+      };
       let refunded = 0n;
       for (const quantity of steps) {
         refunded += refundFor({ prices_include_tax }, [{ line, quantity }], 2);
@@ -20,7 +28,15 @@ test("any sequence of returns ends at exactly what was paid", () => {
 });
 
 test("a return gets only what a refund without units has left", () => {
-  const line = { product_id: "a", quantity: 1, returned: 0, given_up: 0, payable: "10.00", refunded: "2.00", taxes: [] };
+  const line = {
+    product_id: "a",
+    quantity: 1,
+    returned: 0,
+    given_up: 0,
+    payable: "10.00",
+    refunded: "2.00",
+    taxes: [],
+  };
   assert.equal(refundFor({}, [{ line, quantity: 1 }], 2), 800n);
 });
 

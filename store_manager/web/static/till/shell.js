@@ -9,8 +9,10 @@ import { texts } from "../ui/texts.js";
 import { icon } from "./icons.js";
 import { focusField } from "./input-guards.js";
 import { Notices } from "./notices.js";
+import { OrdersView } from "./orders/view.js";
 import { SaleView } from "./sale-view.js";
 import { ScanField } from "./scan-field.js";
+import { ShiftView } from "./shift/view.js";
 import { StockView } from "./stock-view.js";
 
 /**
@@ -23,7 +25,9 @@ const t = texts("counter");
 /** @type {{name: import("./icons.js").IconName, needs: import("../ui/schema.js").Operation, View: View}[]} */
 const VIEWS = [
   { name: "sale", needs: "make_sale", View: SaleView },
+  { name: "orders", needs: "list_orders", View: OrdersView },
   { name: "stock", needs: "report_low_stock", View: StockView },
+  { name: "shift", needs: "get_till", View: ShiftView },
 ];
 
 /** Draw the component again whenever the till changes. @param {Till} till */

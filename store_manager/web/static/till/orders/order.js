@@ -8,7 +8,7 @@ import { loaded, useLoad } from "../../ui/loading.js";
 import { Action } from "../../ui/notice.js";
 import { h, useState } from "../../ui/preact.js";
 import { go, href } from "../../ui/routes.js";
-import { may, session } from "../../ui/session.js";
+import { may } from "../../ui/session.js";
 import { texts } from "../../ui/texts.js";
 import { PaymentStep } from "../payment-step.js";
 import { useScanField } from "../scan-field.js";
@@ -19,7 +19,6 @@ import { drawOutcome, outcomeOf } from "./outcome.js";
 import { refundable, unitsToReturn } from "./refunds.js";
 import { Cancellation, Correction, correctablePayments, HandOver, Notes, Refund, Return, targetOf } from "./steps.js";
 
-/** @import { Operation } from "../../ui/schema.js" */
 /** @import { Payment } from "../tenders.js" */
 /** @import { Till } from "../till.js" */
 /** @import { Outcome } from "./outcome.js" */
@@ -38,11 +37,8 @@ const DIALOGS = {
 
 /** @typedef {keyof typeof DIALOGS | "pay" | "exchange"} Step */
 
-/** Tell whether the caller may use an operation, or could ask a manager to approve it. @param {Operation} operation */
-export const mayAsk = (operation) => may(operation) || Boolean(session()?.staff_id);
-
-/** Return the steps that an order and the caller's role allow. The first is the likeliest. @param {Order} order @returns {Step[]} */
-function stepsOf(order) {
+/** Return the steps that an order and the caller's role allow. The first is the likeliest. @param {Till} till @param {Order} order @returns {Step[]} */
+function stepsOf(till, order) {
   const { status, lines } = order;
   const isOpen = status === "CONFIRMED" || status === "PAID";
   const isSold = status === "PAID" || status === "FULFILLED";
@@ -51,15 +47,18 @@ function stepsOf(order) {
   const steps = [
     ["pay", status === "CONFIRMED" && may("pay_order")],
     ["hand_over", status === "PAID" && may("fulfil_order")],
-    ["return", hasGoodsOut && mayAsk("return_items")],
-    ["exchange", hasGoodsOut && mayAsk("exchange_items")],
+    ["return", hasGoodsOut && till.mayAsk("return_items")],
+    ["exchange", hasGoodsOut && till.mayAsk("exchange_items")],
     ["notes", isOpen && may("change_order")],
     [
       "refund",
-      isSold && Number(order.paid) > 0 && lines.some((line) => refundable(line, places())) && mayAsk("return_items"),
+      isSold &&
+        Number(order.paid) > 0 &&
+        lines.some((line) => refundable(line, places())) &&
+        till.mayAsk("return_items"),
     ],
-    ["correct", status !== "CANCELLED" && correctablePayments(order).length > 0 && mayAsk("correct_payment")],
-    ["cancel", isOpen && mayAsk("give_up_items")],
+    ["correct", status !== "CANCELLED" && correctablePayments(order).length > 0 && till.mayAsk("correct_payment")],
+    ["cancel", isOpen && till.mayAsk("give_up_items")],
   ];
   return steps.filter(([, isAllowed]) => isAllowed).map(([step]) => step);
 }
@@ -170,7 +169,7 @@ export function OrderPage({ till, id }) {
 
 /** @param {{ till: Till, order: Order, onStep: (step: Step) => void }} props */
 function Steps({ till, order, onStep }) {
-  const buttons = stepsOf(order).map((step) => {
+  const buttons = stepsOf(till, order).map((step) => {
     const look = step === "pay" || step === "hand_over" ? "" : step === "cancel" ? "danger" : "quiet";
     return h(
       "button",

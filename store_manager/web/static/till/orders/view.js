@@ -9,7 +9,7 @@ import { texts } from "../../ui/texts.js";
 import { useScanField } from "../scan-field.js";
 import { UnlistedReturn } from "./goods.js";
 import { OrderList } from "./list.js";
-import { mayAsk, OrderPage } from "./order.js";
+import { OrderPage } from "./order.js";
 import { daysOf, PeriodFields, periodNamed } from "./period.js";
 
 /** @import { Till } from "../till.js" */
@@ -61,7 +61,7 @@ function Lists({ till, text, period, setPeriod }) {
       { class: "pills", "aria-label": t("lists") },
       link("open"),
       link("past", "past"),
-      mayAsk("return_without_order") && link("unlisted_return", "return"),
+      till.mayAsk("return_without_order") && link("unlisted_return", "return"),
     ),
     text === ""
       ? [openOrders("PAID"), openOrders("CONFIRMED")]
