@@ -5,11 +5,13 @@ are as many threads as connections, of which only `HTTP_THREADS` work at the sam
 not among them. A client that begins a request and then sends nothing for a while is cut off.
 
 When more is asked than can be done, a part is refused at once, so that the rest is answered as fast as ever.
+Requests that finish an order go first: its units are held, and its customer is waiting at the till.
 """
 
 from __future__ import annotations
 
 import io
+import re
 import threading
 import time
 from collections import deque
@@ -25,6 +27,12 @@ if TYPE_CHECKING:
 
 PROBES = frozenset(("/livez", "/readyz", "/health", "/health-check", "/metrics"))
 PROBE_TURNS = 4
+
+FINISHES_ORDER = re.compile(r"POST /orders/[^/]+/(payment|fulfilment|cancellations)|DELETE /orders/[^/]+")
+"""The methods and paths of the urgent requests."""
+
+URGENT_WAIT_S = 2.0
+"""How long an urgent request may wait, also in an overload."""
 
 BURST_S = 0.5
 """How long requests may wait in a burst."""
@@ -49,6 +57,8 @@ class Turns:
 
     If the threads of this process are short of processor time then, fewer are answered at once: they get as much done,
     and each of them is quick. Where they only wait for the database, there are as many as ever.
+
+    Urgent requests have a queue of their own, for `count` of them. It gets every turn before the other queue does.
     """
 
     def __init__(self, count: int) -> None:
@@ -62,30 +72,34 @@ class Turns:
         self._given_s = 0.0
         """When a turn was last given to a request that waited."""
         self._waiting: deque[threading.Lock] = deque()
+        self._urgent: deque[threading.Lock] = deque()
         self._lock = threading.Lock()
 
-    def take(self) -> bool:
+    def take(self, *, is_urgent: bool = False) -> bool:
         """Wait for a turn; return whether there was one in time."""
         with self._lock:
             asked_s = time.monotonic()
+            self._hand_out(self._urgent, asked_s)  # the end of an overload may have freed turns
             if self._take_free(asked_s):
                 return True
             is_burst = asked_s - self._full_s < BURST_S and not self._is_overloaded(asked_s)
-            if len(self._waiting) >= (self._count if is_burst else (self._fewer + 7) // 8):
+            queue = self._urgent if is_urgent else self._waiting
+            if len(queue) >= (self._count if is_burst or is_urgent else (self._fewer + 7) // 8):
                 self._refused_s = asked_s
                 return False
             mine = threading.Lock()
             mine.acquire()
-            self._waiting.append(mine)
-        wait_s = BURST_S if is_burst else OVERLOAD_WAIT_S
+            queue.append(mine)
+        wait_s = URGENT_WAIT_S if is_urgent else BURST_S if is_burst else OVERLOAD_WAIT_S
         came = mine.acquire(timeout=wait_s)
         with self._lock:
             now_s = time.monotonic()
-            if came or mine not in self._waiting:
+            if came or mine not in queue:
                 self._adapt(now_s - self._given_s)
                 return True
-            self._waiting.remove(mine)
+            queue.remove(mine)
             self._adapt(now_s - asked_s - wait_s)  # not late: then those at work only wait for the database
+            self._hand_out(self._urgent, now_s)
             if self._take_free(now_s):
                 return True
             self._refused_s = now_s
@@ -100,14 +114,18 @@ class Turns:
         return True
 
     def give_back(self) -> None:
-        """Give the turn to the request that has waited longest, if there is one."""
+        """Give the turn to the urgent request that has waited longest, or else to another one."""
         with self._lock:
             self._busy -= 1
             now_s = time.monotonic()
-            while self._waiting and self._busy < self._limit(now_s):
-                self._busy += 1
-                self._given_s = now_s
-                self._waiting.popleft().release()
+            self._hand_out(self._urgent, now_s)
+            self._hand_out(self._waiting, now_s)
+
+    def _hand_out(self, queue: deque[threading.Lock], now_s: float) -> None:
+        while queue and self._busy < self._limit(now_s):
+            self._busy += 1
+            self._given_s = now_s
+            queue.popleft().release()
 
     def _is_overloaded(self, now_s: float) -> bool:
         return now_s - self._refused_s <= OVERLOAD_WAIT_S
@@ -166,8 +184,9 @@ def take_turns(
             environ["wsgi.input"] = _read_chunked(environ, limit, is_file=bool(file_limit))
         elif 0 < length <= limit:  # the application refuses a larger body without reading it
             environ["wsgi.input"] = io.BytesIO(environ["wsgi.input"].read(length))
-        queue = probes if environ.get("PATH_INFO") in PROBES else requests
-        if not queue.take():
+        path = environ.get("PATH_INFO")
+        queue = probes if path in PROBES else requests
+        if not queue.take(is_urgent=bool(FINISHES_ORDER.fullmatch(f"{environ.get('REQUEST_METHOD')} {path}"))):
             return refuse(environ, start_response)  # type: ignore[no-any-return]
         try:
             body = app(environ, start_response)

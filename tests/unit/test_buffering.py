@@ -110,6 +110,38 @@ def test_beyond_the_turns_and_as_many_that_wait_requests_are_refused_at_once_but
 
 
 @pytest.mark.usefixtures("patient")
+@pytest.mark.parametrize(
+    "urgent",
+    ["POST /orders/1/payment", "POST /orders/1/fulfilment", "POST /orders/1/cancellations", "DELETE /orders/1"],
+)
+def test_in_an_overload_new_orders_are_refused_and_those_with_stock_are_finished_first(
+    monkeypatch: pytest.MonkeyPatch, urgent: str
+) -> None:
+    turns, served = Turns(1), []
+    monkeypatch.setattr(buffering, "Turns", lambda _count: turns)
+    monkeypatch.setattr(buffering, "URGENT_WAIT_S", PATIENCE_S)
+    answer = take_turns(lambda environ, _: served.append(environ["call"]) or [], refuse, turns=1, max_body_bytes=10)
+
+    def send(call: str) -> Any:
+        return answer(dict(zip(("REQUEST_METHOD", "PATH_INFO"), call.split(), strict=True), call=call), None)
+
+    assert turns.take()
+    with ThreadPoolExecutor(2) as pool:
+        pool.submit(send, "POST /orders")
+        until(lambda: turns._waiting)
+        assert send("POST /orders") == send("POST /sales") == send("POST /orders/1/repeat") == [b"refused"]
+        finishing = pool.submit(send, urgent)
+        until(lambda: turns._urgent or finishing.done())
+        turns.give_back()
+    assert served == [urgent, "POST /orders"]
+
+
+def test_every_urgent_request_is_a_call_of_the_api(store_app: Any) -> None:
+    calls = {f"{method} {rule.rule}" for rule in store_app.url_map.iter_rules() for method in rule.methods}
+    assert len([one for one in calls if buffering.FINISHES_ORDER.fullmatch(one)]) == 4
+
+
+@pytest.mark.usefixtures("patient")
 def test_when_no_turn_has_been_free_for_a_while_hardly_any_request_may_wait(clock: list[float]) -> None:
     turns, waited = Turns(16), []
     assert all(turns.take() for _ in range(16))
