@@ -10,7 +10,7 @@ from flask_restx import Namespace
 from flask_restx import fields as restx
 
 from store_manager.controllers.money_fields import METHOD_TAKINGS, amount, list_of, summary_fields, text
-from store_manager.errors import ReportNotReady
+from store_manager.errors import FieldError, ReportNotReady, RequestInvalid
 from store_manager.http.contexts import store
 from store_manager.http.fields import DayField, IdField, MoneyField, TextField, WholeField
 from store_manager.http.operations import READS_REPORT, Answer, Contract, StoreResource, answer, operation
@@ -95,6 +95,7 @@ class Report:
     end: date
     currency: str
     entries: Any
+    next: str | None = None
 
 
 def report_of(name: str, collection: str, entry: Representation, order: str = "The highest first") -> Representation:
@@ -133,7 +134,11 @@ JOURNAL_LINE = Representation(
 )
 JOURNAL = Representation(
     "Journal",
-    {"lines": list_of(JOURNAL_LINE, "Oldest first", attribute="entries"), "currency": TAXES.model["currency"]},
+    {
+        "lines": list_of(JOURNAL_LINE, "Oldest first", attribute="entries"),
+        "currency": TAXES.model["currency"],
+        "next": text("The `cursor` of the next page; null at the end", "MjAyNi0xMi0yNQ", required=True, nullable=True),
+    },
     rows=("lines",),
 )
 _PER = TextField(
@@ -141,7 +146,11 @@ _PER = TextField(
     limits={"enum": ["document", "day"]},
     default="document",
 )
-JOURNAL_QUERY = Query("JournalQuery", {**_DAYS, "per": _PER})
+_CURSOR = TextField(
+    description=f"To read more documents in pages: `{accounting.FIRST_PAGE}`, then the `next` value of each page",
+    limits={"minLength": 1, "maxLength": 500},
+)
+JOURNAL_QUERY = Query("JournalQuery", {**_DAYS, "per": _PER, "cursor": _CURSOR})
 
 
 def days_of(query: dict[str, Any]) -> DayRange:
@@ -152,9 +161,9 @@ def days_of(query: dict[str, Any]) -> DayRange:
     return DayRange(first, last, timezone)
 
 
-def answer_report(representation: Representation, days: DayRange, entries: Any) -> Response:
+def answer_report(representation: Representation, days: DayRange, entries: Any, cursor: str | None = None) -> Response:
     """Return the response with the entries of a report."""
-    return answer(representation, Report(days.start, days.end, store().settings.store_currency, entries))
+    return answer(representation, Report(days.start, days.end, store().settings.store_currency, entries, cursor))
 
 
 @ns.route("/sales-by-day")
@@ -297,8 +306,12 @@ class JournalReport(StoreResource):
     def get(self, query: dict[str, Any]) -> Response:
         """Show the debits and credits of sales, refunds, payouts and closings.
 
-        Each document balances. A journal is never truncated: a period that is too long is refused.
+        Each document balances. A journal is never truncated: one that is too long is refused, or read in pages.
         """
         days = days_of(query)
-        read = accounting.journal_per_day if query["per"] == "day" else accounting.journal_per_document
-        return answer_report(JOURNAL, days, read(days))
+        if query["per"] == "document":
+            page = accounting.journal_per_document(days, query["cursor"])
+            return answer_report(JOURNAL, days, page.items, page.next)
+        if query["cursor"]:
+            raise RequestInvalid("A journal of days has no pages.", [FieldError("cursor", "needs `per=document`")])
+        return answer_report(JOURNAL, days, accounting.journal_per_day(days))

@@ -118,8 +118,15 @@ def test_a_day_of_every_kind_of_document_balances(counter, noon, monkeypatch):
     period = f"from={noon.date()}&to={noon.date()}"
     taxes = [pick(one, "taxable collected refunded") for one in counter.get(f"/orders/reports/taxes?{period}")["taxes"]]
     assert taxes == [["90.00", "5.50", "1.00"], ["90.00", "10.98", "2.00"]]
+    whole = counter.get(f"/orders/reports/journal?{period}")["lines"]
     monkeypatch.setattr(accounting, "MAX_DOCUMENTS", 9)
-    counter.get(f"/orders/reports/journal?{period}", status=400)
+    for query in ("", "&cursor=start&per=day", "&cursor=other"):
+        counter.get(f"/orders/reports/journal?{period}{query}", status=400)
+    first = counter.get(f"/orders/reports/journal?{period}&cursor=start")
+    last = counter.get(f"/orders/reports/journal?{period}&cursor={first['next']}")
+    assert (first["lines"] + last["lines"], last["next"]) == (whole, None)
+    table = counter.call("GET", f"/orders/reports/journal?{period}&cursor=start", Accept="text/csv")
+    assert first["next"] in table.headers["Link"]
 
 
 def test_random_sales_that_come_back_whole_leave_nothing_in_any_account(counter, noon):

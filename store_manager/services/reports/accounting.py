@@ -6,9 +6,10 @@ or paid back, and a sale with its taxes counts on the day on which it was fully 
 
 from __future__ import annotations
 
+import re
 from collections import defaultdict
 from decimal import Decimal
-from itertools import islice
+from itertools import dropwhile, islice
 from typing import TYPE_CHECKING, NamedTuple
 from uuid import UUID
 
@@ -17,6 +18,7 @@ from store_manager.models.journal import Figure, Figures
 from store_manager.models.orders import number_of
 from store_manager.money import ZERO
 from store_manager.services.common import clocks
+from store_manager.services.common.pages import Page, decode_cursor, encode_cursor
 from store_manager.services.indexes import periods
 from store_manager.services.money import documents, journal, methods, shop, summaries
 
@@ -29,6 +31,9 @@ if TYPE_CHECKING:
 MAX_DOCUMENTS = 10_000
 MAX_DAYS = 400
 """The limits of one journal. A longer one is refused, because nobody would notice that a file was cut short."""
+
+FIRST_PAGE = "start"
+_CURSOR = re.compile(r"\d{4}-\d\d-\d\dT([01]\d|2[0-3])(:[0-5]\d){2}\.\d{3}Z(/[^/]+){3}")
 
 CASH_ACCOUNT = f"payments:{methods.CASH}"
 _LIABILITIES = {methods.GIFT_CARD: "gift_cards", methods.STORE_CREDIT: "store_credit"}
@@ -59,13 +64,22 @@ def summarise(days: DayRange) -> summaries.Summary:
     return summaries.Summary(journal.total(*_bounds(days)))
 
 
-def journal_per_document(days: DayRange) -> list[JournalLine]:
-    """Return the lines of each sale, refund, payout and closing. Raises `RequestInvalid` if there are too many."""
-    found = list(islice(journal.walk(*_bounds(days)), MAX_DOCUMENTS + 1))
-    if len(found) > MAX_DOCUMENTS:
-        message = f"These days have more than {MAX_DOCUMENTS:,} documents."
-        raise RequestInvalid(message, [FieldError("per", "must be day, or the period must be shorter")])
-    return _list_lines((clocks.day_of(one.at, days.timezone), _name(one), figures) for one, figures in found)
+def journal_per_document(days: DayRange, cursor: str | None = None) -> Page[JournalLine]:
+    """Return the lines of each sale, refund, payout and closing: with a cursor, those of `MAX_DOCUMENTS` at a time.
+
+    Raises `RequestInvalid` if there are more, and no cursor shows that the caller expects pages.
+    """
+    (start, end), after = _bounds(days), "" if cursor in (None, FIRST_PAGE) else decode_cursor(cursor, _CURSOR) or ""
+    if after:
+        start = max(start, documents.Position.parse(after).at)
+    later = dropwhile(lambda document: str(document[0]) <= after, journal.walk(start, end))
+    found = list(islice(later, MAX_DOCUMENTS + 1))
+    page, has_more = found[:MAX_DOCUMENTS], len(found) > MAX_DOCUMENTS
+    if has_more and cursor is None:
+        advice = f"must be day, or the period must be shorter; or read it in pages with `cursor={FIRST_PAGE}`"
+        raise RequestInvalid(f"These days have more than {MAX_DOCUMENTS:,} documents.", [FieldError("per", advice)])
+    lines = _list_lines((clocks.day_of(one.at, days.timezone), _name(one), figures) for one, figures in page)
+    return Page(lines, encode_cursor(str(page[-1][0])) if has_more else None)
 
 
 def journal_per_day(days: DayRange) -> list[JournalLine]:

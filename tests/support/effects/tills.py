@@ -1,5 +1,6 @@
 """The shop's settings, taxes, tills, gift cards, receipts and the reports for the accountant."""
 
+from store_manager.services.common.pages import encode_cursor
 from tests.support.effects import LONG_AGO, Call, case
 from tests.support.effects.orders import one_unit
 from tests.support.effects.reports import day
@@ -193,4 +194,5 @@ def books(shop, name, more):
 
 
 case("report_taxes")(lambda shop: books(shop, "taxes", {}))
-case("report_journal")(lambda shop: books(shop, "journal", {"?per": "day"}))
+AFTER_ALL = encode_cursor("9999-01-01T00:00:00.000Z/order/1/1")
+case("report_journal")(lambda shop: books(shop, "journal", {"?per": "day", "?cursor": AFTER_ALL}))
