@@ -85,6 +85,24 @@ def create_keyspace(cluster: Cluster) -> Settings:
     return settings
 
 
+@contextmanager
+def new_keyspace(name: str, host: str | None, nodes: int = 1) -> Iterator[Settings]:
+    """Make a keyspace for a run: on a new cluster of this name, or on a node that runs already, until the end."""
+    if host is None:
+        with new_cluster(name, nodes) as cluster:
+            yield create_keyspace(cluster)
+        return
+    logs.configure("WARNING", "console")
+    keyspace = f"bench_{uuid.uuid4().hex[:10]}"
+    settings = Settings(cassandra_hosts=(host,), cassandra_keyspace=keyspace, cassandra_replication_factor=1)
+    with closing(open_database(settings)) as database:
+        try:
+            sync(database, settings)
+            yield settings
+        finally:
+            database.raw.execute(f"DROP KEYSPACE IF EXISTS {keyspace}", timeout=60)
+
+
 def new_table(*headings: str) -> Table:
     """Return an empty table that is printed as Markdown."""
     table = Table(box=box.MARKDOWN)

@@ -15,7 +15,7 @@ import random
 import statistics
 import time
 from collections import Counter
-from contextlib import ExitStack, closing, contextmanager
+from contextlib import closing
 from datetime import datetime, timedelta
 from decimal import Decimal
 from functools import partial
@@ -28,12 +28,10 @@ from rich.console import Console
 
 from benchmarks import harness
 from benchmarks.catalogues import Writer
-from store_manager import logs
 from store_manager.dao import listings, orders, sales_sums
 from store_manager.database import connections, context
 from store_manager.database.stats import StatementStats
 from store_manager.models.orders import CONFIRMED, Order, OrderRow
-from store_manager.schema.syncs import sync
 from store_manager.server import memory
 from store_manager.services.common import clocks
 from store_manager.services.indexes import periods, tallies
@@ -42,7 +40,6 @@ from store_manager.services.indexes.tallies import Dimension
 from store_manager.services.orders import lifecycle as order_service
 from store_manager.services.reports import sales
 from store_manager.services.reports.sales import DayRange
-from store_manager.settings import Settings
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterator
@@ -167,26 +164,8 @@ def main() -> None:
     parser.add_argument("--sums-only", action="store_true", help="write the sums instead of the orders")
     parser.add_argument("--host", help="a node that runs already; by default one is started")
     options = parser.parse_args()
-    with ExitStack() as stack:
-        if options.host:
-            options.settings = stack.enter_context(_keyspace_on(options.host))
-        else:
-            options.settings = harness.create_keyspace(stack.enter_context(harness.new_cluster("reports", 1)))
+    with harness.new_keyspace("reports", options.host) as options.settings:
         run(options)
-
-
-@contextmanager
-def _keyspace_on(host: str) -> Iterator[Settings]:
-    """Make a keyspace for the run on a node that runs already, and drop it at the end."""
-    logs.configure("WARNING", "console")
-    name = f"bench_{uuid4().hex[:10]}"
-    settings = Settings(cassandra_hosts=(host,), cassandra_keyspace=name, cassandra_replication_factor=1)
-    with closing(connections.open_database(settings)) as database:
-        try:
-            sync(database, settings)
-            yield settings
-        finally:
-            database.raw.execute(f"DROP KEYSPACE IF EXISTS {name}", timeout=60)
 
 
 if __name__ == "__main__":

@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from store_manager.dao.copies import TableCopier
-from store_manager.models import MODELS, Repair
+from store_manager.models import MODELS, Lease, Repair
 from store_manager.schema.own_tables import SchemaMigration
 from store_manager.schema.tables import declared_tables
 
@@ -13,13 +13,18 @@ if TYPE_CHECKING:
     from store_manager.database.connections import Database
     from store_manager.models import StoreModel
 
-UPKEEP = frozenset({"store_facts", "recovery_marks", "sales_sums", "journal_sums", "repairs", "schema_migrations"})
+UPKEEP = frozenset(
+    {"store_facts", "recovery_marks", "sales_sums", "large_sales_sums", "journal_sums", "repairs", "schema_migrations"}
+)
 """The tables that have rows even in a store that nobody has used."""
+
+LEFT_OUT = (Repair, Lease)
+"""These describe the cluster and its servers, not the store."""
 
 
 def list_copiers(present: dict[str, set[str]] | None = None) -> dict[str, TableCopier]:
-    """Return the tables by name, limited to the `present` columns if they are given. Repairs stay with the cluster."""
-    models: tuple[type[StoreModel], ...] = (*(model for model in MODELS if model is not Repair), SchemaMigration)
+    """Return the tables by name, limited to the `present` columns if they are given."""
+    models: tuple[type[StoreModel], ...] = (*(model for model in MODELS if model not in LEFT_OUT), SchemaMigration)
     owned = {model.table_name() for model in models if model.__written_by__}
     return {
         table.name: TableCopier(table.model, names, is_owned=table.model.table_name() in owned)

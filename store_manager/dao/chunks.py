@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from datetime import date
 from itertools import islice
 from typing import TYPE_CHECKING, TypeVar
 from uuid import UUID
@@ -9,7 +10,7 @@ from uuid import UUID
 if TYPE_CHECKING:
     from collections.abc import Iterable, Iterator
 
-KeyT = TypeVar("KeyT", UUID, str)
+KeyT = TypeVar("KeyT", UUID, str, date)
 
 
 def split(keys: Iterable[KeyT], size: int) -> Iterator[list[KeyT]]:

@@ -15,7 +15,7 @@ from cassandra.metadata import protect_name
 from store_manager.dao.conditional import retry_until_answered
 from store_manager.database.statements import BatchPart, Statement, run_batch
 from store_manager.errors import DatabaseUnavailable, OutcomeUnknown
-from store_manager.models import SalesSum
+from store_manager.models import LargeSalesSum, SalesSum
 
 if TYPE_CHECKING:
     from collections.abc import Container, Iterator
@@ -45,7 +45,9 @@ class TableCopier:
         self._key = [one.db_field_name for one in declared if one.partition_key]
         self._times = {one.db_field_name: (f"written_{at}", f"ttl_{at}") for at, one in enumerate(cells)}
         self._is_owned = is_owned
-        self._has_large_rows = issubclass(model, SalesSum) or any(isinstance(one, columns.Blob) for one in cells)
+        self._has_large_rows = issubclass(model, SalesSum | LargeSalesSum) or any(
+            isinstance(one, columns.Blob) for one in cells
+        )
         self._default_ttl_s = int(model.__options__.get("default_time_to_live", 0))
         selected = [protect_name(name) for name in self.columns] + [
             f"WRITETIME({protect_name(name)}) AS {written}, TTL({protect_name(name)}) AS {ttl}"

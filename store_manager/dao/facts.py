@@ -5,6 +5,9 @@ from __future__ import annotations
 from store_manager.database.queries import param, prepare
 from store_manager.models.facts import StoreFact
 
+UPGRADE_BEGUN, UPGRADE_FINISHED = "words_copied_until", "words_finished"
+"""While only the first of these facts is recorded, servers of the previous release may still run."""
+
 _FIND = prepare(StoreFact.objects.filter(name=param()))
 _RECORD = prepare(StoreFact.objects.insert("name", "value"))
 

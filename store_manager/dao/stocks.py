@@ -7,7 +7,7 @@ batch contains.
 from __future__ import annotations
 
 from dataclasses import dataclass
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Protocol
 from uuid import UUID, uuid4
 
 from cassandra.query import UNSET_VALUE
@@ -56,7 +56,9 @@ _FIND_OPERATIONS = prepare(_OPERATIONS.filter(operation_id__in=param("ids")))
 _INSERT_OPERATION = prepare(StockOperation.objects.if_not_exists().insert())
 _INSERT_DONE = prepare(StockOperation.objects.if_not_exists().ttl(param()).insert())
 _OPERATION_STATE = ("operation_state", "held", "order_version", "changed_at")
-_CHANGE_OPERATION = prepare(_OPERATION.iff(operation_state=param()).update(**params(*_OPERATION_STATE)))
+_CHANGE_OPERATION = prepare(
+    _OPERATION.iff(operation_state=param(), held=param(), order_version=param()).update(**params(*_OPERATION_STATE))
+)
 _DELETE_OPERATION = prepare(_OPERATION.delete())
 
 _MOVEMENTS = StockMovement.objects.filter(product_id=param(), kind=MOVEMENT)
@@ -71,16 +73,27 @@ _LIST_OLD_MOVEMENTS = prepare(_LEDGER.filter(sequence__lt=param("before")).limit
 _INSERT_OLD_MOVEMENT = prepare(LedgerMovement.objects.insert())
 
 
+class RecordedOperation(Protocol):
+    """What a decision has read of an operation's row."""
+
+    @property
+    def state(self) -> str: ...  # noqa: D102
+    @property
+    def held(self) -> int: ...  # noqa: D102
+    @property
+    def order_version(self) -> int | None: ...  # noqa: D102
+
+
 @dataclass(frozen=True)
 class StockChange:
     """What one version of a stock changes: a movement, and the record of an operation if there is one.
 
-    `expected_state` is the state that the operation must still have, None if it must not be recorded yet.
+    `expected` is what the operation's row must still say, None if it must not be recorded yet.
     """
 
     movement: StockMovement
     operation: StockOperation | None = None
-    expected_state: str | None = None
+    expected: RecordedOperation | None = None
 
 
 @dataclass(frozen=True)
@@ -112,15 +125,17 @@ def find_many(product_ids: Iterable[UUID]) -> dict[UUID, Stock]:
     return {row.product_id: row for ids in chunks.split(product_ids, MAX_KEYS) for row in _FIND_MANY.all(ids=ids)}
 
 
-def find_operations(product_id: UUID, operation_ids: Iterable[UUID]) -> dict[UUID, StockOperation]:
+def find_operations(
+    product_id: UUID, operation_ids: Iterable[UUID], *, serial: bool = True
+) -> dict[UUID, StockOperation]:
     """Return the recorded ones of these operations, by id.
 
-    Consistency: SERIAL. Idempotent. Partition: (product_id).
+    Consistency: SERIAL, or the read level when asked. Idempotent. Partition: (product_id).
     """
     return {
         row.operation_id: row
         for ids in chunks.split(operation_ids, MAX_KEYS)
-        for row in _FIND_OPERATIONS.all(product_id=product_id, ids=ids, level=conditional.SERIAL)
+        for row in _FIND_OPERATIONS.all(product_id=product_id, ids=ids, level=conditional.SERIAL if serial else None)
     }
 
 
@@ -141,14 +156,14 @@ def commit(before: Stock | None, after: Stock, changes: list[StockChange], copie
     `copied` is deleted from the partition by the same batch; `after.drained` is then its last version. Every batch is
     also conditioned on `drained`, so that a late one that expects deleted rows can't apply.
 
-    Consistency: LWT, one batch on the stock's version (or absence) and on the state of each operation. Safe to send
+    Consistency: LWT, one batch on the stock's version (or absence) and on the row of each operation. Safe to send
     again: a version never comes back. Partition: (product_id).
     """
     batch_id = uuid4()
     parts = [_write_head(before, after)]
     for change in changes:
         if change.operation is not None:
-            parts.append(_write_operation(change.operation, change.expected_state))
+            parts.append(_write_operation(change.operation, change.expected))
         change.movement.batch_id = batch_id
         parts.append(_INSERT_MOVEMENT.part(change.movement))
     if copied is not None:
@@ -163,13 +178,15 @@ def _write_head(before: Stock | None, after: Stock) -> BatchPart:
     return _CHANGE.part(after, if_version=before.version, if_drained=before.drained)
 
 
-def _write_operation(operation: StockOperation, before: str | None) -> BatchPart:
+def _write_operation(operation: StockOperation, before: RecordedOperation | None) -> BatchPart:
     if before is None and operation.operation_state == DONE:
         return _INSERT_DONE.part(operation, ttl=DONE_TTL_S if operation.order_id is None else RETURN_TTL_S)
     if before is None:
         return _INSERT_OPERATION.part(operation)
     kept = {name: UNSET_VALUE for name in _OPERATION_STATE if getattr(operation, name) is None}
-    return _CHANGE_OPERATION.part(operation, if_operation_state=before, **kept)
+    return _CHANGE_OPERATION.part(
+        operation, if_operation_state=before.state, if_held=before.held, if_order_version=before.order_version, **kept
+    )
 
 
 def _delete_copied(product_id: UUID, copied: LedgerCopy) -> Iterator[BatchPart]:

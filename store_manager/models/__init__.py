@@ -5,11 +5,12 @@ from __future__ import annotations
 from store_manager.models.access_keys import AccessKey
 from store_manager.models.base import StoreModel
 from store_manager.models.batches import BatchLine
-from store_manager.models.changes import Change
+from store_manager.models.changes import BusyDay, Change
 from store_manager.models.claims import Claim
 from store_manager.models.facts import StoreFact
 from store_manager.models.gift_cards import CardOperation, GiftCard
 from store_manager.models.journal import JournalDocument, JournalSum
+from store_manager.models.leases import Lease
 from store_manager.models.orders import (
     OpenOrderListing,
     OpenOrderListingDirectory,
@@ -35,7 +36,7 @@ from store_manager.models.products import (
     ProductListingDirectory,
 )
 from store_manager.models.repairs import Repair
-from store_manager.models.sales import SalesSum
+from store_manager.models.sales import LargeSalesSum, SalesSum
 from store_manager.models.search import SearchTerm
 from store_manager.models.shop import ShopVersion
 from store_manager.models.staff import Approval, StaffMember
@@ -68,8 +69,10 @@ MODELS: tuple[type[StoreModel], ...] = (
     OrderIntent,
     OrderIntentDirectory,
     RecoveryCheckpoint,
+    Lease,
     Repair,
     SalesSum,
+    LargeSalesSum,
     StoreFact,
     User,
     UserListing,
@@ -77,6 +80,7 @@ MODELS: tuple[type[StoreModel], ...] = (
     SearchTerm,
     Word,
     Change,
+    BusyDay,
     AccessKey,
     StaffMember,
     Approval,
@@ -96,6 +100,7 @@ __all__ = [
     "AccessKey",
     "Approval",
     "BatchLine",
+    "BusyDay",
     "CardOperation",
     "CategoryListing",
     "CategoryListingDirectory",
@@ -104,6 +109,8 @@ __all__ = [
     "GiftCard",
     "JournalDocument",
     "JournalSum",
+    "LargeSalesSum",
+    "Lease",
     "LedgerMovement",
     "LowStock",
     "OpenOrderListing",

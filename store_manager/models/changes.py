@@ -6,7 +6,7 @@ from datetime import datetime
 
 from cassandra.cqlengine import columns
 
-from store_manager.models.base import TABLE_OPTIONS
+from store_manager.models.base import TABLE_OPTIONS, StoreModel
 from store_manager.models.exposure import shown
 from store_manager.models.listings import Listing
 
@@ -36,9 +36,10 @@ class Change(Listing):
     Scopes: the kind of thing; the kind and the name of who did it; the id of what was changed. Batches have scopes of
     their own: all of them, and those with one reference. The row of a batch, and that of an order's status, hand-over
     or return, has only its key, because the order or the batch tells the rest. `day` is the first one of the month: so
-    few partitions need no directory, and even a name that did little is found by a few statements.
+    few partitions need no directory, and even a name that did little is found by a few statements. Only a `BusyDay`
+    has partitions of its own.
 
-    Partition size: 1/4 of a month's changes, or 80 MB with a million orders a month.
+    Partition size: 1/8 of a busy day's rows. A month has 1,000 rows for each process and day, in 4 partitions.
     """
 
     __table_name__ = "changes"
@@ -74,3 +75,16 @@ class Change(Listing):
     def at(self) -> datetime:
         """The time of the change, naive UTC."""
         return datetime.fromisoformat(self.position[:23])
+
+
+class BusyDay(StoreModel):
+    """A day on which a scope of `changes` has partitions of its own. Serves: find them. Plain, idempotent writes.
+
+    Partition size: at most 1 row a day. It expires two days after the day's changes.
+    """
+
+    __table_name__ = "busy_days"
+    __options__ = TABLE_OPTIONS | {"default_time_to_live": (KEPT_DAYS + 3) * 24 * 3600}
+
+    scope = columns.Text(partition_key=True)
+    day = columns.Date(primary_key=True, clustering_order="DESC")

@@ -6,6 +6,10 @@ from cassandra.cqlengine import columns
 
 from store_manager.models.base import StoreModel
 
+MAX_SMALL_BYTES = 100_000
+
+PARTS_PER_GROUP = 16
+
 
 class SalesSum(StoreModel):
     """The sales of one period by time, product or customer. Serves: the sales reports. Plain, idempotent writes.
@@ -13,7 +17,10 @@ class SalesSum(StoreModel):
     The quarter-hours of a day share a partition, and so do the days of a month; a month has one of its own. A sum of
     many entries is cut into parts. It is valid if its orders were read, from `summed_at` on, after `changed_at`.
 
-    Partition size: at most 96 periods, with 1 row for each dimension and part.
+    A large sum has only a row with 0 `parts` here, and the rest in `LargeSalesSum`. Servers of the previous release
+    take it for missing, and store its parts here.
+
+    Partition size: at most 288 rows of `MAX_SMALL_BYTES`, one for each period and dimension.
     """
 
     __table_name__ = "sales_sums"
@@ -30,3 +37,23 @@ class SalesSum(StoreModel):
     summed_at = columns.DateTime()
     changed_at = columns.DateTime()
     """When a sale of the period changed although it may have been summed; in the first part alone."""
+
+
+class LargeSalesSum(StoreModel):
+    """The parts of a large sum. Serves: the sales reports of a large shop. Plain, idempotent writes.
+
+    A part belongs to the row of `SalesSum` that has the same `summed_at`.
+
+    Partition size: at most `PARTS_PER_GROUP` rows, each with 2,000 products or customers.
+    """
+
+    __table_name__ = "large_sales_sums"
+
+    length = columns.Text(partition_key=True)
+    dimension = columns.Text(partition_key=True)
+    start = columns.DateTime(partition_key=True)
+    part_group = columns.SmallInt(partition_key=True)
+    part = columns.SmallInt(primary_key=True)
+    parts = columns.SmallInt()
+    tally = columns.Text()
+    summed_at = columns.DateTime()

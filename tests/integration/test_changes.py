@@ -14,14 +14,17 @@ from store_manager.audit import runs
 from store_manager.audit.changes import ChangeCheck
 from store_manager.audit.findings import Code, Finding, GracePeriod
 from store_manager.dao import changes as change_rows
+from store_manager.dao import facts
 from store_manager.dao import orders as order_rows
+from store_manager.dao.listings import position_of
 from store_manager.errors import DatabaseUnavailable
 from store_manager.http.contexts import EXTENSION
-from store_manager.models import AccessKey
+from store_manager.models import AccessKey, Change
 from store_manager.models.access_keys import KEY
 from store_manager.services.access.callers import digest_of, make_secret
 from store_manager.services.catalogue import products
 from store_manager.services.common import clocks
+from store_manager.services.indexes import busy_days, changes
 from store_manager.services.orders import lifecycle, recovery
 
 if TYPE_CHECKING:
@@ -234,3 +237,39 @@ def test_a_change_that_a_crash_kept_off_the_list_comes_with_the_next_one_or_by_a
 
     assert [(one.code, one.repaired) for one in found] == [(Code.CHANGE_MISSING, True)]
     assert len(listed(marie, by=name, kind="PRODUCT")) == 4
+
+
+def test_a_busy_day_gets_partitions_of_its_own_once_no_old_server_runs(
+    app: Flask, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    [marie] = sign_in(app, name := uuid4().hex)
+    monkeypatch.setattr(busy_days, "QUIET_CHANGES", 1)
+    monkeypatch.setattr(busy_days, "_announced", set())
+    monkeypatch.setattr(busy_days, "parallel", Mock(run_in_background=lambda announce: announce()))
+
+    def count_by_month() -> int:
+        month = clocks.now().date().replace(day=1)
+        return len(Change.objects.filter(scope=changes._scopes_of("ORDER", name)[1], day=month, shard__in=[0, 1, 2, 3]))
+
+    with monkeypatch.context() as upgrading:
+        upgrading.setattr(facts, "find", {facts.UPGRADE_BEGUN: "2026-12-25"}.get)
+        product_id = new_product(marie)
+        for _ in range(2):
+            place(marie, product_id)
+    assert count_by_month() == 2
+    for _ in range(3):
+        place(marie, product_id)
+    assert count_by_month() == 3
+    assert listed(marie, by=name) == [
+        *[("ORDER", "CONFIRMED", name), ("USER", "CREATED", name)] * 5,
+        *[("STOCK", "COUNTED", name), ("PRODUCT", "CREATED", name)],
+    ]
+
+    change = Change(kind="USER", key=(key := uuid4()), position=position_of(key, clocks.now()), made_by=name)
+    change.action = "CHANGED"
+    assert change_rows.find_missing([change]) == [change]
+    changes.add(change)
+    assert change_rows.find_missing([change]) == []
+    busy_days._announced.clear()  # another process repeats the write
+    changes.add(change)
+    assert listed(marie, by=name, kind="USER") == [("USER", "CHANGED", name), *[("USER", "CREATED", name)] * 5]

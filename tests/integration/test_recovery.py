@@ -10,6 +10,7 @@ from uuid import UUID, uuid4
 import pytest
 
 from store_manager.dao import indexes, listings, users
+from store_manager.dao import leases as lease_rows
 from store_manager.dao import orders as order_rows
 from store_manager.dao import recovery as marks
 from store_manager.dao import stocks as stock_rows
@@ -22,6 +23,7 @@ from store_manager.services.orders.intents import ADVANCING, PLACING, Intent
 from store_manager.services.orders.placing import Item
 from store_manager.services.stock import balances, reservations
 from tests.support import shops
+from tests.support.waiting import until
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -425,3 +427,14 @@ def test_two_recoveries_at_once_do_no_harm(monkeypatch: pytest.MonkeyPatch) -> N
 
 def test_a_reservation_belongs_to_its_order_alone() -> None:
     assert reservations.operation_id_of(uuid4(), uuid4()) != reservations.operation_id_of(uuid4(), uuid4())
+
+
+def test_a_shard_is_left_to_the_process_that_works_on_it_until_that_is_gone(monkeypatch: pytest.MonkeyPatch) -> None:
+    product_id = place_and_die(monkeypatch, order_rows, "change_status")
+    monkeypatch.setattr(recovery, "INTENTS_PER_PAGE", 1)
+    names, other = [f"recovery pending {shard}" for shard in range(listings.INTENTS.shards)], uuid4()
+    assert all(lease_rows.acquire(name, other, 60) for name in names)
+    list(recovery.recover(AT_ONCE, shares=True))
+    assert balance(product_id) == (5, 3)
+    assert all(lease_rows.extend(name, other, 1) for name in names)  # its last sign of life
+    until(lambda: list(recovery.recover(AT_ONCE, shares=True)) and balance(product_id) == (5, 0))

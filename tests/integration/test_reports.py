@@ -10,6 +10,7 @@ from contextlib import contextmanager
 from datetime import UTC, date, datetime, timedelta
 from decimal import Decimal
 from typing import TYPE_CHECKING, Any
+from unittest.mock import Mock
 from uuid import UUID
 from zoneinfo import ZoneInfo
 
@@ -17,9 +18,11 @@ import pytest
 from cassandra import ConsistencyLevel
 
 from store_manager.dao import sales_sums as sum_rows
+from store_manager.dao.indexes import microseconds_of
 from store_manager.database.context import deadline, statements
 from store_manager.errors import DatabaseUnavailable, ReportNotReady, RequestInvalid, StoreError
-from store_manager.services.common import clocks
+from store_manager.models.sales import PARTS_PER_GROUP, SalesSum
+from store_manager.services.common import clocks, leases
 from store_manager.services.indexes import periods, sales_sums, tallies
 from store_manager.services.indexes.periods import Length
 from store_manager.services.indexes.tallies import Dimension
@@ -233,8 +236,69 @@ def test_sums_of_any_size_are_kept(year: int) -> None:
     ]
     rows = [(sales_sums._place_of(day, Dimension.PRODUCT), tallies.encode(tally)) for day, tally in found]
     sum_rows.keep(rows, summed_at=clocks.now())
-    stored = sales_sums._find(Dimension.PRODUCT, [day for day, _ in found])
-    assert [tallies.decode(part.tally for part in parts) for parts in stored.values()] == [tally for _, tally in found]
+    assert [read_stored(day) for day, _ in found] == [tally for _, tally in found]
+    shared = SalesSum.objects.filter(length="day", span=start.date())
+    assert sum(len(row.tally) for row in shared) < 1_000, "a month of large sums would fill the partition"
+
+
+def read_stored(period: periods.Period) -> tallies.Tally:
+    stored = sales_sums._find(Dimension.PRODUCT, [period]).get(period.start, [])
+    return tallies.decode(sales_sums._read_parts(period, Dimension.PRODUCT, stored))
+
+
+def test_large_sums_of_both_releases_replace_each_other_and_never_mix(
+    year: int, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(tallies, "ENTRIES_PER_PART", 1)
+    day = periods.Period(Length.DAY, datetime(year, 5, 1))
+    place, times = sales_sums._place_of(day, Dimension.PRODUCT), [day.end + timedelta(hours=n) for n in range(5)]
+    sums: list[tallies.Tally] = [{f"{key:02}": [n, 1, 1, None] for key in range(PARTS_PER_GROUP + 1)} for n in range(4)]
+
+    def keep_as_before(number: int) -> None:
+        parts, at = tallies.encode(sums[number]), times[number]
+        for part, tally in enumerate(parts):
+            row = SalesSum(**place._asdict(), part=part, parts=len(parts), tally=tally, summed_at=at)
+            sum_rows._KEEP.run(row, timestamp=microseconds_of(at))
+
+    keep_as_before(0)
+    assert read_stored(day) == sums[0]
+    sum_rows.keep([(place, tallies.encode(sums[1]))], summed_at=times[1])
+    assert read_stored(day) == sums[1]
+    with monkeypatch.context() as crash:  # the parts are written, but not the row that names them
+        crash.setattr(sum_rows, "run_batch", lambda _: None)
+        sum_rows.keep([(place, tallies.encode(sums[2]))], summed_at=times[2])
+    assert read_stored(day) == {}
+    keep_as_before(3)
+    assert read_stored(day) == sums[3]
+    sum_rows.keep([(place, tallies.encode(sums[0]))], summed_at=times[4])
+    sum_rows.note_change([place], changed_at=times[4])
+    assert read_stored(day) == {}
+
+
+def test_a_busy_day_is_listed_in_parts_and_only_once(year: int, monkeypatch: pytest.MonkeyPatch) -> None:
+    product, first = shops.new_product(9), datetime(year, 3, 3, 1)
+    orders = [sell(first + timedelta(minutes=minutes), None, (product.product_id, 1)) for minutes in (0, 1, 2, 20)]
+    monkeypatch.setattr(sales_sums, "MAX_LISTED", 2)
+    monkeypatch.setattr(sum_rows, "MAX_SMALL_BYTES", 0)
+    with at(first + timedelta(hours=1, minutes=5)):
+        assert units_of(whole(year)) == {product.product_id: 4}
+        monkeypatch.setattr(sum_rows, "list_orders", listed := Mock(wraps=sum_rows.list_orders))
+        assert units_of(whole(year)) == {product.product_id: 4}
+        assert [call.args[1] for call in listed.call_args_list] == [first + timedelta(hours=1)]  # the last minutes
+        lifecycle.cancel(orders[0].head.order_id)
+        assert units_of(whole(year)) == {product.product_id: 3}
+
+
+def test_sums_are_left_to_the_process_that_makes_them_until_it_is_gone(year: int) -> None:
+    product, noon, since = shops.new_product(9), datetime(year, 2, 2, 12), datetime(year, 1, 1)
+    sell(noon, None, (product.product_id, 1))
+    month, day, _ = periods.containing(noon)
+    with at(datetime(year, 3, 2, 12)):
+        with leases.hold(f"sales sums {noon.isoformat()}"):
+            assert sales_sums.make_missing(since=since) == since
+        assert sales_sums._find(Dimension.TIME, [day]) == sales_sums._find(Dimension.TIME, [month]) == {}
+        assert sales_sums.make_missing(since=since) > since
+    assert read_stored(month)[product.product_id.hex][1] == 1
 
 
 def test_an_empty_range_is_refused() -> None:

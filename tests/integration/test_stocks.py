@@ -5,6 +5,7 @@ from __future__ import annotations
 import threading
 from datetime import timedelta
 from typing import TYPE_CHECKING, Any
+from unittest.mock import Mock
 from uuid import UUID, uuid4
 
 import pytest
@@ -168,6 +169,36 @@ def test_two_processes_that_write_one_product_lose_nothing() -> None:
     assert shops.at_once(40, buy).count(True) == 30
     assert balances.get(product.product_id).available == 0
     assert sums(product.product_id) == (30, 30)
+
+
+def test_a_lost_race_costs_no_serial_read_and_the_next_batch_does_not_lose(monkeypatch: pytest.MonkeyPatch) -> None:
+    product_id, writers = shops.new_product(30).product_id, stock_writers.StockWriters()
+    spies = {name: Mock(wraps=getattr(stock_rows, name)) for name in ("commit", "find", "find_operations")}
+    for name, spy in spies.items():
+        monkeypatch.setattr(stock_rows, name, spy)
+    key = uuid4()
+    for action in (Action.RESERVE, Action.FULFIL):
+        writers.prefetch_heads([product_id])
+        balances.adjust(product_id, {"delta": 1, "reason": "RECEIVED"})  # by another process
+        assert stock_writers.await_completion(writers.submit(product_id, Operation(action, key, 1))).decision.changes
+    assert spies["commit"].call_count == 2 + 3
+    assert not any(call.kwargs.get("serial") for spy in spies.values() for call in spy.call_args_list)
+    assert sums(product_id) == (31, 0)
+
+
+@pytest.mark.parametrize("stale", [{"held": 1}, {"order_version": 9}, {"operation_state": "FULFILLED"}])
+def test_a_reservation_from_a_replica_that_is_behind_decides_nothing(
+    monkeypatch: pytest.MonkeyPatch, stale: dict[str, Any]
+) -> None:
+    product_id, order_id, find = shops.new_product(5).product_id, uuid4(), stock_rows.find_operations
+    reservations.reserve(order_id, {product_id: 3})
+
+    def find_stale(*args: Any, serial: bool) -> dict[UUID, Any]:
+        return {key: row if serial else row.replace(**stale) for key, row in find(*args).items()}
+
+    monkeypatch.setattr(stock_rows, "find_operations", find_stale)
+    reservations.fulfil(order_id, [product_id])
+    assert sums(product_id) == (2, 0)
 
 
 def test_a_reservation_that_is_released_while_it_waits_holds_nothing(monkeypatch: pytest.MonkeyPatch) -> None:

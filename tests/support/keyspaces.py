@@ -11,6 +11,7 @@ from uuid import uuid4
 from cassandra.cqlengine.connection import get_session
 
 from store_manager.dao import journal, listings
+from store_manager.services.indexes import busy_days
 from tests.support.places import sync_new_keyspace
 
 if TYPE_CHECKING:
@@ -76,6 +77,8 @@ def clear(database: Database, keyspace: str, *, kept: str = "schema_") -> None:
 def forget_buckets() -> None:
     """Announce every bucket again: a test may have emptied the directories."""
     journal.announced.clear()
+    busy_days._announced.clear()
+    busy_days._counts.clear()
     for table in vars(listings).values():
         if isinstance(table, listings.ListingTable):
             table.announced.clear()

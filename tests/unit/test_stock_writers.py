@@ -18,8 +18,10 @@ from store_manager.dao import products, stocks
 from store_manager.dao.stocks import LedgerCopy
 from store_manager.database.context import deadline
 from store_manager.errors import Contended, DatabaseUnavailable, OutcomeUnknown
-from store_manager.services.stock import drains
+from store_manager.services.common import leases
+from store_manager.services.stock import drains, rivals
 from store_manager.services.stock import writers as stock_writers
+from store_manager.services.stock.rivals import Rivals
 from store_manager.services.stock.rules import Action, Operation
 from store_manager.services.stock.writers import StockWriters, await_completion
 from tests.support.waiting import until
@@ -52,7 +54,7 @@ class Rows:
     def find(self, _product_id: object, **_: object) -> Stock | None:
         return self.head
 
-    def find_operations(self, _product_id: object, _ids: object) -> dict[object, object]:
+    def find_operations(self, _product_id: object, _ids: object, **_: object) -> dict[object, object]:
         return {}
 
     def commit(
@@ -91,6 +93,7 @@ def rows(monkeypatch: pytest.MonkeyPatch) -> Rows:
     made = Rows()
     for name in ("find", "find_operations", "commit", "list_undrained", "copy_to_ledger"):
         monkeypatch.setattr(stocks, name, getattr(made, name))
+    monkeypatch.setattr(leases, "hold_for_a_term", lambda *_: True)
     monkeypatch.setattr(products, "find", lambda _: None)  # a product that no list of low stock can have
     return made
 
@@ -194,7 +197,7 @@ def test_when_a_writer_fails_who_waits_hears_of_it_and_the_next_one_is_served(mo
     writers, product_id = StockWriters(), uuid4()
     late: list[Future[CompletedOperation]] = []
 
-    def fail(*_: object) -> None:
+    def fail(*_: object, **__: object) -> None:
         late.append(count(writers, product_id))
         raise MemoryError
 
@@ -355,3 +358,17 @@ def test_a_copy_that_fails_harms_no_sale_and_is_made_later(rows: Rows, monkeypat
     assert rows.head.drained == 0
     rows.unreadable = None
     change_until(writers, product_id, rows, 8)
+
+
+def test_the_pause_grows_while_races_are_lost_and_ends_with_the_rivalry(clock: list[float]) -> None:
+    seen, product_id = Rivals(), uuid4()
+    seen.note_batch(product_id, lost_races=1, took_s=0.02)  # its balance was old; reading it again may be enough
+    assert (seen.is_shared(product_id), seen.choose_pause_s(product_id)) == (True, 0)
+    for _ in range(9):
+        seen.note_batch(product_id, lost_races=1, took_s=0.02)
+    assert 0.04 <= seen.choose_pause_s(product_id) <= 0.12
+    for _ in range(50):
+        seen.note_batch(product_id, lost_races=0, took_s=0.01)
+    assert seen.choose_pause_s(product_id) < 0.001
+    clock[0] += rivals.REMEMBERED_S + 1
+    assert not seen.is_shared(product_id)

@@ -32,6 +32,7 @@ from store_manager.models.orders import CANCELLED, CONFIRMED, FULFILLED, PAID
 from store_manager.services.common import clocks, signatures
 from store_manager.services.common.pages import Page, decode_cursor, encode_cursor
 from store_manager.services.common.texts import identity_of
+from store_manager.services.indexes import busy_days
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterable, Iterator
@@ -51,12 +52,13 @@ CLOCKS_DIFFER = timedelta(days=1)
 
 def additions_of(change: Change) -> Iterator[BatchPart]:
     """Yield the statements that list a change, for a batch."""
-    return change_rows.additions_of(change, [*_scopes_of(change.kind, change.made_by), str(change.key)])
+    yield from change_rows.additions_of(change, _scopes_of(change.kind, change.made_by), busy_days.count_change)
+    yield from change_rows.additions_of(change, [str(change.key)])
 
 
 def additions_of_order(order_id: UUID, at: datetime, made_by: str | None) -> list[BatchPart]:
     """Return the statements that list what an order becomes at this time, for a batch that is sent before."""
-    return change_rows.additions_of_key(order_id, at, _scopes_of(ORDER, made_by))
+    return change_rows.additions_of_key(order_id, at, _scopes_of(ORDER, made_by), busy_days.count_change)
 
 
 @lru_cache(maxsize=1000)

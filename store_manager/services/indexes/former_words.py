@@ -23,7 +23,7 @@ if TYPE_CHECKING:
     from store_manager.dao.indexes import IndexRow
     from store_manager.services.indexes.search import Search
 
-COPIED_UNTIL, FINISHED = "words_copied_until", "words_finished"
+COPIED_UNTIL, FINISHED = facts.UPGRADE_BEGUN, facts.UPGRADE_FINISHED
 """The names of two facts. They are separate, so that a late write of the first can't reopen the upgrade."""
 
 INTERVAL_S = 5.0

@@ -23,23 +23,22 @@ from dataclasses import dataclass, field
 from datetime import datetime, timedelta
 from functools import partial
 from itertools import groupby
-from operator import itemgetter
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, NamedTuple
 
 from cassandra import ConsistencyLevel
 
 from store_manager.dao import chunks, sales_sums
-from store_manager.dao.sales_sums import Place
+from store_manager.dao.sales_sums import MAX_DAYS, NO_LIMIT, Place
 from store_manager.database import context
 from store_manager.errors import DatabaseUnavailable, OutcomeUnknown, ReportNotReady
 from store_manager.models.orders import SALE_STATUSES
-from store_manager.services.common import clocks, parallel
+from store_manager.services.common import clocks, leases, parallel
 from store_manager.services.indexes import periods, tallies
 from store_manager.services.indexes.periods import Length, Period
 from store_manager.services.indexes.tallies import EPOCH, Dimension
 
 if TYPE_CHECKING:
-    from collections.abc import Iterator
+    from collections.abc import Callable, Iterator
     from datetime import date
     from typing import Self
     from uuid import UUID
@@ -57,6 +56,9 @@ PARALLEL_READS = 4
 
 ORDERS_AT_ONCE = 500
 """About how many orders are read before their sums are kept."""
+
+MAX_LISTED = 2_000
+"""With this many orders, a range is listed again day by day, and a day by quarter-hours."""
 
 LAST_S = 0.5
 """With less time than this left, a request makes no more sums: it can still say why there is no answer."""
@@ -86,7 +88,8 @@ def find(dimension: Dimension, start: datetime, end: datetime) -> Tally:
     first_month, last_month = (periods.containing(_midnight(edge(reading.days)))[0] for edge in (min, max))
     start, end = max(start, first_month.start), min(end, last_month.end)
     tally = reading.read_whole(dimension, periods.cut(start, min(end, reading.closed))).tally
-    for sums in _sum_orders(reading.list_orders(max(start, reading.closed), end)).values():  # the last minutes
+    last_minutes = dict(reading.list_orders(max(start, reading.closed), end))
+    for sums in _sum_orders(last_minutes).values():
         tallies.add(tally, sums[dimension].tally)
     return tally
 
@@ -97,18 +100,25 @@ def find_wrong(length: Length, span: date) -> Iterator[tuple[Dimension, Period]]
     whole = day if length is Length.QUARTER_HOUR else month
     wanted = [month] if length is Length.MONTH else whole.split()
     reading = Reading.of_days(whole.start, whole.end)
-    sold = _sum_orders(reading.list_orders(whole.start, whole.end)) if length is Length.QUARTER_HOUR else {}
-    for dimension in Dimension:
-        stored = _find(dimension, wanted)
-        for period in wanted:
-            parts = _valid_parts(stored.get(period.start, []))
-            if not parts:
-                continue
-            if length is Length.QUARTER_HOUR:
-                again = sold.get(period, _nothing())[dimension]
-            else:
-                again = reading.read_whole(dimension, period.split())
-            if again.is_final and tallies.encode(again.tally) != [part.tally for part in parts]:
+    if length is Length.QUARTER_HOUR:
+        for some, placed_at in reading.list_portions(wanted, with_empty=True):
+            sold = _sum_orders(placed_at)
+            for dimension in Dimension:
+                again = {period: sold.get(period, _nothing())[dimension] for period in some}
+                yield from _compare(dimension, some, again.__getitem__)
+    else:
+        for dimension in Dimension:
+            yield from _compare(dimension, wanted, partial(reading.add_parts, dimension))
+
+
+def _compare(
+    dimension: Dimension, wanted: list[Period], sum_again: Callable[[Period], Sum]
+) -> Iterator[tuple[Dimension, Period]]:
+    stored = _find(dimension, wanted)
+    for period in wanted:
+        if parts := _read_parts(period, dimension, stored.get(period.start, [])):
+            again = sum_again(period)
+            if again.is_final and tallies.encode(again.tally) != parts:
                 yield dimension, period
 
 
@@ -125,21 +135,30 @@ class Sum:
         self.is_final &= later.is_final
 
 
+class _Portion(NamedTuple):
+    """Some quarter-hours, and when each of their orders was placed."""
+
+    quarter_hours: list[Period]
+    placed_at: dict[UUID, datetime]
+
+
 @dataclass(frozen=True)
 class Reading:
     """Reads the sums of closed periods, and makes those that are missing or not valid.
 
-    It began at `now`, when there were orders on these `days` (UTC). One that `rests` works half of the time.
+    It began at `now`, when there were orders on these `days` (UTC). One `in_background` works half of the time, and
+    has `left` some quarter-hours to the processes that are summing them.
     """
 
     now: datetime
     days: set[date]
-    rests: bool = False
+    in_background: bool = False
+    left: set[Period] = field(default_factory=set)
 
     @classmethod
-    def of_days(cls, start: datetime, end: datetime, *, rests: bool = False) -> Self:
+    def of_days(cls, start: datetime, end: datetime, *, in_background: bool = False) -> Self:
         """Begin to read the sums of a range."""
-        return cls(clocks.now(), sales_sums.find_days(start.date(), end.date()), rests)
+        return cls(clocks.now(), sales_sums.find_days(start.date(), end.date()), in_background)
 
     @property
     def closed(self) -> datetime:
@@ -153,12 +172,56 @@ class Reading:
             whole.add(one)
         return whole
 
-    def list_orders(self, start: datetime, end: datetime) -> dict[UUID, datetime]:
-        """Return the orders that were placed from `start` until before `end`, each with its time."""
+    def add_parts(self, dimension: Dimension, period: Period) -> Sum:
+        """Return the sum of a month's days, or of a day's quarter-hours."""
+        return self.read_whole(dimension, period.split())
+
+    def make_missing(self, dimension: Dimension, wanted: list[Period]) -> None:
+        """Make those sums of these periods that are missing or not valid, without adding up the others."""
+        for these in self._group(wanted):
+            stored = _find(dimension, these)
+            self._make(dimension, [period for period in these if not _is_valid(stored.get(period.start, []))])
+
+    def list_orders(self, start: datetime, end: datetime, limit: int = NO_LIMIT) -> list[tuple[UUID, datetime]]:
+        """Return the orders that were placed from `start` until before `end`, each with its time.
+
+        Some may be missing if it returns `limit` or more.
+        """
         days = sorted(day for day in self.days if start.date() <= day <= end.date())
-        some = [days[first : first + sales_sums.MAX_DAYS] for first in range(0, len(days), sales_sums.MAX_DAYS)]
-        found = parallel.run(*(partial(sales_sums.list_orders, these, start, end) for these in some)) if some else ()
-        return {key: at for placed_at in found for key, at in placed_at.items()}
+        reads = [partial(sales_sums.list_orders, some, start, end, limit) for some in chunks.split(days, MAX_DAYS)]
+        return [order for found in (parallel.run(*reads) if reads else ()) for order in found]
+
+    def list_portions(self, wanted: list[Period], *, with_empty: bool = False) -> Iterator[_Portion]:
+        """Yield the orders of these quarter-hours, in portions that share no quarter-hour.
+
+        Quarter-hours without orders are yielded `with_empty`, and on a busy day: without a stored sum for the night,
+        each report would list all orders between two nights.
+        """
+        limit = MAX_LISTED if len(wanted) > 1 else NO_LIMIT
+        listed = self.list_orders(wanted[0].start, wanted[-1].end, limit)
+        if len(listed) >= limit:
+            days = [list(some) for _, some in groupby(wanted, key=lambda period: period.span)]
+            for some in days if len(days) > 1 else [[period] for period in wanted]:
+                yield from self.list_portions(some, with_empty=with_empty or len(days) == 1)
+            return
+        by_period: dict[Period, dict[UUID, datetime]] = {period: {} for period in wanted}
+        for key, at in listed:
+            by_period.get(periods.containing(at)[-1], {})[key] = at
+        portion = _Portion([], {})
+        for period, placed_at in by_period.items():
+            if placed_at or with_empty:
+                portion.quarter_hours.append(period)
+                portion.placed_at.update(placed_at)
+            if len(portion.placed_at) >= ORDERS_AT_ONCE:
+                yield portion
+                portion = _Portion([], {})
+        if portion.quarter_hours:
+            yield portion
+
+    def _group(self, wanted: list[Period]) -> list[list[Period]]:
+        """Return those of these periods that may have orders, in groups of one length and month."""
+        with_orders = filter(self._has_orders, wanted)
+        return [list(some) for _, some in groupby(with_orders, key=lambda period: (period.length, period.month))]
 
     def _has_orders(self, period: Period) -> bool:
         if period.length is Length.MONTH:
@@ -167,16 +230,15 @@ class Reading:
 
     def _read(self, dimension: Dimension, wanted: list[Period]) -> Iterator[tuple[Period, Sum]]:
         """Yield each of these periods that has orders, with its sum."""
-        with_orders = filter(self._has_orders, wanted)
-        together = [list(some) for _, some in groupby(with_orders, key=lambda period: (period.length, period.month))]
+        together = self._group(wanted)
         for first in range(0, len(together), PARALLEL_READS):
             some = together[first : first + PARALLEL_READS]
             reads = [partial(_find, dimension, these) for these in some]
             for these, stored in zip(some, parallel.run(*reads), strict=True):
-                kept = {period: parts for period in these if (parts := _valid_parts(stored.get(period.start, [])))}
-                made = self._make(dimension, [period for period in these if period not in kept])
+                kept = {period: _read_parts(period, dimension, stored.get(period.start, [])) for period in these}
+                made = self._make(dimension, [period for period in these if not kept[period]])
                 for period in these:
-                    one = made[period] if period in made else Sum(tallies.decode(part.tally for part in kept[period]))
+                    one = made[period] if period in made else Sum(tallies.decode(kept[period]))
                     one.is_final &= not self._has_just_changed(stored.get(period.start, []))
                     yield period, one
 
@@ -196,21 +258,28 @@ class Reading:
         return made
 
     def _make_quarter_hours(self, dimension: Dimension, missing: list[Period]) -> dict[Period, Sum]:
-        """Return the sums of these quarter-hours; keep those with orders, by all dimensions."""
+        """Return the sums of these quarter-hours, and keep them by all dimensions."""
         made = {period: Sum() for period in missing}
-        placed_at = {
-            key: at
-            for key, at in self.list_orders(missing[0].start, missing[-1].end).items()
-            if periods.containing(at)[-1] in made
-        }
-        for some in _cut_between_quarter_hours(placed_at):
-            began_s = time.monotonic()
-            found = _sum_orders(some)
-            self._keep({(period, one): sums[one] for period, sums in found.items() for one in Dimension})
-            made |= {period: sums[dimension] for period, sums in found.items()}
+        for portion in self.list_portions(missing):
+            is_shared = self.in_background and portion.placed_at
+            made |= self._share(dimension, portion) if is_shared else self._sum(dimension, portion)
             _require_time()
-            if self.rests:
-                time.sleep(time.monotonic() - began_s)
+        return made
+
+    def _sum(self, dimension: Dimension, portion: _Portion) -> dict[Period, Sum]:
+        found = {period: _nothing() for period in portion.quarter_hours} | _sum_orders(portion.placed_at)
+        self._keep({(period, one): sums[one] for period, sums in found.items() for one in Dimension})
+        return {period: sums[dimension] for period, sums in found.items()}
+
+    def _share(self, dimension: Dimension, portion: _Portion) -> dict[Period, Sum]:
+        """Sum a portion and rest, unless another process is summing it or just has. Then its sums are not final."""
+        began_s, first = time.monotonic(), portion.quarter_hours[0]
+        with leases.hold(f"sales sums {first.start.isoformat()}") as is_mine:
+            if not is_mine or _read_parts(first, dimension, _find(dimension, [first]).get(first.start, [])):
+                self.left.update(portion.quarter_hours)
+                return {period: Sum(is_final=False) for period in portion.quarter_hours}
+            made = self._sum(dimension, portion)
+        time.sleep(time.monotonic() - began_s)
         return made
 
     def _keep(self, sums: dict[tuple[Period, Dimension], Sum]) -> None:
@@ -242,26 +311,21 @@ def _midnight(day: date) -> datetime:
     return datetime.combine(day, datetime.min.time())
 
 
-def _valid_parts(stored: list[SalesSum]) -> list[SalesSum]:
-    """Return the parts of a stored sum, none if one is missing, or older than the last change."""
-    if not stored or stored[0].parts is None:
+def _is_valid(stored: list[SalesSum]) -> bool:
+    """Tell whether a sum has all its rows in `sales_sums`, and none is older than the last change."""
+    if not stored or stored[0].parts is None or len(stored) < stored[0].parts:
+        return False
+    changed_at = stored[0].changed_at or EPOCH
+    return all(row.summed_at and row.summed_at > changed_at for row in stored[: stored[0].parts or 1])
+
+
+def _read_parts(period: Period, dimension: Dimension, stored: list[SalesSum]) -> list[str]:
+    """Return the parts of a stored sum, none if it is not valid."""
+    if not _is_valid(stored):
         return []
-    changed_at, parts = stored[0].changed_at or EPOCH, stored[: stored[0].parts]
-    is_valid = len(parts) == stored[0].parts and all(part.summed_at and part.summed_at > changed_at for part in parts)
-    return parts if is_valid else []
-
-
-def _cut_between_quarter_hours(placed_at: dict[UUID, datetime]) -> Iterator[dict[UUID, datetime]]:
-    """Yield these orders, oldest first, in portions of about `ORDERS_AT_ONCE` that share no quarter-hour."""
-    portion: dict[UUID, datetime] = {}
-    by_time = sorted(placed_at.items(), key=itemgetter(1))
-    for _, some in groupby(by_time, key=lambda placed: periods.containing(placed[1])[-1]):
-        portion |= some
-        if len(portion) >= ORDERS_AT_ONCE:
-            yield portion
-            portion = {}
-    if portion:
-        yield portion
+    if stored[0].parts:
+        return [row.tally for row in stored[: stored[0].parts]]
+    return sales_sums.find_large(_place_of(period, dimension), stored[0].summed_at)
 
 
 def _sum_orders(placed_at: dict[UUID, datetime]) -> dict[Period, dict[Dimension, Sum]]:
@@ -300,7 +364,7 @@ def _count(order: Order, placed_at: datetime, sums: dict[Dimension, Sum]) -> Non
 def make_missing(*, since: datetime = EPOCH) -> datetime:
     """Make the sums that are missing of periods which have closed after `since` (naive UTC), the newest month first.
 
-    Returns until when everything is made.
+    Returns until when everything is made. That is `since` if something was left to another process, which may die.
     """
     closed = Reading(clocks.now(), set()).closed
     if closed <= since:
@@ -308,8 +372,12 @@ def make_missing(*, since: datetime = EPOCH) -> datetime:
     days = sales_sums.find_days(since.date(), closed.date())
     months = sorted({periods.containing(_midnight(day))[0] for day in days}, reverse=True)
     newest, older = months[:1], months[1:]
+    done = closed
     for month in (*newest, *random.sample(older, len(older))):  # several processes rarely make the same one
-        reading = Reading.of_days(month.start, month.end, rests=True)
+        reading = Reading.of_days(month.start, month.end, in_background=True)
         for dimension in Dimension:
-            reading.read_whole(dimension, periods.cut(month.start, min(month.end, closed)))
-    return closed
+            reading.make_missing(dimension, periods.cut(month.start, min(month.end, closed)))
+            if reading.left:
+                done = since
+                break
+    return done

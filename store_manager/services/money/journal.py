@@ -20,7 +20,7 @@ from store_manager.dao import journal
 from store_manager.database import context
 from store_manager.errors import DatabaseUnavailable, OutcomeUnknown, ReportNotReady
 from store_manager.models.journal import Figures
-from store_manager.services.common import clocks
+from store_manager.services.common import clocks, leases
 from store_manager.services.indexes import periods
 from store_manager.services.indexes.periods import Length, Period
 from store_manager.services.indexes.sales_sums import CLOSED_AFTER, LAST_S, MAX_CLOCK_SKEW, SAFE_LEVELS
@@ -141,8 +141,13 @@ class BackgroundSums:
     _done = FIRST_TIME
 
     def catch_up(self) -> None:
-        """Sum what has closed since the last call. The first call looks at the whole journal."""
+        """Sum what has closed since the last call. The first call looks at the whole journal.
+
+        While another process is summing, this one does nothing: its next call finds the sums.
+        """
         until = _closed_until(clocks.now())
         if until > self._done:
-            total(periods.containing(self._done - timedelta(days=1))[1].start, until)
-            self._done = until
+            with leases.hold("journal sums") as is_mine:
+                if is_mine:
+                    total(periods.containing(self._done - timedelta(days=1))[1].start, until)
+                    self._done = until

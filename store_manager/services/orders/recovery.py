@@ -7,6 +7,7 @@ up later: each of that worker's writes is conditioned on a version, and none is 
 
 from __future__ import annotations
 
+from contextlib import ExitStack
 from dataclasses import dataclass
 from datetime import date, timedelta
 from itertools import product
@@ -23,7 +24,7 @@ from store_manager.errors import DatabaseUnavailable, OutcomeUnknown, StoreError
 from store_manager.models.orders import CONFIRMED, FINAL_STATUSES, REJECTED, VOID, Order, OrderRow
 from store_manager.models.orders import PENDING as PENDING_ORDER
 from store_manager.services.access import callers
-from store_manager.services.common import clocks
+from store_manager.services.common import clocks, leases
 from store_manager.services.indexes import order_listings
 from store_manager.services.money import payouts
 from store_manager.services.orders import lifecycle, placing
@@ -69,16 +70,18 @@ class Recovered:
     finished: bool
 
 
-def recover(limits: Limits) -> Iterator[Recovered]:
+def recover(limits: Limits, *, shares: bool = False) -> Iterator[Recovered]:
     """Finish every order that was left unfinished, and yield each one.
 
+    With `shares`, a shard that has a full page of intents is left to the process that is already working on it.
     An order that can't be finished now is tried again next time. If the intents of a shard can't be read, the other
     shards are recovered first; then it raises `DatabaseUnavailable` or `OutcomeUnknown`.
     """
     failed: StoreError | None = None
     for (task, until), shard in product(_plan_tasks(limits), range(listings.INTENTS.shards)):
         try:
-            yield from _run_task(task, shard, until)
+            with ExitStack() as lease:
+                yield from _run_task(task, shard, until, lease if shares else None)
         except (DatabaseUnavailable, OutcomeUnknown) as error:
             failed = error
     if failed is not None:
@@ -120,10 +123,17 @@ def _plan_tasks(limits: Limits) -> list[tuple[_Task, str]]:
     return tasks
 
 
-def _run_task(task: _Task, shard: int, until: str) -> Iterator[Recovered]:
-    """Finish the orders of one shard. The checkpoint stays before the first order that was postponed."""
+def _run_task(task: _Task, shard: int, until: str, lease: ExitStack | None = None) -> Iterator[Recovered]:
+    """Finish the orders of one shard. The checkpoint stays before the first order that was postponed.
+
+    `lease` takes the shard's lease once there is enough work to be worth it; with None, the work is done anyway.
+    """
     checkpoint, has_postponed, unanswered = recovery.find_checkpoint(task.purpose, shard), False, 0
     for page in _read_pages(task.scope, shard, checkpoint, until):
+        if lease is not None and len(page) == INTENTS_PER_PAGE:
+            if not lease.enter_context(leases.hold(f"recovery {task.purpose} {shard}")):
+                return
+            lease = None
         unfinished = _find_unfinished_or_all(task, list({entry.key for entry in page} - {listings.NOTHING}))
         position = checkpoint
         for entry in page:

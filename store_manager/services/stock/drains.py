@@ -1,7 +1,8 @@
 """Drains: move old movements from a product's stock partition to the ledger, so that a hot product stays fast.
 
 A background thread copies them to the ledger. The next batch that changes the stock also deletes them from the
-partition, so that no caller waits for the copy, and the deletion costs no extra round trip.
+partition, so that no caller waits for the copy, and the deletion costs no extra round trip. If several processes sell
+the product, one of them copies under a lease. Two copies would be equal, and only one deletion applies.
 """
 
 from __future__ import annotations
@@ -12,16 +13,15 @@ from contextlib import suppress
 from dataclasses import dataclass
 from datetime import timedelta
 from typing import TYPE_CHECKING
+from uuid import UUID, uuid4
 
 import structlog
 
 from store_manager.dao import stocks
 from store_manager.errors import StoreError
-from store_manager.services.common import clocks
+from store_manager.services.common import clocks, leases
 
 if TYPE_CHECKING:
-    from uuid import UUID
-
     from store_manager.models.stocks import Stock
 
 MIN_MOVEMENTS = 256
@@ -62,12 +62,13 @@ class Drains:
     """The drains of this process."""
 
     def __init__(self) -> None:
+        self._holder = uuid4()
         self._cooldowns: dict[UUID, _Cooldown] = {}
         self.copied: dict[UUID, stocks.LedgerCopy] = {}
         """By product, the movements that the next batch may delete from the stock partition."""
         self._pool = ThreadPoolExecutor(THREADS, thread_name_prefix="stock-drain")
 
-    def consider(self, head: Stock) -> None:
+    def consider(self, head: Stock, *, is_shared: bool = False) -> None:
         """Start a drain if this stock, which was just changed, has many movements in its partition."""
         copied = self.copied.get(head.product_id)
         if copied is not None:
@@ -83,13 +84,15 @@ class Drains:
             self._cooldowns.clear()
         self._cooldowns[head.product_id] = _Cooldown(head.version + MIN_VERSIONS_BETWEEN, time.monotonic() + PAUSE_S)
         with suppress(RuntimeError):  # no thread can be started: a later change will try again
-            self._pool.submit(self._copy, head)
+            self._pool.submit(self._copy, head, is_shared=is_shared)
 
-    def _copy(self, head: Stock) -> None:
+    def _copy(self, head: Stock, *, is_shared: bool) -> None:
         before = clocks.now() - MIN_AGE
         try:
             movements = [row for row in stocks.list_undrained(head, limit=DRAIN_SIZE) if row.created_at < before]
             if len(movements) < DRAIN_SIZE:
+                return
+            if is_shared and not leases.hold_for_a_term(f"ledger {head.product_id}", self._holder):
                 return
             copied = stocks.copy_to_ledger(head, movements)
         except StoreError:

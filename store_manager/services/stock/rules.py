@@ -112,8 +112,7 @@ class Decision:
     """The result of one operation.
 
     `after` is the balance after it; `changes` says whether it makes a new version of the stock. An operation without a
-    `refusal` is done, now or before. `state` and `held` are to be recorded for the operation, whose recorded state must
-    still be `previous_state`; None means that there is no record.
+    `refusal` is done, now or before. `state` and `held` are to be recorded for the operation.
     """
 
     operation: Operation
@@ -124,7 +123,6 @@ class Decision:
     reserved_delta: int = 0
     held: int = 0
     state: str | None = None
-    previous_state: str | None = None
 
 
 def decide_all(
@@ -272,5 +270,4 @@ def _accept(
         reserved_delta=reserved_delta,
         held=reservation.held if reservation else held,
         state=state,
-        previous_state=reservation.state if reservation else None,
     )

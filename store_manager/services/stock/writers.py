@@ -2,10 +2,11 @@
 
 A conditional write locks its partition for several round trips, so a hot product sells faster when many sales share one
 write. Callers submit their operation and wait; a thread of the pool writes. Each batch is conditioned on the stock's
-version: when several processes compete, the one that loses reads the new balance and tries again.
+version: when several processes compete, the one that loses reads the new balance and tries again (`rivals`).
 
-The balance that a batch starts from may be outdated: it is left from the last batch, or from a plain read. Then the
-batch does not apply. But an operation is only refused on a balance that was read at SERIAL.
+The balance and the reservations that a batch starts from may be outdated: they are left from the last batch, assumed,
+or from a plain read. Then the batch does not apply. But no condition checks an operation that writes nothing. So an
+operation is only refused, or found to be done already, by what was read at SERIAL.
 """
 
 from __future__ import annotations
@@ -18,7 +19,7 @@ from collections import deque
 from concurrent.futures import Future, ThreadPoolExecutor
 from concurrent.futures import TimeoutError as FutureTimeout
 from dataclasses import dataclass, field
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, NamedTuple
 from uuid import UUID, uuid5
 
 import structlog
@@ -43,10 +44,11 @@ from store_manager.services.common import clocks
 from store_manager.services.common.versions import ABSENT
 from store_manager.services.indexes import low_stock
 from store_manager.services.stock.drains import MAX_REMEMBERED_PRODUCTS, Drains
+from store_manager.services.stock.rivals import Rivals
 from store_manager.services.stock.rules import Action, Balance, Decision, Operation, Reservation, decide_all
 
 if TYPE_CHECKING:
-    from collections.abc import Iterable
+    from collections.abc import Iterable, Mapping
     from datetime import datetime
 
 MAX_BATCH_SIZE = 32
@@ -75,6 +77,14 @@ class CompletedOperation:
     movement: StockMovement | None
 
 
+class _Committed(NamedTuple):
+    """The result of each operation, the new balance, and how often another process was faster."""
+
+    completed: list[CompletedOperation]
+    head: Stock | None
+    lost_races: int
+
+
 @dataclass(frozen=True)
 class _QueuedOperation:
     operation: Operation
@@ -92,6 +102,7 @@ class StockWriters:
         self._pool = ThreadPoolExecutor(THREADS, thread_name_prefix="stock-writer")
         self._prefetched: dict[UUID, Stock] = {}
         self._drains = Drains()
+        self._rivals = Rivals()
 
     def prefetch_heads(self, product_ids: Iterable[UUID]) -> dict[UUID, Stock]:
         """Read the balances of these products for writers that will start soon; raises as `dao.stocks.find_many`.
@@ -136,7 +147,9 @@ class StockWriters:
                 if end_s == math.inf:  # a caller without a deadline
                     end_s = started_s + conditional.MAX_RETRY_S
                 head = self._write_batch(product_id, batch, head, end_s)
-                if len(batch) > 1 or self._queues.get(product_id):
+                if pause_s := self._rivals.choose_pause_s(product_id):
+                    time.sleep(pause_s)
+                elif len(batch) > 1 or self._queues.get(product_id):
                     self._regroup(product_id, len(batch))
         except BaseException as error:
             self._fail_queue(product_id, error)
@@ -193,12 +206,13 @@ class StockWriters:
         self, product_id: UUID, batch: list[_QueuedOperation], head: Stock | None, end_s: float
     ) -> Stock | None:
         """Write a batch and answer its callers; return the new balance, None if it is not known."""
+        started_s, is_shared = time.monotonic(), self._rivals.is_shared(product_id)
         try:
             stats = StatementStats()
             with context.statements(end_s=end_s, stats=stats):
                 operations = [queued.operation for queued in batch]
                 copied = self._drains.copied.get(product_id)
-                completed, head = _commit_operations(product_id, operations, head, copied)
+                completed, head, lost = _commit_operations(product_id, operations, None if is_shared else head, copied)
         except BaseException as error:  # noqa: BLE001 - the callers must be told of any error
             for queued in batch:
                 # Each caller adds details of its own to a StoreError; other errors can't always be copied.
@@ -208,13 +222,14 @@ class StockWriters:
             batch[0].stats.absorb(stats)
         for queued, one in zip(batch, completed, strict=True):
             queued.future.set_result(one)
+        self._rivals.note_batch(product_id, lost_races=lost, took_s=time.monotonic() - started_s)
         if head is not None:
             # Replace what was read before this batch, and keep the balance for a sale that takes its units next.
             if product_id in self._prefetched or any(
                 one.is_sale and one.action is Action.RESERVE for one in operations
             ):
                 self._prefetched[product_id] = head
-            self._drains.consider(head)
+            self._drains.consider(head, is_shared=self._rivals.is_shared(product_id))
         return head
 
 
@@ -233,32 +248,34 @@ def await_completion(future: Future[CompletedOperation]) -> CompletedOperation:
 
 def _commit_operations(
     product_id: UUID, operations: list[Operation], head: Stock | None, copied: stocks.LedgerCopy | None
-) -> tuple[list[CompletedOperation], Stock | None]:
-    """Write all changes of these operations; return the result of each, and the new balance.
-
-    `head` is the balance to start from, None to read it.
-    """
+) -> _Committed:
+    """Write all changes of these operations. `head` is the balance to start from, None to read it."""
     is_serial = False  # whether to read at SERIAL
+    failed_versions: set[int] = set()
     # A first count needs no read: its batch applies only if there is no stock yet.
     is_known = head is not None or operations[0].expected_version == ABSENT
     for pause_s in conditional.attempts():
         if not is_known:
             head = stocks.find(product_id, serial=is_serial)
         balance = Balance() if head is None else Balance(head.on_hand, head.reserved, head.version)
-        decisions = decide_all(balance, operations, _read_reservations(product_id, operations, is_serial=is_serial))
         is_known = False
-        if not is_serial and any(decision.refusal for decision in decisions):
+        if not is_serial and balance.version in failed_versions:  # no race was lost, or a replica is behind
             is_serial = True
             continue
-        at = clocks.now()
-        changes = [_build_change(product_id, decision, at) if decision.changes else None for decision in decisions]
+        recorded = _read_reservations(product_id, operations, is_serial=is_serial, is_retry=bool(failed_versions))
+        decisions = decide_all(balance, operations, recorded)
+        if not is_serial and not all(decision.changes for decision in decisions):
+            is_serial = True
+            continue
+        at, lost_races = clocks.now(), len(failed_versions - {balance.version})
+        changes = [_build_change(product_id, one, at, recorded) if one.changes else None for one in decisions]
         written = [change for change in changes if change is not None]
         completed = [
             CompletedOperation(decision, change.movement if change else None)
             for decision, change in zip(decisions, changes, strict=True)
         ]
         if not written:
-            return completed, head
+            return _Committed(completed, head, lost_races)
         last = decisions[-1].after
         product = next((operation.product for operation in operations if operation.product is not None), None)
         if last.available < balance.available:
@@ -279,35 +296,40 @@ def _commit_operations(
         if stocks.commit(head, after, written, removed):
             if product is not None and last.available > balance.available:
                 low_stock.remove_after_rise(product, balance.available, last.available, at)
-            return completed, after
-        is_serial = True
+            return _Committed(completed, after, lost_races)
+        failed_versions.add(balance.version)
         time.sleep(pause_s)
     raise Contended("Other requests kept changing the stock of this product; nothing was changed.")
 
 
-def _read_reservations(product_id: UUID, operations: list[Operation], *, is_serial: bool) -> dict[UUID, Reservation]:
+def _read_reservations(
+    product_id: UUID, operations: list[Operation], *, is_serial: bool, is_retry: bool = False
+) -> dict[UUID, Reservation]:
     """Return what is recorded of these operations.
 
     In the first attempt, a reservation is assumed to be new and not read. If it is not, the batch does not apply,
     because it inserts the reservation only if it does not exist. Likewise, the reservation that a sale has just made
     is assumed to be held.
     """
+    reads_all = is_serial or is_retry
     assumed = {
         operation.operation_id: Reservation(operation.quantity, HELD)
         for operation in operations
-        if operation.is_sale and operation.action is Action.FULFIL and not is_serial
+        if operation.is_sale and operation.action is Action.FULFIL and not reads_all
     }
     operation_ids = [
         operation.operation_id
         for operation in operations
         if operation.operation_id not in assumed
-        if operation.action in CHANGE_RESERVATIONS or (is_serial and operation.is_remembered)
+        if operation.action in CHANGE_RESERVATIONS or (reads_all and operation.is_remembered)
     ]
-    rows = stocks.find_operations(product_id, operation_ids) if operation_ids else {}
+    rows = stocks.find_operations(product_id, operation_ids, serial=is_serial) if operation_ids else {}
     return assumed | {key: Reservation(row.held, row.operation_state, row.order_version) for key, row in rows.items()}
 
 
-def _build_change(product_id: UUID, decision: Decision, at: datetime) -> stocks.StockChange:
+def _build_change(
+    product_id: UUID, decision: Decision, at: datetime, recorded: Mapping[UUID, Reservation]
+) -> stocks.StockChange:
     """Return the rows to write for one operation: its movement, and the record of the operation if it needs one."""
     operation = decision.operation
     has_own_movement_id = operation.action not in (Action.COUNT, Action.ADJUST)
@@ -343,4 +365,4 @@ def _build_change(product_id: UUID, decision: Decision, at: datetime) -> stocks.
         done_version=decision.after.version if decision.state == DONE else None,
         order_version=operation.order_version,
     )
-    return stocks.StockChange(movement, record, decision.previous_state)
+    return stocks.StockChange(movement, record, recorded.get(operation.operation_id))

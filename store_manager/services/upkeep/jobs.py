@@ -82,7 +82,7 @@ def repeat(job: Job, require_database: Callable[[], object]) -> None:
 
 
 def _recover(limits: recovery.Limits) -> None:
-    for one in recovery.recover(limits):
+    for one in recovery.recover(limits, shares=True):
         log.info("order_recovered", purpose=one.purpose, order_id=str(one.order_id), finished=one.finished)
 
 

@@ -1,0 +1,205 @@
+"""Computes the largest partition of each table at a million products and a million sales a day.
+
+A small shop works through the API. Then the node stops, and a table's bytes per row are the uncompressed size of its
+SSTables, divided by its rows. That includes the partition keys and overwritten rows, so it errs on the high side.
+`BOUNDS` has the rows of the largest partition. A unit test checks the stored result, and that no table is missing.
+
+    python -m benchmarks.partition_sizes --json benchmarks/results/partition_sizes.json
+"""
+
+from __future__ import annotations
+
+import argparse
+import random
+import struct
+from contextlib import closing
+from datetime import timedelta
+from decimal import Decimal
+from typing import TYPE_CHECKING, Any, NamedTuple
+from uuid import uuid4
+
+from rich.console import Console
+
+from benchmarks import harness
+from store_manager.app import create_app
+from store_manager.dao import changes, listings, low_stock, sales_sums, stocks, words
+from store_manager.database import connections
+from store_manager.models import journal, orders, sales, tills
+from store_manager.models.batches import MAX_LINES
+from store_manager.models.changes import KEPT_DAYS
+from store_manager.models.stocks import LEDGER_SPAN
+from store_manager.services.common import clocks
+from store_manager.services.indexes import busy_days, periods, tallies
+from store_manager.services.money import journal as journal_sums
+
+if TYPE_CHECKING:
+    from pathlib import Path
+
+MAX_BYTES = 100_000_000
+
+PRODUCTS = CUSTOMERS = SALES_A_DAY = 1_000_000
+"""All products and all customers may be created on one day."""
+CHANGES_A_SALE = 4
+HOT_SALES_A_DAY = 100_000
+"""Of one product, and of one customer."""
+DAYS = 100 * 365
+PROCESSES_A_DAY = 30
+"""How many server processes run on a day, counting each restart."""
+
+SAMPLE = 40
+NAMES = ("Organic whole milk 2 L", "Stainless steel kettle 1.7 L", "Crème fraîche épaisse 500 ml", "USB-C cable 2 m")
+
+
+class Bound(NamedTuple):
+    """The rows of a table's largest partition. `row_bytes` is an upper estimate for rows that are not measured."""
+
+    rows: int
+    reason: str
+    row_bytes: int = 0
+
+
+def _directory(table: listings.ListingTable) -> Bound:
+    return Bound(table.shards * DAYS, "100 years", 100)
+
+
+_MONTH_OF_CHANGES = 31 * PROCESSES_A_DAY * busy_days.QUIET_CHANGES // changes.SHARDS
+
+BOUNDS = {
+    **dict.fromkeys(("products", "users", "claims", "order_numbers"), Bound(2, "one key")),
+    **dict.fromkeys(("leases", "recovery_marks", "store_facts", "repairs"), Bound(1, "one key", 10_000)),
+    "product_photos": Bound(1, "one photo", 1_000_000),
+    "product_listing": Bound(PRODUCTS // listings.PRODUCTS.shards, "all products on one day"),
+    "category_listing": Bound(PRODUCTS // listings.CATEGORIES.shards, "all products in one category"),
+    "user_listing": Bound(CUSTOMERS // listings.USERS.shards, "all customers on one day"),
+    "order_listing": Bound(SALES_A_DAY // listings.ORDERS.shards, "a day"),
+    "open_order_listing": Bound(SALES_A_DAY // listings.OPEN_ORDERS.shards, "a day, all in one status"),
+    "user_order_listing": Bound(HOT_SALES_A_DAY, "a day of the best customer"),
+    "order_intents": Bound(2 * SALES_A_DAY // listings.INTENTS.shards, "a day, two steps of each order"),
+    "product_listing_directory": _directory(listings.PRODUCTS),
+    "category_listing_directory": _directory(listings.CATEGORIES),
+    "user_listing_directory": _directory(listings.USERS),
+    "order_listing_directory": _directory(listings.ORDERS),
+    "open_order_listing_directory": _directory(listings.OPEN_ORDERS),
+    "user_order_listing_directory": _directory(listings.USER_ORDERS),
+    "order_intent_directory": _directory(listings.INTENTS),
+    "low_stock": Bound(PRODUCTS // low_stock.SHARDS, "all products are low"),
+    "search_terms": Bound(80 * PRODUCTS // (words.BUCKETS * words.SHARDS), "80 terms for each product"),
+    "words": Bound(0, "written only during an upgrade, then emptied", 100),
+    "stocks": Bound(10 * HOT_SALES_A_DAY, "ten days of the best seller's tombstones, as in `million_sales`", 53),
+    "stock_ledger": Bound(LEDGER_SPAN, "a span"),
+    "orders": Bound(orders.MAX_ROWS, "the longest order"),
+    "batches": Bound(MAX_LINES, "a batch", 50_000),
+    "changes": Bound(
+        max(CHANGES_A_SALE * SALES_A_DAY // len(changes.DAY_SHARDS), _MONTH_OF_CHANGES),
+        "a day, four steps of each order",
+    ),
+    "busy_days": Bound(2 * KEPT_DAYS, "until they expire", 100),
+    "sales_sums": Bound(96 * len(tallies.Dimension), "a day of the largest small sums", sales.MAX_SMALL_BYTES + 100),
+    "large_sales_sums": Bound(sales.PARTS_PER_GROUP, "a group"),
+    "journal": Bound(2 * SALES_A_DAY // journal.SHARDS, "a day, two documents for each sale"),
+    "journal_sums": Bound(366 * 97, "a year"),
+    "shifts": Bound(tills.MAX_POSTINGS + 1, "a full shift"),
+    "gift_cards": Bound(100_000, "100,000 uses of one card"),
+    "shop_versions": Bound(10_000, "10,000 changes of the settings"),
+    "staff": Bound(10_000, "10,000 people", 1_000),
+    "approvals": Bound(1, "one request", 1_000_000),
+    "access_keys": Bound(100_000, "100,000 keys and sessions", 500),
+}
+
+
+def run_shop(client: Any) -> None:
+    """Create products and customers, and sell in both ways, with taxes, a till and a gift card."""
+
+    def call(method: str, path: str, /, **body: Any) -> Any:
+        response = client.open(path, method=method, json=body)
+        if not response.status.startswith("2"):
+            raise SystemExit(f"{method} {path}: {response.text}")
+        return response.json
+
+    call("PATCH", "/shop", preset="quebec", tills=[{"till": "front"}])
+    card = call("POST", "/gift-cards")["code"]
+    call("POST", "/sales", gift_cards=[{"code": card, "amount": "500.00"}], payments=[{"method": "CASH"}])
+    items = []
+    for number in range(SAMPLE):
+        values = {"name": NAMES[number % len(NAMES)], "sku": f"SKU-{number:07}", "barcode": f"4006381{number:07}"}
+        key = call("POST", "/products", **values, price="12.49", cost="7.10", category="Household")["product_id"]
+        call("PUT", f"/stocks/{key}", quantity=20)
+        items.append({"product_id": key, "quantity": 1})
+    for number in range(SAMPLE):
+        user_id = call("POST", "/users", name="Marie Tremblay", email=f"marie.{number}@example.ca")["user_id"]
+        order = {"user_id": user_id, "items": [items[(number + line) % SAMPLE] for line in range(3)]}
+        payments = [{"method": "GIFT_CARD", "gift_card": card, "amount": "1.00"}, {"method": "CARD"}]
+        call("POST", "/sales", **order, payments=payments, till="front")
+        path = f"/orders/{call('POST', '/orders', **order)['order_id']}"
+        if number % 2:
+            call("POST", f"{path}/payment", method="CASH", till="front")
+            call("POST", f"{path}/fulfilment")
+
+
+def write_upkeep() -> None:
+    """Write what the background would write later: the ledger, a sum of the journal, and a sum of many products."""
+    for entry in listings.walk(listings.PRODUCTS, listings.ALL, limit=SAMPLE).entries:
+        if head := stocks.find(entry.key):
+            stocks.copy_to_ledger(head, stocks.list_undrained(head, limit=SAMPLE))
+    _, day, _ = periods.containing(clocks.now())
+    figures, last_year = journal_sums.total(day.start, day.end), day.start - timedelta(days=400)
+    large = type(figures)({name: amount * Decimal(SALES_A_DAY) for name, amount in figures.items()})
+    journal_sums._store(dict.fromkeys(periods.containing(last_year)[1].split(), large), day.start)  # noqa: SLF001
+    sold = {
+        uuid4().hex: [1_000, 2_000, 10**9, [f"SKU-{number:07}", random.choice(NAMES)], 10**9, 10**8]  # noqa: S311
+        for number in range(2 * tallies.ENTRIES_PER_PART)
+    }
+    place = sales_sums.Place(day.length, day.span, tallies.Dimension.PRODUCT, day.start)
+    sales_sums.keep([(place, tallies.encode(sold))], summed_at=day.start)
+
+
+def read_uncompressed_bytes(path: Path) -> int:
+    """Return the size of an SSTable's data from its `CompressionInfo.db`."""
+    data = path.read_bytes()
+
+    def skip_text(at: int) -> int:
+        return at + 2 + int.from_bytes(data[at : at + 2])
+
+    at = skip_text(0)  # the compressor
+    [options], at = struct.unpack_from(">i", data, at), at + 4
+    for _ in range(2 * options):
+        at = skip_text(at)
+    _chunk_bytes, _max_compressed_bytes, size = struct.unpack_from(">iiq", data, at)
+    return int(size)
+
+
+def measure_row_bytes() -> dict[str, int]:
+    """Return the bytes per row of each table whose bound has no estimate."""
+    tables = [table for table, bound in BOUNDS.items() if not bound.row_bytes]
+    with harness.new_cluster("partition-sizes", 1) as cluster:
+        settings = harness.create_keyspace(cluster)
+        with closing(connections.connect(settings)) as database:
+            run_shop(create_app(settings, database).test_client())
+            write_upkeep()
+            read = f"SELECT * FROM {database.keyspace}"  # noqa: S608 - our own keyspace
+            rows = {table: len(list(database.raw.execute(f"{read}.{table}"))) for table in tables}
+        cluster.stop(1)
+        data = cluster.node(1).directory / "data" / settings.cassandra_keyspace
+        sizes = {one: sum(map(read_uncompressed_bytes, data.glob(f"{one}-*/*-CompressionInfo.db"))) for one in tables}
+    return {table: -(-sizes[table] // rows[table]) for table in tables}
+
+
+def main() -> None:
+    """Run as `python -m benchmarks.partition_sizes`; exit with 1 if a partition is too large."""
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("--json", help="write the bytes per row to this file")
+    options = parser.parse_args()
+    measured, table = measure_row_bytes(), harness.new_table("table", "largest partition", "rows", "bytes a row", "MB")
+    sizes = {name: bound.rows * (bound.row_bytes or measured[name]) for name, bound in BOUNDS.items()}
+    for name in sorted(sizes, key=sizes.__getitem__, reverse=True):
+        rows, reason, estimate = BOUNDS[name]
+        row_bytes = f"{estimate:,} (estimated)" if estimate else f"{measured[name]:,}"
+        table.add_row(name, reason, f"{rows:,}", row_bytes, f"{sizes[name] / 1e6:.1f}")
+    Console(highlight=False, width=harness.TABLE_WIDTH).print(table, harness.format_run())
+    if options.json:
+        harness.write_json(options.json, [{"table": name, "row_bytes": size} for name, size in measured.items()])
+    raise SystemExit(max(sizes.values()) >= MAX_BYTES)
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,40 @@
+"""The leases on background work. A late write can only keep a lease for one more term, so none is sent twice."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from store_manager.database.queries import NULL, param, prepare
+from store_manager.models.leases import Lease
+
+if TYPE_CHECKING:
+    from uuid import UUID
+
+_LEASE = Lease.objects.filter(name=param())
+_ACQUIRE = prepare(_LEASE.ttl(param()).iff(holder=NULL).update(holder=param()))
+_EXTEND = prepare(_LEASE.ttl(param()).iff(holder=param()).update(holder=param()))
+_RELEASE = prepare(_LEASE.iff(holder=param()).delete())
+
+
+def acquire(name: str, holder: UUID, term_s: int) -> bool:
+    """Take a lease that nobody holds; return whether it was free.
+
+    Consistency: LWT. Safe to send again. Partition: (name).
+    """
+    return _ACQUIRE.run(name=name, holder=holder, ttl=term_s)
+
+
+def extend(name: str, holder: UUID, term_s: int) -> bool:
+    """Begin a new term of a lease; return whether this holder still had it.
+
+    Consistency: LWT. Safe to send again. Partition: (name).
+    """
+    return _EXTEND.run(name=name, holder=holder, if_holder=holder, ttl=term_s)
+
+
+def release(name: str, holder: UUID) -> None:
+    """Free a lease if this holder still has it.
+
+    Consistency: LWT. Safe to send again. Partition: (name).
+    """
+    _RELEASE.run(name=name, if_holder=holder)

@@ -1,0 +1,58 @@
+"""Leases divide background work among the processes. The lease of a dead or frozen process ends after `TERM_S`.
+
+A lease only saves work. Everything that is done under one is safe when several processes do it at once. So a holder
+never checks that it still holds its lease, and a process that can't ask for one does the work.
+"""
+
+from __future__ import annotations
+
+import threading
+from contextlib import contextmanager, suppress
+from typing import TYPE_CHECKING
+from uuid import UUID, uuid4
+
+from store_manager.dao import leases
+from store_manager.errors import DatabaseUnavailable, OutcomeUnknown, StoreError
+
+if TYPE_CHECKING:
+    from collections.abc import Iterator
+
+TERM_S = 10
+EXTENSIONS_PER_TERM = 3
+
+
+@contextmanager
+def hold(name: str) -> Iterator[bool]:
+    """Yield whether this process should do a piece of work. If so, it has the lease until the block ends."""
+    holder, has_ended = uuid4(), threading.Event()
+    if not _acquire(name, holder):
+        yield False
+        return
+    threading.Thread(target=_keep, args=(name, holder, has_ended), name="lease", daemon=True).start()
+    try:
+        yield True
+    finally:
+        has_ended.set()
+        with suppress(DatabaseUnavailable, OutcomeUnknown):  # then it expires
+            leases.release(name, holder)
+
+
+def hold_for_a_term(name: str, holder: UUID) -> bool:
+    """Return whether this holder should do a piece of work. If so, it has the lease for `TERM_S` from now."""
+    with suppress(DatabaseUnavailable, OutcomeUnknown):
+        if leases.extend(name, holder, TERM_S):
+            return True
+    return _acquire(name, holder)
+
+
+def _acquire(name: str, holder: UUID) -> bool:
+    try:
+        return leases.acquire(name, holder, TERM_S)
+    except (DatabaseUnavailable, OutcomeUnknown):
+        return True
+
+
+def _keep(name: str, holder: UUID, has_ended: threading.Event) -> None:
+    while not has_ended.wait(TERM_S / EXTENSIONS_PER_TERM):
+        with suppress(StoreError):
+            leases.extend(name, holder, TERM_S)

@@ -1,0 +1,43 @@
+"""Decides which changes are listed by day instead of by month, so that no partition grows too large.
+
+Each process counts what it lists in a scope on a day. After `QUIET_CHANGES`, it announces the day, and from then on
+uses the day's partitions. Readers read the months and the announced days, so either place is right for any change.
+Servers of the previous release read only the months. So no day is announced until the upgrade is finished.
+"""
+
+from __future__ import annotations
+
+from collections import Counter
+from datetime import date
+from functools import partial
+
+from store_manager.dao import changes, facts
+from store_manager.dao.keyspaces import current_keyspace
+from store_manager.services.common import parallel
+
+QUIET_CHANGES = 1_000
+MAX_COUNTED = 10_000
+
+_counts = Counter[tuple[str, str, date]]()
+_announced: set[tuple[str, str, date]] = set()
+
+
+def count_change(scope: str, day: date) -> bool:
+    """Count a change, and return whether to list it by day. It never waits for the database."""
+    place = current_keyspace(), scope, day
+    if place in _announced:
+        return True
+    if len(_counts) > MAX_COUNTED:
+        _counts.clear()
+        _announced.clear()
+    _counts[place] += 1
+    if _counts[place] >= QUIET_CHANGES:
+        _counts[place] = 0  # if the announcement fails, a later change tries again
+        parallel.run_in_background(partial(_announce, place))
+    return False
+
+
+def _announce(place: tuple[str, str, date]) -> None:
+    if not facts.find(facts.UPGRADE_BEGUN) or facts.find(facts.UPGRADE_FINISHED):
+        changes.announce_day(*place[1:])
+        _announced.add(place)

@@ -1,0 +1,65 @@
+"""Lets processes take turns on a hot product, without a word between them.
+
+A batch that loses a race costs as much as one that applies. So a process that has lost one reads the balance again
+before each batch. If it still loses, it pauses between its batches: they become larger, and rarely meet another.
+Only the cost depends on this, because every batch is conditioned on the stock's version.
+"""
+
+from __future__ import annotations
+
+import random
+import time
+from typing import TYPE_CHECKING, NamedTuple
+
+from store_manager.services.stock.drains import MAX_REMEMBERED_PRODUCTS
+
+if TYPE_CHECKING:
+    from uuid import UUID
+
+REMEMBERED_S = 10.0
+"""For how long after a lost race a product counts as shared with other processes."""
+
+GROWTH, DECAY = 2.0, 0.9
+"""How the pause changes after a batch that lost a race, and after one that did not. It settles where one in 8 loses."""
+
+MAX_PAUSE_ATTEMPTS = 8
+MAX_PAUSE_S = 0.3
+"""The mean pause is at most as long as this many attempts to write, and at most this long."""
+
+
+class _Rivalry(NamedTuple):
+    pause_s: float
+    end_s: float
+
+
+class Rivals:
+    """The products that other processes write too. Only the writer of a product calls these methods for it."""
+
+    def __init__(self) -> None:
+        self._rivalries: dict[UUID, _Rivalry] = {}
+
+    def is_shared(self, product_id: UUID) -> bool:
+        """Tell whether this process has recently lost a race for a product."""
+        return self._find(product_id) is not None
+
+    def note_batch(self, product_id: UUID, *, lost_races: int, took_s: float) -> None:
+        """Adapt the pause of a product to a batch that has just ended."""
+        known = self._find(product_id)
+        if lost_races:
+            attempt_s = took_s / (lost_races + 1)
+            wanted_s = max(GROWTH * known.pause_s, attempt_s) if known else 0.0
+            if len(self._rivalries) > MAX_REMEMBERED_PRODUCTS:
+                self._rivalries.clear()
+            pause_s = min(wanted_s, MAX_PAUSE_ATTEMPTS * attempt_s, MAX_PAUSE_S)
+            self._rivalries[product_id] = _Rivalry(pause_s, time.monotonic() + REMEMBERED_S)
+        elif known:
+            self._rivalries[product_id] = known._replace(pause_s=DECAY * known.pause_s)
+
+    def choose_pause_s(self, product_id: UUID) -> float:
+        """Return how long to leave a product to the others. It varies, so that two processes do not stay in step."""
+        known = self._find(product_id)
+        return known.pause_s * random.uniform(0.5, 1.5) if known else 0.0  # noqa: S311 - no secret
+
+    def _find(self, product_id: UUID) -> _Rivalry | None:
+        known = self._rivalries.get(product_id)
+        return known if known and time.monotonic() < known.end_s else None
