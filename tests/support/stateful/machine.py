@@ -102,9 +102,10 @@ class StoreMachine(RuleBasedStateMachine):
         self.till = self.cleanup.enter_context(configured_shop(preset))
         for tax_class, rates in RATES[preset].items():
             values = {"sku": uuid4().hex, "name": "Pen", "price": self.pick(*PRICES), "tax_class": tax_class}
+            values |= {"unit": "g", "price_per": 4} if tax_class == "reduced" else {}
             product_id = made(post("/products", json=values))["product_id"]
             made(post("/stocks", json={"product_id": product_id, "quantity": 20}))
-            products[product_id] = Product(cents(values["price"]), rates, 20)
+            products[product_id] = Product(cents(values["price"]), rates, 20, values.get("price_per", 1))
         customer = {"name": "Zoé", "email": f"{uuid4().hex}@example.ca", "tax_exemption": "Yes" if is_exempt else None}
         self.user_id, self.card = made(post("/users", json=customer))["user_id"], made(post("/gift-cards"))
         self.first_day = datetime.now(UTC).date() - timedelta(days=1)
@@ -234,8 +235,12 @@ class StoreMachine(RuleBasedStateMachine):
     def some_products(self):
         return [self.pick(*self.model.products) for _ in range(self.pick(2, 1, 3))]
 
+    def item_of(self, product_id, quantity):
+        unit = {"unit": "g"} if self.model.products[product_id].price_per > 1 else {}
+        return {"product_id": product_id, "quantity": quantity} | unit
+
     def items_of(self, product_ids):
-        return [{"product_id": product_id, "quantity": self.pick(3, 1, 2, 7)} for product_id in product_ids]
+        return [self.item_of(product_id, self.pick(3, 1, 2, 7)) for product_id in product_ids]
 
     def some_basket(self):
         items = self.items_of(self.some_products())
@@ -334,6 +339,17 @@ class StoreMachine(RuleBasedStateMachine):
         body |= {} if self.one_in(3) else {"payments": [self.last_payment()]}
         if shown := self.send_for_order(number, "POST", "/exchanges", body, Shop.exchange):
             self.add_order(shown["sale"])
+
+    @action()
+    def return_without_order(self):
+        items = [item | {"restock": not self.one_in(3)} for item in self.items_of(self.some_products())]
+        body = {"user_id": self.user_id, "items": items, "method": "CARD"} | self.some_payout()
+        self.send("POST", "/returns", body, Shop.return_without_order)
+
+    @action()
+    def set_sale_price(self):
+        product_id, body = self.pick(*self.model.products), {"sale_price": self.pick("2.49", "0.09", None)}
+        self.send("PATCH", f"/products/{product_id}", body, lambda shop, _: shop.set_sale_price(product_id, body))
 
     @action(2)
     def change_stock(self):

@@ -58,7 +58,13 @@ class Product:
     price: int
     rates: dict
     on_hand: int
+    price_per: int = 1  # more for a product that is sold by the gram
+    sale_price: int | None = None
     changes: list = field(default_factory=list)  # those that were not undone
+
+    @property
+    def charged(self):
+        return self.sale_price or self.price
 
 
 @dataclass
@@ -153,6 +159,9 @@ class Shop:
         code = "COUNT_BELOW_RESERVED" if kind == "counts" else "STOCK_SHORT"
         require(self.change(kind, line).outcome != "refused", code)
 
+    def set_sale_price(self, product_id, body):
+        self.products[product_id].sale_price = body["sale_price"] and cents(body["sale_price"])
+
     def run_batch(self, kind, body):
         self.batches.append([self.change(kind, line) for line in body["lines"]])
 
@@ -187,14 +196,19 @@ class Shop:
 
     def quote(self, body):
         lines = [
-            Line(item["product_id"], item["quantity"], self.products[item["product_id"]].price)
+            Line(item["product_id"], item["quantity"], self.products[item["product_id"]].charged)
             for item in body["items"]
         ]
         lines += [Line(None, 1, cents(load["amount"])) for load in body.get("gift_cards", ())]
         return self._price(Order(lines, body.get("discounts", [])), is_new=True)
 
     def _price(self, order, *, is_new):
-        amounts = [line.quantity * line.price for line in order.lines]
+        amounts = [
+            rounded(Fraction(line.quantity * line.price, self.products[line.product_id].price_per))
+            if line.product_id
+            else line.price
+            for line in order.lines
+        ]
         for discount in order.discounts:
             bases = [
                 amounts[index] if line.product_id and discount.get("line", index) == index else 0
@@ -227,7 +241,7 @@ class Shop:
             line.quantity = min(line.quantity, missing[line.product_id])
             missing[line.product_id] -= line.quantity
         for product_id, quantity in (+missing).items():
-            price, own = self.products[product_id].price, [one for one in order.lines if one.product_id == product_id]
+            price, own = self.products[product_id].charged, [one for one in order.lines if one.product_id == product_id]
             usable = [one for one in own if one.quantity and one.price == price]
             usable += [one for one in own if not one.quantity]
             if usable:
@@ -357,6 +371,14 @@ class Shop:
     def take_back(self, order, body):
         chosen = cents(body["refund"]) if "refund" in body else None
         self._pay_back(order, self._return_units(order, *body["items"], chosen), body)
+
+    def return_without_order(self, body):
+        order = self.quote(body)
+        for line, item in zip(order.lines, body["items"], strict=True):
+            self.products[line.product_id].on_hand += line.quantity * item["restock"]
+            self._book_return(line, line.payable, line.taxes)
+        order.payments.append(Payment("payments:CARD", order.total))  # stands for the sale that the store never saw
+        self._pay_back(order, order.total, body)
 
     def exchange(self, order, body):
         amount = self._return_units(order, *body["returned"])
