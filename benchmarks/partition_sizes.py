@@ -85,7 +85,8 @@ BOUNDS = {
     "low_stock": Bound(PRODUCTS // low_stock.SHARDS, "all products are low"),
     "search_terms": Bound(80 * PRODUCTS // (words.BUCKETS * words.SHARDS), "80 terms for each product"),
     "words": Bound(0, "written only during an upgrade, then emptied", 100),
-    "stocks": Bound(10 * HOT_SALES_A_DAY, "ten days of the best seller's tombstones, as in `million_sales`", 53),
+    # The tombstones of a million sales took 50 MiB in `million_sales`.
+    "stocks": Bound(10 * HOT_SALES_A_DAY, "ten days of a best seller's tombstones", 53),
     "stock_ledger": Bound(LEDGER_SPAN, "a span"),
     "orders": Bound(orders.MAX_ROWS, "the longest order"),
     "batches": Bound(MAX_LINES, "a batch", 50_000),
