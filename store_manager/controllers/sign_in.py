@@ -13,7 +13,7 @@ from store_manager.errors import AccessKeyNeeded, SignInLinkSpent
 from store_manager.http import access as entrance
 from store_manager.http.contexts import store
 from store_manager.http.fields import IdField, TextField
-from store_manager.http.html import Page
+from store_manager.http.html import AppPage
 from store_manager.http.operations import Answer, Contract, StoreResource, answer, nothing, operation
 from store_manager.http.problems import OriginNotAllowed
 from store_manager.http.representations import Input, Representation
@@ -28,8 +28,8 @@ if TYPE_CHECKING:
 
 ns = Namespace("session", description="The signed-in browser")
 
-PAGE = Page("sign-in", images="'self' data:")
-"""For people: sign in and out, let others in, end what they had."""
+PAGE = AppPage("sign-in")
+"""For people: use a link or a PIN, make the first owner, recover an owner's access."""
 
 SESSION_SHOWN = Representation(
     "Session",

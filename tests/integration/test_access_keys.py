@@ -19,8 +19,6 @@ from store_manager.errors import DatabaseUnavailable
 from store_manager.http.contexts import EXTENSION
 from store_manager.services.access import callers
 from store_manager.services.access import keys as access_keys
-from tests.support.browsers import served, start_chrome
-from tests.support.ring_page import one, until
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
@@ -288,19 +286,6 @@ def test_an_owner_gets_a_link_with_its_qr_code_to_the_host_that_she_uses(client:
     assert link["qr"].startswith("data:image/svg+xml")
     assert client.get("/sign-in").status_code == 200
     assert sign_in(client, code).status_code == 201
-
-
-@pytest.mark.usefixtures("owner")
-def test_the_page_to_sign_in_leads_on_to_the_counter(app: Flask) -> None:
-    code = access_keys.create_link("phone", "clerk").secret
-    with served(app) as store, start_chrome() as page:
-        page.get(f"{store}/sign-in?lang=en#{code}")
-        until(one(page, "#enter").is_displayed)
-        assert not one(page, "#onward").is_displayed()
-        one(page, "#enter").click()
-        until(one(page, "#onward").is_displayed)
-        one(page, "#onward a").click()
-        until(lambda: page.current_url == f"{store}/counter?lang=en")
 
 
 def test_without_keys_nobody_has_to_sign_in(client: Any) -> None:

@@ -268,7 +268,7 @@ def test_an_approved_discount_is_repeatable_under_its_key_and_names_both_people(
     name = uuid4().hex
     till, product_id = team.till_of(team.add(name)), team.product()
     items = [{"product_id": product_id, "quantity": 1}]
-    sale = {"items": items, "discounts": [{"percent": 10}], "payments": [{"method": "CARD"}]}
+    sale = {"items": items, "discounts": [{"percent": 10, "reason": "Scratched"}], "payments": [{"method": "CARD"}]}
     key = {"Idempotency-Key": uuid4().hex[:8]}
     approval = approve(till, till.post("/sales", json=sale, headers=key), team.owner_id).json["approval_id"]
 
@@ -287,7 +287,7 @@ def test_an_approved_discount_is_repeatable_under_its_key_and_names_both_people(
 def test_an_offline_sale_keeps_its_seller_and_its_flags_whoever_sends_it(team):
     sale = {
         "items": [{"product_id": team.product(), "quantity": 1}],
-        "discounts": [{"percent": 10}],
+        "discounts": [{"percent": 10, "reason": "Scratched"}],
         "payments": [{"method": "CARD"}],
     }
 

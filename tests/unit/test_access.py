@@ -18,7 +18,6 @@ from structlog.testing import capture_logs
 from store_manager import logs
 from store_manager.app import create_app
 from store_manager.cli import main
-from store_manager.controllers import sign_in
 from store_manager.database.connections import Database
 from store_manager.errors import DatabaseUnavailable, SettingError
 from store_manager.http.contexts import EXTENSION
@@ -391,14 +390,6 @@ def test_the_service_has_no_client_for_addresses_that_callers_name() -> None:
     for layer in ("controllers", "http", "services", "dao", "models", "ring"):
         for path in (package / layer).rglob("*.py"):
             assert not clients.search(path.read_text(encoding="utf-8")), path
-
-
-def test_the_page_to_sign_in_has_each_sentence_in_both_languages() -> None:
-    template = (ROOT / "store_manager" / "web" / "templates" / "sign-in.html").read_text(encoding="utf-8")
-    english, french = (sign_in.PAGE.texts[language] for language in ("en", "fr"))
-    assert list(english) == list(french)
-    named = set(re.findall(r"texts\.(\w+)", template))
-    assert named <= english.keys() - vars(dict).keys()
 
 
 def test_no_traceback_shows_a_key(capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch) -> None:

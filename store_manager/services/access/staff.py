@@ -96,7 +96,7 @@ def change(staff_id: UUID, given: dict[str, str], require_role: Callable[[str], 
         values |= _NO_RECOVERY_CODE
     before, after = _update(staff_id, values, require_role)
     details = [
-        f"{name}: {getattr(before, name)} → {getattr(after, name)}"
+        f"{name}: {getattr(before, name)} -> {getattr(after, name)}"
         for name in ("name", "role")
         if getattr(before, name) != getattr(after, name)
     ] + (["pin"] if "pin" in given else [])

@@ -12,6 +12,7 @@
 
 /** @type {Entry[]} */
 export const VIEWS = [
+  { name: "home", needs: "report_sales_by_day", load: () => import("./home/view.js") },
   // Goods
   { name: "products", needs: "list_products", load: () => import("./products/view.js") },
   { name: "prices", needs: "batch_prices", load: () => import("./prices/view.js") },
@@ -26,4 +27,8 @@ export const VIEWS = [
   { name: "reports", needs: "report_sales_by_day", load: () => import("./reports/view.js") },
   { name: "import", needs: "list_products", load: () => import("./import/view.js") },
   // The shop
+  { name: "staff", needs: "list_staff", load: () => import("./staff/view.js") },
+  { name: "changes", needs: "list_changes", load: () => import("./changes/view.js") },
+  { name: "settings", needs: "change_shop", load: () => import("./settings/view.js") },
+  { name: "state", needs: "get_health", load: () => import("./state/view.js") },
 ];

@@ -26,7 +26,7 @@ import { texts } from "./texts.js";
 const t = texts("ui");
 
 /** The field that a refusal without `errors` is about. @type {Record<string, string>} */
-const FIELD_OF_CODE = { SKU_TAKEN: "sku", BARCODE_TAKEN: "barcode", EMAIL_TAKEN: "email" };
+const FIELD_OF_CODE = { SKU_TAKEN: "sku", BARCODE_TAKEN: "barcode", EMAIL_TAKEN: "email", NAME_TAKEN: "name" };
 
 const Context = createContext(/** @type {FormState | null} */ (null));
 

@@ -1,5 +1,6 @@
 // The frame of the counter and the back office: the bar, and what is shown until somebody is signed in.
 
+import { Entrance } from "../session/entrance.js";
 import { Who } from "../session/who.js";
 import { ROOT, url } from "./api.js";
 import { Questions } from "./dialog.js";
@@ -33,7 +34,7 @@ function Frame({ page, App }) {
     Fragment,
     null,
     h(Bar, { page }),
-    state.session ? h(App, null) : h(Closed, { mustSignIn: state.mustSignIn }),
+    state.session || page === "sign-in" ? h(App, null) : h(Closed, { mustSignIn: state.mustSignIn }),
     h(Messages, null),
     h(Questions, null),
   );
@@ -82,12 +83,13 @@ export function focusMain() {
 
 /** @param {{ mustSignIn: boolean }} props */
 function Closed({ mustSignIn }) {
+  if (mustSignIn) {
+    return h("main", { class: "entrance card stack" }, h("h1", null, t("signed_out")), h(Entrance, null));
+  }
   return h(
     "main",
     { class: "page" },
     h("h1", { class: "unseen" }, "Store Manager"),
-    mustSignIn
-      ? h(Empty, { title: t("signed_out") }, h("a", { class: "button", href: pageUrl("/sign-in") }, t("sign_in")))
-      : h(Empty, { title: t("unreachable") }, h("button", { type: "button", onClick: loadSession }, t("retry"))),
+    h(Empty, { title: t("unreachable") }, h("button", { type: "button", onClick: loadSession }, t("retry"))),
   );
 }

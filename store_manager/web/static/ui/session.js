@@ -6,7 +6,7 @@ import { useEffect, useState } from "./preact.js";
 /** @import { Operation, Schema } from "./schema.js" */
 /** @typedef {{ session: Schema<"Session"> | null, shop: Schema<"Shop"> | null, mustSignIn: boolean }} State */
 
-const STORAGE_KEY = "store-manager.session";
+export const STORAGE_KEY = "store-manager.session";
 
 /** @type {State} */
 let state = { session: null, shop: null, ...recall(), mustSignIn: false };

@@ -1,0 +1,120 @@
+// Who did what: the list of changes, newest first.
+
+import { roleName } from "../../session/pins.js";
+import { call, download } from "../../ui/api.js";
+import { SearchField } from "../../ui/form.js";
+import { dateTime, today } from "../../ui/formats.js";
+import { Heading } from "../../ui/heading.js";
+import { useDebounced, usePages } from "../../ui/loading.js";
+import { Action, Empty } from "../../ui/notice.js";
+import { h, useId, useState } from "../../ui/preact.js";
+import { href } from "../../ui/routes.js";
+import { may } from "../../ui/session.js";
+import { pagedTable } from "../../ui/table.js";
+import { hasText, texts } from "../../ui/texts.js";
+
+/** @import { Schema } from "../../ui/api.js" */
+/** @import { Route } from "../../ui/routes.js" */
+/** @typedef {Schema<"Change">} Change */
+
+const t = texts("changes");
+
+const KINDS = /** @type {const} */ (["ORDER", "PRODUCT", "STOCK", "USER", "STAFF", "ACCESS_KEY"]);
+
+/** The view that shows each kind of thing. @type {Record<string, string>} */
+const VIEW_OF_KIND = { ORDER: "sales", PRODUCT: "products", STOCK: "products", USER: "customers" };
+
+/** Return a text if there is one, or else the API's own word. @param {string} name @param {string} word */
+const translate = (name, word) => (hasText("changes", name) ? t(name) : word);
+
+/** @param {Route} route `?id=` limits the list to one thing. */
+export function View({ query: route }) {
+  const [by, setBy] = useState("");
+  const [kind, setKind] = useState("");
+  const [days, setDays] = useState("");
+  const query = {
+    by: useDebounced(by).trim().slice(0, 60),
+    kind: KINDS.find((one) => one === kind),
+    since: days && today(1 - Number(days)),
+    id: route.get("id"),
+  };
+  const pages = usePages(
+    async (cursor) => {
+      const page = await call("GET", "/changes", { query: { ...query, cursor, limit: 50 } });
+      return { rows: page.changes, next: page.next };
+    },
+    [JSON.stringify(query)],
+  );
+  const isFiltered = Object.values(query).some(Boolean);
+  return [
+    h(
+      Heading,
+      { title: t("title"), back: query.id ? [href("changes"), t("all")] : undefined },
+      h(Action, { run: () => download("/changes", query, `changes-${today()}.csv`), class: "quiet" }, t("download")),
+    ),
+    h(
+      "div",
+      { class: "toolbar" },
+      may("list_users") && h(SearchField, { label: t("person"), value: by, onInput: setBy }),
+      h(Filter, { label: t("what"), options: KINDS.map((one) => [one, t(`kind_${one}`)]), onChoose: setKind }),
+      h(Filter, {
+        label: t("when"),
+        options: ["1", "7", "30"].map((one) => [one, t(`days_${one}`)]),
+        onChoose: setDays,
+      }),
+    ),
+    pagedTable({
+      label: t("title"),
+      pages,
+      empty: h(Empty, { title: t(isFiltered ? "no_match" : "none"), text: t(query.by ? "whole_name" : "none_text") }),
+      columns: [
+        { title: t("when"), cell: (change) => dateTime(change.at) },
+        { title: t("who"), cell: describePerson },
+        { title: t("what"), cell: describeChange },
+      ],
+    }),
+  ];
+}
+
+/** @param {{ label: string, options: string[][], onChoose: (value: string) => void }} props */
+function Filter({ label, options, onChoose }) {
+  const id = useId();
+  /** @param {Event} event */
+  const onChange = (event) => onChoose(/** @type {HTMLSelectElement} */ (event.target).value);
+  const choices = [["", t("any")], ...options].map(([value, text]) => h("option", { value }, text));
+  return h("div", { class: "field" }, h("label", { for: id }, label), h("select", { id, onChange }, choices));
+}
+
+/** @param {Change} change */
+function describePerson({ by }) {
+  const [, name, mark, other] = by?.match(/^(.*) \((OK:|via) (.+)\)$/) ?? [];
+  if (other) {
+    return [name, h("div", { class: "soft small" }, t(mark === "via" ? "sent_by" : "approved_by", { name: other }))];
+  }
+  return by && by !== "store-manager" ? by : h("span", { class: "soft" }, t(by ? "the_store" : "nobody"));
+}
+
+/** @param {Change} change */
+function describeChange({ kind, action, id, label, details }) {
+  const view = action === "DELETED" ? undefined : VIEW_OF_KIND[kind ?? ""];
+  const name = label || (view && t("open"));
+  return [
+    translate(`${kind}_${action}`, `${translate(`kind_${kind}`, kind ?? "")} · ${action}`),
+    " ",
+    view ? h("a", { href: href(view, id) }, name) : name && h("strong", null, name),
+    details && h("div", { class: "soft small details" }, details.split("; ").map(describeField).join(" · ")),
+  ];
+}
+
+/** Return `price: 5.00 -> 4.50` in the page's language. @param {string} text */
+function describeField(text) {
+  const [, name, values] = text.match(/^(\w+)(?:: (.*))?$/s) ?? [];
+  if (name === "kind") {
+    return translate(`key_${values}`, values);
+  }
+  if (!name || values === undefined) {
+    return translate(`field_${name}`, text);
+  }
+  const shown = values.split(/ (?:->|→) /).map((value) => (name === "role" ? roleName(value) : value));
+  return t("field", { name: translate(`field_${name}`, name), values: shown.join(" → ") });
+}

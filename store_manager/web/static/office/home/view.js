@@ -1,0 +1,109 @@
+// Where the back office begins: the first steps of a new shop, then today's sales and what needs attention.
+
+import { call } from "../../ui/api.js";
+import { money, today } from "../../ui/formats.js";
+import { pageUrl } from "../../ui/frame.js";
+import { Heading } from "../../ui/heading.js";
+import { loaded, useLoad } from "../../ui/loading.js";
+import { Notice } from "../../ui/notice.js";
+import { h } from "../../ui/preact.js";
+import { href } from "../../ui/routes.js";
+import { may, session, shop } from "../../ui/session.js";
+import { texts } from "../../ui/texts.js";
+import { Section } from "../section.js";
+import { judgeBackup, judgeNodes, judgeSelling } from "../state/findings.js";
+import { FirstSteps } from "./first-steps.js";
+
+/** @import { Operation } from "../../ui/schema.js" */
+/** @typedef {{ text: string, link: string, address: string }} Task */
+
+const t = texts("home");
+const state = texts("state");
+
+/** What may need attention, each with the operation that finds it. @type {[Operation, () => Promise<Task[]>][]} */
+const CHECKS = [
+  [
+    "list_flagged_sales",
+    async () => {
+      const { orders } = await call("GET", "/sales/flagged", { query: { limit: 1 } });
+      return orders.map(() => task("flagged", href("sales", "flagged")));
+    },
+  ],
+  [
+    "report_low_stock",
+    async () => {
+      const { stocks } = await call("GET", "/stocks/reports/low-stock", { query: { limit: 1 } });
+      return stocks.map(() => task("low_stock", href("stock")));
+    },
+  ],
+  [
+    "list_staff",
+    async () => {
+      if (!session()?.name) {
+        return [task("open", pageUrl("/sign-in"))];
+      }
+      const { staff } = await call("GET", "/staff");
+      const me = staff.find((one) => one.staff_id === session()?.staff_id);
+      return [
+        ...staff.filter((one) => one.is_locked).map(({ name }) => task("locked", href("staff"), { name })),
+        ...(me?.role === "owner" && !me.has_recovery_code ? [task("no_code", href("staff"))] : []),
+        ...(staff.some((one) => one.has_pin) ? [] : [task("no_staff", href("staff"))]),
+      ];
+    },
+  ],
+  [
+    "get_health",
+    async () => {
+      const health = await call("GET", "/health");
+      return [judgeSelling(health), judgeNodes(health), judgeBackup(health)]
+        .filter(({ kind }) => kind !== "good")
+        .map(({ text, values }) => ({ text: state(text, values), link: state("title"), address: href("state") }));
+    },
+  ],
+];
+
+/** @param {string} name @param {string} address @param {Record<string, string>} [values] @returns {Task} */
+const task = (name, address, values) => ({ text: t(name, values), link: t(`${name}_link`), address });
+
+export function View() {
+  return [
+    h(Heading, { title: shop()?.name || t("welcome") }),
+    may("change_shop") && h(FirstSteps, null),
+    h(Today, null),
+    h(Attention, null),
+  ];
+}
+
+function Today() {
+  const report = useLoad(
+    () => call("GET", "/orders/reports/sales-by-day", { query: { from: today(), to: today() } }),
+    [],
+  );
+  return h(
+    Section,
+    { title: t("today"), buttons: h("a", { href: href("reports") }, t("reports")) },
+    loaded(report, ({ days: [day] }) =>
+      day?.orders
+        ? h("p", null, h("strong", { class: "figure" }, money(day.revenue)), " ", t("sales", { count: day.orders }))
+        : h("p", { class: "soft" }, t("no_sales")),
+    ),
+  );
+}
+
+function Attention() {
+  const tasks = useLoad(async () => {
+    const found = await Promise.all(CHECKS.filter(([operation]) => may(operation)).map(([, check]) => check()));
+    return found.flat();
+  }, []);
+  return h(
+    Section,
+    { title: t("attention") },
+    loaded(tasks, (found) =>
+      found.length
+        ? found.map(({ text, link, address }) =>
+            h(Notice, { kind: "warn" }, text, " ", h("a", { href: address }, link)),
+          )
+        : h("p", { class: "soft" }, t("all_well")),
+    ),
+  );
+}

@@ -1,0 +1,30 @@
+import { h, useId } from "../ui/preact.js";
+
+/** @import { ComponentChildren } from "../ui/preact.js" */
+
+/** A part of a view, with its title and buttons. @param {{ title: string, buttons?: ComponentChildren, children?: ComponentChildren }} props */
+export function Section({ title, buttons, children }) {
+  const id = useId();
+  return h(
+    "section",
+    { class: "card stack", "aria-labelledby": id },
+    h("div", { class: "heading" }, h("h2", { id }, title), buttons && h("div", { class: "buttons" }, buttons)),
+    children,
+  );
+}
+
+/** A button that opens a dialog. `label` is its full name for screen readers. @param {string} text @param {() => void} onClick @param {string} [label] */
+export const opener = (text, onClick, label) =>
+  h("button", { type: "button", class: "quiet", "aria-label": label, onClick }, text);
+
+/** A list whose entries wrap on a phone, where a table with buttons would not fit. @param {ComponentChildren} entries */
+export const entryList = (entries) => h("ul", { class: "entries" }, entries);
+
+/** @param {{ name: ComponentChildren, note?: ComponentChildren, children?: ComponentChildren }} props `children` are its buttons. */
+export const Entry = ({ name, note, children }) =>
+  h(
+    "li",
+    null,
+    h("div", null, h("strong", null, name), h("div", { class: "soft small" }, note)),
+    h("div", { class: "buttons" }, children),
+  );

@@ -1,0 +1,106 @@
+// The dialogs for the shop's name, prices and cash, and tills.
+
+import { Field, useForm } from "../../ui/form.js";
+import { decimalInput, money } from "../../ui/formats.js";
+import { h } from "../../ui/preact.js";
+import { texts } from "../../ui/texts.js";
+import { Editor, editOfFields, makeCode, withEntry } from "./editing.js";
+
+/** @import { Schema } from "../../ui/api.js" */
+/** @import { Values } from "../../ui/form.js" */
+/** @import { Edit, EditorProps, Shop } from "./editing.js" */
+
+const t = texts("settings");
+
+export const DETAILS = /** @type {const} */ ([
+  "name",
+  "address",
+  "phone",
+  "business_number",
+  "receipt_footer",
+  "language",
+]);
+export const PRICES = /** @type {const} */ (["prices_include_tax", "cash_step"]);
+
+/** @type {Record<string, string>} */
+const LANGUAGES = { en: "English", fr: "Français" };
+
+/** Return the value of a plain setting for people. @param {string} name @param {any} value */
+export function showValue(name, value) {
+  if (name === "prices_include_tax") {
+    return t(value ? "with_tax" : "without_tax");
+  }
+  if (name === "cash_step") {
+    return value ? t("rounded_to", { coin: money(value) }) : t("not_rounded");
+  }
+  return name === "language" ? LANGUAGES[value] : (value ?? "");
+}
+
+/** @param {EditorProps} props */
+export function DetailsDialog({ shop, onClose }) {
+  const form = useForm(Object.fromEntries(DETAILS.map((name) => [name, shop[name] ?? ""])));
+  /** @param {string} name @param {number} maxLength @param {Values} [more] */
+  const field = (name, maxLength, more) => h(Field, { name, label: t(name), maxLength, ...more });
+  return h(
+    Editor,
+    { title: t("shop"), shop, form, onClose, edit: (values) => editOfFields(shop, values, showValue) },
+    field("name", 200, { required: true }),
+    field("address", 500, { kind: "textarea" }),
+    field("phone", 40, { kind: "tel" }),
+    field("business_number", 200, { hint: t("business_number_hint") }),
+    field("receipt_footer", 500, { kind: "textarea", hint: t("receipt_footer_hint") }),
+    h(Field, { name: "language", label: t("language"), kind: "select", options: Object.entries(LANGUAGES) }),
+  );
+}
+
+/** @param {EditorProps} props */
+export function PricesDialog({ shop, onClose }) {
+  const form = useForm({ prices_include_tax: shop.prices_include_tax, cash_step: decimalInput(shop.cash_step) });
+  /** @param {Values} values */
+  function edit(values) {
+    return editOfFields(shop, { ...values, cash_step: Number(values.cash_step) ? values.cash_step : null }, showValue);
+  }
+  return h(
+    Editor,
+    { title: t("prices"), shop, form, onClose, edit },
+    h(Field, { name: "prices_include_tax", label: t("include_tax"), hint: t("include_tax_hint"), kind: "checkbox" }),
+    h(Field, { name: "cash_step", label: t("coin"), hint: t("coin_hint"), kind: "money", max: 1000 }),
+  );
+}
+
+/** @param {EditorProps & { till?: Schema<"ShopTill"> }} props */
+export function TillDialog({ shop, till, onClose }) {
+  const form = useForm({ name: till ? nameOfTill(till) : "" });
+  /** @param {string} code @returns {Edit["describe"]} */
+  const describer = (code) => (settings) =>
+    settings.tills
+      .filter((one) => one.till === code)
+      .map(nameOfTill)
+      .join();
+  /** @param {Values} values @returns {Edit | null} */
+  function edit({ name }) {
+    if (shop.tills.some((one) => one.till !== till?.till && nameOfTill(one).toLowerCase() === name.toLowerCase())) {
+      form.fail("name", t("name_taken"));
+      return null;
+    }
+    const taken = shop.tills.map((one) => one.till);
+    const code = till?.till ?? makeCode(name, taken);
+    return {
+      apply: ({ tills }) => ({ tills: withEntry(tills, (one) => one.till === code, { till: code, name }) }),
+      describe: describer(code),
+    };
+  }
+  const removal = till && {
+    text: t("remove_till_text"),
+    apply: (/** @type {Shop} */ { tills }) => ({ tills: tills.filter((one) => one.till !== till.till) }),
+    describe: describer(till.till),
+  };
+  return h(
+    Editor,
+    { title: till ? nameOfTill(till) : t("add_till"), shop, form, onClose, edit, removal },
+    h(Field, { name: "name", label: t("till_name"), hint: t("till_name_hint"), required: true, maxLength: 64 }),
+  );
+}
+
+/** @param {Schema<"ShopTill">} till */
+export const nameOfTill = (till) => till.name || till.till;

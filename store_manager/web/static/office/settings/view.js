@@ -1,0 +1,129 @@
+// The shop's settings: its name, taxes, cash rounding and tills. Each part is edited in a dialog.
+
+import { call } from "../../ui/api.js";
+import { dateTime } from "../../ui/formats.js";
+import { Heading } from "../../ui/heading.js";
+import { loaded, useLoad } from "../../ui/loading.js";
+import { h, useState } from "../../ui/preact.js";
+import { texts } from "../../ui/texts.js";
+import { Entry, entryList, opener, Section } from "../section.js";
+import { DETAILS, DetailsDialog, nameOfTill, PRICES, PricesDialog, showValue, TillDialog } from "./shop.js";
+import { ClassDialog, describeClass, describeRates, nameOfTax, PresetDialog, TaxDialog } from "./taxes.js";
+
+/** @import { ComponentChildren } from "../../ui/preact.js" */
+/** @import { EditorProps, Shop } from "./editing.js" */
+/** @typedef {(props: EditorProps) => ComponentChildren} Draw */
+/** @typedef {(draw: Draw) => () => void} Open */
+
+const t = texts("settings");
+const ui = texts("ui");
+
+export function View() {
+  const settings = useLoad(() => call("GET", "/shop"), []);
+  const [dialog, show] = useState(/** @type {ComponentChildren} */ (null));
+  async function onClose() {
+    await settings.reload();
+    show(null);
+  }
+  return [
+    h(Heading, { title: t("title") }),
+    loaded(settings, (shop) => {
+      /** @type {Open} */
+      const open = (draw) => () => show(draw({ shop, onClose }));
+      return [
+        details(shop, open),
+        taxes(shop, open),
+        classes(shop, open),
+        prices(shop, open),
+        tills(shop, open),
+        footer(shop),
+      ];
+    }),
+    dialog,
+  ];
+}
+
+/** @param {string} name @param {() => void} onClick */
+const editButton = (name, onClick) => opener(ui("edit"), onClick, `${ui("edit")} ${name}`);
+
+/** @param {Shop} shop @param {readonly (keyof Shop)[]} names */
+const values = (shop, names) =>
+  h(
+    "dl",
+    { class: "values" },
+    names.map((name) => [h("dt", null, t(name)), h("dd", null, showValue(name, shop[name]) || "—")]),
+  );
+
+/** @param {Shop} shop @param {Open} open */
+function details(shop, open) {
+  const edit = open((props) => h(DetailsDialog, props));
+  return h(Section, { title: t("shop"), buttons: editButton(t("shop"), edit) }, values(shop, DETAILS));
+}
+
+/** @param {Shop} shop @param {Open} open */
+function taxes(shop, open) {
+  const choosePreset = open((props) => h(PresetDialog, props));
+  const add = open((props) => h(TaxDialog, props));
+  const entries = shop.taxes.map((tax) => {
+    const edit = open((props) => h(TaxDialog, { ...props, tax }));
+    const note = [describeRates(tax), tax.number].filter(Boolean).join(" · ");
+    return h(Entry, { name: nameOfTax(tax), note }, editButton(`${nameOfTax(tax)} ${describeRates(tax)}`, edit));
+  });
+  return h(
+    Section,
+    { title: t("taxes"), buttons: [opener(t("use_preset"), choosePreset), opener(t("add_tax"), add)] },
+    h("p", { class: "soft" }, t(entries.length ? "taxes_text" : "no_taxes")),
+    entries.length > 0 && entryList(entries),
+  );
+}
+
+/** @param {Shop} shop @param {Open} open */
+function classes(shop, open) {
+  const add = open((props) => h(ClassDialog, props));
+  const entries = shop.tax_classes.map((taxClass) => {
+    const edit = open((props) => h(ClassDialog, { ...props, taxClass }));
+    const usual = taxClass.name === shop.default_tax_class && h("span", { class: "mark good" }, t("usual"));
+    const { name } = taxClass;
+    return h(Entry, { name, note: [describeClass(taxClass, shop.taxes), " ", usual] }, editButton(name, edit));
+  });
+  return (
+    entries.length > 0 &&
+    h(
+      Section,
+      { title: t("classes"), buttons: opener(t("add_class"), add) },
+      h("p", { class: "soft" }, t("classes_text")),
+      entryList(entries),
+    )
+  );
+}
+
+/** @param {Shop} shop @param {Open} open */
+function prices(shop, open) {
+  const edit = open((props) => h(PricesDialog, props));
+  return h(Section, { title: t("prices"), buttons: editButton(t("prices"), edit) }, values(shop, PRICES));
+}
+
+/** @param {Shop} shop @param {Open} open */
+function tills(shop, open) {
+  const add = open((props) => h(TillDialog, props));
+  const entries = shop.tills.map((till) => {
+    const edit = open((props) => h(TillDialog, { ...props, till }));
+    return h(Entry, { name: nameOfTill(till) }, editButton(nameOfTill(till), edit));
+  });
+  return h(
+    Section,
+    { title: t("tills"), buttons: opener(t("add_till"), add) },
+    h("p", { class: "soft" }, t("tills_text")),
+    entries.length > 0 && entryList(entries),
+  );
+}
+
+/** @param {Shop} shop */
+const footer = ({ currency, timezone, updated_at, updated_by }) =>
+  h(
+    "p",
+    { class: "soft small" },
+    t("fixed", { currency, timezone }),
+    " ",
+    updated_at && t(updated_by ? "changed_by" : "changed", { at: dateTime(updated_at), name: updated_by }),
+  );

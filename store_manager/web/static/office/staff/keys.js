@@ -1,0 +1,93 @@
+// Access without a PIN: the keys of programs, and links that sign a guest in.
+
+import { roleName } from "../../session/pins.js";
+import { call } from "../../ui/api.js";
+import { confirm, Dialog } from "../../ui/dialog.js";
+import { Field, Form, useForm } from "../../ui/form.js";
+import { dateTime } from "../../ui/formats.js";
+import { loaded, useLoad } from "../../ui/loading.js";
+import { Action, notify } from "../../ui/notice.js";
+import { h, useState } from "../../ui/preact.js";
+import { texts } from "../../ui/texts.js";
+import { Entry, entryList, opener, Section } from "../section.js";
+import { SharedLink } from "./link.js";
+import { roleField } from "./people.js";
+
+/** @import { Schema } from "../../ui/api.js" */
+/** @import { Values } from "../../ui/form.js" */
+/** @import { ComponentChildren } from "../../ui/preact.js" */
+
+const t = texts("staff");
+const ui = texts("ui");
+
+export function Keys() {
+  const valid = useLoad(async () => {
+    const { keys } = await call("GET", "/keys");
+    return keys.filter((key) => !key.revoked_at && Date.parse(key.ends_at ?? "") > Date.now());
+  }, []);
+  const [adding, setAdding] = useState(/** @type {"" | "key" | "link"} */ (""));
+  function onClose() {
+    setAdding("");
+    valid.reload();
+  }
+  /** @param {Schema<"AccessKey">} key */
+  async function revoke({ key_id, name }) {
+    const question = { title: t("revoke_what", { name }), text: t("revoke_key_text") };
+    if (await confirm({ ...question, action: t("revoke"), isDanger: true })) {
+      await call("DELETE", "/keys/{key_id}", { path: { key_id } });
+      notify(t("revoked", { name }));
+      await valid.reload();
+    }
+  }
+  /** @param {Schema<"AccessKey">} key */
+  function entry(key) {
+    const note = [t(`kind_${key.kind}`), roleName(key.role), t("until", { end: dateTime(key.ends_at ?? "") })];
+    return h(
+      Entry,
+      { key: key.key_id, name: key.name, note: note.join(" · ") },
+      h(Action, { run: () => revoke(key), class: "quiet", "aria-label": `${t("revoke")} ${key.name}` }, t("revoke")),
+    );
+  }
+  const buttons = [opener(t("add_key"), () => setAdding("key")), opener(t("add_link"), () => setAdding("link"))];
+  return h(
+    Section,
+    { title: t("keys"), buttons },
+    h("p", { class: "soft" }, t("keys_text")),
+    loaded(valid, (keys) => keys.length > 0 && entryList(keys.map(entry))),
+    adding && h(KeyDialog, { isLink: adding === "link", onClose }),
+  );
+}
+
+/** @param {{ isLink: boolean, onClose: () => void }} props */
+function KeyDialog({ isLink, onClose }) {
+  const form = useForm({ name: "", role: "viewer", days: "365" });
+  const [made, show] = useState(/** @type {ComponentChildren} */ (null));
+  /** @param {Values} values */
+  async function onSubmit({ name, role, days }) {
+    if (isLink) {
+      return show(h(SharedLink, { link: await call("POST", "/keys/links", { body: { name, role } }), onClose }));
+    }
+    const { secret } = await call("POST", "/keys", { body: { name, role, days } });
+    show(
+      h(
+        "div",
+        { class: "stack" },
+        h("p", null, t("secret_text")),
+        h("p", { class: "secret" }, secret),
+        h("div", { class: "buttons" }, h("button", { type: "button", onClick: onClose }, ui("close"))),
+      ),
+    );
+  }
+  return h(
+    Dialog,
+    { title: t(isLink ? "add_link" : "add_key"), onClose },
+    made ??
+      h(
+        Form,
+        { form, submit: t("create"), onSubmit, onCancel: onClose },
+        h(Field, { name: "name", label: t(isLink ? "name" : "program"), required: true, maxLength: 60 }),
+        roleField(form.values.role),
+        !isLink && h(Field, { name: "days", label: t("days"), kind: "whole", required: true, min: 1, max: 3650 }),
+      ),
+  );
+}

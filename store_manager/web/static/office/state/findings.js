@@ -1,0 +1,38 @@
+// Says in plain words what /health reports.
+
+/** @import { Schema } from "../../ui/api.js" */
+/** @typedef {{ kind: "good" | "warn" | "bad", text: string, values?: Record<string, number> }} Finding `text` names a sentence. */
+
+const HOUR_S = 3600;
+
+/** A daily backup may take some time. */
+const MAX_BACKUP_AGE_S = 26 * HOUR_S;
+
+/** @param {Schema<"Health">} health @returns {Finding} */
+export function judgeSelling({ reads, writes }) {
+  if (writes === "all") {
+    return { kind: "good", text: "selling_works" };
+  }
+  return { kind: "bad", text: reads === "all" ? "only_reading" : "selling_fails" };
+}
+
+/** @param {Schema<"Health">} health @returns {Finding} */
+export function judgeNodes({ nodes }) {
+  const count = nodes.filter((node) => node.clock_skew_s === null).length;
+  if (count > 0) {
+    return { kind: "bad", text: "nodes_down", values: { count, total: nodes.length } };
+  }
+  return { kind: "good", text: "nodes_up", values: { count: nodes.length } };
+}
+
+/** @param {Schema<"Health">} health @returns {Finding} */
+export function judgeBackup({ backup_age_s: ageS }) {
+  if (ageS === null) {
+    return { kind: "warn", text: "no_backup" };
+  }
+  if (ageS > MAX_BACKUP_AGE_S) {
+    return { kind: "warn", text: "backup_old", values: { count: Math.floor(ageS / (24 * HOUR_S)) } };
+  }
+  const count = Math.floor(ageS / HOUR_S);
+  return count ? { kind: "good", text: "backup_hours", values: { count } } : { kind: "good", text: "backup_new" };
+}

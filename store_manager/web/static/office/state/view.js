@@ -1,0 +1,63 @@
+// The state of the database's computers and of the backup, for a shop's owner.
+
+import { call, Unanswered } from "../../ui/api.js";
+import { Heading } from "../../ui/heading.js";
+import { loaded, useLoad } from "../../ui/loading.js";
+import { Action, Notice } from "../../ui/notice.js";
+import { h } from "../../ui/preact.js";
+import { texts } from "../../ui/texts.js";
+import { Entry, entryList, Section } from "../section.js";
+import { judgeBackup, judgeNodes, judgeSelling } from "./findings.js";
+
+/** @import { Schema } from "../../ui/api.js" */
+/** @import { Finding } from "./findings.js" */
+
+const t = texts("state");
+
+/** Return the state, or null if the server or the whole database does not answer. */
+async function readHealth() {
+  try {
+    return await call("GET", "/health");
+  } catch (error) {
+    if (error instanceof Unanswered) {
+      return null;
+    }
+    throw error;
+  }
+}
+
+/** @param {Finding} finding */
+const notice = ({ kind, text, values }) => h(Notice, { kind }, t(text, values));
+
+export function View() {
+  const health = useLoad(readHealth, []);
+  return [
+    h(Heading, { title: t("title") }, h(Action, { run: health.reload, class: "quiet" }, t("check"))),
+    loaded(health, (found) => (found ? describe(found) : notice({ kind: "bad", text: "unreachable" }))),
+  ];
+}
+
+/** @param {Schema<"Health">} health */
+function describe(health) {
+  const nodes = health.nodes.map(({ address, clock_skew_s: skew }) =>
+    h(
+      Entry,
+      { name: address },
+      h("span", { class: `mark ${skew === null ? "bad" : "good"}` }, t(skew === null ? "down" : "up")),
+    ),
+  );
+  const reasons = health.reasons.map((reason) => h("li", null, reason));
+  return [
+    notice(judgeSelling(health)),
+    h(Section, { title: t("backup") }, notice(judgeBackup(health)), h("p", { class: "soft" }, t("backup_text"))),
+    h(Section, { title: t("nodes") }, notice(judgeNodes(health)), entryList(nodes)),
+    reasons.length > 0 &&
+      h(
+        Section,
+        { title: t("reasons") },
+        h("p", null, t("reasons_text")),
+        h("ul", { lang: "en", class: "details" }, reasons),
+      ),
+    h("p", { class: "soft small" }, t("version", { version: health.version, build: health.build })),
+  ];
+}

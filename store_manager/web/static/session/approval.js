@@ -1,0 +1,60 @@
+// Lets a colleague approve one request that the role of the person at the device does not allow.
+
+import { call, hooks } from "../ui/api.js";
+import { Dialog } from "../ui/dialog.js";
+import { loaded, useLoad } from "../ui/loading.js";
+import { Notice } from "../ui/notice.js";
+import { h, useState } from "../ui/preact.js";
+import { session } from "../ui/session.js";
+import { hasText, texts } from "../ui/texts.js";
+import { findDevice } from "./entrance.js";
+import { PinPrompt } from "./pins.js";
+
+/** @typedef {{ request: string, answer: (headers: Record<string, string> | null) => void }} Waiting */
+
+const t = texts("session");
+
+/** The place of the dialog. Refused calls wait for it one after the other. */
+export function Approvals() {
+  const [queue, setQueue] = useState(/** @type {Waiting[]} */ ([]));
+  hooks.approve = async ({ problem: { approval_request: request } }) =>
+    request ? new Promise((answer) => setQueue((waiting) => [...waiting, { request, answer }])) : null;
+  const [first] = queue;
+  /** @type {Waiting["answer"]} */
+  function answer(headers) {
+    setQueue((waiting) => waiting.filter((one) => one !== first));
+    first.answer(headers);
+  }
+  return first ? h(ApprovalDialog, { key: first.request, request: first.request, answer }) : null;
+}
+
+/** @param {Waiting} props */
+function ApprovalDialog({ request, answer }) {
+  const [operation] = request.split(":");
+  const device = useLoad(() => findDevice(operation), []);
+  const action = t(hasText("session", `approve_${operation}`) ? `approve_${operation}` : "approve_other");
+  /** @param {string} staffId @param {string} pin */
+  async function onPin(staffId, pin) {
+    const body = { request, staff_id: staffId, pin };
+    answer({ Approval: (await call("POST", "/session/approvals", { body, quiet: true })).approval_id });
+  }
+  return h(
+    Dialog,
+    { title: t("approval"), onClose: () => answer(null) },
+    h(
+      "div",
+      { class: "stack" },
+      h("p", null, t("approval_text", { name: session()?.name, action })),
+      loaded(device, (found) =>
+        found?.staff.length
+          ? h(PinPrompt, { staff: found.staff, submit: t("approve"), onPin })
+          : h(Notice, { kind: "warn" }, t("no_approver")),
+      ),
+      h(
+        "div",
+        { class: "buttons apart" },
+        h("button", { type: "button", class: "quiet", onClick: () => answer(null) }, t("do_not_approve")),
+      ),
+    ),
+  );
+}
