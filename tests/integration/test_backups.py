@@ -17,8 +17,8 @@ import pytest
 from store_manager.backups import files, restoring, saving, tables
 from store_manager.backups.errors import BackupFailed, BackupInvalid, RestoreRefused
 from store_manager.dao import copies, facts, orders
-from store_manager.errors import DatabaseUnavailable, StoreError
-from store_manager.services.access import keys, staff
+from store_manager.errors import DatabaseUnavailable, PinLocked, RecoveryCodeInvalid, StoreError
+from store_manager.services.access import devices, keys, staff
 from store_manager.services.catalogue import products
 from store_manager.services.common import clocks
 from store_manager.services.customers import users
@@ -232,6 +232,18 @@ def a_key_is_revoked_after_the_backup(_shop):
     assert keys.get(key.key_id).revoked_at is not None
 
 
+@story
+def a_person_and_a_device_may_have_been_removed_after_the_backup(_shop):
+    owner, code = staff.create_first_owner("Former partner", "2580")
+    devices.start_session(devices.create("Lost phone").key.key_id, owner, hours=12)
+    yield RESTORED
+    assert ([member.name for member in staff.list_all()], devices.list_all()) == (["Former partner"], [])
+    with pytest.raises(PinLocked):
+        staff.check_pin(owner.staff_id, "2580")
+    with pytest.raises(RecoveryCodeInvalid):
+        staff.recover(code, "1470")
+
+
 @pytest.fixture(scope="module")
 def restored(database, settings, cassandra, tmp_path_factory):
     path, waiting = tmp_path_factory.mktemp("backups") / "store.backup", {}
@@ -275,7 +287,8 @@ def test_the_restored_store_adds_up(restored, name):
 
 def test_the_audit_is_clean_and_the_revoked_keys_are_named(restored):
     assert audits.find_wrong() == []
-    assert "were revoked: Former owner (owner)" in restored.output
+    assert "were revoked: Former owner (owner), Lost phone (device)" in restored.output
+    assert "have no PIN now: Former partner (owner)" in restored.output
 
 
 def test_a_keyspace_with_data_is_refused(database, restored):

@@ -68,7 +68,8 @@ def test_a_store_stays_open_until_its_first_owner_has_a_device(app):
     assert [key["kind"] for key in team.owner.get("/keys").json["keys"]] == ["SESSION"]
 
 
-def test_a_server_that_has_not_noticed_the_first_device_makes_no_second_first_owner(team, servers):
+@pytest.mark.usefixtures("team")
+def test_a_server_that_has_not_noticed_the_first_device_makes_no_second_first_owner(servers):
     late = new_browser(servers[1]).post("/staff/first-owner", json={"name": "Eve", "pin": PIN})
     assert code_of(late) == "CONFLICT"
 

@@ -209,6 +209,8 @@ def test_every_get_of_what_is_stored_takes_a_level_and_says_who_answered(operati
     for name, operation in operations.items():
         if operation["tags"] in (["health"], ["problems"], ["cluster"], ["keys"], ["session"], ["spreadsheets"]):
             continue
+        if operation["tags"] in (["staff"], ["devices"]):  # access is always read at the serial level
+            continue
         if name in ("GET /shop/presets", "POST /gift-cards/lookup", "POST /orders/quote"):
             continue
         levels = [one for one in operation["all_parameters"] if one["name"] == "Consistency-Level"]
@@ -223,7 +225,9 @@ def test_every_post_takes_an_idempotency_key_unless_its_answer_has_a_secret_that
     operations: dict[str, Any],
 ) -> None:
     for name, operation in operations.items():
-        if operation["tags"] in (["keys"], ["session"], ["spreadsheets"]):
+        if operation["tags"] in (["keys"], ["devices"], ["session"], ["spreadsheets"]):
+            continue
+        if name in ("POST /staff", "POST /staff/first-owner"):  # a name exists once
             continue
         if name.endswith(("/gift-cards", "/lookup", "/closing", "/quote", "/restoration", "/review")):  # safe to repeat
             continue

@@ -5,6 +5,7 @@ import { pageUrl } from "../../ui/frame.js";
 import { loaded, useLoad } from "../../ui/loading.js";
 import { h, useState } from "../../ui/preact.js";
 import { href } from "../../ui/routes.js";
+import { loadShop, useSession } from "../../ui/session.js";
 import { texts } from "../../ui/texts.js";
 import { Section } from "../section.js";
 import { DetailsDialog, TillDialog } from "../settings/shop.js";
@@ -16,24 +17,22 @@ const t = texts("home");
 
 async function readProgress() {
   const query = { limit: 1 };
-  const [shop, { products }, { orders }] = await Promise.all([
-    call("GET", "/shop"),
+  const [, { products }, { orders }] = await Promise.all([
+    loadShop(),
     call("GET", "/products", { query }),
     call("GET", "/orders", { query }),
   ]);
-  return { shop, hasProducts: products.length > 0, hasSold: orders.length > 0 };
+  return { hasProducts: products.length > 0, hasSold: orders.length > 0 };
 }
 
 export function FirstSteps() {
   const progress = useLoad(readProgress, []);
   const [dialog, show] = useState(/** @type {ComponentChildren} */ (null));
-  async function onClose() {
-    await progress.reload();
-    show(null);
-  }
-  return loaded(progress, ({ shop, hasProducts, hasSold }) => {
+  const { shop } = useSession();
+  const onClose = () => show(null);
+  return loaded(progress, ({ hasProducts, hasSold }) => {
     // Some shops have no tax and no till, so those steps do not keep the list open.
-    if (shop.name && hasSold) {
+    if (!shop || (shop.name && hasSold)) {
       return null;
     }
     const props = { shop, onClose };

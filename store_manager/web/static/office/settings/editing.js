@@ -97,11 +97,8 @@ export const withEntry = (list, isSame, entry) =>
 /** Return a code of small letters, digits and hyphens that is not taken yet. @param {string} name @param {string[]} taken */
 export function makeCode(name, taken) {
   const letters = name.normalize("NFD").replace(/\p{M}/gu, "").toLowerCase();
-  const stem =
-    letters
-      .match(/[a-z][a-z0-9]*|(?<=[a-z].*)\d+/g)
-      ?.join("-")
-      .slice(0, 12) ?? "code";
+  const words = letters.replace(/^[^a-z]+/, "").match(/[a-z0-9]+/g);
+  const stem = words?.join("-").slice(0, 12) ?? "code";
   const codes = [stem, ...taken.map((_, index) => `${stem}-${index + 2}`)];
   return /** @type {string} */ (codes.find((code) => !taken.some((one) => one.toLowerCase() === code)));
 }

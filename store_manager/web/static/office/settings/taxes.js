@@ -19,7 +19,7 @@ import { showValue } from "./shop.js";
 
 const t = texts("settings");
 
-const PERCENT = /** @type {const} */ ({ kind: "decimal", places: 4, max: 100 });
+const PERCENT = /** @type {const} */ ({ kind: "decimal", places: 4, max: "99.9999" });
 
 /** @param {Tax} tax */
 export const nameOfTax = (tax) => (language === "fr" && tax.name_fr) || tax.name || tax.code;

@@ -1,10 +1,11 @@
 // The shop's settings: its name, taxes, cash rounding and tills. Each part is edited in a dialog.
 
-import { call } from "../../ui/api.js";
 import { dateTime } from "../../ui/formats.js";
 import { Heading } from "../../ui/heading.js";
 import { loaded, useLoad } from "../../ui/loading.js";
+import { Notice } from "../../ui/notice.js";
 import { h, useState } from "../../ui/preact.js";
+import { loadShop, useSession } from "../../ui/session.js";
 import { texts } from "../../ui/texts.js";
 import { Entry, entryList, opener, Section } from "../section.js";
 import { DETAILS, DetailsDialog, nameOfTill, PRICES, PricesDialog, showValue, TillDialog } from "./shop.js";
@@ -19,15 +20,19 @@ const t = texts("settings");
 const ui = texts("ui");
 
 export function View() {
-  const settings = useLoad(() => call("GET", "/shop"), []);
+  const { shop } = useSession();
+  const isRead = useLoad(() => loadShop().then(() => true), []);
   const [dialog, show] = useState(/** @type {ComponentChildren} */ (null));
-  async function onClose() {
-    await settings.reload();
+  function onClose() {
     show(null);
+    loadShop();
   }
   return [
     h(Heading, { title: t("title") }),
-    loaded(settings, (shop) => {
+    loaded(isRead, () => {
+      if (!shop) {
+        return h(Notice, { kind: "bad" }, ui("unreachable"));
+      }
       /** @type {Open} */
       const open = (draw) => () => show(draw({ shop, onClose }));
       return [

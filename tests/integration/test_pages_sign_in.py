@@ -1,0 +1,282 @@
+"""Signing in, switching, approving and managing the staff, in a browser."""
+
+import re
+
+import pytest
+from selenium.webdriver import Keys
+
+from store_manager.services.access import staff
+from tests.support.sites import unique_word
+from tests.support.staff import OTHER_PIN, PIN, WRONG_PIN, Team, reopen, sign_in
+
+CODE = r"(?:[0-9A-Z]{4}-){5}[0-9A-Z]{4}"
+
+
+@pytest.fixture
+def reopened(page, site):
+    yield
+    page.driver.get("about:blank")
+    reopen(site.app)
+
+
+@pytest.fixture
+def team(site, reopened):  # noqa: ARG001 - cleans up
+    return Team(site.app, "Marie")
+
+
+def become(page, browser):
+    """Give the real browser the cookies of a client."""
+    for name in ("store_device", "store_session"):
+        if cookie := browser.get_cookie(name):
+            values = {"name": name, "value": cookie.value, "url": page.site.address, "httpOnly": True}
+            page.driver.execute_cdp_cmd("Network.setCookie", values)
+
+
+def type_pin(page, name, pin=PIN, label="PIN of"):
+    page.click(name)
+    page.field(f"{label} {name}")
+    page.type(pin, Keys.ENTER)
+
+
+def choose_pin(page, label, pin=PIN):
+    page.fill(label, pin)
+    page.fill("Repeat the PIN", pin)
+
+
+def keep_code(page):
+    code = page.wait(lambda: re.search(CODE, page.text()), "a recovery code")[0]
+    page.click("I have written it down")
+    page.click("Continue")
+    return code
+
+
+def start_call(page, method, path, options):
+    """Let the page's API client make a call. `finish_call` returns its outcome."""
+    page.driver.execute_script(
+        "window.outcome = null; import('/static/ui/api.js').then(({ call }) => call(...arguments))"
+        ".then(() => 'done', (error) => error.code).then((outcome) => { window.outcome = outcome; })",
+        *(method, path, options),
+    )
+
+
+def finish_call(page):
+    return page.wait(lambda: page.driver.execute_script("return window.outcome"), "the end of the call")
+
+
+@pytest.mark.usefixtures("reopened")
+def test_errand_23_the_first_owner_restricts_a_colleague_without_a_terminal(page, site):
+    page.open("/office#/staff")
+    page.see("Nobody has to sign in yet")
+    page.check("staff-open")
+    page.click("Set up signing in")
+    page.fill("Your name", "Marie")
+    choose_pin(page, "Your PIN", "1234")
+    page.click("Continue")
+    page.see("too easy to guess")
+    page.check("first-owner")
+    choose_pin(page, "Your PIN")
+    page.click("Continue")
+    page.see("It is shown only now")
+    page.check("recovery-code")
+    assert site.app.test_client().get("/products").status_code == 200, "the owner does not have the code yet"
+    keep_code(page)
+    page.click("Staff and devices")
+    assert site.app.test_client().get("/products").status_code == 401
+
+    page.click("Add a person")
+    page.fill("Name", "Ada")
+    choose_pin(page, "PIN", OTHER_PIN)
+    page.check("add-person")
+    page.click("Save")
+    assert "Clerk" in page.row("Ada")
+    page.click("Marie")
+    type_pin(page, "Ada", OTHER_PIN)
+    page.see("your role may not use it", "Products")
+    assert not re.search("Shop settings|Who did what|Staff and devices", page.text())
+
+
+def test_errand_48_clerks_sign_in_unaided_and_switch_by_keyboard(page, team):
+    team.add("Ada")
+    team.add("Bob")
+    page.open(f"/sign-in#device={team.enrolment_code('Front till')}", width=390, dark=True)
+    page.see("the staff sign in here")
+    assert "smk_" not in page.driver.current_url
+    page.click("Enrol this device")
+    page.see("Pick your name")
+    page.check("sign-in-phone")
+
+    page.open("/office", language="fr", width=390)
+    page.see("Choisissez votre nom")
+    page.type(Keys.ENTER)
+    page.field("NIP de Ada")
+    page.type(WRONG_PIN, Keys.ENTER)
+    page.see("Il reste 4 essais")
+    page.check("wrong-pin-phone")
+    page.type(PIN, Keys.ENTER)
+    page.click("Ada")
+    page.see("Passer à")
+    page.check("switch-phone")
+    type_pin(page, "Bob", label="NIP de")
+    page.see("La session de Bob est ouverte")
+    page.click("Bob")
+    page.click("Changer mon NIP")
+    page.field("NIP actuel")
+    page.type(PIN, Keys.TAB, OTHER_PIN, Keys.TAB, OTHER_PIN, Keys.ENTER)
+    page.see("Votre NIP est changé")
+    page.click("Bob")
+    page.click("Verrouiller")
+    page.see("Choisissez votre nom")
+    page.driver.refresh()
+    type_pin(page, "Bob", OTHER_PIN, "NIP de")
+    page.see("Produits")
+
+
+def test_the_only_owner_who_is_locked_out_gets_back_in_on_a_new_device(page, team):
+    for _ in range(5):
+        sign_in(team.owner, team.owner_id, WRONG_PIN)
+    page.open("/office", width=390)
+    page.see("it is not enrolled")
+    page.check("not-enrolled-phone")
+    page.click("Owner locked out?")
+    page.fill("Recovery code", team.recovery_code.lower())
+    choose_pin(page, "New PIN", OTHER_PIN)
+    page.fill("Name of this device", "Phone")
+    page.check("recovery-phone")
+    page.click("Sign in")
+    assert keep_code(page) != team.recovery_code
+    page.click("Staff and devices")
+    assert "this device" in page.row("Phone")
+    page.click("Marie")
+    page.click("Lock")
+    type_pin(page, "Marie", OTHER_PIN)
+    page.see("Add a person")
+
+
+def test_a_session_that_has_ended_asks_for_a_pin_at_once_and_keeps_what_was_typed(page, team):
+    ada, name = team.add("Ada", "owner"), unique_word()
+    become(page, team.till_of(ada))
+    page.open("/office#/staff")
+    page.click("New access key")
+    page.fill("Name of the program", name)
+    team.owner.patch(f"/staff/{ada}", json={"pin": OTHER_PIN})
+    page.click("Create")
+    page.see("Sign in to go on", "Pick your name")
+    assert "answer" not in page.text()
+    page.check("session-ended")
+    type_pin(page, "Ada", OTHER_PIN)
+    page.see("smk_")
+    [key] = team.owner.get("/keys").json["keys"]
+    assert (key["name"], key["created_by"]) == (name, "Ada")
+
+
+def test_a_link_signs_a_guest_in_and_leads_on(page, team):
+    link = team.owner.post("/keys/links", json={"name": "Guest", "role": "clerk"}).json["url"]
+    page.open(f"/sign-in#{link.partition('#')[2]}")
+    page.click("Sign in")
+    page.see("You are signed in as Guest (Clerk)", "Go to the counter")
+    page.check("signed-in")
+    page.click("Sign out")
+    page.see("it is not enrolled")
+
+
+def test_errand_25_an_owner_sees_who_did_what_and_who_approved_it(page, team):
+    clerk, sku = unique_word(), unique_word().upper()
+    product_id = team.product(sku=sku)
+    team.add("Bob")
+    become(page, team.till_of(team.add(clerk)))
+    page.open("/office", width=390)
+    page.see("Products")
+    count = ("PUT", f"/stocks/{product_id}", {"body": {"quantity": 3}})
+    start_call(page, *count)
+    page.see(f"{clerk} wants to book a count", "Marie")
+    assert "Bob" not in page.text()
+    page.check("approval-phone")
+    page.click("Do not approve")
+    assert finish_call(page) == "OPERATION_NOT_ALLOWED"
+    start_call(page, *count)
+    type_pin(page, "Marie")
+    assert finish_call(page) == "done"
+
+    page.click(clerk)
+    type_pin(page, "Marie")
+    page.click("Who did what")
+    page.see("Person added")
+    page.check("changes-phone")
+    page.resize(1280, dark=True)
+    page.check("changes")
+    page.fill("Person", clerk.upper())
+    page.see_no("Person added")
+    assert f"{clerk} approved by Marie Stock counted {sku} Quantity: 9 → 3" in page.row(sku)
+    page.fill("What", "Customers")
+    page.see("Nothing matches")
+    page.check("changes-empty")
+
+
+def test_an_owner_unlocks_resets_and_removes_people_and_revokes_devices(page, team):
+    ada = team.add("Ada")
+    till = team.till_of(ada)
+    for _ in range(5):
+        sign_in(till, ada, WRONG_PIN)
+    become(page, team.owner)
+    page.open("/office", width=390)
+    page.see("The PIN of Ada is locked")
+    page.click("Unlock it")
+    page.see("Enrolled on", "Locked")
+    page.check("staff-phone")
+    page.resize(1280)
+    page.check("staff")
+    page.click("Unlock Ada")
+    page.see("Ada can sign in again")
+    assert sign_in(till, ada).status_code == 201
+    page.click("New PIN Ada")
+    choose_pin(page, "New PIN", OTHER_PIN)
+    page.click("Save")
+    page.see("Ada has a new PIN")
+    assert sign_in(till, ada, OTHER_PIN).status_code == 201
+
+    page.click("Edit Marie")
+    page.fill("Role", "Clerk")
+    page.click("Save")
+    page.see("The shop needs an owner")
+    page.click("Cancel")
+    page.click("Edit Ada")
+    page.click("Remove this person")
+    page.click("Remove")
+    page.see("Ada is removed")
+    assert ([member.name for member in staff.list_all()], till.get("/orders").status_code) == (["Marie"], 401)
+    page.click("Revoke Till")
+    page.see("Revoke Till?")
+    page.click("Revoke")
+    page.see("Till is revoked")
+    assert till.get("/session/device").status_code == 401
+
+    page.click("Enrol another device")
+    page.fill("Name of the device", "Tablet")
+    page.click("Continue")
+    page.see("/sign-in#device=smk_", "only on this computer")
+    page.check("enrol")
+    page.click("Close")
+    page.click("New recovery code")
+    page.fill("Your PIN", PIN)
+    page.click("Continue")
+    assert keep_code(page) != team.recovery_code
+
+
+@pytest.mark.usefixtures("reopened")
+def test_an_owner_who_came_by_a_link_gets_a_pin_on_this_device(page):
+    page.sign_in("owner", "Marie")
+    page.open("/office")
+    page.click("Add yourself")
+    page.see("No owner has a PIN yet")
+    page.check("staff-empty")
+    page.click("Add a person")
+    choose_pin(page, "PIN")
+    page.click("Save")
+    page.click("Enrol this device")
+    page.fill("Name of the device", "Phone")
+    page.click("Continue")
+    page.see("This device is enrolled")
+    page.click("Marie")
+    page.see("Switch to")
+    type_pin(page, "Marie")
+    page.see("You have no recovery code")
