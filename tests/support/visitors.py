@@ -80,7 +80,17 @@ class Visitor:
 
     def click(self, name, *, row=None):
         """Press a button, link, radio button or checkbox; with `row`, the one in the row that has this text."""
-        self.wait(lambda: (found := self.find(PRESSABLE, name, row)) and not found.click(), f"the button {name!r}")
+
+        def press():
+            if found := self.find(PRESSABLE, name, row):
+                try:
+                    found.click()
+                except exceptions.ElementClickInterceptedException:  # a bar that sticks to an edge may cover it
+                    self.driver.execute_script("arguments[0].scrollIntoView({block: 'center'})", found)
+                    raise
+            return found
+
+        self.wait(press, f"the button {name!r}")
 
     def field(self, label, *, row=None):
         return self.wait(lambda: self.find("input, select, textarea", label, row), f"the field {label!r}")

@@ -84,6 +84,7 @@ export function Form({ form, submit, onSubmit, onCancel, children }) {
   const ref = useRef(/** @type {HTMLFormElement | null} */ (null));
   const isRunning = useRef(false);
   const [state, setState] = useState({ isBusy: false, failure: "" });
+  const [isEdited, setEdited] = useState(false);
   useEffect(() => {
     /** @type {HTMLElement | null | undefined} */
     const invalid = ref.current?.querySelector("[aria-invalid=true]");
@@ -112,15 +113,16 @@ export function Form({ form, submit, onSubmit, onCancel, children }) {
       failure = placeErrors(form, error) ? "" : explain(error);
     } finally {
       isRunning.current = false;
+      setEdited(false);
       setState({ isBusy: false, failure });
     }
   }
 
   return h(
     "form",
-    { ref, class: "stack", noValidate: true, onSubmit: send },
+    { ref, class: "stack", noValidate: true, onSubmit: send, onInput: () => setEdited(true) },
     h(Context.Provider, { value: form }, children),
-    state.failure && h(Notice, { kind: "bad" }, state.failure),
+    state.failure && !isEdited && h(Notice, { kind: "bad" }, state.failure),
     h(
       "div",
       { class: "buttons" },

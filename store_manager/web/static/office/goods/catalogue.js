@@ -2,7 +2,7 @@
 
 import { call, serverNow } from "../../ui/api.js";
 import { useLoad } from "../../ui/loading.js";
-import { h } from "../../ui/preact.js";
+import { h, useState } from "../../ui/preact.js";
 import { href } from "../../ui/routes.js";
 import { language } from "../../ui/texts.js";
 
@@ -70,16 +70,22 @@ async function readCategories() {
       noteCategory(category);
       ids.push(product_id);
     }
+    onRead();
     cursor = page.products.some((product) => known.productIds.has(product.product_id)) ? null : page.next;
   } while (cursor);
   known.productIds = new Set([...known.productIds, ...ids]);
 }
 
+/** Draws the component that shows the categories. */
+let onRead = () => {};
+
 /** @type {Promise<void> | null} */
 let reading = null;
 
-/** Return the categories that are known so far, in alphabetical order, and draw the component again when all are. */
+/** Return the categories that are known so far, in alphabetical order, and draw the component again as more arrive. */
 export function useCategories() {
+  const [, redraw] = useState({});
+  onRead = () => redraw({});
   const load = useLoad(() => {
     reading ??= readCategories().finally(() => {
       reading = null;

@@ -1,5 +1,7 @@
 // A field for a scanner or a name. Scans queue up, and one that finds nothing stays visible.
 
+import { beep } from "../../till/beep.js";
+import { Keystrokes, likeliest } from "../../till/keystrokes.js";
 import { call, Refused } from "../../ui/api.js";
 import { explain } from "../../ui/errors.js";
 import { h, useId, useRef, useState } from "../../ui/preact.js";
@@ -20,10 +22,13 @@ const MAX_MATCHES = 12;
 export function Picker({ onPick, onBusy }) {
   const id = useId();
   const field = useRef(/** @type {HTMLInputElement | null} */ (null));
-  const queue = useRef({ last: Promise.resolve(), waiting: 0 }).current;
+  const queue = useRef({ last: Promise.resolve(), waiting: 0, keys: new Keystrokes() }).current;
   const [open, setOpen] = useState(/** @type {Lookup[]} */ ([]));
   /** @param {Lookup} lookup */
-  const show = (lookup) => setOpen((others) => [...others, lookup]);
+  function show(lookup) {
+    setOpen((others) => [...others, lookup]);
+    beep(lookup.failure ? "bad" : "ask");
+  }
 
   /** @param {string} text */
   async function lookUp(text) {
@@ -44,12 +49,21 @@ export function Picker({ onPick, onBusy }) {
   function onSubmit(event) {
     event.preventDefault();
     const input = /** @type {HTMLInputElement} */ (field.current);
-    const text = input.value.trim();
+    const text = likeliest(queue.keys.readings(input.value)).trim();
     input.value = "";
     if (text) {
       queue.waiting++;
       onBusy?.(true);
       queue.last = queue.last.then(() => lookUp(text)).then(() => onBusy?.(--queue.waiting > 0));
+    }
+  }
+
+  /** Some scanners end a code with Tab. @param {KeyboardEvent} event */
+  function onKeyDown(event) {
+    queue.keys.note(event);
+    const isCode = /^\S*\d\S*$/.test(likeliest(queue.keys.readings(field.current?.value ?? "")));
+    if (event.key === "Tab" && !event.shiftKey && isCode) {
+      onSubmit(event);
     }
   }
 
@@ -96,7 +110,15 @@ export function Picker({ onPick, onBusy }) {
         "div",
         { class: "field" },
         h("label", { for: id }, t("scan")),
-        h("input", { id, ref: field, type: "search", maxLength: 100, autocomplete: "off", autocapitalize: "off" }),
+        h("input", {
+          id,
+          ref: field,
+          type: "search",
+          maxLength: 100,
+          autocomplete: "off",
+          autocapitalize: "off",
+          onKeyDown,
+        }),
       ),
       h("button", { type: "submit", class: "quiet" }, t("find")),
     ),

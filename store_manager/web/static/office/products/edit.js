@@ -2,6 +2,7 @@
 
 import { call, Refused, versionOf } from "../../ui/api.js";
 import { Form, useForm } from "../../ui/form.js";
+import { useLeaveQuestion } from "../../ui/leaving.js";
 import { notify } from "../../ui/notice.js";
 import { h, useRef } from "../../ui/preact.js";
 import { texts } from "../../ui/texts.js";
@@ -20,6 +21,7 @@ export function EditForm({ product, onSaved }) {
   /** The version that the person has seen. */
   const seen = useRef(product);
   const form = useForm(toForm(product));
+  useLeaveQuestion(changedNames(toForm(seen.current), form.values).length > 0);
   const path = { product_id: product.product_id };
 
   /** @param {Values} values */

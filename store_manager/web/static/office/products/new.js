@@ -1,6 +1,7 @@
 import { call, callOnce, Refused, Unanswered } from "../../ui/api.js";
 import { Form, useForm } from "../../ui/form.js";
 import { Heading } from "../../ui/heading.js";
+import { useLeaveQuestion } from "../../ui/leaving.js";
 import { loaded, useLoad } from "../../ui/loading.js";
 import { notify } from "../../ui/notice.js";
 import { h } from "../../ui/preact.js";
@@ -10,7 +11,7 @@ import { noteCategory } from "../goods/catalogue.js";
 import { isMeant } from "../goods/tally-view.js";
 import { parseUnits } from "../goods/units.js";
 import { fitTogether, ProductFields } from "./fields.js";
-import { toBody, toForm } from "./values.js";
+import { changedNames, toBody, toForm } from "./values.js";
 
 /** @import { Schema } from "../../ui/api.js" */
 /** @import { Product } from "../goods/catalogue.js" */
@@ -31,7 +32,9 @@ export function NewProduct({ likeId, barcode }) {
 
 /** @param {{ like: Partial<Product> }} props */
 function NewForm({ like }) {
-  const form = useForm({ ...toForm(like), sku: "", unit: like.unit ?? "", quantity: "" });
+  const initial = { ...toForm(like), sku: "", unit: like.unit ?? "", quantity: "" };
+  const form = useForm(initial);
+  useLeaveQuestion(changedNames(initial, form.values).length > 0);
   const unit = form.values.unit || null;
   const measured = { unit, price_per: unit && unit === like.unit ? like.price_per : null };
 
