@@ -31,7 +31,7 @@ def draw_for_label(code: str) -> str:
         segno.make_qr(code, encoding="utf-8").save(square, kind="svg", omitsize=True, light="white")
         return square.getvalue().decode()
     width = len(modules) + 2 * _QUIET_MODULES
-    return draw_bars(modules.center(width, "0"), f' width="{width * _MODULE_MM}mm" height="15mm"')
+    return draw_bars(modules.center(width, "0"), f' width="{width * _MODULE_MM}mm" height="10mm"')
 
 
 def encode_128(text: str) -> str:

@@ -174,7 +174,7 @@ def test_errand_43_labels_are_printed_with_their_barcodes_on_as_many_pages_as_th
     page.click("Print 31 labels")
     page.wait(lambda: page.driver.execute_script("return window.hasPrinted"), "the print dialog")
     page.check("labels")
-    page.see(f"{with_barcode['name']} $4.35 {with_barcode['barcode']}")
+    page.see(f"{with_barcode['name']} {with_barcode['barcode']} $4.35")
 
     for paper, pages in (("Letter, 30 labels of 2⅝ × 1 in", 2), ("Roll, 57 × 32 mm", 31)):  # noqa: RUF001
         page.fill("Paper", paper)

@@ -161,9 +161,9 @@ function label(product) {
   return h(
     "div",
     { class: "label" },
-    h("div", { class: "label-head" }, h("span", null, nameOf(product)), h("strong", null, price)),
+    h("span", { class: "label-name" }, nameOf(product)),
     h("img", { src: url(`/products/${product.product_id}/barcode.svg`), alt: "" }),
-    h("span", { class: "label-code" }, product.barcode ?? product.sku),
+    h("div", { class: "label-foot" }, h("span", null, product.barcode ?? product.sku), h("strong", null, price)),
   );
 }
 

@@ -50,14 +50,7 @@ export function View({ parts: [part] }) {
 /** @type {import("../../ui/table.js").Column<Line>[]} */
 const COLUMNS = [
   { title: t("product"), cell: (line) => nameCell(line, "stock") },
-  {
-    title: t("state"),
-    cell(line) {
-      const state = stateOf(line);
-      return state && h("span", { class: `mark ${MARKS[state]}` }, t(`state_${state}`));
-    },
-  },
-  { title: t("available"), isNumber: true, cell: (line) => (line.counted ? showUnits(line.available, line) : "") },
+  { title: t("available"), isNumber: true, cell: availableCell },
   {
     title: t("reserved"),
     isNumber: true,
@@ -71,6 +64,17 @@ const COLUMNS = [
     cell: (line) => (line.tracked === false ? "" : showUnits(minimumOf(line), line)),
   },
 ];
+
+/** @param {Line} line */
+function availableCell(line) {
+  const state = stateOf(line);
+  return h(
+    "span",
+    { class: "available" },
+    state && h("span", { class: `mark ${MARKS[state]}` }, t(`state_${state}`)),
+    line.counted && showUnits(line.available, line),
+  );
+}
 
 /** The API lists low stock in no useful order, so the whole list is read and sorted here. */
 async function readLow() {
