@@ -20,8 +20,10 @@ if TYPE_CHECKING:
 WEB = Path(__file__).resolve().parent.parent / "web"
 STATIC = WEB / "static"
 WORKER = STATIC / "till" / "worker.js"
+TEMPLATES = (WEB / "templates" / "app.html", WEB / "templates" / "counter.html")
 PAGE = AppPage("counter")
 
+_LINK = re.compile(r"filename='([^']+)'\)")
 _IMPORT = re.compile(r'^(?:import|export|\})(?: [^\n"]*from| from)? "(\.[^"]+)";', re.MULTILINE)
 
 
@@ -47,12 +49,12 @@ def _send_worker() -> Response:
 
 def describe_release() -> tuple[str, dict[str, str]]:
     """Return a name that changes with anything that the page consists of, and the hash of each file that it loads."""
-    loaded = [STATIC / "till" / "counter.js"]
+    linked = [STATIC / name for template in TEMPLATES for name in _LINK.findall(template.read_text("utf-8"))]
+    loaded = [*linked, *STATIC.glob("till/*.webmanifest")]
     for module in loaded:  # the list grows by what each module imports
         loaded += [path for path in _examine(module)[1] if path not in loaded and path.is_file()]
-    loaded += [path for path in STATIC.rglob("*") if path.suffix in {".css", ".svg", ".png", ".webmanifest"}]
     files = {path.relative_to(WEB).as_posix(): _examine(path)[0] for path in sorted(loaded)}
-    others = [_examine(path)[0] for path in (WORKER, WEB / "templates/app.html", WEB / "templates/counter.html")]
+    others = [_examine(path)[0] for path in (WORKER, *TEMPLATES)]
     return hashlib.sha256(json.dumps([files, others, PAGE.texts]).encode()).hexdigest()[:16], files
 
 

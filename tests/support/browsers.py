@@ -23,7 +23,7 @@ NETWORK_FLAGS = ("no-first-run", "disable-background-networking", "disable-compo
 AXE = Path(__file__).parent / "axe" / "node_modules" / "axe-core" / "axe.min.js"
 
 
-def start_chrome() -> Chrome:
+def start_chrome(profile: Path | None = None) -> Chrome:
     """Start Chromium, or skip the test where there is none. Quit it afterwards."""
     if CHROMIUM is None or DRIVER is None:
         pytest.skip("no browser: install Chromium and its driver (Debian: chromium, chromium-driver)")
@@ -31,6 +31,8 @@ def start_chrome() -> Chrome:
     options.binary_location = CHROMIUM
     for flag in ("headless=new", "no-sandbox", "disable-dev-shm-usage", "disable-gpu", "disable-quic", *NETWORK_FLAGS):
         options.add_argument(f"--{flag}")
+    if profile:
+        options.add_argument(f"--user-data-dir={profile}")
     options.set_capability("goog:loggingPrefs", {"browser": "ALL"})
     return webdriver.Chrome(options, webdriver.ChromeService(DRIVER))
 

@@ -1,0 +1,55 @@
+"""What a clerk does at `/counter`, and what the store has booked of it."""
+
+from selenium.webdriver import Keys
+
+from tests.support.waiting import until
+
+
+def open_counter(page, route="", **options):
+    """Open the counter, and wait until it has the whole catalogue."""
+    page.open(f"/counter{route}", **options)
+    page.wait(lambda: page.driver.find_elements("css selector", ".picks ul, .picks .empty"), "the catalogue")
+    page.wait(lambda: not page.driver.find_elements("css selector", ".picks > .small"), "the whole catalogue")
+
+
+def scan(page, *codes):
+    page.type("".join(code + Keys.ENTER for code in codes))
+
+
+def total_is(page, amount, where="sum"):
+    page.wait(lambda: page.driver.find_element("id", where).text == amount, f"the total {amount}")
+
+
+def pay(page, method="Card", amount=None):
+    page.click("Pay")
+    if amount:
+        page.fill("Amount given", amount)
+    page.click(method)
+
+
+def stock_of(site, product):
+    stock = site.get(f"/stocks/{product['product_id']}")
+    return stock["quantity"], stock["reserved"]
+
+
+def orders_of(site, product):
+    """Return the newest orders that have a product and were not rejected, oldest first."""
+    return [
+        site.get(f"/orders/{order['order_id']}")
+        for order in reversed(site.get("/orders?limit=60")["orders"])
+        if order["status"] != "REJECTED" and any(line["product_id"] == product["product_id"] for line in order["lines"])
+    ]
+
+
+def booked(site, product):
+    """Return the only order of a product, once there is one."""
+    (order,) = until(lambda: [one for one in orders_of(site, product) if one["status"] != "PENDING"], "an order")
+    return order
+
+
+def change_price(site, product, price):
+    site.patch(f"/products/{product['product_id']}", {"price": price})
+
+
+def items(product, quantity=1, **more):
+    return [{"product_id": product["product_id"], "quantity": quantity, **more}]
