@@ -65,6 +65,10 @@ bench-peers: $(INSTALLED) $(PEERS)/python/.installed $(PEERS)/vendure/.installed
 bench-scale: $(INSTALLED)  ## Count the work of the busiest of 3, 6 and 9 nodes for each sale, and plot it (ARGS="--nodes 3,4 --sales 20")
 	@$(BIN)/python -m benchmarks.scaling $(ARGS)
 
+.PHONY: bench-till
+bench-till: $(INSTALLED)  ## Measure scans and reopenings of the counter with 20,000 products (needs Chromium)
+	@$(BIN)/python -m benchmarks.till $(ARGS)
+
 .PHONY: bench-million
 bench-million: $(INSTALLED)  ## Sell one product a million times, and measure whether that made it slow (ARGS="--sales 20000")
 	@$(BIN)/python -m benchmarks.million_sales $(ARGS)

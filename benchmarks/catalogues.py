@@ -46,7 +46,9 @@ class Catalogue:
     buyer: UUID
 
 
-def write(database: Database, *, number: int, a_day: int, findable_by: Collection[str] = ()) -> Catalogue:
+def write(
+    database: Database, *, number: int, a_day: int, findable_by: Collection[str] = (), has_barcodes: bool = False
+) -> Catalogue:
     """Write so many products with their stock, so many of them new each day until today, and its users with orders.
 
     Searches find products by those of their words that begin with one of `findable_by`, typed in full: all beginnings
@@ -58,6 +60,7 @@ def write(database: Database, *, number: int, a_day: int, findable_by: Collectio
         Product(
             product_id=uuid4(),
             sku=f"SKU-{place:06}",
+            barcode=barcode_of(place) if has_barcodes else None,
             name=f"Product {place:06}",
             price=Decimal("29.99"),
             currency="CAD",
@@ -94,6 +97,11 @@ def write(database: Database, *, number: int, a_day: int, findable_by: Collectio
     return Catalogue(
         [row.product_id for row in made], *(_write_user(writer, made[0], today, apart) for apart in days_apart)
     )
+
+
+def barcode_of(place: int) -> str:
+    """Return the barcode of a product. It has no claim, so only a copy of the catalogue finds it."""
+    return f"952{place:010}"
 
 
 def _list_words(made: list[Product], findable_by: tuple[str, ...]) -> Iterator[Any]:

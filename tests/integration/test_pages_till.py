@@ -92,7 +92,10 @@ def test_errand_10_a_sale_is_paid_in_two_parts_and_a_double_tap_sells_nothing_mo
     assert "Safe on this device" in page.text()
     site.line.mend()
     page.see(SOLD)
-    assert [(one["method"], one["amount"]) for one in booked(site, tea)["entries"]] == [("CARD", "12.00"), ("CASH", "18.00")]
+    assert [(one["method"], one["amount"]) for one in booked(site, tea)["entries"]] == [
+        ("CARD", "12.00"),
+        ("CASH", "18.00"),
+    ]
 
 
 def test_errand_18_discounts_are_booked_as_the_basket_shows_them(page, site):
@@ -124,7 +127,9 @@ def test_errand_18_discounts_are_booked_as_the_basket_shows_them(page, site):
 def test_errand_19_taxes_are_shown_and_a_customer_can_be_exempt(page, site):
     tea, name = site.product(price="100.00"), unique_word()
     with configured_shop():
-        site.post("/users", {"name": name, "email": f"{name}@example.com", "tax_exemption": "A 1", "exempt_from": "QST"})
+        site.post(
+            "/users", {"name": name, "email": f"{name}@example.com", "tax_exemption": "A 1", "exempt_from": "QST"}
+        )
         open_counter(page)
         scan(page, tea["barcode"])
         page.see("GST 5% $5.00", "QST 9.975% $9.98")
@@ -182,10 +187,16 @@ def test_payment_waits_for_a_slow_look_up(page, site):
 
 
 def test_errand_32_an_unknown_barcode_beeps_stays_visible_and_is_sold_on_the_spot(page, site):
-    tea, other, _ = site.product(), site.product(None, open_price=True, tracked=False), site.product(None, open_price=True)
+    tea, other, _ = (
+        site.product(),
+        site.product(None, open_price=True, tracked=False),
+        site.product(None, open_price=True),
+    )
     first, second = unique_barcode(), unique_barcode()
     open_counter(page, width=390)
-    page.driver.execute_script("window.beeps = 0; OscillatorNode.prototype.start = OscillatorNode.prototype.stop = () => beeps++")
+    page.driver.execute_script(
+        "window.beeps = 0; OscillatorNode.prototype.start = OscillatorNode.prototype.stop = () => beeps++"
+    )
     scan(page, first, second, tea["barcode"])
     page.see(f"No product has “{first}”", f"No product has “{second}”")
     assert page.driver.execute_script("return beeps") > 0

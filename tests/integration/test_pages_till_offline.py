@@ -174,12 +174,16 @@ def test_the_sales_that_the_former_page_left_are_booked_once_from_every_state(pa
             order = site.post("/orders", {"items": items(product, 2)}, Idempotency_Key=f"{sale['key']}.order")
             sale["order"] = None if state == "order unanswered" else order
         if state in {"payment unanswered", "paid"}:
-            site.post(f"/orders/{order['order_id']}/payment", {"method": "CASH"}, Idempotency_Key=f"{sale['key']}.payment")
+            site.post(
+                f"/orders/{order['order_id']}/payment", {"method": "CASH"}, Idempotency_Key=f"{sale['key']}.payment"
+            )
             sale["paid"] = state == "paid"
         sales.append(sale)
     page.open("/static/shop/icon.svg")
     for sale in sales:
-        page.driver.execute_script("localStorage.setItem(...arguments)", f"/counter/sale/{sale['id']}", json.dumps(sale))
+        page.driver.execute_script(
+            "localStorage.setItem(...arguments)", f"/counter/sale/{sale['id']}", json.dumps(sale)
+        )
 
     open_counter(page)
     page.see("7 sales wait")
@@ -187,7 +191,9 @@ def test_the_sales_that_the_former_page_left_are_booked_once_from_every_state(pa
     page.see("was paid with $8.70", "is booked at $18.00")
     page.see_no("on this device")
 
-    assert {state: stock_of(site, one) for state, one in products.items()} == dict.fromkeys(products, (8, 0)) | {"pick-up": (10, 2)}
+    assert {state: stock_of(site, one) for state, one in products.items()} == dict.fromkeys(products, (8, 0)) | {
+        "pick-up": (10, 2)
+    }
     movement = site.get(f"/stocks/{products['unsent']['product_id']}/movements")["movements"][0]
     unsent = site.get(f"/orders/{movement['order_id']}")
     assert (unsent["total"], unsent["created_at"]) == ("8.70", yesterday)
