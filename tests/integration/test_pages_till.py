@@ -214,6 +214,7 @@ def test_errand_32_an_unknown_barcode_beeps_stays_visible_and_is_sold_on_the_spo
     page.fill("Price", "3")
     page.click("Create and add")
     total_is(page, "$9.85")
+    page.see("The stock count says 0")
     page.click("Pay")
     page.click("Sell anyway")
     page.click("Card")

@@ -46,7 +46,11 @@ export async function prepare(till) {
       cart.dismiss(id);
     }
   }
-  await Promise.race([cart.check(), new Promise((resolve) => setTimeout(resolve, CHECK_PATIENCE_MS))]);
+  const checking = cart.check();
+  await Promise.race([checking, new Promise((resolve) => setTimeout(resolve, CHECK_PATIENCE_MS))]);
+  if (cart.shortages.length > 0) {
+    await checking; // no units are booked as found because of an old count
+  }
   cart.reprice();
   const retired = cart.basket.lines.find((line) => !line.orderTaxes && till.copy.retired.has(line.product.product_id));
   if (retired) {

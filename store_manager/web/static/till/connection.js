@@ -3,7 +3,8 @@
 import { call, Refused, serverNow, Unanswered } from "../ui/api.js";
 
 /** As long as the server gives a request by default. */
-export const TIMEOUT_MS = 10_000;
+const TIMEOUT_MS = 10_000;
+const FIRST_READ_MS = 4000;
 
 /** The time by the server's clock, on which sale prices and tax rates depend. */
 export const now = () => new Date(serverNow());
@@ -41,6 +42,17 @@ export class Connection {
       this.#onChange();
     }
     return outcome ?? {};
+  }
+
+  /**
+   * Like `attempt`, for a read that the clerk waits for. One lost request does not yet mean that the server is away.
+   * @template T
+   * @param {(options: {quiet: boolean, timeoutMs: number}) => Promise<T>} send
+   */
+  read(send) {
+    const again = (/** @type {unknown} */ error) =>
+      error instanceof Unanswered ? send({ quiet: true, timeoutMs: TIMEOUT_MS }) : Promise.reject(error);
+    return this.attempt(send({ quiet: true, timeoutMs: FIRST_READ_MS }).catch(again));
   }
 
   /** Send a request of the outbox. Each of them returns an order. @type {import("./outbox.js").Post} */

@@ -3,11 +3,10 @@
 import { call } from "../ui/api.js";
 import { shop } from "../ui/session.js";
 import { Catalogue, compact } from "./catalogue.js";
-import { TIMEOUT_MS } from "./connection.js";
 
 const DAY_MS = 24 * 3600 * 1000;
 const MAX_CHECKED = 100;
-const QUIETLY = { quiet: true, timeoutMs: TIMEOUT_MS };
+const MAX_LOOK_UPS = 4;
 
 export class CatalogueCopy {
   catalogue = new Catalogue();
@@ -22,6 +21,8 @@ export class CatalogueCopy {
   #savedRevision = 0;
   /** @type {Promise<void> | undefined} */
   #refreshing;
+  /** The look-ups that run or wait, by text. @type {Map<string, Promise<boolean>>} */
+  #lookUps = new Map();
   #table;
   #connection;
   #onChange;
@@ -118,17 +119,35 @@ export class CatalogueCopy {
   }
 
   /** Add the server's products for a scanned or typed text, and tell whether it responded. @param {string} text */
-  async fetchProducts(text) {
+  fetchProducts(text) {
+    let lookUp = this.#lookUps.get(text);
+    if (!lookUp) {
+      // A browser queues requests too, but their timeouts would run meanwhile.
+      const earlier = [...this.#lookUps.values()].at(-MAX_LOOK_UPS);
+      lookUp = Promise.allSettled([earlier])
+        .then(() => this.#lookUp(text))
+        .finally(() => this.#lookUps.delete(text));
+      this.#lookUps.set(text, lookUp);
+    }
+    return lookUp;
+  }
+
+  /** @param {string} text */
+  async #lookUp(text) {
     if (!this.#connection.isOnline) {
       return false;
     }
-    const scan = await this.#connection.attempt(call("GET", "/products/scan", { query: { code: text }, ...QUIETLY }));
+    const scan = await this.#connection.read((options) =>
+      call("GET", "/products/scan", { query: { code: text }, ...options }),
+    );
     if (scan.result) {
       this.take([scan.result.product]);
       return true;
     }
     if (scan.refusal && !this.hasAllProducts) {
-      const found = await this.#connection.attempt(call("GET", "/products", { query: { search: text }, ...QUIETLY }));
+      const found = await this.#connection.read((options) =>
+        call("GET", "/products", { query: { search: text }, ...options }),
+      );
       this.take(found.result?.products ?? []);
     }
     return [400, 404].includes(scan.refusal?.status ?? 0);
@@ -138,7 +157,9 @@ export class CatalogueCopy {
   async check(ids) {
     for (let start = 0; start < ids.length && this.#connection.isOnline; start += MAX_CHECKED) {
       const body = { product_ids: ids.slice(start, start + MAX_CHECKED) };
-      const { result } = await this.#connection.attempt(call("POST", "/catalogue/availability", { body, ...QUIETLY }));
+      const { result } = await this.#connection.read((options) =>
+        call("POST", "/catalogue/availability", { body, ...options }),
+      );
       for (const { product_id, available } of result?.stocks ?? []) {
         this.available.set(product_id, available);
       }

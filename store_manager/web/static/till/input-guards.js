@@ -5,7 +5,9 @@ const DOUBLE_TAP_PX = 24;
 
 /** Go to a field, but not on a phone, whose keyboard would cover half of the page. @param {HTMLElement | null} field */
 export function focusField(field = document.getElementById("code")) {
-  if (!matchMedia("(pointer: coarse)").matches) {
+  // A scan that has begun must arrive in one piece.
+  const isScanning = document.querySelector("#code:focus:not(:placeholder-shown)");
+  if (!isScanning && !matchMedia("(pointer: coarse)").matches) {
     field?.focus({ preventScroll: true });
   }
 }

@@ -67,7 +67,11 @@ export function OpenScan({ till, cart, entry }) {
     case "unknown":
     case "unreachable": {
       const title = t(entry.state === "unknown" ? "unknown_code" : "unreachable_code", { text: entry.code });
-      return row("failed", title, h(Remedies, { till, code: entry.code, count: entry.count, settle }));
+      return row(
+        "failed",
+        title,
+        h(Remedies, { till, code: entry.code, count: entry.count, mayRetry: entry.state === "unreachable", settle }),
+      );
     }
     default:
       return row("", t("looking", { text: entry.text }));
@@ -109,8 +113,8 @@ function MissingNumber({ till, pick, settle }) {
   );
 }
 
-/** @param {{till: Till, code: string, count: number | undefined, settle: Settle}} props */
-function Remedies({ till, code, count, settle }) {
+/** @param {{till: Till, code: string, count: number | undefined, mayRetry: boolean, settle: Settle}} props */
+function Remedies({ till, code, count, mayRetry, settle }) {
   const [isCreating, setCreating] = useState(false);
   const open = till.copy.catalogue.products.filter((product) => product.open_price && !product.scale_code);
   const mayCreate = till.isOnline && till.mayAsk("create_product");
@@ -129,7 +133,7 @@ function Remedies({ till, code, count, settle }) {
       { class: "buttons" },
       open.length > 0 && button(t("sell_open"), sellOpen),
       mayCreate && button(t("create_product"), () => setCreating(true)),
-      button(t("look_again"), again),
+      mayRetry && button(t("look_again"), again),
     ),
     open.length === 0 && !mayCreate && h("span", { class: "small" }, t("no_remedy")),
     isCreating &&

@@ -65,12 +65,14 @@ export function PaymentStep({ till, total, creditOwner, allowsPart, isBlocked, o
     }
     isRunning.current = true;
     setState({ isBusy: true, failure: "" });
+    focusField(); // the next customer's first scan may come before the response
     let failure = "";
     try {
       await action();
     } catch (error) {
       failure = explain(error);
       till.say("", "bad");
+      focusField(document.getElementById("tendered"));
     } finally {
       isRunning.current = false;
       setState({ isBusy: false, failure });
@@ -186,6 +188,7 @@ export function PaymentStep({ till, total, creditOwner, allowsPart, isBlocked, o
     );
   const typed = parseMoney(text);
   const change = typed === null ? -1n : toUnits(typed, places) - roundCash(due, step);
+  const hint = change >= 0n ? t("change_is", { amount: format(change) }) : t("amount_hint");
   const mayUseBalance = till.isOnline && till.may("find_gift_card");
   return h(
     "section",
@@ -244,11 +247,7 @@ export function PaymentStep({ till, total, creditOwner, allowsPart, isBlocked, o
               onEnter: (entered) => (entered.trim() ? payCash(entered) : document.getElementById("pay-cash")?.focus()),
               "aria-describedby": "tendered-hint",
             }),
-            h(
-              "span",
-              { id: "tendered-hint", class: "hint" },
-              change >= 0n ? t("change_is", { amount: format(change) }) : t("amount_hint"),
-            ),
+            h("span", { id: "tendered-hint", class: "hint" }, state.isBusy ? t("booking") : hint),
           ),
           h(
             "div",

@@ -152,9 +152,9 @@ export class Till {
   async sync(options) {
     this.#syncedAt = Number.POSITIVE_INFINITY;
     const send = async () => {
-      await adoptSales(localStorage, ROOT, this.outbox);
+      const [adoption] = await Promise.allSettled([adoptSales(localStorage, ROOT, this.outbox)]);
       await Promise.all([this.outbox.send(options), this.#readParked()]);
-      return true;
+      return adoption.status === "fulfilled";
     };
     const sending = send().catch(() => false);
     try {
@@ -178,6 +178,10 @@ export class Till {
   }
 
   #remember() {
+    // The slip is the only place that shows the code of a new gift card, so that slip comes back with an empty basket.
+    if (!this.cart.isEmpty && !this.outbox.sales.find((sale) => sale.id === this.lastSaleId)?.slip.cards.length) {
+      this.lastSaleId = "";
+    }
     const { lastSaleId, cart } = this;
     sessionStorage.setItem(
       NAME,
