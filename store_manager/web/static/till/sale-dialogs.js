@@ -12,6 +12,7 @@ import { sum, toDecimal } from "./amounts.js";
 import { priceBasket, setDiscount } from "./basket.js";
 import { nameOf } from "./catalogue.js";
 import { now } from "./connection.js";
+import { iconButton } from "./icons.js";
 import { likeliest } from "./keystrokes.js";
 
 /** @typedef {{till: import("./till.js").Till, onClose: () => void}} Props */
@@ -48,9 +49,10 @@ export function CustomerDialog({ till, onClose, onReserve }) {
   }
   const chooser = customer
     ? h(
-        "button",
-        { type: "button", class: "quiet", onClick: () => cart.setCustomer(null) },
-        t("remove", { name: customer.name }),
+        "p",
+        { class: "figure" },
+        h("strong", null, customer.name),
+        iconButton("close", t("remove", { name: customer.name }), () => cart.setCustomer(null)),
       )
     : till.may("list_users") && [
         h(SearchField, { label: t("customer_search"), value: typed, onInput: setTyped }),
