@@ -2,6 +2,8 @@
 
 from dataclasses import replace
 from datetime import datetime
+from itertools import chain, repeat
+from types import SimpleNamespace
 from zoneinfo import ZoneInfo
 
 import pytest
@@ -10,13 +12,14 @@ from store_manager.app import create_app
 from store_manager.http import csv
 from store_manager.http.contexts import EXTENSION
 from store_manager.services.access import keys
+from store_manager.services.reports import margins
 from tests.integration.test_changes import sign_in
 from tests.integration.test_field_effects import OPERATIONS, prepare
 from tests.support.effects import CASES
 from tests.support.effects.shop import Shop
 from tests.unit.test_tables import CSV, rows_of
 
-LISTS = [name for name, (_, _, fields) in OPERATIONS.items() if "?cursor" in fields and CASES[name]]
+LISTS = [name for name, (_, _, fields) in OPERATIONS.items() if {"?cursor", "?limit"} <= set(fields) and CASES[name]]
 
 
 @pytest.fixture(scope="module")
@@ -41,6 +44,20 @@ def test_every_table_that_is_cut_links_to_its_next_row(shop, monkeypatch, operat
     found = rows_of(first) + rows_of(second)
     assert found
     assert found == expected[: len(found)]
+
+
+def test_a_stock_value_that_runs_out_of_time_says_so_and_links_to_the_rest(shop, monkeypatch):
+    shop.product(3, cost=2, category=f"{shop.word}-older")
+    shop.product(5, cost=2, category=f"{shop.word}-newer")
+    seconds_left = chain([10], repeat(0))
+    with monkeypatch.context() as hurried:
+        hurried.setattr(margins, "PRODUCTS_PER_READ", 1)
+        hurried.setattr(margins, "context", SimpleNamespace(require_time=lambda: next(seconds_left)))
+        first = shop.client.get("/stocks/reports/value")
+    assert (first.json["complete"], first.json["total_at_cost"]) == (False, "10.00")
+    rest = shop.send("GET", f"/stocks/reports/value?cursor={first.json['next']}")
+    own = [line["at_cost"] for line in rest["categories"] if shop.word in (line["category"] or "")]
+    assert own == ["6.00"]
 
 
 def test_a_ranking_as_a_table_has_all_entries_unless_a_limit_is_given(shop):

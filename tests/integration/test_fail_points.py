@@ -226,7 +226,7 @@ def test_creating_a_product_with_a_barcode(shop: Shop) -> None:
     repair_all()
     for sku, barcode in wanted[: killed + 1]:
         [product] = find_by(sku=sku) or [shops.new_product(sku=sku, barcode=barcode)]
-        assert find_by(barcode=barcode) == [product]
+        assert [found.product_id for found in find_by(barcode=barcode)] == [product.product_id]
 
 
 def test_changing_a_barcode(shop: Shop) -> None:

@@ -39,6 +39,7 @@ SMALL = (Claim, Stock, StockOperation, StockMovement)
 
 ROWS: dict[str, Any] = {
     "bigint": 7,
+    "blob": b"seven",
     "boolean": True,
     "date": "2026-11-22",
     "decimal": Decimal("1.50"),
