@@ -108,7 +108,7 @@ def test_errand_48_clerks_sign_in_unaided_and_switch_by_keyboard(page, team):
     page.open("/office", language="fr", width=390)
     page.see("Choisissez votre nom")
     page.type(Keys.ENTER)
-    page.field("NIP de Ada")
+    page.field("NIP pour Ada")
     page.type(WRONG_PIN, Keys.ENTER)
     page.see("Il reste 4 essais")
     page.check("wrong-pin-phone")
@@ -116,7 +116,7 @@ def test_errand_48_clerks_sign_in_unaided_and_switch_by_keyboard(page, team):
     page.click("Ada")
     page.see("Passer à")
     page.check("switch-phone")
-    type_pin(page, "Bob", label="NIP de")
+    type_pin(page, "Bob", label="NIP pour")
     page.see("La session de Bob est ouverte")
     page.click("Bob")
     page.click("Changer mon NIP")
@@ -127,7 +127,7 @@ def test_errand_48_clerks_sign_in_unaided_and_switch_by_keyboard(page, team):
     page.click("Verrouiller")
     page.see("Choisissez votre nom")
     page.driver.refresh()
-    type_pin(page, "Bob", OTHER_PIN, "NIP de")
+    type_pin(page, "Bob", OTHER_PIN, "NIP pour")
     page.see("Produits")
 
 
@@ -167,6 +167,61 @@ def test_a_session_that_has_ended_asks_for_a_pin_at_once_and_keeps_what_was_type
     page.see("smk_")
     [key] = team.owner.get("/keys").json["keys"]
     assert (key["name"], key["created_by"]) == (name, "Ada")
+
+
+def fill_basket(page, team):
+    """Open the counter, and scan a new product. Return its id."""
+    sku = unique_word().upper()
+    product_id = team.product(sku=sku, name=f"Lamp {sku}")
+    page.open("/counter")
+    page.wait(lambda: not page.driver.find_element("id", "code").send_keys(sku, Keys.ENTER), "the scan field")
+    page.see(f"Lamp {sku}")
+    return product_id
+
+
+def pay_by_card(page):
+    for button in ("pay", "pay-card"):
+        page.wait(lambda button=button: not page.driver.find_element("id", button).click(), button)
+
+
+def wait_for_sellers(page, team, product_id):
+    """Return the names under which the product was sold."""
+
+    def find():
+        movements = team.owner.get(f"/stocks/{product_id}/movements").json["movements"]
+        return {one["by"] for one in movements if one["reason"] == "FULFILLED"}
+
+    return page.wait(find, "the sale")
+
+
+def test_a_sale_after_a_clerks_removal_asks_for_a_pin_and_keeps_its_seller(page, team):
+    ada = team.add("Ada")
+    team.add("Bob")
+    become(page, team.till_of(ada))
+    product_id = fill_basket(page, team)
+    team.owner.delete(f"/staff/{ada}")
+    pay_by_card(page)
+    page.see("Sign in to go on", "Pick your name")
+    assert "does not answer" not in page.text()
+    page.check("counter-session-ended")
+    type_pin(page, "Bob")
+    assert wait_for_sellers(page, team, product_id) == {"Ada (via Bob)"}
+
+
+def test_a_manager_approves_a_discount_at_a_clerks_till(page, team):
+    become(page, team.till_of(team.add("Ada")))
+    product_id = fill_basket(page, team)
+    page.click("Discount")
+    page.fill("Percent off", "10")
+    page.fill("Reason", "Scratched")
+    page.type(Keys.ENTER)
+    page.see("Discount: Scratched")
+    pay_by_card(page)
+    page.see("Ada wants to give a discount")
+    page.resize(390)
+    page.check("counter-approval-phone")
+    type_pin(page, "Marie")
+    assert wait_for_sellers(page, team, product_id) == {"Ada (OK: Marie)"}
 
 
 def test_a_link_signs_a_guest_in_and_leads_on(page, team):

@@ -1,10 +1,10 @@
 // Who is signed in, in the bar: switch, lock, change the PIN. It asks for a sign-in over the page, so no input is lost.
 
-import { call, hooks } from "../ui/api.js";
+import { call, hooks, Unanswered } from "../ui/api.js";
 import { Dialog } from "../ui/dialog.js";
 import { Form, useForm } from "../ui/form.js";
 import { loaded, useLoad } from "../ui/loading.js";
-import { Action, notify } from "../ui/notice.js";
+import { Action, Notice, notify } from "../ui/notice.js";
 import { Fragment, h, useEffect, useRef, useState } from "../ui/preact.js";
 import { session as currentSession, STORAGE_KEY, useSession } from "../ui/session.js";
 import { texts } from "../ui/texts.js";
@@ -99,14 +99,16 @@ function AccountDialog({ session, onClose, onChangePin }) {
     h(
       "div",
       { class: "stack" },
-      loaded(
-        device,
-        () =>
-          others.length > 0 && [
-            h("p", null, t("switch_to")),
-            h(PinPrompt, { staff: others, submit: t("sign_in"), onPin }),
-          ],
-      ),
+      device.error instanceof Unanswered
+        ? h(Notice, { kind: "warn" }, t("offline"))
+        : loaded(
+            device,
+            () =>
+              others.length > 0 && [
+                h("p", null, t("switch_to")),
+                h(PinPrompt, { staff: others, submit: t("sign_in"), onPin }),
+              ],
+          ),
       h(
         "div",
         { class: "buttons apart" },

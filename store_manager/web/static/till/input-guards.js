@@ -52,7 +52,7 @@ export function guardScans(keys, onMissed) {
     if (event.ctrlKey || event.metaKey || event.key === undefined || event.key === "Shift") {
       return;
     }
-    if (!target.matches("[type=password]")) {
+    if (!target.matches("[type=password], .pin")) {
       keys.note(event);
     }
     const isStray =

@@ -90,6 +90,7 @@ export function Form({ form, submit, onSubmit, onCancel, children }) {
     const invalid = ref.current?.querySelector("[aria-invalid=true]");
     invalid?.closest("details")?.setAttribute("open", "");
     invalid?.focus();
+    ref.current?.querySelector(":scope > .notice.bad")?.scrollIntoView({ block: "center" });
   }, [state]);
 
   /** @param {Event} event */
