@@ -189,20 +189,27 @@ def wait_for_sellers(page, team, product_id):
 
     def find():
         movements = team.owner.get(f"/stocks/{product_id}/movements").json["movements"]
-        return {one["by"] for one in movements if one["reason"] == "FULFILLED"}
+        return {one["made_by"] for one in movements if one["reason"] == "FULFILLED"}
 
     return page.wait(find, "the sale")
 
 
-def test_a_sale_after_a_clerks_removal_asks_for_a_pin_and_keeps_its_seller(page, team):
+def test_a_sale_that_waited_for_a_removed_clerk_asks_for_a_pin_and_keeps_its_seller(page, site, team):
     ada = team.add("Ada")
     team.add("Bob")
     become(page, team.till_of(ada))
     product_id = fill_basket(page, team)
-    team.owner.delete(f"/staff/{ada}")
+    site.line.is_cut = True
     pay_by_card(page)
+    page.see("1 sale waits")
+    page.click("Ada")
+    page.see("nobody can switch or lock")
+    page.click("Close")
+    team.owner.delete(f"/staff/{ada}")
+    site.line.mend()
+    page.driver.execute_script("dispatchEvent(new Event('online'))")
     page.see("Sign in to go on", "Pick your name")
-    assert "does not answer" not in page.text()
+    page.see_no("No connection")
     page.check("counter-session-ended")
     type_pin(page, "Bob")
     assert wait_for_sellers(page, team, product_id) == {"Ada (via Bob)"}
@@ -215,7 +222,7 @@ def test_a_manager_approves_a_discount_at_a_clerks_till(page, team):
     page.fill("Percent off", "10")
     page.fill("Reason", "Scratched")
     page.type(Keys.ENTER)
-    page.see("Discount: Scratched")
+    page.see("$9.00")
     pay_by_card(page)
     page.see("Ada wants to give a discount")
     page.resize(390)
