@@ -14,7 +14,6 @@ from tests.support.sites import unique_word
 from tests.support.tills import configured_shop
 
 
-
 @pytest.fixture(autouse=True)
 def _settings_as_they_were(database):  # noqa: ARG001 - connects the DAOs
     with configured_shop(preset=None, tills=[]):

@@ -189,7 +189,7 @@ def wait_for_sellers(page, team, product_id):
 
     def find():
         movements = team.owner.get(f"/stocks/{product_id}/movements").json["movements"]
-        return {one["made_by"] for one in movements if one["reason"] == "FULFILLED"}
+        return {one["created_by"] for one in movements if one["reason"] == "FULFILLED"}
 
     return page.wait(find, "the sale")
 
