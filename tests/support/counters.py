@@ -1,7 +1,6 @@
 """A till's view of the API, for tests of money: short calls that check the status and return the body."""
 
 from decimal import Decimal
-from types import SimpleNamespace
 from uuid import UUID
 
 from store_manager.services.access import callers
@@ -68,4 +67,4 @@ class Counter:
 
 def as_clerk(monkeypatch):
     """Let a clerk make the next requests. A real key would lock the other tests out of the shared keyspace."""
-    monkeypatch.setattr(callers, "caller", lambda: SimpleNamespace(name="Marie", role="clerk"))
+    monkeypatch.setattr(callers, "caller", lambda: callers.Caller("Marie", "clerk", UUID(int=1)))

@@ -250,3 +250,21 @@ def test_slow_seconds_are_those_whose_median_is_above_twice_the_one_before() -> 
     latencies_ms = {9: (7, 7, 90), 10: (50, 50, 7), 11: (15, 15, 15), 12: (14, 7, 90), 13: (7, 7, 7)}
     samples = [Sample(READ, second + 0.5, ms / 1000) for second, some in latencies_ms.items() for ms in some]
     assert loads.find_slow_s([*samples, Sample(ORDER, 13.5, 1.0)], READ, since_s=10.0) == 2
+
+
+def test_the_table_of_medians_says_how_long_requests_were_slow() -> None:
+    rows = [
+        {
+            "run": "first",
+            "side": side,
+            "fault": "kill",
+            "kind": kind,
+            "phase": phase,
+            "p50_ms": p50_ms,
+            "slow_s": slow_s,
+        }
+        for side in failover_reports.SIDES
+        for kind, slow_s in ((READ, 17), (ORDER, 0))
+        for phase, p50_ms in zip(failover_reports.PHASES, (7, 50, 8), strict=True)
+    ]
+    assert failover_reports.describe_slowness(rows).splitlines()[2:] == ["| a node killed | 7 | 50 | 17 | 7 | 50 | 0 |"]
