@@ -37,6 +37,13 @@ TILLS = 12
 TIMEOUT_S = 120.0
 MAX_RATIO = 2.0
 
+PATIENCE: dict[str, Any] = {
+    **{f"cassandra_{kind}_timeout_s": 15.0 for kind in ("read", "write", "conditional")},
+    "request_timeout_s": 50.0,
+    "order_pending_limit_s": 120.0,
+}
+"""Settings with which the sales can be counted on a busy machine too."""
+
 console = Console(highlight=False, width=harness.TABLE_WIDTH)
 
 
@@ -98,7 +105,7 @@ def start_servers(stack: ExitStack, settings: Settings, directory: Path) -> Iter
     """Start the servers, which log each statement."""
     for number, port in enumerate(PORTS, 1):
         own = replace(settings, http_host=HOST, http_port=port, log_level="DEBUG", log_format="json")
-        process = ServerProcess(number, replace(own, http_requests_per_s=0), directory)
+        process = ServerProcess(number, replace(own, http_requests_per_s=0, **PATIENCE), directory)
         stack.callback(process.kill)
         process.start()
         server = HttpServer(HOST, port, timeout_s=TIMEOUT_S, connections=TILLS)
