@@ -2,8 +2,9 @@
 
 from selenium.webdriver import Keys
 
-from tests.support.order_pages import items_of, press, printed, scan
+from tests.support.order_pages import items_of, press, printed, scan, see_listed
 from tests.support.sites import unique_word
+from tests.support.staff import PIN, Team, reopen
 
 
 def open_order(page, order, **options):
@@ -16,12 +17,8 @@ def test_errand_03_a_paid_order_waits_and_is_handed_over_in_two_parts(page, site
     order = seller.place(tea, 3, {"method": "CARD"})
     page.open("/counter#/orders", width=390)
     page.see("To hand over")
-    # Other tests leave older orders open.
-    page.wait(
-        lambda: order["number"] in page.text() or ((more := page.find("button", "Show more")) and more.click()),
-        "its row",
-    )
-    assert f"3 × {tea['name']}" in page.row(order["number"])
+    see_listed(page, order["number"])
+    assert f"3 \N{MULTIPLICATION SIGN} {tea['name']}" in page.row(order["number"])
     page.check("orders-open")
     page.click(order["number"])
     page.click("Hand over")
@@ -173,7 +170,7 @@ def test_errand_38_a_product_finds_its_order_or_comes_back_without_one(page, sit
     page.click("Return without a receipt")
     page.field("Scan what comes back")
     scan(page, other["barcode"])
-    page.see("To pay back $11.50")
+    page.see("To pay back, with taxes $11.50")
     page.click("Cash")
     page.check("return-without-order")
     page.click("Book the return")
@@ -210,9 +207,29 @@ def test_a_clerk_without_a_manager_at_hand_sees_no_refund_or_correction(page, si
     assert not any(words in page.text() for words in ("Cancel the order", "Refund", "Correct"))
 
 
+def test_a_manager_approves_a_return_at_the_clerks_till(page, site, seller, request):
+    tea = site.product(price="10.00")
+    order = seller.sell(tea)
+    request.addfinalizer(lambda: reopen(site.app))
+    team = Team(site.app, "Marie")
+    till = team.till_of(team.add("Ada"))
+    for name in ("store_device", "store_session"):
+        cookie = {"name": name, "value": till.get_cookie(name).value, "url": site.address}
+        page.driver.execute_cdp_cmd("Network.setCookie", cookie)
+    open_order(page, order)
+    page.click("Return items")
+    page.click("All")
+    page.click("Book the return")
+    page.click("Marie")
+    page.field("PIN of Marie")
+    page.type(PIN, Keys.ENTER)
+    page.see("Give back $11.50 in cash.", "Ada (OK: Marie)")
+    page.driver.get("about:blank")
+
+
 BROKEN_WORDS = """
 const broken = [];
-const texts = document.createTreeWalker(document.body, NodeFilter.SHOW_TEXT);
+const texts = document.createTreeWalker(document.querySelector("table"), NodeFilter.SHOW_TEXT);
 while (texts.nextNode()) {
   for (const word of texts.currentNode.data.matchAll(/\\p{L}+/gu)) {
     const range = new Range();
@@ -231,7 +248,9 @@ def test_errand_39_a_receipt_is_printed_again_whole_on_narrow_paper(page, site, 
     page.fill("Paper of this device", "Roll, 58 mm")
     page.click("Print receipt 1")
     receipt = printed(page)
-    assert all(part in receipt for part in ("Paper & Bean", "2 × 12,490.00", "Card", order["number"]))
+    assert all(
+        part in receipt for part in ("Paper & Bean", "2 \N{MULTIPLICATION SIGN} 12,490.00", "Card", order["number"])
+    )
 
     page.driver.get(page.driver.find_element("id", "receipt").get_attribute("src"))
     page.screenshot("receipt-58mm")

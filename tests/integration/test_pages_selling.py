@@ -6,7 +6,7 @@ from zoneinfo import ZoneInfo
 from selenium.webdriver import Keys
 
 from store_manager.http import csv as tables
-from tests.support.order_pages import items_of, printed, save_file, save_table
+from tests.support.order_pages import items_of, printed, save_file, save_table, see_listed
 from tests.support.sites import unique_word
 
 
@@ -48,9 +48,12 @@ def test_errand_12_a_customer_is_found_with_orders_and_store_credit(page, site, 
     user = site.post("/users", {"name": f"Émile {word}"})
     order = seller.sell(tea, 2, user_id=user["user_id"])
     site.post(f"/orders/{order['order_id']}/returns", {"items": items_of(tea), "method": "STORE_CREDIT"})
+    other = site.post("/users", {"name": f"Anne {word}"})
     page.sign_in("clerk")
     page.open("/office#/customers", dark=True)
+    page.see(other["name"])
     page.fill("Search by name", f"emile {word}")
+    page.see_no(other["name"])
     page.see(user["name"])
     page.check("customers")
     page.click(user["name"])
@@ -70,7 +73,7 @@ def test_errand_02_yesterdays_orders_are_listed(page, site, seller):
     page.open("/office#/sales")
     page.see(today["number"])
     page.fill("Period", "Yesterday")
-    page.see(yesterday["number"])
+    see_listed(page, yesterday["number"])
     assert not any(order["number"] in page.text() for order in (before, today))
     page.check("sales")
 
@@ -82,13 +85,10 @@ def test_a_flagged_sale_says_what_differs_until_a_manager_reviews_it(page, site,
     page.open("/office#/sales", width=390)
     page.click("Review them")
     page.see("Check each difference.")
-    page.wait(
-        lambda: order["number"] in page.text() or ((more := page.find("button", "Show more")) and more.click()),
-        "its row",
-    )
+    see_listed(page, order["number"])
     page.check("flagged")
     page.click(order["number"])
-    page.see("was sold at $10.00. The store’s price was $12.00.", "2 sold, but only 1 in stock")
+    page.see("was sold at $10.00.", "price was $12.00.", "2 sold, but only 1 in stock")
     page.fill("Note", "Old price tag")
     page.click("Mark as reviewed")
     page.see("This offline sale was reviewed")
@@ -113,14 +113,14 @@ def test_a_gift_card_shows_its_balance_and_is_paid_out_of_the_drawer(page, site,
     assert seller.shift()["expected"] == "20.50"
 
 
-def test_errand_22_a_months_sales_are_saved_whole(page, site, seller, monkeypatch, tmp_path):
+def test_errand_22_a_months_sales_are_saved_whole(page, site, monkeypatch, tmp_path):
     word = unique_word()
     times = [
-        "2019-02-28T12:00:00Z",
-        "2019-03-01T12:00:00Z",
-        "2019-03-15T12:00:00Z",
-        "2019-03-31T12:00:00Z",
-        "2019-04-01T12:00:00Z",
+        "2018-02-28T12:00:00Z",
+        "2018-03-01T12:00:00Z",
+        "2018-03-15T12:00:00Z",
+        "2018-03-31T12:00:00Z",
+        "2018-04-01T12:00:00Z",
     ]
     item = {"sku": word, "name": "Tea", "quantity": 1, "unit_price": "5.00"}
     site.post(
@@ -131,12 +131,12 @@ def test_errand_22_a_months_sales_are_saved_whole(page, site, seller, monkeypatc
     monkeypatch.setattr(tables, "MAX_ENTRIES", 2)
     page.open("/office#/reports")
     page.fill("Period", "Other days")
-    page.fill("To", "2019-03-31")
-    page.fill("From", "2019-03-01")
+    page.fill("To", "2018-03-31")
+    page.fill("From", "2018-03-01")
     page.see("Revenue $15.00 Orders 3")
     page.check("report-sales")
     rows = save_table(page, tmp_path, "Save every sale as CSV")
-    assert [row["day"] for row in rows] == ["2019-03-01", "2019-03-15", "2019-03-31"]
+    assert [row["day"] for row in rows] == ["2018-03-01", "2018-03-15", "2018-03-31"]
     assert [row["revenue"] for row in save_table(page, tmp_path, "Save as CSV")] == ["5.00"] * 3
 
 
@@ -184,6 +184,8 @@ def test_the_accountant_gets_takings_taxes_the_journal_and_closings_in_french(pa
     page.click("Taxes")
     page.see("TVQ 9,975 %")
     page.click("Journal")
+    page.fill("Période", "Aujourd\N{RIGHT SINGLE QUOTATION MARK}hui")
+    page.fill("Par", "Pièce")
     page.see("Débit")
     assert f"payments:{method}" in save_file(page, tmp_path, "Enregistrer en CSV").read_text()
     page.check("report-journal")

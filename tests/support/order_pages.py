@@ -1,4 +1,4 @@
-"""What the tests of orders, shifts and reports share: a shop with a till, its sales, and the files that a page saves."""
+"""What the tests of orders, shifts and reports share: a shop with a till, its sales, and saved files."""
 
 import csv
 import io
@@ -53,6 +53,11 @@ def scan(page, text):
 
 def press(page, element_id):
     page.wait(lambda: not page.driver.find_element("id", element_id).click(), element_id)
+
+
+def see_listed(page, text):
+    """Wait for a row of a list, which other tests may have pushed onto a later page."""
+    page.wait(lambda: text in page.text() or ((more := page.find("button", "Show more")) and more.click()), text)
 
 
 def printed(page):

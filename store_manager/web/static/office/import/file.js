@@ -14,6 +14,7 @@ import { useProgress } from "./progress.js";
 import { Rows, Summary } from "./rows.js";
 
 /** @import { Values } from "../../ui/form.js" */
+/** @import { ComponentChildren } from "../../ui/preact.js" */
 /** @import { Row, Sheet } from "./batches.js" */
 /** @import { Column, FileQuery } from "./options.js" */
 /**
@@ -93,6 +94,12 @@ export function FileImport({ undos, onImported }) {
     setResult({ inputs, preview: { ...shown, rows, isDone: true } });
   }
 
+  /** A browser reports no change when the same file is chosen again, as after a correction. @param {Event} event */
+  function forget(event) {
+    /** @type {HTMLInputElement} */ (event.target).value = "";
+    setFile(undefined);
+  }
+
   /** @param {Event} event */
   function choose(event) {
     setFile(/** @type {HTMLInputElement} */ (event.target).files?.[0]);
@@ -118,6 +125,7 @@ export function FileImport({ undos, onImported }) {
             type: "file",
             accept: ".csv,.tsv,.txt,.xlsx,.xls,.ods",
             "aria-describedby": `${id}-hint`,
+            onClick: forget,
             onChange: choose,
           }),
           h("span", { id: `${id}-hint`, class: "hint" }, t("file_hint")),
@@ -132,21 +140,25 @@ export function FileImport({ undos, onImported }) {
         rareFields(),
       ),
     ),
-    progress.bar,
+    !preview && progress.bar,
     preview &&
       h(Result, {
         preview,
+        bar: progress.bar,
         onStart: () => start(preview),
         onDated: (counted_at) => look(preview.file, { ...preview.query, counted_at }, true),
       }),
   ];
 }
 
-/** @param {{ preview: Preview, onStart: () => Promise<void>, onDated: (time: string | null) => Promise<void> }} props */
-function Result({ preview, onStart, onDated }) {
+/** @param {{ preview: Preview, bar: ComponentChildren, onStart: () => Promise<void>, onDated: (time: string | null) => Promise<void> }} props */
+function Result({ preview, bar, onStart, onDated }) {
   const { file, query, sheet, rows, needsTime, isDone = false } = preview;
   const title = useRef(/** @type {HTMLHeadingElement | null} */ (null));
-  useEffect(() => title.current?.focus(), [preview]);
+  useEffect(() => {
+    title.current?.focus({ preventScroll: true });
+    title.current?.parentElement?.scrollIntoView();
+  }, [preview]);
   const { created, changed, before, refused } = countRows(sheet, rows);
   const isPartOfDelivery = sheet.kind === "delivery" && sheet.wrong.length > 0;
   const hasWork = created + changed + before > 0;
@@ -168,6 +180,7 @@ function Result({ preview, onStart, onDated }) {
     !isDone && !hasWork && h(Notice, null, t("nothing_to_do")),
     h(Summary, { sheet, rows }),
     needsTime && h(CountTime, { file, onDated }),
+    bar,
     h(
       "div",
       { class: "buttons" },

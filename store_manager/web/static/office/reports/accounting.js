@@ -14,6 +14,7 @@ import { hasText, texts } from "../../ui/texts.js";
 import { cutNote, moneyColumn, moneyPoint, tiles, total, useReport } from "./parts.js";
 import { barPlot } from "./plots.js";
 
+/** @import { Schema } from "../../ui/api.js" */
 /** @import { ReportProps } from "./parts.js" */
 
 const t = texts("reports");
@@ -77,10 +78,23 @@ function accountName(account) {
   return hasText("reports", `account_${kind}`) ? t(`account_${kind}`, { detail }) : account;
 }
 
+/** A long journal of documents can be read only in pages. @param {string} per @returns {string | null} */
+export const journalCursor = (per) => (per === "document" ? "start" : null);
+
 /** @param {ReportProps} props */
 export function Journal(props) {
   const query = { ...props.days, per: /** @type {"day" | "document"} */ (props.option) };
-  const load = async () => (await call("GET", "/orders/reports/journal", { query, timeoutMs: 60000 })).lines;
+  async function load() {
+    /** @type {Schema<"JournalLine">[][]} */
+    const pages = [];
+    let cursor = journalCursor(query.per);
+    do {
+      const page = await call("GET", "/orders/reports/journal", { query: { ...query, cursor }, timeoutMs: 60000 });
+      pages.push(page.lines);
+      cursor = page.next;
+    } while (cursor);
+    return pages.flat();
+  }
   /** @param {string} amount */
   const unlessZero = (amount) => (Number(amount) ? money(amount) : "");
   return useReport(props, load, (rows) => [

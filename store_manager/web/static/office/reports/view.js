@@ -9,7 +9,7 @@ import { h, useState } from "../../ui/preact.js";
 import { href } from "../../ui/routes.js";
 import { may, shop } from "../../ui/session.js";
 import { texts } from "../../ui/texts.js";
-import { Closing, Closings, Journal, Takings, Taxes } from "./accounting.js";
+import { Closing, Closings, Journal, journalCursor, Takings, Taxes } from "./accounting.js";
 import { BestSellers, HighestSpenders, Margins, SalesByDay, StockValue } from "./selling.js";
 
 /** @import { ComponentType } from "../../ui/preact.js" */
@@ -120,6 +120,7 @@ export function View({ parts: [name, till, shift] }) {
     const query = {
       ...(covers === "period" && days),
       ...(covers === "day" && { day }),
+      ...(report.name === "journal" && { cursor: journalCursor(chosen) }),
       ...(option && option.name !== "till" && { [option.name]: chosen }),
     };
     return download(report.path.replace("{till}", chosen), query, `${title} ${span}.csv`);

@@ -67,6 +67,10 @@ function requireGoods(cart) {
   }
 }
 
+/** Say that a total has taxes, which its lines may lack. @param {Cart} cart @param {string} name */
+const nameTotal = (cart, name) =>
+  Object.values(cart.priced.taxes).some(Boolean) ? t("with_taxes", { name: t(name) }) : t(name);
+
 /** @param {Till} till @param {Cart} cart @param {string} hint */
 const drawCart = (till, cart, hint) =>
   cart.isEmpty && cart.scans.entries.length === 0 ? h("p", { class: "soft" }, t(hint)) : h(CartLines, { till, cart });
@@ -171,7 +175,7 @@ export function Exchange({ till, order, onEnd }) {
       h("h3", null, t("goes_out")),
       drawCart(till, cart, "scan_new"),
       figures([
-        [t("new_value"), money(cart.total)],
+        [nameTotal(cart, "new_value"), money(cart.total)],
         [t("returned_value"), moneyOf(-credit)],
       ]),
       due < 0n && refundMethodField(),
@@ -220,7 +224,7 @@ export function UnlistedReturn({ till }) {
               { form, submit: t("return_now"), onSubmit, onCancel: () => go("orders") },
               h("p", { class: "soft" }, t("unlisted_text")),
               drawCart(till, cart, "scan_returned"),
-              figures([[t("to_refund"), money(cart.total), true]]),
+              figures([[nameTotal(cart, "to_refund"), money(cart.total), true]]),
               h(Field, { name: "restock", label: t("restock"), kind: "checkbox" }),
               h(Field, {
                 name: "method",

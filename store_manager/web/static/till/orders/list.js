@@ -22,14 +22,15 @@ const MAX_NAMED_LINES = 3;
  * @param {string} props.label
  * @param {OrderQuery} props.query
  * @param {string[]} [props.productIds] Only orders with one of these. The store has no index for that: set a period.
+ * @param {boolean} [props.isByPickup] Whether the orders with a pick-up time come first, the earliest on top.
  * @param {(orderId: string) => string} props.linkTo
  * @param {ComponentChildren} props.empty
  */
-export function OrderList({ label, query, productIds, linkTo, empty }) {
+export function OrderList({ label, query, productIds, isByPickup, linkTo, empty }) {
   const pages = usePages(
     async (cursor) => {
       const { orders, next } = await call("GET", "/orders", {
-        query: { limit: productIds ? 100 : 25, ...query, cursor },
+        query: { limit: productIds || isByPickup ? 100 : 25, ...query, cursor },
       });
       const rows = orders.filter(
         ({ lines }) => !productIds || lines.some((one) => productIds.includes(one.product_id)),
@@ -40,7 +41,7 @@ export function OrderList({ label, query, productIds, linkTo, empty }) {
   );
   return pagedTable({
     label,
-    pages,
+    pages: isByPickup ? { ...pages, data: pages.data?.toSorted(byPickup) } : pages,
     empty,
     keyOf: (order) => order.order_id,
     columns: [
@@ -50,6 +51,9 @@ export function OrderList({ label, query, productIds, linkTo, empty }) {
     ],
   });
 }
+
+/** @param {Schema<"OrderSummary">} one @param {Schema<"OrderSummary">} other */
+const byPickup = (one, other) => (one.pickup_at ?? "9").localeCompare(other.pickup_at ?? "9");
 
 /** A return without an order has only a refund. @param {Schema<"OrderSummary">} order */
 const totalOf = (order) => money(order.lines.length ? order.total : `-${order.refunded}`, order.currency);

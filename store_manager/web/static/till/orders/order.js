@@ -10,6 +10,7 @@ import { h, useState } from "../../ui/preact.js";
 import { go, href } from "../../ui/routes.js";
 import { may } from "../../ui/session.js";
 import { texts } from "../../ui/texts.js";
+import { focusField } from "../input-guards.js";
 import { PaymentStep } from "../payment-step.js";
 import { useScanField } from "../scan-field.js";
 import { OrderDetails } from "./details.js";
@@ -78,6 +79,7 @@ export function OrderPage({ till, id }) {
     await load.reload();
     setStep(null);
     setOutcome(ended);
+    requestAnimationFrame(() => document.querySelector("main :focus") ?? focusField());
   }
 
   /** @param {Order} order @param {Promise<Order>} request @param {string} sentence */

@@ -143,7 +143,7 @@ export function Cancellation({ order, till, finish, onCancel }) {
   return h(
     Form,
     { form, submit: t(isWhole ? "cancel_now" : "cancel_units"), onSubmit },
-    h("p", { tabIndex: -1, autofocus: true, class: "lead" }, t("cancel_warning")),
+    h("p", { tabIndex: -1, autofocus: true, class: "lead irreversible" }, t("cancel_warning")),
     order.status === "PAID" && unitFields(order, form, unitsToHandOver),
     Number(order.paid) > 0 && refundMethodField(),
     refundNotice(order, refund, form.values.method),

@@ -47,6 +47,7 @@ function Lists({ till, text, period, setPeriod }) {
     h(OrderList, {
       label: t(`list_${status}`),
       query: { status, sort: "oldest" },
+      isByPickup: true,
       linkTo,
       empty: h("p", { class: "soft" }, t(`none_${status}`)),
     }),
