@@ -18,6 +18,8 @@ from typing import TYPE_CHECKING
 
 import click
 from PIL import Image
+from selenium.webdriver import Keys
+from selenium.webdriver.common.by import By
 
 from tests.support import ring_page
 from tests.support.browsers import CHROMIUM, DRIVER, start_chrome
@@ -30,6 +32,22 @@ ROOT = Path(__file__).parents[1]
 IMAGES = ROOT / "docs" / "images"
 STORE_MANAGER = str(Path(sys.executable).with_name("store-manager"))
 ADDRESS = "http://127.0.0.1:5000"
+BASKET = {"2*NOTE-A5-DOTTED": "Notebook, A5", "PEN-FOUNTAIN": "Fountain pen", "2100042003330": "Coffee beans"}
+"""What to scan, and the line that appears. The last code is a scale label."""
+
+
+def show_till(page: Visitor, language: str) -> None:
+    """Fill a basket."""
+    page.open("/counter", language=language)
+    for code, name in BASKET.items():
+        page.field({"en": "Scan or search", "fr": "Scanner ou chercher"}[language]).send_keys(code, Keys.ENTER)
+        page.row(name)
+
+
+def show_reports(page: Visitor, language: str) -> None:
+    """Show the sales of the last weeks."""
+    page.open("/office#/reports", language=language)
+    page.wait(lambda: page.driver.find_elements(By.CSS_SELECTOR, "main tbody tr"), "the report")
 
 
 def show_ring(page: Visitor, language: str) -> None:
@@ -37,10 +55,10 @@ def show_ring(page: Visitor, language: str) -> None:
     [product] = ring_page.get(f"{page.site.address}/products?limit=1")["products"]
     page.resize(1280)
     ring_page.open_page(page.driver, page.site.address, product, f"lang={language}")
-    page.driver.execute_script("scrollTo(0, 0); document.getAnimations().forEach((one) => one.finish())")
+    page.driver.execute_script("document.getElementById('story').scrollIntoView(); scrollBy(0, -20)")
 
 
-SCENES: dict[str, Callable[[Visitor, str], None]] = {"ring": show_ring}
+SCENES: dict[str, Callable[[Visitor, str], None]] = {"till": show_till, "reports": show_reports, "ring": show_ring}
 
 
 def save(page: Visitor, path: Path) -> None:
@@ -87,6 +105,7 @@ def main(names: tuple[str, ...], store: str | None) -> None:
     IMAGES.mkdir(exist_ok=True)
     with nullcontext(store) if store else sample_store() as address, start_chrome() as driver:
         page = Visitor(driver, SimpleNamespace(address=address))
+        driver.execute_cdp_cmd("Emulation.setScrollbarsHidden", {"hidden": True})
         for name in names or SCENES:
             for language in ("en", "fr"):
                 SCENES[name](page, language)

@@ -93,7 +93,7 @@ _SECTIONS: tuple[tuple[dict[str, Any], tuple[tuple[Any, ...], ...]], ...] = (
         (
             ("WRAP", "Gift wrapping", "3.00", "0.60", None),
             ("COPY", "Photocopy", "0.25", "0.05", None),
-            ("MISC", "Miscellaneous", "0.00", None, None, {"open_price": True}),
+            ("MISC", "Other item", "0.00", None, None, {"open_price": True}),
         ),
     ),
 )
