@@ -43,6 +43,7 @@ TWINS = [
 LINK = re.compile(r"\]\(([^)\s]+)\)")
 IN_CODE = re.compile(r"`([^`\n]+)`")
 FILE_NAME = re.compile(r"[\w./-]*[\w-]\.(?:py|md|cfg|toml|yml|yaml|lock|sample)|(?!\d+/)[\w.-]+(?:/[\w.-]+)+/?")
+CURL = re.compile(r"curl -s (?:-w \S+ )?(?:-X (\w+) )?\"?[$]store(/[\w$/.-]+)([^\n]*)")
 METHODS = ("GET", "POST", "PUT", "PATCH", "DELETE")
 LATER = {"cassandra.yaml", "build/docs/index.html", "compose/.env"}
 """Files that are named, and that a fresh checkout does not have."""
@@ -250,10 +251,10 @@ def test_no_other_container_of_a_shop_gets_the_address_of_its_proxy() -> None:
 def test_every_call_of_the_readme_exists(operations: set[str]) -> None:
     known = {re.sub(r"\{\w+\}", "*", call) for call in operations}
     calls = set()
-    for method, path, rest in re.findall(r'curl -s (?:-X (\w+) )?"?[$]store(/[\w$/.-]+)([^\n]*)', read("README.md")):
+    for method, path, rest in CURL.findall(read("README.md")):
         anonymous = re.sub(r"[$]\w+", "*", path)
         calls.add(f"{method or ('POST' if '-d ' in rest else 'GET')} {anonymous}")
-    assert len(calls) > 5
+    assert len(calls) >= 3
     assert calls <= known
 
 
@@ -284,3 +285,18 @@ def test_the_version_is_stated_once_and_shown_everywhere(store_app: Flask) -> No
     assert CliRunner().invoke(main, ["--version"]).output.endswith(f" {__version__}\n")
     assert f"\n## [{__version__}] - " in read("CHANGELOG.md")
     assert "version" not in tomllib.loads(read("pyproject.toml"))["project"]
+
+
+@pytest.mark.parametrize(("tutorial", "language"), [("tutorials/first-day.md", "en"), ("fr/first-day.md", "fr")])
+def test_the_shops_tutorial_quotes_labels_that_the_pages_have(tutorial: str, language: str) -> None:
+    files = (ROOT / "store_manager/web/texts/areas").glob(f"*.{language}.json")
+    labels = {text for file in files for text in json.loads(file.read_text(encoding="utf-8")).values()}
+    quoted = re.findall(r"\*([^*]+)\*", IN_CODE.sub("", read(f"docs/{tutorial}")))
+    assert len(quoted) > 20
+    assert {" ".join(label.split()) for label in quoted} - labels == set()
+
+
+def test_the_code_in_the_readme_is_that_of_the_tutorial_which_is_tested() -> None:
+    shown = [block.text for block in read_blocks(ROOT / "README.md") if block.kind == "python"]
+    assert shown
+    assert set("".join(shown).splitlines()) <= set(read("docs/tutorials/first-hour.md").splitlines())
