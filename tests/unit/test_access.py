@@ -46,6 +46,7 @@ PAGES = {
     "/ring",
     "/sign-in",
     "/counter",
+    "/office",
     "/counter-worker.js",
     "/import",
     "/static/<path:filename>",
