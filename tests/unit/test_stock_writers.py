@@ -366,8 +366,8 @@ def test_the_pause_grows_while_races_are_lost_and_ends_with_the_rivalry(clock: l
     assert (seen.is_shared(product_id), seen.choose_pause_s(product_id)) == (True, 0)
     for _ in range(9):
         seen.note_batch(product_id, lost_races=1, took_s=0.02)
-    assert 0.04 <= seen.choose_pause_s(product_id) <= 0.12
-    for _ in range(50):
+    assert 0.02 <= seen.choose_pause_s(product_id) <= 0.08
+    for _ in range(100):
         seen.note_batch(product_id, lost_races=0, took_s=0.01)
     assert seen.choose_pause_s(product_id) < 0.001
     clock[0] += rivals.REMEMBERED_S + 1

@@ -19,12 +19,12 @@ if TYPE_CHECKING:
 REMEMBERED_S = 10.0
 """For how long after a lost race a product counts as shared with other processes."""
 
-GROWTH, DECAY = 2.0, 0.9
-"""How the pause changes after a batch that lost a race, and after one that did not. It settles where one in 8 loses."""
+GROWTH, DECAY = 2.0, 0.95
+"""How the pause changes after a batch that lost a race, and after one that did not."""
 
-MAX_PAUSE_ATTEMPTS = 8
-MAX_PAUSE_S = 0.3
-"""The mean pause is at most as long as this many attempts to write, and at most this long."""
+FIRST_PAUSE_ATTEMPTS, MAX_PAUSE_ATTEMPTS = 2, 5
+MAX_PAUSE_S = 1.0
+"""The mean pause, counted in attempts to write, and its limit when the database is slow."""
 
 
 class _Rivalry(NamedTuple):
@@ -47,7 +47,7 @@ class Rivals:
         known = self._find(product_id)
         if lost_races:
             attempt_s = took_s / (lost_races + 1)
-            wanted_s = max(GROWTH * known.pause_s, attempt_s) if known else 0.0
+            wanted_s = max(GROWTH * known.pause_s, FIRST_PAUSE_ATTEMPTS * attempt_s) if known else 0.0
             if len(self._rivalries) > MAX_REMEMBERED_PRODUCTS:
                 self._rivalries.clear()
             pause_s = min(wanted_s, MAX_PAUSE_ATTEMPTS * attempt_s, MAX_PAUSE_S)
