@@ -10,6 +10,7 @@ from store_manager.backups import files, tables
 from store_manager.backups.copying import StoreCopy
 from store_manager.backups.errors import BackupFailed
 from store_manager.schema import own_tables
+from store_manager.schema.tables import declared_tables
 from store_manager.services.common import clocks
 from store_manager.services.upkeep import backup_records
 
@@ -76,5 +77,6 @@ def is_due(folder: Path, keyspace: str, interval: timedelta) -> bool:
 
 def list_unsaved_tables(database: Database) -> list[str]:
     """Return the tables of the keyspace that no Model declares."""
-    unsaved = tables.list_present(database).keys() - tables.list_copiers().keys() - tables.UPKEEP
+    declared = tables.list_copiers().keys() | {table.name for table in declared_tables(tables.LEFT_OUT)}
+    unsaved = tables.list_present(database).keys() - declared
     return sorted(name for name in unsaved if not name.startswith(own_tables.PREFIX))

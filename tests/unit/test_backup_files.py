@@ -5,9 +5,11 @@ from datetime import UTC, datetime, timedelta
 
 import pytest
 
-from store_manager.backups import files, saving
+from store_manager.backups import files, saving, tables
 from store_manager.backups.errors import BackupFailed, BackupInvalid
 from store_manager.dao.copies import RowCopy
+from store_manager.models import MODELS
+from store_manager.schema.tables import declared_tables
 
 UNCHECKED = range(3, 10)
 """The flags, time and system in the header of gzip, which say nothing about the content."""
@@ -48,3 +50,9 @@ def test_a_full_disk_leaves_the_last_backup_and_nothing_else(path):
 def test_the_files_of_the_folder_decide_whether_a_backup_is_due(tmp_path, hours_ago, is_due):
     (tmp_path / f"store-{datetime.now(UTC) - timedelta(hours=hours_ago):%Y-%m-%dT%H%M%SZ}.backup").touch()
     assert saving.is_due(tmp_path, "store", timedelta(hours=24)) == is_due
+
+
+def test_a_backup_warns_only_of_tables_that_no_model_declares(monkeypatch):
+    present = {table.name: {"id"} for table in declared_tables(MODELS)} | {"notes": {"id"}}
+    monkeypatch.setattr(tables, "list_present", lambda _: present)
+    assert saving.list_unsaved_tables(None) == ["notes"]
