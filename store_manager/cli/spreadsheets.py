@@ -136,6 +136,8 @@ def import_(file: Path | None, *, preview: bool, undo: bool, yes: bool, show_all
     """
     settings, reference = load(), options.pop("reference")
     DECIMAL_PLACES.set(decimal_places(settings.store_currency))
+    if undo and (preview or options["refused"]):
+        raise click.UsageError("--undo changes the store at once: it takes neither --preview nor --refused")
     if file is None:
         if not (undo and reference):
             raise click.UsageError("Name a file; `--undo` takes a --reference instead")
@@ -144,6 +146,8 @@ def import_(file: Path | None, *, preview: bool, undo: bool, yes: bool, show_all
         return
     if options["refused"] and options["refused"].resolve() == file.resolve():
         raise click.UsageError("--refused would overwrite FILE")
+    if options["refused"] and options["refused"].suffix.lower() in (".xlsx", ".xls", ".ods"):
+        raise click.UsageError("--refused writes CSV: name a .csv file")
     with _connected(settings), _read(file, settings, options) as sheet:
         reference = reference or imports.reference_of(sheet, file.name)
         if undo:

@@ -198,6 +198,9 @@ class Layout:
     def _choose_price(self, columns: list[int]) -> list[int]:
         """Return the price that treats tax as the store does. A store without taxes takes what the customer pays."""
         said, wanted = {one: read_header(self.header.names[one]) for one in columns}, self._target.prices_include_tax
+        is_history = self.kind.name == kinds.HISTORY
+        if is_history and wanted:  # revenue excludes tax, also where prices include it
+            wanted = False
         best = [one for one in columns if said[one].includes_tax in (None, wanted is not False)] or columns
         best = [one for one in best if said[one].currency in (None, self._target.currency)] or best
         if not self.program.name or best[0] in self.assigned:
@@ -207,8 +210,10 @@ class Layout:
         if includes_tax is not None:
             if wanted not in (None, includes_tax) and best[0] not in self.assigned:
                 del self.fields["price"]  # the user has to assign it
-                raise Fault("other_tax", columns=column)
+                raise Fault("other_tax", sentence="history_with_tax" if is_history else "", columns=column)
             self.notes.append(Fault("with_tax" if includes_tax else "without_tax", columns=column))
+        elif is_history and self._target.prices_include_tax:
+            self.notes.append(Fault("history_may_have_tax", columns=column))
         if said[best[0]].is_cents:
             self.notes.append(Fault("cents", columns=column))
         return best

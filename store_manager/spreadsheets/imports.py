@@ -15,6 +15,7 @@ from typing import TYPE_CHECKING
 from store_manager.errors import ReferenceTaken
 from store_manager.models.batches import MAX_LINES
 from store_manager.services.batches import column_choices, runs
+from store_manager.services.catalogue import products
 from store_manager.services.common.texts import identity_of
 from store_manager.services.money import shop
 from store_manager.spreadsheets.corrections import original_headers
@@ -59,7 +60,13 @@ def target_of(settings: Settings, check: Check) -> Target:
         untaxed_class=next((one.name for one in current.tax_classes if not one.taxes), None),
         recall=lambda headers: column_choices.recall(original_headers(headers)),
         check=check,
+        find_unit=_find_unit,
     )
+
+
+def _find_unit(name: dict[str, str]) -> str | None:
+    [found] = products.find_named([name])
+    return found[0].unit if found else None
 
 
 def remember_columns(sheet: Sheet) -> None:
@@ -96,7 +103,10 @@ def plan(sheet: Sheet, reference: str) -> Plan:
     if sheet.kind.name == DELIVERY and not standing <= ids.keys():
         message = f"Another delivery was booked as “{reference}”."
         raise ReferenceTaken(f"{message} Undo that one first, or give this one another reference.")
-    return Plan(reference, key, frozenset(ids[one] for one in standing & ids.keys()), bool(standing))
+    begun = [head for head in heads if head.batch_id in standing and head.batch_id in ids]
+    if begun:  # a key accepts only the same request again, so the reference keeps its first spelling
+        reference = begun[0].reference
+    return Plan(reference, key, frozenset(ids[head.batch_id] for head in begun), bool(standing))
 
 
 def find_batches(reference: str) -> Iterator[BatchLine]:

@@ -40,8 +40,8 @@ KINDS = {
     for kind in (
         Kind(PRODUCTS, "products", _PRODUCT_FIELDS, (("sku", "name", "handle"),)),
         Kind(PRICES, "prices", (*_CODES, "option", "price", "currency"), (_CODES, ("price",))),
-        Kind(STOCK, "counts", (*_CODES, "option", "on_hand", "location", "counted_at"), (_CODES, ("on_hand",))),
-        Kind(DELIVERY, "adjustments", (*_CODES, "option", "received"), (_CODES, ("received",))),
+        Kind(STOCK, "counts", (*_CODES, "option", "on_hand", "unit", "location", "counted_at"), (_CODES, ("on_hand",))),
+        Kind(DELIVERY, "adjustments", (*_CODES, "option", "received", "unit"), (_CODES, ("received",))),
         Kind(
             HISTORY,
             "history",

@@ -25,6 +25,12 @@ if TYPE_CHECKING:
 NO_OPTION = frozenset({"default title", "default"})
 """What programs call the only variant of a product."""
 
+MEASURES = {"kg": "g", "l": "ml", "litre": "ml", "liter": "ml", "m": "mm", "metre": "mm", "meter": "mm"}
+"""The store counts each of these units in thousandths."""
+
+OTHER_MEASURES = frozenset({"g", "ml", "mm", "cl", "cm", "lb", "lbs", "oz"})
+"""The units that are never converted."""
+
 MAX_SKU = exposure_of(Product.column("sku")).limits["maxLength"]
 MAX_SKU_STEM = 24
 
@@ -128,6 +134,19 @@ class GoodsReader(LineReader):
         row.put(key, barcode if key == "barcode" else self.read_sku(row))
         return key
 
+    def put_units(self, row: Row, name: str, count: Decimal | None) -> None:
+        """Give a line that names its product a count, converted from the unit of the row to that of the product."""
+        measure = row.word("unit")
+        if count is not None and (measure in MEASURES or measure in OTHER_MEASURES):
+            unit = self.target.find_unit({key: row.values[key] for key in ("sku", "barcode") if key in row.values})
+            if unit is None:
+                row.notes.append(Fault("by_piece", unit=measure))
+            elif unit == MEASURES.get(measure):
+                count *= 1000
+            elif unit != measure:
+                row.report("unit", Fault("other_unit", text=row.raw("unit"), unit=unit))
+        row.put(name, count)
+
     def read_price(self, row: Row) -> None:
         """Give the line its price, unless the column of the currency names another one."""
         row.copy("price")
@@ -212,7 +231,7 @@ class CountReader(GoodsReader):
     def read(self, row: Row) -> None:
         """Read a product and its units on hand."""
         key = self.name_product(row, "on_hand")
-        row.put("quantity", self.read_count(row, negative_as_zero=self.hints.negative_as_zero))
+        self.put_units(row, "quantity", self.read_count(row, negative_as_zero=self.hints.negative_as_zero))
         self.read_count_time(row)
         self.report_repeat(row, key)
 
@@ -223,5 +242,5 @@ class DeliveryReader(GoodsReader):
     def read(self, row: Row) -> None:
         """Read a product and the units that arrived."""
         self.name_product(row, "received")
-        row.put("delta", row.get("received"))
+        self.put_units(row, "delta", row.get("received"))
         row.put("reason", "RECEIVED")

@@ -51,3 +51,5 @@ class Target:
     recall: Callable[[list[str]], dict[int, str]] = lambda _headers: {}
     """Returns the fields that a user has assigned to these headers before, by column."""
     check: Check = lambda _batch, _values: ()
+    find_unit: Callable[[dict[str, str]], str | None] = lambda _name: None
+    """Returns the unit of the product with this `sku` or `barcode`; None if it is sold in pieces, or unknown."""

@@ -13,7 +13,7 @@ from store_manager.services.common import texts
 from store_manager.spreadsheets.cells import is_empty
 from store_manager.spreadsheets.faults import Fault
 from store_manager.spreadsheets.guesses import PARENT_TYPES, UNTRACKED_TYPES
-from store_manager.spreadsheets.line_readers import NO_OPTION, GoodsReader
+from store_manager.spreadsheets.line_readers import MEASURES, NO_OPTION, OTHER_MEASURES, GoodsReader
 from store_manager.spreadsheets.markup import plain_text
 from store_manager.spreadsheets.names import fold_name
 from store_manager.spreadsheets.rows import Row, Skip
@@ -27,8 +27,6 @@ _SHARED = ("name", "handle", "category", "description", "supplier", "tax_class",
 
 _OPEN_PRICES = frozenset({"variable", "open", "libre"})
 _DEFAULT_TAX_CLASSES = frozenset({"standard", "default", "taxable goods"})
-_MEASURES = {"kg": "g", "l": "ml", "litre": "ml", "liter": "ml", "m": "mm", "metre": "mm", "meter": "mm"}
-"""The store counts each of these units in thousandths."""
 
 Shared = dict[str, Any]
 
@@ -212,11 +210,11 @@ class ProductReader(GoodsReader):
             row.copy("unit", "price_per")
             return 1
         measure = row.word("unit") or ("kg" if shared.get("by_weight") else "")
-        if measure not in _MEASURES:
-            if measure in ("g", "ml", "mm", "lb", "oz") or shared.get("by_weight"):
+        if measure not in MEASURES:
+            if measure in OTHER_MEASURES or shared.get("by_weight"):
                 row.notes.append(Fault("by_piece", unit=measure))
             return 1
-        row.values |= {"unit": _MEASURES[measure], "price_per": 1000}
+        row.values |= {"unit": MEASURES[measure], "price_per": 1000}
         row.notes.append(Fault("by_measure", unit=measure))
         return 1000
 

@@ -228,3 +228,39 @@ def test_past_sales_come_in_once_and_leave_the_stock_alone(run):
     assert "2 unchanged" in bring(run, content).stdout
     assert balances.get(mug.product_id).on_hand == 5
     assert "2 rows undone" in run("import", "file.csv", "--undo").stdout
+
+
+@pytest.mark.parametrize("option", [("--preview",), ("--refused", "refused.csv")])
+def test_an_undo_refuses_the_options_that_it_would_ignore(run, option):
+    key = shops.new_key()
+    bring(run, f"SKU,Name,Price¶{key},Mug,5")
+    refused = run("import", "file.csv", "--undo", *option)
+    assert (refused.exit_code, option[0] in refused.stderr, is_sold(key)) == (2, True, True)
+
+
+def test_the_rows_to_correct_are_not_written_under_the_name_of_a_workbook(run):
+    Path("file.csv").write_text(f"SKU,Name,Price\n{shops.new_key()},Mug,five")
+    refused = run("import", "file.csv", "--refused", "refused.XLSX")
+    assert (refused.exit_code, Path("refused.XLSX").exists()) == (2, False)
+
+
+def test_a_delivery_is_recognised_however_its_reference_is_typed(run):
+    mug, reference = shops.new_product(5), f"Note {shops.new_key()}"
+    Path("file.csv").write_text(f"SKU,Received\n{mug.sku},10")
+    for typed in (reference, reference.lower()):
+        done = run("import", "file.csv", "--yes", "--reference", typed)
+        assert (done.exit_code, balances.get(mug.product_id).on_hand) == (0, 15), done.output
+
+
+def test_counts_and_deliveries_in_kilograms_are_not_booked_as_grams(run):
+    flour, bag = shops.new_key(), shops.new_product(1)
+    bring(run, f"SKU,Name,Price,Stock,Unit¶{flour},Flour,2.40,12.5,kg")
+
+    def on_hand_after(content):
+        Path("file.csv").write_text(content)
+        run("import", "file.csv", "--yes", "--reference", shops.new_key())
+        return [balances.get(one.product_id).on_hand for one in (find(flour), bag)]
+
+    assert on_hand_after(f"SKU,Received,Unit\n{flour},25,Kg\n{flour},300,g\n{bag.sku},2,kg") == [37_800, 3]
+    assert on_hand_after(f"SKU,Stock,Unit\n{flour},11.25,kg") == [11_250, 3]
+    assert on_hand_after(f"SKU,Stock,Unit\n{flour},9,lb\n{bag.sku},4,each") == [11_250, 4]

@@ -304,3 +304,19 @@ def test_a_sale_with_a_wrong_row_is_refused_and_returned_whole(row):
         assert [line.refused for line in sheet.lines] == [True, False]
         corrections.write(sheet, {}, file)
     assert [line[:3] for line in file.getvalue().splitlines()[1:]] == ["7,A", "7,B"]
+
+
+@pytest.mark.parametrize("prices_include_tax", [True, False])
+def test_past_sales_take_the_price_without_tax_in_every_shop_with_taxes(prices_include_tax):
+    shop = Target("EUR", prices_include_tax=prices_include_tax)
+
+    def sale(headers, prices):
+        return read(f"Ticket;Date;SKU;Quantité;{headers}¶T1;2026-01-15;A;1;{prices}", shop, kind="history")
+
+    for headers, prices in (("Prix HT;Prix TTC", "10;12"), ("Prix HT", "10")):
+        with sale(headers, prices) as sheet:
+            assert [line.values["items"][0]["unit_price"] for line in sheet.lines] == ["10"]
+    with pytest.raises(SpreadsheetUnreadable, match="Past sales count without tax"):
+        sale("Prix TTC", "12")
+    with sale("Prix", "12") as sheet:
+        assert any("revenue will be too high" in note for note in sheet.notes()) == prices_include_tax
