@@ -40,7 +40,8 @@ let enteredAt;
 window.scans = [];
 addEventListener("keydown", (event) => { if (event.key === "Enter") enteredAt = event.timeStamp; }, true);
 new MutationObserver(() => {
-  if (window.openedMs === undefined && document.querySelector(".picks li") && !document.querySelector(".picks > .small")) {
+  const isLoaded = document.querySelector(".picks li") && !document.querySelector(".picks > .small");
+  if (window.openedMs === undefined && isLoaded) {
     window.openedMs = 0;
     afterPaint((now) => { window.openedMs = now; });
   }

@@ -24,7 +24,8 @@ def wait_until_installed(page):
     page.wait(lambda: page.driver.execute_script("return !!navigator.serviceWorker.controller"), "the service worker")
     script = """
         indexedDB.open("/till").onsuccess = ({ target: { result } }) => {
-          result.transaction("copies").objectStore("copies").count().onsuccess = (event) => arguments[0](event.target.result);
+          result.transaction("copies").objectStore("copies").count().onsuccess =
+            (event) => arguments[0](event.target.result);
         };
     """
     page.wait(lambda: page.driver.execute_async_script(script), "the catalogue on disk")
@@ -52,7 +53,9 @@ def test_errand_50_the_counter_reopens_searches_sells_and_prints_without_the_ser
         assert page.driver.execute_script("return window.printed")
         page.driver.execute_cdp_cmd("Emulation.setEmulatedMedia", {"media": "print"})
         page.screenshot("till-slip")
-        page.see("Chez Zoé", "5 × $10.00 $50.00", "QST 9.975% $4.99", "Cash $60.00 Change $2.50", "Provisional slip")
+        page.see(
+            "Chez Zoé", "5 \u00d7 $10.00 $50.00", "QST 9.975% $4.99", "Cash $60.00 Change $2.50", "Provisional slip"
+        )
         page.resize(1280)
 
         site.line.mend()
