@@ -51,6 +51,6 @@ worker.addEventListener("fetch", (/** @type {any} */ event) => {
   const address = event.request.method === "GET" && cachedAddressOf(event.request);
   if (address) {
     const cached = caches.match(address, { cacheName: CACHE, ignoreVary: true });
-    event.respondWith(cached.then((response) => response ?? fetch(event.request)));
+    event.respondWith(cached.catch(() => undefined).then((response) => response ?? fetch(event.request)));
   }
 });
