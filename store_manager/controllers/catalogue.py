@@ -11,7 +11,6 @@ from store_manager.controllers.products import PRODUCT
 from store_manager.http.fields import IdField, TextField, TimeField, WholeField
 from store_manager.http.operations import (
     READS_CATALOGUE,
-    READS_OTHER,
     Answer,
     Contract,
     StoreResource,
@@ -113,7 +112,6 @@ class Availability(StoreResource):
             {200: Answer("The products and their stock", AVAILABILITY)},
             body=AVAILABILITY_LOOKUP,
             needs=VIEWER,
-            reads=READS_OTHER,
         ),
     )
     def post(self, body: dict[str, Any]) -> Response:

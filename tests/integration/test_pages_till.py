@@ -6,6 +6,7 @@ from uuid import uuid4
 from selenium.webdriver import ActionChains, Keys
 
 from tests.support.clerks import booked, change_price, items, open_counter, orders_of, pay, scan, stock_of, total_is
+from tests.support.order_pages import printed
 from tests.support.sites import unique_barcode, unique_word
 from tests.support.tills import configured_shop
 
@@ -29,6 +30,17 @@ def test_errand_26_a_clerk_scans_and_takes_a_card_without_a_mouse(page, site):
     assert stock_of(site, tea) == (8, 0)
     page.driver.refresh()
     page.see(order["number"], "Print the receipt")
+
+
+def test_errand_20_the_receipt_of_a_sale_without_a_name_is_printed(page, site):
+    tea = site.product()
+    open_counter(page)
+    scan(page, tea["barcode"])
+    pay(page)
+    page.click("Print the receipt")
+    receipt = printed(page)
+    assert tea["name"] in receipt
+    assert booked(site, tea)["number"] in receipt
 
 
 def test_errand_13_a_product_is_found_by_barcode_also_with_tab_and_a_french_layout(page, site):

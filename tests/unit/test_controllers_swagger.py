@@ -169,10 +169,15 @@ def test_the_page_for_people_sends_no_parameter_that_nobody_filled_in_but_defaul
 
 
 def test_every_list_bounds_its_limit(operations: dict[str, Any]) -> None:
-    limits = [one for operation in operations.values() for one in operation["all_parameters"] if one["name"] == "limit"]
+    limits = {
+        name: (one["minimum"], one["maximum"], one["default"])
+        for name, operation in operations.items()
+        for one in operation["all_parameters"]
+        if one["name"] == "limit"
+    }
 
-    assert len(limits) == 14
-    assert {(one["minimum"], one["maximum"], one["default"]) for one in limits} == {(1, 100, 20)}
+    assert limits.pop("GET /catalogue") == (1, 500, 500)
+    assert list(limits.values()) == [(1, 100, 20)] * 14
 
 
 def test_every_change_of_a_resource_with_versions_takes_if_match_and_documents_412(operations: dict[str, Any]) -> None:
@@ -211,7 +216,12 @@ def test_every_get_of_what_is_stored_takes_a_level_and_says_who_answered(operati
             continue
         if operation["tags"] in (["staff"], ["devices"]):  # access is always read at the serial level
             continue
-        if name in ("GET /shop/presets", "POST /gift-cards/lookup", "POST /orders/quote"):
+        if name in (
+            "GET /shop/presets",
+            "POST /gift-cards/lookup",
+            "POST /orders/quote",
+            "POST /catalogue/availability",
+        ):
             continue
         levels = [one for one in operation["all_parameters"] if one["name"] == "Consistency-Level"]
         assert len(levels) == name.startswith("GET "), name
@@ -230,6 +240,8 @@ def test_every_post_takes_an_idempotency_key_unless_its_answer_has_a_secret_that
         if name in ("POST /staff", "POST /staff/first-owner"):  # a name exists once
             continue
         if name.endswith(("/gift-cards", "/lookup", "/closing", "/quote", "/restoration", "/review")):  # safe to repeat
+            continue
+        if name == "POST /catalogue/availability":  # only reads
             continue
         headers = {parameter["name"] for parameter in operation.get("parameters", []) if parameter["in"] == "header"}
         assert ("Idempotency-Key" in headers) == name.startswith("POST "), name
