@@ -92,9 +92,9 @@ def phone(link: str) -> Iterator[Chrome]:
         page.execute_cdp_cmd("Emulation.setDeviceMetricsOverride", metrics)
         page.set_script_timeout(60)
         page.get(link)
-        until(lambda: page.find_element(By.ID, "enter").is_displayed())
-        page.find_element(By.ID, "enter").click()
-        until(lambda: page.find_element(By.ID, "leave").is_displayed())
+        until(lambda: page.find_elements(By.CSS_SELECTOR, "main button"))
+        page.find_element(By.CSS_SELECTOR, "main button").click()
+        until(lambda: page.find_elements(By.CSS_SELECTOR, "main a[href*='/counter']"))
         yield page
     finally:
         page.quit()
