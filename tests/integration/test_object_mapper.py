@@ -17,10 +17,11 @@ from cassandra.cqlengine.query import BatchQuery, LWTException
 from store_manager.database.context import deadline
 from store_manager.database.queries import param, prepare
 from store_manager.database.statements import Statement
-from store_manager.errors import DatabaseUnavailable
+from store_manager.errors import DatabaseUnavailable, RequestInvalid
 from store_manager.http.representations import given_field
 from store_manager.models import Product, Stock, StockMovement
 from store_manager.models.base import StoreModel, WriteRefused
+from store_manager.services.catalogue import products
 from store_manager.settings import to_environment
 from tests.support import shops
 from tests.support.schemas import make_table
@@ -189,6 +190,14 @@ def test_the_shell_runs_a_script_until_its_first_error(settings):
     assert (ran.returncode, ran.stdout) == (1, "Crème\n")
     assert '"<stdin>", line 3' in ran.stderr
     assert "services.catalogue.products" in ran.stderr
+
+
+@pytest.mark.parametrize("price", ["-1.00", "1.234"])
+def test_the_service_that_the_shell_names_refuses_a_wrong_price(database, price):
+    product = shops.new_product()
+    with pytest.raises(RequestInvalid, match="price"):
+        products.change(product.product_id, {"price": Decimal(price)}, None)
+    assert products.get(product.product_id).price == product.price
 
 
 def test_on_a_terminal_the_shell_shows_values_and_goes_on_after_an_error(settings):

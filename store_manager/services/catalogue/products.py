@@ -139,9 +139,9 @@ def create(values: dict[str, Any], currency: str, key: IdempotencyKey | None = N
     Raises `SkuTaken`, `BarcodeTaken`; with an idempotency key also `KeyReused`, `KeyInUse` and `KeySpent`.
     """
     shop.require_known(values)
-    values = rules.complete(values, is_new=True)
+    values = rules.complete(values, is_new=True) | {"currency": currency}
     rules.check(Product(**values))
-    return PRODUCTS.create(values | {"currency": currency}, key)
+    return PRODUCTS.create(values, key)
 
 
 def get(product_id: UUID) -> Product:

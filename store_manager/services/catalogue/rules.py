@@ -6,6 +6,7 @@ from typing import TYPE_CHECKING, Any
 
 from store_manager.errors import FieldError, RequestInvalid
 from store_manager.models.product_details import FIXED, USUAL_PRICE_PER
+from store_manager.money import round_amount
 from store_manager.services.common import texts, words
 
 if TYPE_CHECKING:
@@ -27,8 +28,20 @@ def check(product: Product, before: Product | None = None) -> None:
     """Raise `RequestInvalid` if the values of a new or changed product contradict each other."""
     fixed = [name for name in FIXED if before and getattr(before, name) != getattr(product, name)]
     errors = [FieldError(name, "can't change: retire the product and create another") for name in fixed]
-    if errors := errors or list(_find_errors(product)):
+    if errors := errors or [*_find_wrong_prices(product, before), *_find_errors(product)]:
         raise RequestInvalid(f"`{errors[0].param}` {errors[0].message}.", errors)
+
+
+def _find_wrong_prices(product: Product, before: Product | None) -> Iterator[FieldError]:
+    """Check new prices here too, because the shell and migrations call the service without the API."""
+    for name in ("price", "sale_price"):
+        price = getattr(product, name)
+        if price is None or (before and price == getattr(before, name)):
+            continue
+        if price < 0:
+            yield FieldError(name, "must not be negative")
+        elif product.currency and price != round_amount(price, product.currency):
+            yield FieldError(name, f"has more decimal places than {product.currency}")
 
 
 def _find_errors(product: Product) -> Iterator[FieldError]:
