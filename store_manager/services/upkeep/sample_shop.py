@@ -126,7 +126,7 @@ def _load_article(article: Article, sold: Counter[str], currency: str) -> Produc
         name: round_amount(value, currency) if isinstance(value, Decimal) else value
         for name, value in article.values.items()
     }
-    first_count = None if article.stock is None else article.stock + sold[values["sku"]]
+    first_count = None if article.stock is None else article.stock + sold[str(values["sku"])]
     return samples.load_product(values, first_count, currency)[0]
 
 
