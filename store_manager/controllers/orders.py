@@ -168,7 +168,7 @@ class Orders(StoreResource):
         """Place an order: every product is reserved, or none is.
 
         Without `user_id` it is a sale without a customer. Items without a `unit_price` get the present prices; only a
-        role with `batch_prices` may choose another one, or give discounts. If there is not enough stock, the answer
+        role with `batch_prices` may choose another one, or give discounts. If there is not enough stock, the response
         names each short line.
         """
         details = vars(read_basket(body))

@@ -35,7 +35,7 @@ def test_the_full_sample_is_loaded_once_and_never_into_a_real_shop(database, set
         assert any(row.pricing and "QST" in row.pricing for order in orders for row in order.lines)
         for values, stock in sample_catalogue.list_articles():
             [product] = products.find_page(limit=1, cursor=None, sku=values["sku"]).items
-            assert getattr(balances.find(product.product_id), "quantity", None) == stock
+            assert getattr(balances.find(product.product_id), "on_hand", None) == stock
         assert audits.find_wrong() == []
 
         before = backups.dump(database, own, TABLES)
