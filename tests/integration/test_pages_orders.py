@@ -30,7 +30,7 @@ def test_errand_03_a_paid_order_waits_and_is_handed_over_in_two_parts(page, site
     page.see("The rest stays reserved.", "Handed over: 1")
     assert seller.on_hand(tea) == 9
     page.click("Hand over")
-    page.type(Keys.ENTER)
+    page.field(tea["name"]).send_keys(Keys.ENTER)
     page.see("Everything is handed over.")
     assert (seller.read(order)["status"], seller.on_hand(tea)) == ("FULFILLED", 7)
 
