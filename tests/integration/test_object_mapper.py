@@ -193,7 +193,8 @@ def test_the_shell_runs_a_script_until_its_first_error(settings):
 
 
 @pytest.mark.parametrize("price", ["-1.00", "1.234"])
-def test_the_service_that_the_shell_names_refuses_a_wrong_price(database, price):
+@pytest.mark.usefixtures("database")
+def test_the_service_that_the_shell_names_refuses_a_wrong_price(price):
     product = shops.new_product()
     with pytest.raises(RequestInvalid, match="price"):
         products.change(product.product_id, {"price": Decimal(price)}, None)
