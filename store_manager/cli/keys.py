@@ -142,6 +142,10 @@ def revoke(key: str, *, cascade: bool) -> None:
             click.echo("These may have been made with it, and still work. To revoke them, repeat with --cascade:")
             for one in made:
                 click.echo(f"  {one.key_id} ({one.kind.lower()}, {one.role or 'no role'}) of {one.name}")
+        if cascade and (people := [member for member in staff.list_all() if member.has_pin]):
+            click.echo("A leaked key may have added people or changed PINs. Check these, and the devices, in /office:")
+            for member in people:
+                click.echo(f"  {member.name} ({member.role})")
 
 
 @keys.command()

@@ -119,13 +119,14 @@ def _replace_device(new: keys.NewKey) -> access.Device:
 
 def _sign_in(device: access.Device, member: StaffMember, status: int = 201) -> Response:
     context, former_id = store(), access.find_session()
-    secret = devices.start_session(device.device_id, member, context.settings.store_session_hours)
+    hours = min(context.settings.store_session_hours, devices.MAX_SESSION_HOURS)
+    secret = devices.start_session(device.device_id, member, hours)
     if former_id not in (None, device.device_id):
         keys.end_former_session(former_id)
     context.keys.read_if_possible()
     caller = callers.Caller(member.name, member.role, device.device_id, member.staff_id)
     response = answer(SESSION_SHOWN, show_session(caller), status=status)
-    access.set_session_cookie(response, secret)
+    access.set_session_cookie(response, secret, hours)
     access.set_device_cookie(response, device)  # browsers keep a cookie for 400 days at most
     return response
 

@@ -111,7 +111,7 @@ class Session(StoreResource):
             keys.end_former_session(former_id)
         context.keys.read_if_possible()
         response = answer(SESSION_SHOWN, show_session(link), status=201)
-        entrance.set_session_cookie(response, new.secret)
+        entrance.set_session_cookie(response, new.secret, context.settings.store_session_hours)
         return response
 
     @operation(ns, Contract("sign_out", {204: Answer("The session has ended")}, needs=EVERY_ROLE, writes=True))

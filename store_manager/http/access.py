@@ -178,9 +178,9 @@ def find_device() -> Device | None:
         return None
 
 
-def set_session_cookie(response: Response, secret: str) -> None:
+def set_session_cookie(response: Response, secret: str, hours: int) -> None:
     """Give the browser the key of its session."""
-    _set_cookie(response, cookie_name(), secret, store().settings.store_session_hours * 3600)
+    _set_cookie(response, cookie_name(), secret, hours * 3600)
 
 
 def set_device_cookie(response: Response, device: Device) -> None:

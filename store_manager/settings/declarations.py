@@ -313,7 +313,9 @@ class Settings:
         matching(r"[A-Z]{3}", "three capital letters, as in ISO 4217"),
     )
     store_timezone: str = _declare("UTC", "Time zone of the store's days, such as America/Toronto", TIMEZONE)
-    store_session_hours: int = _declare(12, "How long a browser stays signed in", between(1, 720, int), unit="h")
+    store_session_hours: int = _declare(
+        12, "How long a browser stays signed in (by PIN, at most 12 hours)", between(1, 720, int), unit="h"
+    )
     store_roles: tuple[str, ...] = _declare(
         (),
         "More roles, or others in place of the built-in ones, such as packer=viewer+list_orders+fulfil_order",

@@ -129,7 +129,9 @@ def test_the_command_line_makes_lists_revokes_and_clears_keys(
     grandchild = make(client, child, name="friend", role="clerk").json["secret"]
     assert "(key, clerk) of friend" in run("revoke", "Marie").stdout
     assert client.get("/orders", headers=bearer(grandchild)).status_code == 200
-    assert run("revoke", "Marie", "--cascade").exit_code == 0
+    client.post("/staff", json={"name": "Eve", "role": "owner", "pin": "2580"}, headers=bearer(child))
+    cascaded = run("revoke", "Marie", "--cascade")
+    assert (cascaded.exit_code, cascaded.stdout.splitlines()[-1]) == (0, "  Eve (owner)")
     assert [client.get("/orders", headers=bearer(one)).status_code for one in (child, grandchild, other)] == [
         401,
         401,

@@ -2,6 +2,7 @@
 
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
+from dataclasses import replace
 from datetime import UTC, datetime, timedelta
 from uuid import uuid4
 
@@ -117,6 +118,17 @@ def test_a_switch_or_a_lock_ends_the_session_and_adds_no_row(team, app):
     link = keys.create_link("Guest", "viewer").secret
     assert till.post("/session", json={"code": link}).status_code == 201
     assert till.get("/session/device").status_code == 200
+
+
+@pytest.mark.usefixtures("app")
+def test_a_pin_session_ends_overnight_where_links_last_for_a_month(settings, database):
+    team = Team(create_app(replace(settings, store_session_hours=720), database))
+    guest = new_browser(team.app)
+    guest.post("/session", json={"code": keys.create_link("Guest", "viewer").secret})
+    assert [one.get_cookie("store_session").max_age for one in (team.owner, guest)] == [12 * 3600, 720 * 3600]
+    for hours, statuses in ((11, [200, 200]), (13, [401, 200])):
+        with later(hours=hours):
+            assert [one.get("/session").status_code for one in (team.owner, guest)] == statuses
 
 
 def test_five_wrong_pins_lock_a_person_until_an_owner_unlocks(team):

@@ -23,6 +23,9 @@ if TYPE_CHECKING:
 
 LIFETIME = timedelta(days=keys.MAX_DAYS)
 
+MAX_SESSION_HOURS = 12
+"""People share a device, so the person who opens the shop must not find yesterday's manager signed in."""
+
 
 def list_all() -> list[AccessKey]:
     """Return the devices and the unused links that enrol one, newest first."""
