@@ -110,6 +110,23 @@ def test_errand_10_a_sale_is_paid_in_two_parts_and_a_double_tap_sells_nothing_mo
     ]
 
 
+def test_a_part_that_a_card_has_paid_survives_a_reload(page, site):
+    tea = site.product(price="30.00")
+    open_counter(page)
+    scan(page, tea["barcode"])
+    page.click("Pay")
+    page.fill("Amount given", "12")
+    page.click("Card")
+    total_is(page, "$18.00", "due")
+    page.driver.refresh()
+    total_is(page, "$18.00", "due")
+    page.click("Cash")
+    page.see(SOLD)
+    assert [one["amount"] for one in booked(site, tea)["entries"]] == ["12.00", "18.00"]
+    page.driver.refresh()
+    page.see(SOLD)
+
+
 def test_errand_18_discounts_are_booked_as_the_basket_shows_them(page, site):
     tea, cup = site.product(price="10.00"), site.product(price="20.00")
     with configured_shop():

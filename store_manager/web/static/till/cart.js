@@ -101,7 +101,8 @@ export class Cart {
 
   /** Empty the basket. Scans that are not in it yet stay. */
   clear() {
-    this.setPaying(false);
+    this.isPaying = false;
+    this.tenders = [];
     this.set(EMPTY);
   }
 
@@ -109,6 +110,7 @@ export class Cart {
   setPaying(isPaying, tenders = []) {
     this.isPaying = isPaying;
     this.tenders = tenders;
+    this.#onChange(this.basket);
     this.#till.changed();
   }
 

@@ -134,6 +134,13 @@ export class Till {
     const isSold = this.outbox.sales.some((sale) => sale.id === tab.pendingSaleId);
     this.lastSaleId = (isSold ? tab.pendingSaleId : tab.lastSaleId) ?? "";
     this.cart.set(isSold ? EMPTY : tab.basket);
+    if (!isSold && tab.tenders?.length) {
+      const tenders = tab.tenders.map((/** @type {{offered: string}} */ one) => ({
+        ...one,
+        offered: BigInt(one.offered),
+      }));
+      this.cart.setPaying(true, tenders);
+    }
     navigator.storage?.persist?.();
     setInterval(() => {
       const isUrgent = !this.isOnline || this.outbox.waiting.length > 0;
@@ -183,9 +190,11 @@ export class Till {
       this.lastSaleId = "";
     }
     const { lastSaleId, cart } = this;
+    // A card terminal has already charged its part, so a reload must not ask for the whole total again.
+    const tenders = cart.tenders.map((one) => ({ ...one, offered: String(one.offered) }));
     sessionStorage.setItem(
       NAME,
-      JSON.stringify({ basket: cart.basket, pendingSaleId: this.#pendingSaleId, lastSaleId }),
+      JSON.stringify({ basket: cart.basket, tenders, pendingSaleId: this.#pendingSaleId, lastSaleId }),
     );
   }
 
