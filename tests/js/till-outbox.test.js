@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { setImmediate } from "node:timers/promises";
+import { Connection } from "../../store_manager/web/static/till/connection.js";
 import { adoptSales } from "../../store_manager/web/static/till/former-page.js";
 import { Outbox } from "../../store_manager/web/static/till/outbox.js";
 
@@ -82,6 +83,21 @@ test("sales wait for a sign-in, and a refused one stays without holding up the o
   assert.deepEqual([outbox.obstacle, await states(table)], ["locked", ["waiting", "waiting"]]);
   await outbox.send();
   assert.deepEqual([outbox.obstacle, await states(table)], [null, ["refused", "booked"]]);
+});
+
+test("a sale on which the server fails keeps waiting without holding up the others", async (context) => {
+  context.mock.method(globalThis, "fetch", async (_address, { headers }) =>
+    headers["Idempotency-Key"] === "1"
+      ? Response.json({ code: "INTERNAL_ERROR" }, { status: 500 })
+      : Response.json(BOOKED.order, { status: 201 }),
+  );
+  const table = memory();
+  const connection = new Connection(() => assert.fail("the till went offline"));
+  const outbox = new Outbox(table, connection.post, () => {});
+  await outbox.keep(sale("1"));
+  await outbox.keep(sale("2"));
+  await outbox.send();
+  assert.deepEqual(await states(table), ["waiting", "booked"]);
 });
 
 test("a sale of the former page stays there until the outbox has it on disk", async () => {

@@ -58,7 +58,10 @@ export class Connection {
   /** Send a request of the outbox. Each of them returns an order. @type {import("./outbox.js").Post} */
   post = async (path, body, key, headers) => {
     const options = { body: /** @type {never} */ (body), key, headers, quiet: true, timeoutMs: TIMEOUT_MS };
-    const { result, refusal } = await this.attempt(call("POST", /** @type {"/sales"} */ (path), options));
-    return result ? { order: { ...result, total: result.total ?? "" } } : { refusal };
+    const request = call("POST", /** @type {"/sales"} */ (path), options).catch((error) =>
+      error instanceof Unanswered && error.code === "INTERNAL_ERROR" ? null : Promise.reject(error),
+    );
+    const { result, refusal } = await this.attempt(request);
+    return result ? { order: { ...result, total: result.total ?? "" } } : { refusal, hasFailed: result === null };
   };
 }

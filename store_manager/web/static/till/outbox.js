@@ -8,8 +8,9 @@ import { sendFormer } from "./former-page.js";
 /**
  * @typedef {import("../ui/api.js").Refused} Refusal
  * @typedef {{order_id: string, number: string, total: string}} Booked
- * @typedef {{order: Booked, refusal?: undefined} | {order?: undefined, refusal?: Refusal}} Outcome
- *   Neither an order nor a refusal means that the outcome is unknown.
+ * @typedef {{order?: Booked, refusal?: Refusal, hasFailed?: boolean}} Outcome
+ *   Neither an order nor a refusal means that the outcome is unknown. `hasFailed` is an internal error of the server,
+ *   which may concern this request alone.
  * @typedef {(path: string, body: object | undefined, key: string, headers?: Record<string, string>) => Promise<Outcome>} Post
  *
  * @typedef {object} Sale A sale, or an order for pick-up.
@@ -159,7 +160,7 @@ export class Outbox {
    * @param {Sale} sale
    */
   async #sendOne(sale) {
-    const { order, refusal } = await (sale.former
+    const { order, refusal, hasFailed } = await (sale.former
       ? sendFormer(sale.former, sale.body, this.#post)
       : this.#post(sale.path, sale.body, sale.key));
     const isLocked = refusal?.status === 401 || (refusal?.status === 403 && sale.path === "/sales");
@@ -175,7 +176,7 @@ export class Outbox {
     } else {
       this.#onChange();
     }
-    return this.obstacle === null;
+    return this.obstacle === null || hasFailed === true;
   }
 
   /**
