@@ -79,7 +79,9 @@ schema-drill: $(INSTALLED)  ## Change the schema by twenty at once, among faults
 
 .PHONY: drill
 drill: $(INSTALLED)  ## Practise what takes long, before a release: repair, backup, restore, join, labs, histories, stateful, crashes, machines, growth, datacenters, cassandra5, clients, releases, sample (DRILLS=restore for one)
-	@$(BIN)/python -m pytest $(ARGS) $(DRILLS:%=tests/drills/drill_%.py)
+	@# A process has one connection to the database, so each drill gets its own process.
+	@failed=''; for drill in $(DRILLS); do $(BIN)/python -m pytest $(ARGS) tests/drills/drill_$$drill.py || failed+=" $$drill"; done; \
+	  test -z "$$failed" || { echo "error: these drills failed:$$failed" >&2; exit 1; }
 
 .PHONY: containers
 containers:  ## Check compose/: three nodes, one that is replaced, a fourth that joins, a store that stops with a request under way

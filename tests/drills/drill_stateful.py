@@ -52,7 +52,7 @@ def quote_without_discounts(planted):
         money.never_restock,
     ],
 )
-def test_the_short_form_finds_a_planted_bug(plant, database, settings, monkeypatch):
+def test_a_few_shops_reveal_a_planted_bug(plant, database, settings, monkeypatch):
     plant(monkeypatch)
     with pytest.raises(AssertionError):
-        machine.run(settings, database)
+        machine.run(settings, database, shops=20)

@@ -383,6 +383,7 @@ class Shop:
     def exchange(self, order, body):
         amount = self._return_units(order, *body["returned"])
         credit = min(amount, self.quote(body).total)
+        require("payments" not in body or credit < self.quote(body).total, INVALID)
         self._pay_back(order, amount, body, credit)
         from_credit = [{"amount": Fraction(credit, 100)}] if credit else []
         self.sell(body | {"payments": from_credit + body.get("payments", [])})
