@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING, Any
 from uuid import UUID, uuid4
 
 import pytest
+from selenium.webdriver.common.by import By
 from selenium.webdriver.common.keys import Keys
 
 from store_manager.app import create_app
@@ -150,19 +151,21 @@ def test_a_node_that_is_killed_costs_no_read_and_no_sale_at_the_counter(
     counter = request.getfixturevalue("page") if CHROMIUM and DRIVER else None
     if counter:
         counter.get(f"{store}/counter?lang=en")
+        until_shown(lambda: counter.switch_to.active_element.get_attribute("id") == "code")
         counter.switch_to.active_element.send_keys(shop["sku"], Keys.ENTER)
         until_shown(lambda: texts(counter, "#sum") == ["$1.00"])
         counter.switch_to.active_element.send_keys(Keys.ENTER)
+        until_shown(lambda: counter.switch_to.active_element.get_attribute("id") == "tendered")
     with readers() as failures:
         if counter:
-            counter.switch_to.active_element.send_keys(Keys.ENTER)  # chooses how to pay, which begins the sale
+            counter.find_element(By.ID, "pay-card").click()
         request.getfixturevalue("dead")
     assert failures == []
     if counter:
-        until_shown(lambda: texts(counter, "#sale-title") == ["Paid and handed over"])
-        # A busy machine may not place the order in time. The page sends it again, under the same key.
+        until_shown(lambda: "Paid and handed over" in counter.find_element(By.TAG_NAME, "main").text)
+        # A busy machine may not book the sale in time. The page sends it again, under the same key.
         complaints = [entry["message"] for entry in counter.get_log("browser")]
-        assert [one for one in complaints if "/orders" not in one or "503" not in one] == []
+        assert [one for one in complaints if "/sales" not in one or "503" not in one] == []
 
 
 def test_a_dead_contact_point_does_not_keep_the_others_from_being_used(

@@ -64,7 +64,7 @@ def test_every_example_gets_the_answer_that_the_page_shows(client):
             known.setdefault("product", (answers[0].json or {}).get("product_id"))
         else:
             answer, expected = without_varying(answers[-1].json), without_varying(json.loads(text))
-            if f"Part of the answer:\n\n```json\n{text}" in PAGE.read_text(encoding="utf-8"):
+            if f"Part of the response:\n\n```json\n{text}" in PAGE.read_text(encoding="utf-8"):
                 answer = as_far_as_shown(answer, expected)
             assert answer == expected
             shown += 1

@@ -18,18 +18,25 @@ def create(client, **values):
     ]
 
 
+def read_pages(client, **query):
+    yield (page := client.get("/catalogue", query_string=query).json)
+    while page["next"]:
+        yield (page := client.get("/catalogue", query_string=query | {"cursor": page["next"]}).json)
+
+
 def test_a_refresh_has_the_new_the_changed_and_the_retired_products(client):
     changed, retired = create(client), create(client)
-    first = client.get("/catalogue?limit=2").json
-    assert {product["product_id"] for product in first["products"]} == {changed, retired}
+    first = client.get("/catalogue").json
+    assert {product["product_id"] for product in first["products"]} >= {changed, retired}
 
     client.patch(f"/products/{changed}", json={"price": "5.00"})
     client.delete(f"/products/{retired}")
     new = create(client)
-    page = client.get("/catalogue", query_string={"since": first["as_of"], "limit": 3}).json
+    pages = list(read_pages(client, since=first["as_of"]))  # they also have the changes of other tests
 
-    assert {one["product_id"]: one["price"] for one in page["products"]} == {new: "4.00", changed: "5.00"}
-    assert page["retired"] == [retired]
+    prices = {one["product_id"]: one["price"] for page in pages for one in page["products"]}
+    assert [prices.get(key) for key in (new, changed, retired)] == ["4.00", "5.00", None]
+    assert {key for page in pages for key in page["retired"]} & {new, changed, retired} == {retired}
 
 
 def test_a_refresh_is_refused_once_the_changes_have_expired(client):

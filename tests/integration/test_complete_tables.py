@@ -19,7 +19,8 @@ from tests.support.effects import CASES
 from tests.support.effects.shop import Shop
 from tests.unit.test_tables import CSV, rows_of
 
-LISTS = [name for name, (_, _, fields) in OPERATIONS.items() if {"?cursor", "?limit"} <= set(fields) and CASES[name]]
+PAGED = {name for name, (_, _, fields) in OPERATIONS.items() if {"?cursor", "?limit"} <= set(fields) and CASES[name]}
+LISTS = sorted(PAGED - {"read_catalogue"})  # a till's copy of the catalogue is JSON only
 
 
 @pytest.fixture(scope="module")

@@ -47,6 +47,7 @@ ROWS: dict[str, Any] = {
     "map<smallint, text>": {7: "seven"},
     "map<text, text>": {"color": "black"},
     "map<text, timestamp>": {"PAID": datetime(2026, 11, 22, tzinfo=UTC)},
+    "map<text, uuid>": {"seven": uuid.UUID(int=7)},
     "smallint": 7,
     "text": "seven",
     "timestamp": datetime(2026, 11, 22, tzinfo=UTC),
@@ -74,7 +75,7 @@ def make_table(database: Database, model: type[StoreModel]) -> None:
 
 def write_and_read_every_column(database: Database, keyspace: str, table: str) -> None:
     shape = database.cluster.metadata.keyspaces[keyspace].tables[table].columns
-    names, values = list(shape), [ROWS[column.cql_type] for column in shape.values()]
+    names, values = [f'"{name}"' for name in shape], [ROWS[column.cql_type] for column in shape.values()]
     markers = ", ".join("?" * len(names))
     written = f"INSERT INTO {keyspace}.{table} ({', '.join(names)}) VALUES ({markers})"
     database.raw.execute(database.raw.prepare(written), values)

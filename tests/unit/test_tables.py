@@ -156,6 +156,8 @@ def test_swagger_says_which_calls_answer_csv(client: Any) -> None:
         "/products",
         "/users",
         "/keys",
+        "/staff",
+        "/devices",
         "/changes",
         "/stocks",
         "/orders",
