@@ -90,6 +90,13 @@ export class CatalogueCopy {
     }
   }
 
+  /** Store what was learnt between two refreshes, so that a reload without the server has it. No sale waits for this. */
+  #saveChanges() {
+    if (this.hasAllProducts && this.#savedRevision !== this.catalogue.revision) {
+      this.#save();
+    }
+  }
+
   async #save() {
     const { products, revision } = this.catalogue;
     const stored = JSON.stringify({ products, asOf: this.#asOf, readAllAt: this.#readAllAt });
@@ -142,6 +149,7 @@ export class CatalogueCopy {
     );
     if (scan.result) {
       this.take([scan.result.product]);
+      this.#saveChanges();
       return true;
     }
     if (scan.refusal && !this.hasAllProducts) {
@@ -165,5 +173,6 @@ export class CatalogueCopy {
       }
       this.take(result?.products ?? [], result?.retired);
     }
+    this.#saveChanges();
   }
 }
