@@ -51,6 +51,11 @@ export function PaymentStep({ till, total, creditOwner, allowsPart, isBlocked, o
     addEventListener("beforeunload", warn);
     return () => removeEventListener("beforeunload", warn);
   }, [tenders]);
+  useEffect(() => {
+    if (state.failure) {
+      document.getElementById("due")?.scrollIntoView({ block: "center" });
+    }
+  }, [state]);
 
   /** @param {Tender[]} next */
   function setTenders(next) {

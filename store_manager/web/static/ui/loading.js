@@ -1,5 +1,6 @@
 // Hooks that load data for a view. A response that a newer request has overtaken is dropped.
 
+import { Unanswered } from "./api.js";
 import { explain } from "./errors.js";
 import { Notice } from "./notice.js";
 import { h, useEffect, useLayoutEffect, useRef, useState } from "./preact.js";
@@ -79,8 +80,10 @@ export function usePages(loadPage, dependencies) {
  */
 export function loaded({ data, error, reload }, show) {
   const retry = h("button", { type: "button", class: "quiet", onClick: reload }, t("retry"));
+  // A read saves nothing, so its outcome is not in doubt.
+  const isUnreachable = error instanceof Unanswered && !error.code;
   return [
-    error ? h(Notice, { kind: "bad" }, h("p", null, explain(error)), retry) : null,
+    error ? h(Notice, { kind: "bad" }, h("p", null, isUnreachable ? t("unreachable") : explain(error)), retry) : null,
     data !== undefined ? show(data) : !error && h("p", { class: "loading soft", role: "status" }, t("loading")),
   ];
 }

@@ -41,7 +41,8 @@ export function unitFields(order, form, available) {
       price: money(line.unit_price),
     });
     const onFocus = (/** @type {Event} */ event) => /** @type {HTMLInputElement} */ (event.target).select();
-    const options = { name: nameOf(line), label: line.name, hint, max: available(line), placeholder: "0", onFocus };
+    const label = line.unit ? `${line.name} (${line.unit})` : line.name;
+    const options = { name: nameOf(line), label, hint, max: available(line), placeholder: "0", onFocus };
     return h(Field, { key: line.line, kind: "whole", ...options });
   });
   const isAll = lines.every((line) => form.values[nameOf(line)] === String(available(line)));
