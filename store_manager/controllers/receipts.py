@@ -208,6 +208,7 @@ def _render(receipt: receipts.Receipt, language: str, paper: str) -> str:
         paper=paper,
         texts=texts,
         time=receipt.at.replace(tzinfo=UTC).astimezone(store().settings.timezone).strftime("%Y-%m-%d %H:%M"),
+        till_name=next((one.name for one in receipt.shop.tills if one.till == receipt.till), None) or receipt.till,
         code=_draw_code(receipt.reference),
         marks={one.tax.code: mark for one, mark in zip(receipt.taxes, ascii_uppercase, strict=False)},
         money=write_amount,

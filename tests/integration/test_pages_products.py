@@ -144,7 +144,7 @@ def test_errand_07_a_category_gets_20_percent_off_with_a_preview_and_a_way_back(
 
     page.open("/office#/prices")
     page.fill("Category", category)
-    page.fill("By how many percent", "20")
+    page.fill("By how many percent", "20 %")
     page.click("Preview")
     assert page.row(products[1]["name"]).endswith("$4.35 $3.48")
     assert prices() == ["10.00", "4.35"]

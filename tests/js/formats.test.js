@@ -4,6 +4,7 @@ import {
   fromShopClock,
   parseDecimal,
   parseMoney,
+  parsePercent,
   parseWhole,
   shopClock,
 } from "../../store_manager/web/static/ui/formats.js";
@@ -15,6 +16,13 @@ test("an amount is read however people write it", () => {
   assert.deepEqual(
     [",5", "5.", "007", "-0", "−2"].map((typed) => parseMoney(typed)),
     ["0.50", "5.00", "7.00", "0.00", "-2.00"],
+  );
+});
+
+test("a percentage is read with or without its sign", () => {
+  assert.deepEqual(
+    ["12,5 %", "12.5%", "12,5\u202f% ", "12.5", "%", "1%2", "5 $"].map((typed) => parsePercent(typed, 2)),
+    ["12.50", "12.50", "12.50", "12.50", null, null, null],
   );
 });
 

@@ -6,6 +6,7 @@ import { Dialog } from "../ui/dialog.js";
 import { Field, Form, useForm } from "../ui/form.js";
 import { parseDecimal, parseMoney } from "../ui/formats.js";
 import { Fragment, h, useId, useLayoutEffect, useState } from "../ui/preact.js";
+import { taxClassName } from "../ui/shop-names.js";
 import { texts } from "../ui/texts.js";
 import { toUnits } from "./amounts.js";
 import { MAX_QUANTITY } from "./basket.js";
@@ -159,7 +160,10 @@ function NewProduct({ till, code, onClose, onCreated }) {
     till.copy.take([product]);
     onCreated(compact(product));
   }
-  const classes = [...(default_tax_class ? [] : [["", t("no_tax")]]), ...tax_classes.map(({ name }) => [name, name])];
+  const classes = [
+    ...(default_tax_class ? [] : [["", t("no_tax")]]),
+    ...tax_classes.map((one) => [one.name, taxClassName(one)]),
+  ];
   return h(
     Dialog,
     { title: t("new_product"), onClose },

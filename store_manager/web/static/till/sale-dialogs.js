@@ -119,7 +119,7 @@ export function DiscountDialog({ till, line, onClose }) {
             name: "value",
             label: t("percent_off"),
             required: true,
-            kind: "decimal",
+            kind: "percent",
             max: 100,
             autofocus: true,
           })

@@ -1,7 +1,7 @@
 // The view of a sale: the basket grows with each scan, is paid, and becomes a slip.
 
 import { confirm } from "../ui/dialog.js";
-import { money, time } from "../ui/formats.js";
+import { money, number, time } from "../ui/formats.js";
 import { Action, Notice } from "../ui/notice.js";
 import { Fragment, h, useLayoutEffect, useState } from "../ui/preact.js";
 import { texts } from "../ui/texts.js";
@@ -109,7 +109,7 @@ function Basket({ till, open }) {
   const discounts = basket.discounts.map(({ lineId, percent, reason }, index) => {
     const line = basket.lines.find(({ id }) => id === lineId);
     const label = t("discount_for", {
-      reason: [line && nameOf(line.product), percent && `${Number(percent)}\u00a0%`, reason].filter(Boolean).join(", "),
+      reason: [line && nameOf(line.product), percent && `${number(percent)}\u00a0%`, reason].filter(Boolean).join(", "),
     });
     const remove =
       !order && iconButton("close", t("remove", { name: label }), () => cart.set(setDiscount(basket, lineId, null)));

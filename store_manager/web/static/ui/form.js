@@ -2,7 +2,7 @@
 
 import { Refused } from "./api.js";
 import { explain, explainField } from "./errors.js";
-import { decimalInput, parseDecimal, parseMoney, parseWhole } from "./formats.js";
+import { decimalInput, parseDecimal, parseMoney, parsePercent, parseWhole } from "./formats.js";
 import { Notice } from "./notice.js";
 import { createContext, h, useContext, useEffect, useId, useLayoutEffect, useRef, useState } from "./preact.js";
 import { texts } from "./texts.js";
@@ -16,9 +16,9 @@ import { texts } from "./texts.js";
  * @property {string} label
  * @property {string} [hint]
  * @property {boolean} [required]
- * @property {"text" | "money" | "whole" | "decimal" | "select" | "radio" | "checkbox" | "textarea" | "date" | "datetime-local" | "email" | "tel" | "password" | "search"} [kind]
+ * @property {"text" | "money" | "whole" | "decimal" | "percent" | "select" | "radio" | "checkbox" | "textarea" | "date" | "datetime-local" | "email" | "tel" | "password" | "search"} [kind]
  * @property {string[][]} [options] The values and labels of a select or of radio buttons.
- * @property {number} [places] The decimal places of a decimal.
+ * @property {number} [places] The decimal places of a decimal or a percentage.
  * @property {number | string} [min] The least number; by default 0.
  * @property {number | string} [max]
  */
@@ -27,6 +27,14 @@ const t = texts("ui");
 
 /** The field that a refusal without `errors` is about. @type {Record<string, string>} */
 const FIELD_OF_CODE = { SKU_TAKEN: "sku", BARCODE_TAKEN: "barcode", EMAIL_TAKEN: "email", NAME_TAKEN: "name" };
+
+/** @type {Record<string, ((text: string, places: number) => string | number | null) | undefined>} */
+const NUMBER_PARSERS = {
+  money: (text) => parseMoney(text),
+  whole: parseWhole,
+  decimal: parseDecimal,
+  percent: parsePercent,
+};
 
 const Context = createContext(/** @type {FormState | null} */ (null));
 
@@ -63,12 +71,13 @@ export function readField({ kind, required, places = 2, min = 0, max }, typed) {
   if (text === "") {
     return required ? { error: t("required") } : { value: null };
   }
-  if (kind !== "money" && kind !== "whole" && kind !== "decimal") {
+  const parse = NUMBER_PARSERS[kind ?? "text"];
+  if (!parse) {
     return { value: text };
   }
-  const value = kind === "money" ? parseMoney(text) : kind === "whole" ? parseWhole(text) : parseDecimal(text, places);
+  const value = parse(text, places);
   if (value === null) {
-    return { error: t(`not_${kind}`, { places }) };
+    return { error: t(`not_${kind === "percent" ? "decimal" : kind}`, { places }) };
   }
   if (Number(value) < Number(min)) {
     return { error: t("too_small", { min: decimalInput(min) }) };
@@ -202,7 +211,7 @@ function drawControl(kind, options, attributes) {
   if (kind === "textarea") {
     return h("textarea", { rows: 3, ...attributes });
   }
-  const isNumber = ["money", "whole", "decimal"].includes(kind);
+  const isNumber = kind in NUMBER_PARSERS;
   // A phone's number pad has no minus sign.
   const pad = Number(attributes.min) < 0 ? "text" : kind === "whole" ? "numeric" : "decimal";
   /** @type {Record<string, any>} */

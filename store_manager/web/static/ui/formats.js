@@ -90,6 +90,9 @@ export function parseDecimal(text, places) {
 export const parseMoney = (text, places = shop()?.decimal_places ?? 2) =>
   parseDecimal(text.replace(/^\s*[$€£¥]|[$€£¥]\s*$/, ""), places);
 
+/** Read a typed percentage, with or without its sign. @param {string} text @param {number} places */
+export const parsePercent = (text, places) => parseDecimal(text.replace(/%\s*$/, ""), places);
+
 /** Read a typed whole number, or return null. @param {string} text */
 export function parseWhole(text) {
   const value = Number(parseDecimal(text, 0) ?? Number.NaN);

@@ -68,7 +68,9 @@ export function FirstSteps() {
           h("strong", null, t(`step_${step.name}`)),
           h("div", { class: "soft small" }, t(`why_${step.name}`)),
         ),
-        step.isDone ? h("span", { class: "mark good" }, t("done")) : h("div", { class: "buttons" }, actions),
+        // The sample products of a first start count as products, so that step keeps its links.
+        (!step.isDone || step.name === "products") && h("div", { class: "buttons" }, actions),
+        step.isDone && h("span", { class: "mark good" }, t("done")),
       );
     });
     return h(Section, { title: t("first_steps") }, h("ol", { class: "entries steps" }, items), dialog);

@@ -79,7 +79,7 @@ export function View() {
             onChange: (category) => form.set({ category }),
           }),
           h(Field, { name: "direction", label: t("direction"), kind: "radio", options: directions }),
-          h(Field, { name: "percent", label: t("percent"), kind: "decimal", required: true, min: "0.01", max }),
+          h(Field, { name: "percent", label: t("percent"), kind: "percent", required: true, min: "0.01", max }),
         ),
       ),
     ),

@@ -3,6 +3,7 @@
 import { Field } from "../../ui/form.js";
 import { h, useId, useState } from "../../ui/preact.js";
 import { may, shop } from "../../ui/session.js";
+import { taxClassName } from "../../ui/shop-names.js";
 import { texts } from "../../ui/texts.js";
 import { useCategories } from "../goods/catalogue.js";
 import { priceUnitOf, unitsField } from "../goods/units.js";
@@ -30,7 +31,7 @@ export function ProductFields({ values, measured, isNew }) {
   const section = (name, names, ...children) =>
     h(Section, { title: t(name), startsOpen: names.some((one) => values[one]) }, ...children);
   const units = ["piece", "g", "ml", "mm"].map((unit) => [unit === "piece" ? "" : unit, t(`unit_${unit}`)]);
-  const classes = [["", t("usual_tax_class")], ...taxClasses.map((one) => [one.name, one.name])];
+  const classes = [["", t("usual_tax_class")], ...taxClasses.map((one) => [one.name, taxClassName(one)])];
   return [
     field("name", { required: true, maxLength: 200 }),
     columns(amount("price", { required: true }), field("category", { maxLength: 64, list: categoriesId })),

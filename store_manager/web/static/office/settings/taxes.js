@@ -6,6 +6,7 @@ import { date, decimalInput, number } from "../../ui/formats.js";
 import { loaded, useLoad } from "../../ui/loading.js";
 import { Notice } from "../../ui/notice.js";
 import { h, useState } from "../../ui/preact.js";
+import { nameOfTax } from "../../ui/shop-names.js";
 import { language, texts } from "../../ui/texts.js";
 import { opener } from "../section.js";
 import { Editor, makeCode, withEntry } from "./editing.js";
@@ -19,10 +20,7 @@ import { showValue } from "./shop.js";
 
 const t = texts("settings");
 
-const PERCENT = /** @type {const} */ ({ kind: "decimal", places: 4, max: "99.9999" });
-
-/** @param {Tax} tax */
-export const nameOfTax = (tax) => (language === "fr" && tax.name_fr) || tax.name || tax.code;
+const PERCENT = /** @type {const} */ ({ kind: "percent", places: 4, max: "99.9999" });
 
 /** @param {Tax} tax */
 export const describeRates = (tax) =>

@@ -6,10 +6,11 @@ import { loaded, useLoad } from "../../ui/loading.js";
 import { Notice } from "../../ui/notice.js";
 import { h, useState } from "../../ui/preact.js";
 import { loadShop, useSession } from "../../ui/session.js";
+import { nameOfTax } from "../../ui/shop-names.js";
 import { texts } from "../../ui/texts.js";
 import { Entry, entryList, opener, Section } from "../section.js";
 import { DETAILS, DetailsDialog, nameOfTill, PRICES, PricesDialog, showValue, TillDialog } from "./shop.js";
-import { ClassDialog, describeClass, describeRates, nameOfTax, PresetDialog, TaxDialog } from "./taxes.js";
+import { ClassDialog, describeClass, describeRates, PresetDialog, TaxDialog } from "./taxes.js";
 
 /** @import { ComponentChildren } from "../../ui/preact.js" */
 /** @import { EditorProps, Shop } from "./editing.js" */

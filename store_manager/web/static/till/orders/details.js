@@ -4,6 +4,7 @@ import { dateTime, money, number, quantity } from "../../ui/formats.js";
 import { Action, Notice } from "../../ui/notice.js";
 import { h } from "../../ui/preact.js";
 import { may, shop } from "../../ui/session.js";
+import { tillName } from "../../ui/shop-names.js";
 import { table } from "../../ui/table.js";
 import { language, texts } from "../../ui/texts.js";
 import { decimalOf, figures, methodName, nameUnits, unitsOf } from "./labels.js";
@@ -97,7 +98,11 @@ function drawEntries({ order_id, entries, currency }) {
       "div",
       { class: "order-summary" },
       `${t(`entry_${entry.kind}`)} · ${methodName(entry.method)}`,
-      h("span", { class: "soft small" }, [dateTime(entry.at), entry.by, entry.till].filter(Boolean).join(" · ")),
+      h(
+        "span",
+        { class: "soft small" },
+        [dateTime(entry.at), entry.by, entry.till && tillName(entry.till)].filter(Boolean).join(" · "),
+      ),
     );
   /** @param {Schema<"OrderEntry">} entry */
   const printButton = ({ number }) =>

@@ -5,6 +5,7 @@ import { dateTime, money, number, time } from "../../ui/formats.js";
 import { loaded, useLoad } from "../../ui/loading.js";
 import { h } from "../../ui/preact.js";
 import { shop } from "../../ui/session.js";
+import { tillName } from "../../ui/shop-names.js";
 import { texts } from "../../ui/texts.js";
 import { taxName } from "../orders/details.js";
 import { figures, methodName } from "../orders/labels.js";
@@ -14,9 +15,6 @@ import { paper } from "../orders/printing.js";
 /** @typedef {Schema<"Shift">} Shift */
 
 const t = texts("shift");
-
-/** @param {string} code */
-export const tillName = (code) => shop()?.tills.find((one) => one.till === code)?.name || code;
 
 /** Say whether the drawer was over or short. @param {string} difference */
 export function describeDifference(difference) {

@@ -8,12 +8,13 @@ import { Action, Empty, Notice } from "../../ui/notice.js";
 import { h, useEffect, useState } from "../../ui/preact.js";
 import { go, href } from "../../ui/routes.js";
 import { may } from "../../ui/session.js";
+import { tillName } from "../../ui/shop-names.js";
 import { pagedTable } from "../../ui/table.js";
 import { texts } from "../../ui/texts.js";
 import { Choice } from "../orders/period.js";
 import { PaperChoice, printReceipt } from "../orders/printing.js";
 import { CashDialog, ClosingDialog } from "./dialogs.js";
-import { CashMovements, drawerFigures, ShiftReport, tillName } from "./report.js";
+import { CashMovements, drawerFigures, ShiftReport } from "./report.js";
 
 /** @import { Schema } from "../../ui/api.js" */
 /** @import { Till } from "../till.js" */
