@@ -9,6 +9,8 @@ import { loaded, useLoad, usePages } from "../../ui/loading.js";
 import { Empty } from "../../ui/notice.js";
 import { h } from "../../ui/preact.js";
 import { href } from "../../ui/routes.js";
+import { shop } from "../../ui/session.js";
+import { nameOfTax } from "../../ui/shop-names.js";
 import { pagedTable, table } from "../../ui/table.js";
 import { hasText, texts } from "../../ui/texts.js";
 import { cutNote, moneyColumn, moneyPoint, tiles, total, useReport } from "./parts.js";
@@ -74,7 +76,9 @@ export function Taxes({ days }) {
 /** @param {string} account Such as `sales` or `payments:CASH`. */
 function accountName(account) {
   const [kind, ...rest] = account.split(":");
-  const detail = kind === "payments" ? methodName(rest.join(":")) : rest.join(":");
+  const code = rest.join(":");
+  const tax = kind === "tax" && shop()?.taxes.find((one) => one.code === code);
+  const detail = kind === "payments" ? methodName(code) : tax ? nameOfTax(tax) : code;
   return hasText("reports", `account_${kind}`) ? t(`account_${kind}`, { detail }) : account;
 }
 
