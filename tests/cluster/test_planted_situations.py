@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import socket
+import threading
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import nullcontext
 from dataclasses import replace
@@ -18,6 +19,7 @@ from benchmarks.server_processes import ServerProcess
 from history_checker.clients import HttpServer, order_id_of
 from store_manager.dao import conditional
 from store_manager.dao import orders as order_rows
+from store_manager.dao import stocks as stock_rows
 from store_manager.database.context import deadline, statements
 from store_manager.database.statements import Kind
 from store_manager.errors import KeySpent, OutcomeUnknown
@@ -28,7 +30,7 @@ from store_manager.services.orders.placing import Item
 from store_manager.services.stock import balances, reservations
 from tests.support import shops, workers
 from tests.support.ledgers import balance, movements_of, sums
-from tests.support.waiting import eventually, until
+from tests.support.waiting import until
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
@@ -141,24 +143,34 @@ class Sleeper:
 def test_a_write_that_wakes_up_after_its_caller_gave_up_is_found_and_one_that_recovery_decided_on_changes_nothing(
     three_nodes: Cluster, database: Database, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    for number in (1, 2, 3, 1, 2):  # what sleeps in a frozen node is mostly carried out when it thaws, not always
-        found, fenced = (Sleeper(three_nodes, database, number) for _ in range(2))
-        three_nodes.freeze(number)
-        shops.at_once(2, lambda which, both=(found, fenced): both[which].give_up())  # type: ignore[misc]
-        with monkeypatch.context() as usual, deadline(20):  # what recovery sends overtakes the node that is frozen
-            usual.setattr(conditional, "statements", statements)
-            assert recovery.finish_placing(fenced.key.resource_id, pending_before=clocks.now())
-        assert balance(found.product_id) == (5, 0)  # so it looks; it settles nothing
-        three_nodes.thaw(number)
-        carried_out = eventually(found.is_reserved, patience_s=3.0)
-        assert found.place().head.status == "CONFIRMED"
-        with pytest.raises(KeySpent):
-            fenced.place()
-        assert balance(found.product_id) == (5, 1) == sums(found.product_id)
-        assert balance(fenced.product_id) == (5, 0) == sums(fenced.product_id)
-        if carried_out:
-            return
-    pytest.fail("nothing that slept in a frozen node was carried out when it thawed")
+    found, fenced = (Sleeper(three_nodes, database, 1) for _ in range(2))
+    commit, sleeping = stock_rows.commit, []
+    both_reserve = threading.Barrier(2, action=partial(three_nodes.freeze, 1), timeout=PATIENCE_S)
+
+    def send_to_frozen_node(*batch: Any) -> bool:
+        sleeping.append(batch)
+        both_reserve.wait()
+        return commit(*batch)
+
+    with monkeypatch.context() as freezing:
+        freezing.setattr(stock_rows, "commit", send_to_frozen_node)
+        shops.at_once(2, lambda which: (found, fenced)[which].give_up())
+    with monkeypatch.context() as usual, deadline(20):  # what recovery sends overtakes the node that is frozen
+        usual.setattr(conditional, "statements", statements)
+        assert recovery.finish_placing(fenced.key.resource_id, pending_before=clocks.now())
+    assert balance(found.product_id) == (5, 0)  # so it looks; it settles nothing
+    three_nodes.thaw(1)
+    wait_until_all_answer(database)
+    # A node that thaws may also drop what it had received. So the same writes arrive once more, as late.
+    for batch in sleeping:
+        with deadline(20):
+            commit(*batch)
+    until(found.is_reserved)
+    assert found.place().head.status == "CONFIRMED"
+    with pytest.raises(KeySpent):
+        fenced.place()
+    assert balance(found.product_id) == (5, 1) == sums(found.product_id)
+    assert balance(fenced.product_id) == (5, 0) == sums(fenced.product_id)
 
 
 def test_a_service_whose_clock_is_two_seconds_ahead_does_no_harm(
