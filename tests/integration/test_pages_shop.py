@@ -47,8 +47,10 @@ def test_an_empty_shop_leads_its_owner_to_the_first_sale(page, site, monkeypatch
         assert [link.rpartition("/")[2] for link in links] == ["import", "counter?lang=en"]
     assert site.get("/shop")["tills"] == [{"till": "entree-2", "name": "Entrée 2"}]
     items = [{"product_id": site.product(price="100")["product_id"], "quantity": 1}]
-    page.open("/office")
-    page.wait(lambda: page.text().count("Done") == 4, "the step of the products to be done")
+    with monkeypatch.context() as unsold:
+        unsold.setattr(lifecycle, "find_page", lambda *_, **__: Page([], None))
+        page.open("/office")
+        page.wait(lambda: page.text().count("Done") == 4, "the step of the products to be done")
     assert page.find("a", "Import a file")
     page.click("Add a product")
     page.see("standard (GST 5% + QST 9.975%) reduced (GST 5%) zero (No tax)")
