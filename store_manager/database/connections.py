@@ -206,7 +206,7 @@ class LargeBufferConnection(Cluster.connection_class):
 
 
 class PersistentCluster(Cluster):
-    """A cluster that also reconnects to nodes which refused the password, or which have other addresses now.
+    """A cluster that also reconnects to nodes which hung, refused the password, or have other addresses now.
 
     The driver would never try them again. But a node that starts before the others can't read the passwords yet, and
     refuses even the right one. And all nodes may come back at new addresses, behind the names of `CASSANDRA_HOSTS`.
@@ -216,6 +216,19 @@ class PersistentCluster(Cluster):
         super().__init__(*contact_points, **options)
         self._reconnect_to_known = self.control_connection._reconnect_internal
         self.control_connection._reconnect_internal = self._reconnect
+
+    def signal_connection_failure(
+        self,
+        host: Any,
+        connection_exc: Exception,
+        is_host_addition: bool,  # noqa: FBT001 - the driver's signature
+        expect_host_to_be_down: bool = False,  # noqa: FBT001, FBT002
+    ) -> bool:
+        """Mark a node as down if its pool can't be opened. After a timeout, the driver leaves it up without a pool."""
+        if expect_host_to_be_down:
+            self.on_down(host, is_host_addition, expect_host_to_be_down)
+            return True
+        return bool(super().signal_connection_failure(host, connection_exc, is_host_addition))
 
     def _reconnect(self) -> Any:
         """Return a control connection to a known node or, if none answers, to one at a new address."""

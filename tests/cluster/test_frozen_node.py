@@ -2,19 +2,36 @@
 
 from __future__ import annotations
 
+from contextlib import closing
 from typing import TYPE_CHECKING
 
 import pytest
 
+from store_manager.database.connections import open_database
 from tests.support.beacons import KEYS, readers, settle
 from tests.support.nodes import states
+from tests.support.places import with_hosts
 from tests.support.waiting import until
 
 if TYPE_CHECKING:
     from store_manager.database.connections import Database
     from store_manager.lab.clusters import Cluster
+    from store_manager.settings import Settings
 
 FROZEN = 3
+
+
+def test_a_server_that_starts_while_a_node_hangs_uses_that_node_later(
+    settings: Settings, three_nodes: Cluster, database: Database
+) -> None:
+    """The node thaws before the others declare it down, so no event tells the driver to try it again."""
+    three_nodes.freeze(FROZEN)
+    try:
+        started = open_database(with_hosts(settings, three_nodes.node(1).address))
+    finally:
+        three_nodes.thaw(FROZEN)
+    with closing(started):
+        until(lambda: started.health().warnings == database.health().warnings == [], "all nodes respond")
 
 
 @pytest.fixture(scope="module")
