@@ -23,7 +23,7 @@ def shop():
         shop.on_each(lambda host: host.compose(UP))
         first = shop.hosts[0]
         shop.client.tls = ssl.create_default_context(cafile=first.folder / "private/proxy/root.crt")
-        shop.client.access_key = first.compose("run --rm -T --no-deps store keys create Marie --role owner").strip()
+        shop.client.access_key = first.compose("run --rm -T --no-deps schema keys create Marie --role owner").strip()
         shop.wait_until_whole()
         yield shop
 
