@@ -39,6 +39,7 @@ class Shop:
 
     def __init__(self, database, till):
         self.database, self.till = database, till
+        shifts.current(till)  # opens the first shift; that write would race with a sale's and move the crash point
         self.product_id = shops.new_product(1000, price=Decimal("10.00")).product_id
         self.basket = Basket([Item(self.product_id, 1)], "CAD")
         self.unit = [ReturnedItem(self.product_id, 1)]

@@ -6,7 +6,6 @@ knew is forgotten, too, so each gets writers and threads of its own. The real th
 
 from __future__ import annotations
 
-import threading
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack, contextmanager, suppress
 from itertools import count
@@ -45,12 +44,8 @@ class Process:
         self._send = send
         self._dies_before = dies_before
         self._numbers = count(1)
-        # A late background write of the test's set-up must not take the number of one of this process's writes.
-        self._bystanders = set(threading.enumerate()) - {threading.current_thread()}
 
     def send(self, statement: Any, *args: Any, **options: Any) -> Any:
-        if threading.current_thread() in self._bystanders:
-            return self._send(statement, *args, **options)
         self.is_dead = self.is_dead or (not _is_read(statement) and next(self._numbers) >= self._dies_before)
         if self.is_dead:
             raise CrashError
