@@ -16,7 +16,7 @@ from store_manager.models.orders import OPEN_STATUSES, Order, OrderRow
 from store_manager.models.products import Product
 from store_manager.models.stocks import HELD
 from store_manager.services.common import parallel
-from store_manager.services.indexes import changes, order_listings, sales_sums
+from store_manager.services.indexes import busy_days, changes, order_listings, sales_sums
 from store_manager.services.money import books
 from store_manager.services.money import shop as shop_settings
 from store_manager.services.orders import items as order_items
@@ -54,6 +54,7 @@ class MemoryStore:
 
     def install(self, planted: pytest.MonkeyPatch) -> None:
         """Put this store in the place of the database."""
+        planted.setattr(busy_days, "count_change", lambda *_: False)
         planted.setattr(conditional, "apply", lambda *_: True)
         planted.setattr(parallel, "run", lambda *parts: tuple(part() for part in parts))
         planted.setattr(parallel, "run_in_background", lambda _: None)
