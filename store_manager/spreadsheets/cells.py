@@ -43,10 +43,10 @@ MAX_EXACT_DIGITS = 15
 MAX_WORD = 200
 """How much of a cell is compared with known words."""
 
-YES = frozenset({"1", "y", "yes", "true", "t", "x", "o", "oui", "vrai", "s", "si", "ja"}) | frozenset(
+YES = frozenset({"1", "y", "yes", "true", "t", "x", "o", "oui", "vrai", "s", "si", "ja", "sim", "ya"}) | frozenset(
     {"active", "actif", "enabled", "published", "publish", "unlisted", "taxable"}
 )
-NO = frozenset({"0", "2", "n", "no", "false", "f", "non", "faux", "nein", "none", "shipping"}) | frozenset(
+NO = frozenset({"0", "2", "n", "no", "false", "f", "non", "faux", "nein", "nao", "none", "shipping"}) | frozenset(
     {"inactive", "inactif", "disabled", "draft", "archived", "discontinued"}
 )
 """Magento writes 2 for a disabled product, and WooCommerce `shipping` if only its shipping is taxed."""
@@ -83,6 +83,11 @@ def read_text(cell: Cell) -> str:
     return _read_text(cell)[0]
 
 
+def is_damaged(text: str) -> bool:
+    """Tell whether a text has the traces of a wrong encoding."""
+    return not (text.isascii() and text.isprintable()) and bool(_DAMAGED.search(text))
+
+
 def read_code(cell: Cell) -> str:
     """Return a SKU or barcode; raises Fault if a spreadsheet program has made something else of it."""
     text, is_literal = _read_text(cell)
@@ -116,7 +121,7 @@ def _read_text(cell: Cell) -> tuple[str, bool]:
     text = trim(cell or "")
     if text.startswith("#") and _FORMULA_ERROR.fullmatch(text):
         raise Fault("formula_error", text=text)
-    if not (text.isascii() and text.isprintable()) and _DAMAGED.search(text):
+    if is_damaged(text):
         raise Fault("garbled", text=text.replace("\x00", ""))
     if text.startswith("=") and (guarded := _FORMULA_OF_TEXT.fullmatch(text)) is not None:
         return guarded[1].replace('""', '"'), True

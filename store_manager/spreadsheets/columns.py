@@ -7,11 +7,13 @@ Where two columns are equally likely, the file is refused with a question.
 from __future__ import annotations
 
 import re
+from functools import cached_property
 from typing import TYPE_CHECKING
 
 from store_manager.spreadsheets import guesses, kinds, programs
 from store_manager.spreadsheets.faults import Fault
-from store_manager.spreadsheets.names import PRICES, fold_name, letter_of, read_header
+from store_manager.spreadsheets.headers import original_headers
+from store_manager.spreadsheets.names import NAMES, PRICES, fold_name, letter_of, read_header
 
 if TYPE_CHECKING:
     from store_manager.spreadsheets.headers import HeaderRow
@@ -20,6 +22,15 @@ if TYPE_CHECKING:
 _SEVERAL = ("barcode", "option", "phone")
 """The fields of which every column is read."""
 
+_OWN_NAMES = frozenset(
+    {*map(fold_name, NAMES), "stock", "reference", "item number", "ean", "upc", "title", "retail price", "department"}
+    | {"minimum stock", "reorder point", "ugs", "code article", "code barres", "gencod", "nom", "designation", "prix"}
+    | {"prix de vente", "prix ttc", "categorie", "rayon", "stock minimum", "seuil d alerte", "descriptif", ""}
+) - {"id", "handle"}
+"""The names that the store writes, and those that the guide gives for a plain list of products."""
+
+_MODEL = re.compile("model(e|l|l?o)?")
+_PICTURE = re.compile(r"\b(image|immagin|img|photo|foto|picture|bild|gambar)")
 _PACK_SIZE = re.compile("^(net |pack )?(weight|size|volume|poids|contenance)")
 _NOT_KEPT = re.compile(r"\b(weight|grams|poids|images?|photos?|tax|vat|tva|discount)\b")
 
@@ -44,8 +55,11 @@ class Layout:
             self._find_price()
             self._guess_from_values()
             orders = {value for column in self.fields.get("order", ())[:1] for value in header.values_of(column)}
+            has_pictures = any(map(_PICTURE.search, self._folded))
             self.kind = (
-                kinds.KINDS[hints.kind] if hints.kind else kinds.find_kind(self.fields.keys(), orders=len(orders))
+                kinds.KINDS[hints.kind]
+                if hints.kind
+                else kinds.find_kind(self.fields.keys(), orders=len(orders), has_pictures=has_pictures)
             )
             self._fit_to_kind()
             self._choose_among_rivals()
@@ -58,6 +72,21 @@ class Layout:
         lost = [one for one in self._unread() if _NOT_KEPT.search(self._folded[one]) and header.values_of(one)]
         if lost and self.kind.name in (kinds.PRODUCTS, kinds.HISTORY):
             self.notes.append(Fault("not_kept", columns=header.describe(*lost)))
+
+    @cached_property
+    def has_own_columns(self) -> bool:
+        """Whether the file has SKUs, and only the store's own names. In such a file, nothing is mended."""
+        names = original_headers(self.header.names)
+        return "low_stock_at" in names or ("sku" in self.fields and set(map(fold_name, names)) <= _OWN_NAMES)
+
+    @cached_property
+    def may_hide_price(self) -> bool:
+        """Whether no column is read as the price, though one with an unknown name has amounts."""
+        return "price" not in self.fields and any(
+            guesses.are_amounts(self.header.values_of(column))
+            for column in self._unread()
+            if not read_header(self.header.names[column]).field and "id" not in self._folded[column].split()
+        )
 
     def describe(self) -> list[dict[str, str | None]]:
         """Return the letter, header and field of each column that has a header or a field."""
@@ -126,6 +155,7 @@ class Layout:
         if "price" in self.fields:
             return
         unknown = [one for one in self._unread() if read_header(self.header.names[one]).may_be_price]
+        unknown = [one for one in unknown if not guesses.are_flags(self.header.values_of(one))]
         found = self.fields.pop("unit_price", [])
         if not (found or unknown) and "name" in self.fields:
             found = self.fields.pop("sale_price", [])
@@ -137,7 +167,8 @@ class Layout:
     def _guess_from_values(self) -> None:
         found: dict[str, list[int]] = {}
         for column in self._unread():
-            is_name = re.search(r"(name|title)\b|^(nom|nombre|libelle) ", self._folded[column])
+            is_model = "description" not in self.fields and _MODEL.fullmatch(self._folded[column])
+            is_name = is_model or re.search(r"(name|title)\b|^(nom|nombre|libelle) ", self._folded[column])
             found.setdefault(guesses.guess(self.header.values_of(column)) or ("name" if is_name else ""), []).append(
                 column
             )
@@ -230,7 +261,7 @@ class Layout:
         needs = self.kind.needs
         if len(self.fields) <= 1 and not self.header.score[0]:
             raise Fault("no_header", sentence="unknown_columns", columns=found)
-        if self.kind.name == kinds.PRODUCTS and not self.fields.keys() & {"sku", "handle"}:
+        if self.kind.name == kinds.PRODUCTS and not self.fields.keys() & {"sku", "handle"} and self.may_hide_price:
             needs = (*needs, ("price",))
         for group in needs:
             if not self.fields.keys() & set(group):

@@ -42,10 +42,17 @@ _MAX_WORDS = 2000
 _ACCENTED = re.compile(rb"[^\s;,|\"]*[\x80-\xff][^\s;,|\"]*")
 _NOT_ASCII = re.compile(r"[^\x00-\x7f]")
 _LETTERS = re.compile(r"[^\W\d_]+")
-_USUAL_LETTERS = frozenset("àâäáãçéèêëíîïñóôöúùûüÿœæ")
-_USUAL_SIGNS = frozenset("\u2019\u2018\u201c\u201d«»\u2013—…€£°•©®™²³½¼±µ\u00a0\u202f")
+_CAPITALS = re.compile("[A-Z]{2,}")
+"""Some programs leave letters with accents small when they write capitals."""
+
+_USUAL_LETTERS = frozenset("àâäáãçéèêëíîïñóôöõúùûüÿœæß")
+_USUAL_SIGNS = frozenset("\u2019\u2018\u201c\u201d«»\u2013—…€£°•©®™²³½¼±µºª\u00a0\u202f")
 _INSIDE_WORDS = frozenset("\u2019\u2018")
 _SINGLE = frozenset("àôÀÔ")
+
+_BYTES = {sign: byte for byte in range(0x80, 0xA0) if (sign := bytes([byte]).decode(USUAL_OLD, "ignore"))}
+_NEXT_BYTE = f"[\x80-\xbf{''.join(_BYTES)}]"
+_MISREAD = re.compile(f"[\xc2-\xc6]{_NEXT_BYTE}|[\xe1\xe2\xef]{_NEXT_BYTE}{{2}}|\xf0{_NEXT_BYTE}{{3}}")
 
 
 def find_encoding(file: BinaryIO) -> str:
@@ -58,6 +65,20 @@ def find_encoding(file: BinaryIO) -> str:
     if sample.count(0) > len(sample) // 4:
         return "utf-16-le" if sample[1::2].count(0) > sample[::2].count(0) else "utf-16-be"
     return "utf-8" if _is_mostly_utf8(file) else _find_old_encoding(set(_find_accented(file)))
+
+
+def mend(text: str) -> str:
+    """Return a text as it was before a program read its UTF-8 as Windows-1252, once or twice."""
+    for _ in range(2):
+        text = _MISREAD.sub(_read_as_utf8, text)
+    return text
+
+
+def _read_as_utf8(found: re.Match[str]) -> str:
+    try:
+        return bytes(_BYTES.get(sign, ord(sign)) for sign in found[0]).decode()
+    except UnicodeDecodeError:
+        return found[0]
 
 
 def _read_chunks(file: BinaryIO) -> Iterator[bytes]:
@@ -110,6 +131,7 @@ def _count_oddities(word: bytes, encoding: str) -> int:
         if letters.isascii():
             continue
         has_usual_case = letters.islower() or letters.isupper() or letters.istitle()
-        odd += 0 if has_usual_case and (len(letters) > 1 or letters in _SINGLE) else 3
+        if not (has_usual_case and (len(letters) > 1 or letters in _SINGLE)):
+            odd += 1 if _CAPITALS.fullmatch(_NOT_ASCII.sub("", letters)) else 3
     signs = re.findall(r"(?<=[^\W\d_])[^\w\s](?=[^\W\d_])", text)
     return odd + sum(2 for sign in signs if not sign.isascii() and sign not in _INSIDE_WORDS)

@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 
 from store_manager.spreadsheets.cells import NO, YES, Cell
-from store_manager.spreadsheets.names import fold_name
+from store_manager.spreadsheets.names import PRICES, fold_name
 
 PARENT_TYPES = frozenset({"variable", "configurable", "grouped", "bundle"})
 UNTRACKED_TYPES = frozenset({"service", "virtual", "downloadable", "booking"})
@@ -15,6 +15,8 @@ _FORMS = {
     "email": re.compile(r"[^@\s]+@[^@\s]+\.\w+"),
     "price": re.compile(r"[$€£] ?\d[\d.,\s]*|\d[\d.,\s]*[$€£]"),
 }
+_FLAG_WORDS = frozenset({"true", "false", "yes", "no", "y", "n", "oui", "non", "si", "sim", "ja", "nein"})
+_AMOUNT = re.compile(r"\D{0,5}\d[\d.,'\s]*(?:[^\d.,'\s]\D{0,8})?")
 
 
 def correct(field: str, header: str, values: list[Cell]) -> str:
@@ -29,13 +31,14 @@ def correct(field: str, header: str, values: list[Cell]) -> str:
         and all(word.partition(" ")[0] in _GOODS_TYPES for word in words)
     ):
         return "goods_type"
-    if field == "quantity" and fold_name(header) == "nombre" and not all(word[:1].isdigit() for word in words):
+    if field == "quantity" and fold_name(header).startswith("nombre") and not all(word[:1].isdigit() for word in words):
         return "name"  # Spanish, not French
     if field == "name" and fold_name(header) in ("item", "article") and all(_is_code(str(one)) for one in values):
         return "sku"
     is_no_count = field in ("on_hand", "quantity") and not has_digits
     is_no_flag = field in ("active", "archived") and not words & (YES | NO)
-    return "" if is_no_count or is_no_flag else field
+    is_no_price = field in (*PRICES, "sale_price", "cost") and are_flags(values)
+    return "" if is_no_count or is_no_flag or is_no_price else field
 
 
 def guess(values: list[Cell]) -> str:
@@ -48,6 +51,16 @@ def guess(values: list[Cell]) -> str:
     if len(set(texts)) == len(texts) and all(map(_is_gtin, texts)):
         return "barcode"
     return next((field for field, form in _FORMS.items() if all(map(form.fullmatch, texts))), "")
+
+
+def are_flags(values: list[Cell]) -> bool:
+    """Tell whether a column has only words for yes and no, as `Price includes tax` has."""
+    return bool(values) and all(str(value).strip().lower() in _FLAG_WORDS for value in values)
+
+
+def are_amounts(values: list[Cell]) -> bool:
+    """Tell whether most of these values could be prices."""
+    return 2 * sum(bool(_AMOUNT.fullmatch(str(value).strip()[:200])) for value in values) > len(values)
 
 
 def _is_code(text: str) -> bool:

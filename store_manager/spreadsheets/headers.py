@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Protocol
 
 from store_manager.spreadsheets.cells import Cell, is_empty
 from store_manager.spreadsheets.csv_tables import SEPARATORS
-from store_manager.spreadsheets.faults import Fault
+from store_manager.spreadsheets.faults import LANGUAGES, Fault, sentences
 from store_manager.spreadsheets.names import fold_name, letter_of, read_header
 
 if TYPE_CHECKING:
@@ -65,6 +65,11 @@ class HeaderRow:
         return ", ".join(f"{letter_of(column)} “{self.names[column]}”" for column in columns)
 
 
+def original_headers(headers: list[str]) -> list[str]:
+    """Return headers without the column that a file of corrections adds."""
+    return headers[:-1] if headers[-1] in [sentences(one)["problem"] for one in LANGUAGES] else headers
+
+
 def find_header(tables: Sequence[Table], hints: Hints) -> HeaderRow:
     """Return the first row with the most known names, or else with the most texts. Raises Fault."""
     if hints.sheet is not None:
@@ -80,7 +85,12 @@ def find_header(tables: Sequence[Table], hints: Hints) -> HeaderRow:
         raise Fault("several_sheets", names=", ".join(str(one.table.name) for one in sheets))
     if not found:
         raise faults[0] if faults else Fault("no_header")
-    return max(sheets or found, key=lambda one: one.score)
+    return max(sheets or found, key=lambda one: (one.score[0], not one.score[0] and _is_even(one), one.score[1]))
+
+
+def _is_even(header: HeaderRow) -> bool:
+    """Tell whether all rows have as many cells as the header, which is rare with a wrong separator."""
+    return all(len(cells) == len(header.names) for cells in header.sample if cells)
 
 
 def _find_in(table: Table, hints: Hints, faults: list[Fault]) -> HeaderRow | None:

@@ -18,8 +18,8 @@ from store_manager.services.batches import column_choices, runs
 from store_manager.services.catalogue import products
 from store_manager.services.common.texts import identity_of
 from store_manager.services.money import shop
-from store_manager.spreadsheets.corrections import original_headers
 from store_manager.spreadsheets.faults import Fault
+from store_manager.spreadsheets.headers import original_headers
 from store_manager.spreadsheets.kinds import DELIVERY, STOCK
 from store_manager.spreadsheets.options import Check, Target
 
@@ -61,6 +61,7 @@ def target_of(settings: Settings, check: Check) -> Target:
         recall=lambda headers: column_choices.recall(original_headers(headers)),
         check=check,
         find_unit=_find_unit,
+        find_product=lambda sku: next(iter(products.find_named([{"sku": sku}])[0]), None),
     )
 
 

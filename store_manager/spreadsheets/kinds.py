@@ -33,7 +33,7 @@ _PRODUCT_FIELDS = (
     *(*_CODES, "barcodes", "name", "category", "description", "supplier", "parent", "option", "option_name"),
     *("price", "currency", "cost", "sale_price", "sale_from", "sale_until", "open_price", "tax_class", "taxable"),
     *("on_hand", "counted_at", "location", "low_stock_at", "tracked", "by_weight", "unit", "price_per"),
-    *("goods_type", "active", "archived", "family", "options", "scale_code"),
+    *("goods_type", "active", "archived", "family", "options", "scale_code", "surcharge"),
 )
 KINDS = {
     kind.name: kind
@@ -58,7 +58,7 @@ KINDS = {
 }
 
 
-def find_kind(fields: KeysView[str], *, orders: int) -> Kind:
+def find_kind(fields: KeysView[str], *, orders: int, has_pictures: bool) -> Kind:
     """Return what a file with these fields, and this many numbers of orders, is. Raises Fault if it is not clear."""
     if fields & {"email", "phone"} and not fields & {"price", "cost", "on_hand", "received", "quantity"}:
         return KINDS[CUSTOMERS]
@@ -68,9 +68,9 @@ def find_kind(fields: KeysView[str], *, orders: int) -> Kind:
         if orders > 1 and "supplier" not in fields:
             return KINDS[HISTORY]
         raise Fault("unclear_kind", sentence="unclear_kind_with_date")  # it may be a supplier's invoice
-    # A delivery note has names, prices and quantities too. It has a code, and rarely a category or a minimum.
+    # A delivery note has names, prices and quantities too. It has a code, and rarely a category or a picture.
     is_catalogue = {"name", "price"} <= fields and (
-        fields & {"category", "low_stock_at", "on_hand", "cost"} or not fields & {"sku", "barcode"}
+        has_pictures or fields & {"category", "low_stock_at", "on_hand", "cost"} or not fields & {"sku", "barcode"}
     )
     if "quantity" in fields and not is_catalogue:
         raise Fault("unclear_kind", sentence="unclear_kind_with_price" if "price" in fields else "")

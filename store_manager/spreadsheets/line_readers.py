@@ -34,6 +34,7 @@ OTHER_MEASURES = frozenset({"g", "ml", "mm", "cl", "cm", "lb", "lbs", "oz"})
 MAX_SKU = exposure_of(Product.column("sku")).limits["maxLength"]
 MAX_SKU_STEM = 24
 
+_NO_STOCK = frozenset({"not stocked", "OutOfStock", "OUT_OF_STOCK"})
 _IDENTITIES = {"barcode": texts.identity_of_barcode, "email": texts.identity_of_email}
 
 
@@ -101,7 +102,7 @@ class GoodsReader(LineReader):
         if code in row.filled and not sharing and not is_long:
             sku: str | None = row.get(code)
             return sku
-        options = _options_in(row)
+        options = options_in(row)
         handle = handle or row.raw("handle")
         if sharing:
             parts = [row.get("sku") or "", *options, row.raw("handle")]
@@ -121,8 +122,7 @@ class GoodsReader(LineReader):
         else:
             return None
         row.notes.append(Fault("sku_shared" if sharing else "sku_long" if is_long else "sku_made"))
-        digest = hashlib.sha256("\n".join(map(texts.identity_of, parts)).encode()).hexdigest()[:8]
-        return "-".join([*fold_name(" ".join(parts))[:MAX_SKU_STEM].split(), digest]).upper()
+        return make_sku(parts)
 
     def name_product(self, row: Row, needed: str) -> str:
         """Give the line a SKU or else a barcode, and return which. Raises Skip if the row lacks the needed field."""
@@ -163,7 +163,7 @@ class GoodsReader(LineReader):
             first_row, first_category = self._categories.setdefault(key, (row.number, category))
             if category != first_category:
                 self._shared_names.setdefault(key, (first_row, row.number))
-        if (sku := row.raw("sku")) and (options := "\n".join([row.raw("handle"), *_options_in(row)])):
+        if (sku := row.raw("sku")) and (options := "\n".join([row.raw("handle"), *options_in(row)])):
             first_row, first_options = self._variants.setdefault(sku, (row.number, options))
             if options != first_options:
                 self._shared_skus.setdefault(sku, (first_row, row.number))
@@ -174,7 +174,7 @@ class GoodsReader(LineReader):
 
     def _key_of(self, row: Row) -> str:
         code = next(filter(None, map(row.raw, ("sku", "id", "handle", "barcode", "name"))), "")
-        return texts.identity_of(" ".join([code, row.raw("handle"), *_options_in(row)]))
+        return texts.identity_of(" ".join([code, row.raw("handle"), *options_in(row)]))
 
     def read_count(self, row: Row, *, negative_as_zero: bool) -> Decimal | None:
         """Return the units at all locations. Raises Skip for a row whose units are added to an earlier row."""
@@ -206,12 +206,19 @@ class GoodsReader(LineReader):
         row.line.refused |= "counted_at" in row.filled and "counted_at" not in row.values
 
 
-def _options_in(row: Row) -> list[str]:
+def make_sku(parts: list[str]) -> str:
+    """Return a readable SKU that only these texts give."""
+    digest = hashlib.sha256("\n".join(map(texts.identity_of, parts)).encode()).hexdigest()[:8]
+    return "-".join([*fold_name(" ".join(parts))[:MAX_SKU_STEM].split(), digest]).upper()
+
+
+def options_in(row: Row) -> list[str]:
+    """Return the values that tell a variant from the others."""
     return [one for one in row.get_all("option") if one and fold_name(one) not in NO_OPTION]
 
 
 def _count_in(row: Row) -> Decimal | None:
-    counts = [Decimal(0)] if row.raw("on_hand") == "not stocked" else row.get_all("on_hand")
+    counts = [Decimal(0)] if row.raw("on_hand") in _NO_STOCK else row.get_all("on_hand")
     return sum(counts, Decimal(0)) if counts and None not in counts else None
 
 

@@ -26,10 +26,14 @@ MAX_LENGTH = 60
 """Longer text is no number."""
 
 _GROUPED = re.compile(r"\d{1,3}( \d{3})+|\d+")
+_ABBREVIATED = re.compile(r"^(R[sp]|S/|kr)\.", re.IGNORECASE)
+"""The point of `Rs. 120` is no decimal sign."""
+
 _MINUS = str.maketrans("\u2212\u2013", "--")
 
 _DOLLARS = frozenset(
     (
+        "ARS",
         "AUD",
         "BBD",
         "BSD",
@@ -62,6 +66,20 @@ _CURRENCIES: dict[str, frozenset[str]] = {
     "\u00a3": frozenset({"GBP"}),
     "\u20b9": frozenset({"INR"}),
     "\u00a5": frozenset({"JPY", "CNY"}),
+    "R$": frozenset({"BRL"}),
+    "RP": frozenset({"IDR"}),
+    "RM": frozenset({"MYR"}),
+    "RS": frozenset({"INR", "PKR", "LKR", "NPR", "MUR"}),
+    "S/": frozenset({"PEN"}),
+    "KR": frozenset({"SEK", "NOK", "DKK", "ISK"}),
+    "ZŁ": frozenset({"PLN"}),
+    "TL": frozenset({"TRY"}),
+    "₺": frozenset({"TRY"}),
+    "₱": frozenset({"PHP"}),
+    "฿": frozenset({"THB"}),
+    "₦": frozenset({"NGN"}),
+    "₫": frozenset({"VND"}),
+    "₩": frozenset({"KRW"}),
 }
 """What a sign beside an amount can mean. Other currencies are written by their code."""
 
@@ -96,7 +114,7 @@ def parse(text: str, currency: str | None = None) -> Number | UnclearNumber:
     """
     if (usual := _PLAIN.fullmatch(text) or _EXPONENT.fullmatch(text)) is not None:
         return Number(Decimal(text.replace(",", ".")), usual[1])
-    plain = _SPACES.sub(" ", text).translate(_MINUS).strip()
+    plain = _ABBREVIATED.sub(r"\1 ", _SPACES.sub(" ", text).translate(_MINUS).strip())
     found = _FORM.fullmatch(plain) if len(plain) <= MAX_LENGTH else None
     if found is None:
         raise Fault("not_a_number", text=text)

@@ -5,7 +5,10 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 from datetime import UTC, datetime, tzinfo
-from typing import Any
+from typing import TYPE_CHECKING, Any
+
+if TYPE_CHECKING:
+    from store_manager.models.products import Product
 
 Check = Callable[[str, dict[str, Any]], Iterable[tuple[str, str]]]
 """Given a kind of batch and the values of a line, yields the name of each value that the batch refuses, and why."""
@@ -53,3 +56,4 @@ class Target:
     check: Check = lambda _batch, _values: ()
     find_unit: Callable[[dict[str, str]], str | None] = lambda _name: None
     """Returns the unit of the product with this `sku` or `barcode`; None if it is sold in pieces, or unknown."""
+    find_product: Callable[[str], Product | None] = lambda _sku: None

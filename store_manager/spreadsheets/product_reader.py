@@ -16,7 +16,8 @@ from store_manager.spreadsheets.guesses import PARENT_TYPES, UNTRACKED_TYPES
 from store_manager.spreadsheets.line_readers import MEASURES, NO_OPTION, OTHER_MEASURES, GoodsReader
 from store_manager.spreadsheets.markup import plain_text
 from store_manager.spreadsheets.names import fold_name
-from store_manager.spreadsheets.rows import Row, Skip
+from store_manager.spreadsheets.repeats import Repeats
+from store_manager.spreadsheets.rows import NO_VALUE, Row, Skip
 
 if TYPE_CHECKING:
     from store_manager.spreadsheets.columns import Layout
@@ -26,7 +27,19 @@ _SHARED = ("name", "handle", "category", "description", "supplier", "tax_class",
 """The fields that a variant takes from its parent, or from the first row of its product."""
 
 _OPEN_PRICES = frozenset({"variable", "open", "libre"})
+_NO_PRICES = frozenset(
+    {"on request", "price on request", "call for price", "poa", "tbd", "market price", "sur demande", "sur devis"}
+    | {"consultar", "a consultar", "sob consulta", "auf anfrage", "su richiesta", "op aanvraag"}
+)
 _DEFAULT_TAX_CLASSES = frozenset({"standard", "default", "taxable goods"})
+
+_SWATCH = re.compile(r"^(#[0-9a-fA-F]{3,8}|rgba?\([\d ,.]+\)):(?=.*\S)")
+"""What Wix writes before the name of a colour."""
+
+MAX_HEADING_CELLS = 3
+
+_WRONG = "wrong"
+"""Stands for a parent's price that can't be read."""
 
 Shared = dict[str, Any]
 
@@ -38,10 +51,13 @@ class ProductReader(GoodsReader):
         super().__init__(layout, hints, target)
         self._parents: dict[str, Shared] = {}
         self._seen: set[int] = set()
+        self._repeats = None if layout.has_own_columns else Repeats(layout, target)
         self._trackers = [
             column for column, name in enumerate(layout.header.names) if fold_name(name) == layout.program.tracker
         ]
         self._above: Shared = {}
+        self._handles_with_variants: set[str] = set()
+        self._has_variations = "parent" in layout.fields
         self._tax_classes = {fold_name(name): name for name in target.tax_classes}
         # The store's own export has plain text, which may well look like HTML.
         self._is_own = "low_stock_at" in layout.header.names
@@ -49,6 +65,11 @@ class ProductReader(GoodsReader):
     def survey(self, row: Row) -> None:
         """Note the parents, which may stand below their variants."""
         super().survey(row)
+        if self._repeats:
+            self._repeats.survey(row)
+        self._has_variations |= "variation" in row.raw("goods_type")
+        if self._is_typed_variant(row):
+            self._handles_with_variants.add(row.raw("handle"))
         if (
             "parent" in self.layout.fields
             and "parent" not in row.filled
@@ -61,7 +82,10 @@ class ProductReader(GoodsReader):
         """Read a product."""
         inherited = self._parents.get(row.raw("parent")) or self._continued(row)
         shared = inherited | self._read_shared(row)
-        self._above = shared
+        if not self._is_typed_variant(row):
+            self._above = shared
+        elif inherited.get("active") is False:
+            shared["active"] = False
         row.line.depends_on = inherited.get("rows", ())
         self._skip_if_no_product(row, shared, is_variant=bool(inherited))
         row.put("sku", self.read_sku(row, handle=shared.get("handle", ""), name=shared.get("name", "")))
@@ -69,11 +93,15 @@ class ProductReader(GoodsReader):
             row.require("sku", "name", "handle")
         self._read_name(row, shared, inherited)
         self._read_family(row)
-        self._read_prices(row)
+        self._read_prices(row, inherited)
         self._read_texts(row, shared)
         self._read_tax_class(row, shared.get("tax_class"))
         self._read_stock(row, self._read_unit(row, shared))
-        self._skip_if_copy(row)
+        if self._repeats is None:
+            self._skip_if_copy(row)
+        elif "sku" in row.values:
+            self._repeats.settle(row)
+            self._open_missing_price(row)
         self._report_repeated_product(row)
         self._read_barcodes(row)
 
@@ -85,10 +113,16 @@ class ProductReader(GoodsReader):
             shared["rows"] = (row.number,)
         if shared.get("tax_class") == "parent":
             del shared["tax_class"]
+        if "surcharge" in self.layout.fields and not _lacks_price(row):
+            shared["price"] = row.get("price") or _WRONG
         if "option_name" in row.filled:
             filled, columns = row.filled["option_name"], self.layout.fields["option_name"]
             shared["option_names"] = [row.get("option_name", one) if one in filled else None for one in columns]
         return {field: value for field, value in shared.items() if value is not None}
+
+    def _is_typed_variant(self, row: Row) -> bool:
+        variant_type = self.layout.program.variant_type
+        return variant_type is not None and row.word("goods_type") == variant_type
 
     def _continued(self, row: Row) -> Shared:
         """Return what a row takes from the row above it, if both are about one product."""
@@ -101,16 +135,24 @@ class ProductReader(GoodsReader):
         return self._above if self.layout.program.continues_rows and "name" not in row.filled else {}
 
     def _skip_if_no_product(self, row: Row, shared: Shared, *, is_variant: bool) -> None:
-        if _is_parent(row):
+        has_variants = row.raw("handle") in self._handles_with_variants and "name" in row.filled
+        # Some files leave out all variations, so the priced row of a variable product is all that there is.
+        stands_alone = not self._has_variations and row.word("goods_type") == "variable" and "price" in row.filled
+        if (_is_parent(row) and not stands_alone) or (has_variants and not self._is_typed_variant(row)):
             raise Skip("parent")
         if not row.filled.keys() & {"sku", "barcode", "price", "on_hand", "option"} and (
-            is_variant or len(row.filled) == 1
+            is_variant or self._is_heading(row)
         ):
             raise Skip("no_variant" if is_variant else "heading")
         if row.filled.keys() == {"sku"} and "price" in self.layout.fields:
             raise Skip("heading")
         if shared.get("archived") or shared.get("active") is False:
             raise Skip("archived")
+
+    def _is_heading(self, row: Row) -> bool:
+        """Tell whether a row says only one thing. A name beside several cells that are not read is a product."""
+        has_details = sum(not is_empty(cell) for cell in row.cells) > MAX_HEADING_CELLS
+        return len(row.filled) == 1 and not ("name" in row.filled and has_details)
 
     def _skip_if_copy(self, row: Row) -> None:
         """Skip a row that says the same as an earlier one. With stock it may be a second shelf, which is reported."""
@@ -124,7 +166,7 @@ class ProductReader(GoodsReader):
     def _report_repeated_product(self, row: Row) -> None:
         """Report a product that an earlier row has. A generated SKU is not in the file, so name the cell behind it."""
         source = next((field for field in ("sku", "id", "handle", "barcode", "name") if field in row.filled), "sku")
-        if source == "sku" or "sku" not in row.values:
+        if "sku" not in row.values or row.values["sku"] == row.raw("sku") or source not in row.filled:
             self.report_repeat(row, "sku")
         elif (first := self.first_row_of(row, "sku", row.values["sku"])) != row.number:
             row.report("sku", Fault("repeated", text=row.raw(source), row=first), row.filled[source][0])
@@ -134,6 +176,12 @@ class ProductReader(GoodsReader):
         name, family = shared.get("name"), inherited.get("name") or shared.get("name")
         # Where parents have rows of their own, the options of a product without a parent only describe it.
         is_single = "parent" in self.layout.fields and "parent" not in row.filled
+        is_single |= (
+            bool(self.layout.program.name)
+            and not {"simple", "variable"}.isdisjoint(row.word("goods_type").split())
+            and "parent" not in row.filled
+        )
+        is_single |= bool(self.layout.program.variant_type) and not self._is_typed_variant(row)
         options = {} if is_single else self._read_options(row, shared.get("option_names", ()))
         if name and family and not options and name != family:
             options = {"Variant": name.removeprefix(family).strip(" -,/") or name}
@@ -162,15 +210,22 @@ class ProductReader(GoodsReader):
             if value and fold_name(value) not in NO_OPTION:
                 name = named or self.layout.header.names[column]
                 pairs = zip(name.split("|"), value.split("|", name.count("|")), strict=False)
-                options |= {key.strip(): text.strip() for key, text in pairs}
+                options |= {key.strip(): _SWATCH.sub("", text).strip() for key, text in pairs}
         return options
 
-    def _read_prices(self, row: Row) -> None:
-        if row.raw("price").lower() in _OPEN_PRICES:
+    def _read_prices(self, row: Row, inherited: Shared) -> None:
+        if "price" in inherited and "price" not in row.filled:
+            if inherited["price"] == _WRONG:
+                row.report("price", Fault("parent_price_wrong"))
+            else:
+                row.put("price", f"{Decimal(inherited['price']) + Decimal(row.get('surcharge') or 0):f}")
+        elif row.raw("price").lower() in _OPEN_PRICES:
             row.values |= {"price": "0", "open_price": True}
             row.notes.append(Fault("open_price"))
-        else:
+        elif self.layout.has_own_columns or not _lacks_price(row):
             self.read_price(row)
+            if not (self.layout.has_own_columns or Decimal(row.values.get("price", 1))):
+                row.notes.append(Fault("free"))
         row.copy("open_price", "cost")
         if (sale := row.get("sale_price")) is None:
             return
@@ -180,6 +235,20 @@ class ProductReader(GoodsReader):
         dates: dict[str, Any] = {field: row.get(field) for field in ("sale_from", "sale_until") if field in row.filled}
         if None not in dates.values():  # without its dates, the sale would never end
             row.values |= {"sale_price": sale, "sale_from": None, "sale_until": None, **dates}
+
+    def _open_missing_price(self, row: Row) -> None:
+        """Let the till ask for the price of a new product without one. A price that the store has stays."""
+        if not _lacks_price(row) or "price" in row.values or "name" not in row.values or self.layout.may_hide_price:
+            return
+        known = self.target.find_product(row.values["sku"])
+        # The second case keeps the lines the same after their import, so that the file finds them again.
+        if row.values.get("open_price", True) and (known is None or (known.open_price and not known.price)):
+            row.values |= {"price": "0", "open_price": True}
+            row.notes.append(Fault("no_price"))
+            if "sale_price" in row.values:
+                row.report("sale_price", Fault("sale_without_price"))
+                row.values.pop("sale_from", None)
+                row.values.pop("sale_until", None)
 
     def _read_texts(self, row: Row, shared: Shared) -> None:
         category, description, program = shared.get("category"), shared.get("description"), self.layout.program
@@ -224,7 +293,9 @@ class ProductReader(GoodsReader):
             row.put("low_stock_at", minimum * scale)
         is_service = not UNTRACKED_TYPES.isdisjoint(row.word("goods_type").split())
         has_no_tracker = any(all(map(is_empty, row.cells[column : column + 1])) for column in self._trackers)
-        if (is_service or has_no_tracker) and (row.get("on_hand") or 0) <= 0:
+        if self.layout.program.name and row.raw("on_hand").replace("_", "").lower() == "instock":
+            row.values.setdefault("tracked", False)  # the program only says that there are some
+        elif (is_service or has_no_tracker) and (row.get("on_hand") or 0) <= 0:
             row.values.setdefault("tracked", False)
         if row.values.get("tracked") is False:
             row.notes.append(Fault("untracked"))
@@ -255,6 +326,10 @@ class ProductReader(GoodsReader):
         if others and "barcode" in row.filled:
             row.put("barcode", others.pop(0))
         row.put("barcodes", others or None)
+
+
+def _lacks_price(row: Row) -> bool:
+    return "price" not in row.filled or row.raw("price") in NO_VALUE or row.word("price") in _NO_PRICES
 
 
 def _is_parent(row: Row) -> bool:

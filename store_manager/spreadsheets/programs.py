@@ -29,6 +29,8 @@ class Program:
     """Whether a row without a name is a variant of the row above it."""
     tracker: str | None = None
     """The column that is empty for a product whose stock is not tracked."""
+    variant_type: str | None = None
+    """The `goods_type` of the rows that stand below their product's own row, and add a `surcharge` to its price."""
 
 
 _OPTIONS = {"option": r"option ?\d value", "option_name": r"option ?\d name"}
@@ -55,7 +57,7 @@ PROGRAMS = (
         ("token|reference handle", "item name", "variation name"),
         {
             "id": "token",
-            "price": "price",
+            "price": "price, price .+",
             "option": "variation name",
             "category": "reporting category, categories, category",
             "on_hand": "current quantity.*",
@@ -68,7 +70,7 @@ PROGRAMS = (
         "WooCommerce",
         ("type", "regular price|tarif regulier"),
         {
-            "price": "regular price, tarif regulier",
+            "price": "regular price, tarif regulier, price",
             "goods_type": "type",
             "option": r"attribute \d+ value s|valeur s de l attribut \d+",
             "option_name": r"attribute \d+ name|nom de l attribut \d+",
@@ -104,7 +106,7 @@ PROGRAMS = (
         {
             "option": r"op[tc]ion \d (value|valor|valeur)",
             "option_name": r"op[tc]ion \d (name|nombre|nom)",
-            "price": "(price|precio|prix)( .+)?, default price",
+            "price": "(price|precio|prix)(?! por defecto| par defaut)( .+)?, default price|precio .+|prix .+",
             "on_hand": "(in stock|en inventario|en stock).*",
             "low_stock_at": "(low stock|existencias bajas|stock faible).*",
             "tracked": "track stock, seguir el inventario, suivi du stock",
@@ -159,6 +161,29 @@ PROGRAMS = (
         ("optiongroups", "optionvalues"),
         {"handle": "slug", "option": "optionvalues", "option_name": "optiongroups"},
         continues_rows=True,
+    ),
+    Program(
+        "Wix",
+        ("handle(id)?", "fieldtype"),
+        {
+            "handle": "handle(id)?",
+            "goods_type": "fieldtype",
+            "price": "price",
+            "surcharge": "surcharge",
+            "option": r"productoption(description|choices)\d",
+            "option_name": r"productoptionname\d",
+            "description": "description, plaindescription",
+            "category": "collection, categoryslugs",
+            "on_hand": "inventory",
+            "active": "visible",
+        },
+        category_list=";",
+        variant_type="variant",
+    ),
+    Program(
+        "Etsy",
+        ("currency code", "(image|imagen|imagem|immagine|bild|afbeelding) ?10"),
+        {"on_hand": "quantit(y|e|a)|cantidad|quantidade|stuckzahl|menge|aantal"},
     ),
 )
 

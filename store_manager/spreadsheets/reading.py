@@ -107,7 +107,8 @@ def _copy_rows(sheet: Sheet, values: ValueReader, limits: Limits) -> None:
 
 
 def _read_rows(sheet: Sheet, values: ValueReader, reader: line_readers.LineReader) -> Iterator[Row]:
-    if sheet.layout.fields.keys() & {"parent", "location", "option", "category"}:
+    may_repeat = sheet.kind.name == kinds.PRODUCTS and not sheet.layout.has_own_columns
+    if may_repeat or sheet.layout.fields.keys() & {"parent", "location", "option", "category"}:
         for number, cells in sheet.cells:
             reader.survey(Row(sheet, values, number, cells))
     for number, cells in sheet.cells:

@@ -14,10 +14,11 @@ from store_manager.spreadsheets.values import AMOUNTS, COUNTS, FLAGS, TIMES, Val
 
 _ESSENTIAL = frozenset(
     {"", "sku", "id", "handle", "name", "price", "currency", "option", "unit", "price_per", "by_weight", "open_price"}
+    | {"surcharge"}
 )
 """The fields whose wrong cell costs the whole product. Without any other field, a product can still be sold."""
 
-_NO_VALUE = frozenset({"NULL", "null", "\\N", "N/A", "n/a", "NA", "NaN", "nan", "None", "-"})
+NO_VALUE = frozenset({"NULL", "null", "\\N", "N/A", "n/a", "NA", "NaN", "nan", "None", "-"})
 _NEVER_TEXT = frozenset({*AMOUNTS, *COUNTS, *FLAGS, *TIMES, "barcode", "option", "parent"}) - {"price", "received"}
 """In these fields, what programs write for a missing value counts as an empty cell."""
 
@@ -39,7 +40,7 @@ class Row:
         for field, columns in sheet.layout.fields.items():
             for column in columns:
                 cell = cells[column] if column < len(cells) else None
-                if not is_empty(cell) and not (field in _NEVER_TEXT and str(cell).strip() in _NO_VALUE):
+                if not is_empty(cell) and not (field in _NEVER_TEXT and str(cell).strip(" '") in NO_VALUE):
                     self.filled.setdefault(field, []).append(column)
 
     def raw(self, field: str) -> str:

@@ -9,7 +9,7 @@ from decimal import Decimal
 from typing import TYPE_CHECKING, Any
 
 from store_manager.money import decimal_places, round_amount
-from store_manager.spreadsheets import cells, numbers
+from store_manager.spreadsheets import cells, encodings, kinds, numbers
 from store_manager.spreadsheets.faults import Fault
 from store_manager.spreadsheets.names import read_header
 
@@ -18,16 +18,21 @@ if TYPE_CHECKING:
     from store_manager.spreadsheets.columns import Layout
     from store_manager.spreadsheets.options import Target
 
-AMOUNTS = ("price", "cost", "sale_price")
+AMOUNTS = ("price", "cost", "sale_price", "surcharge")
 COUNTS = ("on_hand", "received", "quantity", "low_stock_at", "price_per")
 TIMES = ("sale_from", "sale_until", "counted_at", "sold_at")
 FLAGS = ("active", "archived", "tracked", "by_weight", "open_price", "taxable")
 CODES = ("sku", "barcode", "id", "parent", "order")
+_MENDED = ("name", "description", "category", "supplier", "option", "option_name")
+"""The texts of a product that are better taken with a damaged letter than lost."""
 
 MAX_NUMBER = 10**15
 MONTHS = 12
 DIGITS_OF_A_GROUP = 3
 """In a currency with as many decimal places, `8.250` is an ordinary price."""
+
+_CONTROLS = re.compile("[\x80-\x9f]")
+"""What is left of some letters when a program reads UTF-8 in any older encoding."""
 
 _LOCAL_TIME = re.compile(r"(\d\d?)[./-](\d\d?)[./-](\d{4}|\d\d)(?:,? +(.+))?")
 _YEAR_FIRST = re.compile(r"(\d{4})[./-](\d\d?)[./-](\d\d?)(?:[ T]+(.+))?")
@@ -42,6 +47,7 @@ class ValueReader:
         self._layout, self._target, self._given_sign = layout, target, decimal_sign
         self._numbers = [column for field in AMOUNTS + COUNTS for column in layout.fields.get(field, ())]
         self._times = [column for field in TIMES for column in layout.fields.get(field, ())]
+        self._mends = layout.kind.name == kinds.PRODUCTS and not layout.has_own_columns
         self._signs: set[str] = set()
         self._day_first: set[bool] = set()
 
@@ -68,11 +74,23 @@ class ValueReader:
             return self._read_time(field, cell)
         if field in FLAGS:
             return cells.read_flag(cell)
-        return cells.read_code(cell) if field in CODES else cells.read_text(cell)
+        return cells.read_code(cell) if field in CODES else self._read_text(field, cell, notes)
 
-    def _settle(self, number: numbers.Number | numbers.UnclearNumber, places: int = 0) -> Decimal:
+    def _read_text(self, field: str, cell: Cell, notes: list[Fault]) -> str:
+        if self._mends and field in _MENDED and isinstance(cell, str) and cells.is_damaged(cell):
+            text = cells.trim(encodings.mend(cell.replace("\x00", "")))
+            notes.append(Fault("still_garbled" if cells.is_damaged(text) else "mended"))
+            return text
+        if self._mends and isinstance(cell, str) and not cell.isascii() and _CONTROLS.search(cell):
+            notes.append(Fault("still_garbled"))
+        return cells.read_text(cell)
+
+    def _settle(self, number: numbers.Number | numbers.UnclearNumber, places: int | None = None) -> Decimal:
+        """Return a number. `places` are the decimal places of the currency, if it is an amount."""
         if isinstance(number, numbers.UnclearNumber):
-            expects_point = bool(self._layout.program.name) or places >= DIGITS_OF_A_GROUP
+            if places == 0 and not (self._given_sign or self._signs or self._layout.program.name):
+                return number.settle("," if number.sign == "." else ".")  # such a currency has no fractions
+            expects_point = bool(self._layout.program.name) or (places or 0) >= DIGITS_OF_A_GROUP
             signs = self._signs or ({"."} if expects_point and number.sign == "." else set())
             return number.settle(self._given_sign or (next(iter(signs)) if len(signs) == 1 else None))
         if not number.value.is_finite() or abs(number.value) > MAX_NUMBER:
@@ -87,6 +105,7 @@ class ValueReader:
     def _read_amount(self, column: int, cell: Cell, notes: list[Fault]) -> str:
         currency, header = self._target.currency, read_header(self._layout.header.names[column])
         number = cells.read_number(cell, currency)
+        is_unclear = isinstance(number, numbers.UnclearNumber)
         amount = self._settle(number, decimal_places(currency))
         if header.currency:
             numbers.check_unit(header.currency, f"{amount:f} {header.currency}", currency)
@@ -94,7 +113,8 @@ class ValueReader:
             amount = amount.scaleb(-decimal_places(currency))
         rounded = round_amount(amount, currency)
         # `1.299` may be a mistyped thousand and 0.001 is not free, so both stay as they are and are refused.
-        if rounded and rounded != amount and isinstance(number, numbers.Number):
+        # A program mistypes nothing.
+        if rounded and rounded != amount and (not is_unclear or self._layout.program.name):
             notes.append(Fault("rounded", columns=self._layout.header.describe(column)))
             amount = rounded
         return f"{amount:f}"

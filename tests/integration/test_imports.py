@@ -148,6 +148,22 @@ def test_an_earlier_price_list_is_compared_with_the_store_again(run):
     assert "B “Price” -> price" in done.stdout
 
 
+def test_missing_prices_and_shared_codes_come_in_once_and_are_undone(run):
+    known, unpriced, shared = shops.new_product(name="Pan"), shops.new_key(), shops.new_key()
+    rows = [f"{known.sku},Pan,", f"{unpriced},Sal,", f"{shared},Mel,2", f"{shared},Ajo,3"]
+    for said, order in (("Done: 1 unchanged, 3 new", rows), ("4 unchanged", rows[::-1])):
+        done = bring(run, "¶".join(["Codigo,Nombre,Precio", *order]))
+        assert (done.exit_code, said in done.stdout) == (0, True), done.output
+    assert (find(known.sku).price, find(known.sku).open_price, find(unpriced).open_price) == (known.price, False, True)
+
+    bring(run, f"SKU,Price¶{unpriced},4")
+    assert (find(unpriced).price, find(unpriced).open_price) == (4, False)
+    run("import", "file.csv", "--undo")
+    assert find(unpriced).open_price
+    assert "3 rows undone" in bring(run, "¶".join(["Codigo,Nombre,Precio", *rows]), "--undo").stdout
+    assert not is_sold(unpriced)
+
+
 def test_a_file_without_anything_to_import_is_no_success(run):
     done = bring(run, "SKU,Stock¶A1,")
     assert (done.exit_code, "1 row skipped" in done.stdout) == (1, True)

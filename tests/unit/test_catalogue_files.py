@@ -17,6 +17,7 @@ from tests.support.spreadsheets import read, refusal_of, values_of, wrong_of
 SHOPIFY = "Handle,Title,Option1 Name,Option1 Value,Variant SKU,Variant Price,Image Src¶"
 CAPS = f"{SHOPIFY}cap,Cap,Size,S,C-S,15,¶cap,,,L,C-L,17,¶cap,,,,,,b.jpg"
 SQUARE = "Token,Item Name,Variation Name,SKU,Price¶"
+WIX = "handleId,fieldType,name,price,surcharge,visible,inventory,productOptionDescription1¶"
 
 
 def picked(content, fields, **hints):
@@ -73,6 +74,24 @@ def picked(content, fields, **hints):
         ("Nome,Preço de custo,Preço¶Sal,16,25", "price cost", "25, 16"),
         ("SKU,Name,Price¶'6391817,Tee,9¶''12,Cap,5", "sku", "6391817; '12"),
         ("sku,name,price,opening_quantity¶A1,Dal,8,3", "initial_quantity", "3"),
+        (
+            "cod,nombre_producto,precio unitario,existencia¶A,Sal,25,3",
+            "sku name price initial_quantity",
+            "A, Sal, 25, 3",
+        ),
+        ("Nome do produto,Valor,Qtd,Ativo¶Sal,25,3,sim¶Mel,9,1,não", "name price initial_quantity", "Sal, 25, 3"),
+        ("Artikeltext1;vkNetto;vkBrutto¶Salz 0,5 kg, 2,0 %;1,00;1,07", "name price", "Salz 0,5 kg, 2,0 %, 1.07"),
+        ("Prodotto,Prezzo senza IVA,Prezzo con IVA,Giacenza¶Sale,10,12,3", "price initial_quantity", "12, 3"),
+        ("Artikelcode,Productnaam,Stukprijs¶A,Zout,2", "sku name price", "A, Zout, 2"),
+        ("kode_barang,nama_barang,harga_beli,harga_jual¶A,Garam,2,3", "sku name cost price", "A, Garam, 2, 3"),
+        ("type,sku,name,price,regular_price¶variable,A,Cap,9,", "name price", "Cap, 9"),
+        ("type,sku,name,regular_price¶variable,A,Cap,9¶variation,B,Cap S,9", "sku", "B"),
+        ("Handle,Nombre,Vendido por peso,Precio por defecto,Precio [A]¶a,Té,N,80,85¶b,Pan,N,5,", "price", "85; 5"),
+        ("Marca,Modelo,Precio¶Acme,A16,128", "name", "A16"),
+        ("Name,MRP,Sale Price,Sale Price Tax Included¶Dal,,120,FALSE", "price", "120"),
+        ("SKU,Name,Price,Qty,Image¶A1,Mug,9,12,a.jpg", "initial_quantity", "12"),
+        ("Type,SKU,Name,Regular price,Attribute 1 value(s)¶simple,A,Gin,9,Serbia", "name family", "Gin, -"),
+        ("Token,Item Name,Variation Name,Price,Price Main St¶T1,Tea,Regular,,3", "price", "3"),
     ],
 )
 def test_columns_are_read_as_they_are_meant(content, fields, expected):
@@ -140,6 +159,16 @@ EXPORTS = {
         "name initial_quantity",
         "PC 13 / 8, 1; PC 15 / 8, 2",
     ),
+    "Wix": (
+        (
+            f"{WIX}a,Product,Cap,10,,true,0,#f00:red;#00f:blue¶a,Variant,,,-0.5,true,2,#f00:red¶"
+            "a,Variant,,,,true,OutOfStock,#00f:blue¶b,Product,Mug,5,,true,InStock,S;L¶"
+            "c,Product,Hidden,5,,false,0,S¶c,Variant,,,,true,1,S"
+        ),
+        "name price initial_quantity tracked",
+        "Cap red, 9.5, 2, -; Cap blue, 10, 0, -; Mug, 5, -, False",
+    ),
+    "Etsy": ("TITLE,PRICE,CURRENCY_CODE,QUANTITY,IMAGE10,SKU¶Vase,30,CAD,2,,", "name initial_quantity", "Vase, 2"),
 }
 
 
@@ -159,6 +188,9 @@ def test_the_export_of_each_program_is_recognised(program):
         ("SKU,Name,Price,Category¶A1,Sofa,1,299.00,", [("E2", "too_many_cells")]),
         ("SKU,Name,Price (EUR)¶A1,Mug,10", [("C2", "other_currency")]),
         ("SKU,Name,Prix TTC (€)¶A1,Mug,10", [("C2", "other_currency")]),
+        ("Name,Price,Currency code¶Mug,10,EUR", [("B2", "other_currency")]),
+        (f"{WIX}a,Product,Cap,x,,true,0,S¶a,Variant,,,1,true,2,S", [("D3", "parent_price_wrong")]),
+        (f"{WIX}a,Product,Cap,9,,true,0,S¶a,Variant,,,x,true,2,S", [("E3", "not_a_number")]),
         ("SKU,Stock¶A1,-2¶A2,1.5", [("B2", "invalid"), ("B3", "not_whole")]),
         ("SKU,Location,On hand¶A1,Front,2¶A1,Front,30", [("A3", "repeated")]),
         ("SKU,Price,Sale price,Sale end¶A1,9,5,01/02/2026", [("D2", "unclear_day")]),
@@ -220,15 +252,11 @@ def test_products_of_one_name_in_two_categories_get_their_own_skus_in_any_order(
     assert first[2]["sku"] == picked("Name,Price¶Elm,20", "sku")
 
 
-@pytest.mark.parametrize(
-    ("content", "place", "text"),
-    [("Name,Price¶Oak,1¶Oak,2", "A3", "Oak"), ("Name,Price,EAN¶Ham,1,96385074¶Bun,2,96385074", "C3", "96385074")],
-)
-def test_a_repeated_product_without_a_sku_is_reported_by_what_the_file_repeats(content, place, text):
-    with read(content) as sheet:
+def test_a_contradiction_without_a_sku_is_reported_by_what_the_file_repeats():
+    with read("Name,Price,EAN¶Ham,1,96385074¶Ham,2,96385074") as sheet:
         _, line = sheet.lines
     assert line.refused
-    assert [(cell.place, f"“{text}” is in row 2" in cell.message) for cell in line.wrong] == [(place, True)]
+    assert [(cell.place, "“96385074” is in row 2" in cell.message) for cell in line.wrong] == [("C3", True)]
 
 
 def test_three_decimals_are_no_thousands_in_a_currency_that_has_them():

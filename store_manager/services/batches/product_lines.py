@@ -50,6 +50,16 @@ class ProductKind(ResourceKind):
         if len(values) < len(line.given):
             balances.require_tracked(product)
 
+    def _compare(self, line: Line, row: Any) -> None:
+        """Note what differs. A first price ends an open price, because the till would ignore it otherwise."""
+        super()._compare(line, row)
+        is_unpriced = row.open_price and not row.price and not row.scale_code
+        if is_unpriced and line.given.get("price") and "open_price" not in line.given:
+            line.before, line.after = (
+                {**(line.before or {}), "open_price": True},
+                {**(line.after or {}), "open_price": False},
+            )
+
     def plan(self, lines: list[Line]) -> None:
         """Compare each line with its product, and with the product's stock."""
         super().plan(lines)

@@ -1,0 +1,123 @@
+"""Tells apart the rows of a catalogue that have one code or one name: copies, other products, and contradictions."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, field
+from decimal import Decimal
+from typing import TYPE_CHECKING
+
+from store_manager.services.common.texts import identity_of
+from store_manager.spreadsheets.cells import is_empty
+from store_manager.spreadsheets.faults import Fault
+from store_manager.spreadsheets.line_readers import make_sku, options_in
+from store_manager.spreadsheets.names import fold_name
+from store_manager.spreadsheets.rows import Row, Skip
+
+if TYPE_CHECKING:
+    from store_manager.spreadsheets.columns import Layout
+    from store_manager.spreadsheets.options import Target
+
+_LANGUAGE_COLUMNS = frozenset({"locale", "language", "lang", "store", "store view code"})
+"""With one of these columns, another name for a code is a translation."""
+
+Label = tuple[str, str]
+"""What tells products with one code apart: the name, and the price if the rows have ids of their own."""
+
+
+@dataclass
+class _SharedCode:
+    """A code that several products of the file have."""
+
+    rows: dict[str, int]
+    """A row of each name."""
+    skus: dict[Label, str] = field(default_factory=dict)
+    holder_row: int | None = None
+    """The row of the product that keeps the code, once it was read."""
+
+
+class Repeats:
+    """Gives each product of a file a SKU of its own, which is the same at the next import."""
+
+    def __init__(self, layout: Layout, target: Target) -> None:
+        self._target = target
+        self._has_translations = any(fold_name(name) in _LANGUAGE_COLUMNS for name in layout.header.names)
+        self._first_labels: dict[str, tuple[Label, int]] = {}
+        self._shared: dict[str, _SharedCode] = {}
+        self._firsts: dict[str, tuple[int, Decimal | None, int | None]] = {}
+        """By SKU: its first row, with that row's price and count."""
+        self._namesakes: dict[str, dict[int, int]] = {}
+        """By the SKU that a name gives: the rows with that name, each by the hash of its cells."""
+
+    def survey(self, row: Row) -> None:
+        """Note the codes that different products have."""
+        if (code := _code_of(row)) and "name" in row.filled and not self._has_translations:
+            label = _label_of(row)
+            first, first_row = self._first_labels.setdefault(code, (label, row.number))
+            if label != first:
+                self._shared.setdefault(code, _SharedCode({first[0]: first_row})).rows.setdefault(label[0], row.number)
+
+    def settle(self, row: Row) -> None:
+        """Change the SKU of a row that is another product than an earlier row with that SKU. Raises Skip for a copy.
+
+        A row that contradicts an earlier one keeps its SKU, so it is reported as repeated.
+        """
+        if not (code := _code_of(row)):
+            self._number_namesake(row)
+            return
+        if code in self._shared and "name" in row.filled:
+            self._separate(row, self._shared[code])
+        price = Decimal(row.values["price"]) if "price" in row.values else None
+        count = row.values.get("initial_quantity", row.values.get("quantity"))
+        first, first_price, first_count = self._firsts.setdefault(
+            identity_of(row.values["sku"]), (row.number, price, count)
+        )
+        if (
+            first != row.number
+            and not row.line.refused
+            and price in (None, first_price)
+            and count in (None, first_count)
+        ):
+            raise Skip("copy", sentence="same_product", row=first)
+
+    def _number_namesake(self, row: Row) -> None:
+        rows = self._namesakes.setdefault(row.values["sku"], {})
+        cells = hash(tuple("" if is_empty(cell) else identity_of(str(cell).strip()) for cell in row.cells))
+        if cells in rows:
+            raise Skip("copy")
+        if rows:
+            row.line.depends_on += (next(reversed(rows.values())),)
+            row.put("sku", f"{row.values['sku']}-{len(rows) + 1}")
+            row.notes.append(Fault("name_repeated"))
+        rows[cells] = row.number
+
+    def _separate(self, row: Row, shared: _SharedCode) -> None:
+        """Leave a code to the product that has it in the store, or else to its first row."""
+        code, label = row.values["sku"], _label_of(row)
+        if label not in shared.skus:
+            shared.skus[label] = make_sku([code, row.raw("id") if label[1] else label[0]])
+            if shared.holder_row is None and self._target.find_product(shared.skus[label]) is None:
+                known = self._target.find_product(code)
+                stored = identity_of(known.name) if known else ""
+                if stored == label[0] or stored not in shared.rows:
+                    shared.skus[label], shared.holder_row = code, row.number
+                else:
+                    row.line.depends_on += (shared.rows[stored],)
+        if shared.skus[label] != code:
+            row.line.depends_on += (shared.holder_row or max(shared.rows.values()),)
+            row.put("sku", shared.skus[label])
+            row.notes.append(Fault("code_shared"))
+
+
+def _code_of(row: Row) -> str:
+    """Return what the SKU of a row is made of, unless that is its name."""
+    if "sku" in row.filled or ("handle" in row.filled and "id" not in row.filled):
+        return identity_of(" ".join([row.raw("sku"), row.raw("handle"), *options_in(row)]))
+    return identity_of(row.raw("id") or row.get("barcode") or "")
+
+
+def _label_of(row: Row) -> Label:
+    options = "" if "sku" in row.filled else " / ".join(options_in(row))
+    return identity_of(f"{row.raw('name')} {options}".strip()), row.raw("price") if row.filled.keys() >= {
+        "sku",
+        "id",
+    } else ""

@@ -1,0 +1,158 @@
+"""Catalogues of other programs with missing prices, repeated rows and damaged text. `¶` is a line end."""
+
+import io
+from decimal import Decimal
+
+import pytest
+from hypothesis import given, settings
+from hypothesis import strategies as some
+
+from store_manager.models.products import Product
+from store_manager.spreadsheets import corrections, encodings
+from store_manager.spreadsheets.options import Target
+from tests.support.spreadsheets import read, refusal_of, values_of, wrong_of
+
+OTHER = "Codigo,Nombre,Precio,Stock¶"
+OWN = "SKU,Name,Price,Stock¶"
+
+
+def store_with(**values):
+    return Target("CAD", find_product=lambda sku: Product(sku=sku, **values) if sku == "A" else None)
+
+
+def notes_of(content):
+    with read(content) as sheet:
+        return " ".join(sheet.notes())
+
+
+def skus_of(content, **hints):
+    return {one["name"]: one["sku"] for one in values_of(content, **hints)}
+
+
+@pytest.mark.parametrize(
+    "content",
+    [
+        f"{OTHER}A,Sal,,",
+        f"{OTHER}A,Sal,N/A,",
+        f"{OTHER}A,Sal,A consultar,",
+        "Name,Category,tax_id¶Sal,Spices,2",
+        "Name,Price,Price type,Hidden,Clover ID¶Sal,,Variable,No,Z5X",
+    ],
+)
+def test_the_till_asks_for_a_missing_price(content):
+    [line] = values_of(content)
+    assert (line["name"], line["open_price"]) == ("Sal", True)
+    assert "The till asks" in notes_of(content)
+
+
+def test_a_missing_price_changes_no_price_of_the_store():
+    content = f"{OTHER}A,Sal,,"
+    assert values_of(content, target=store_with(price=Decimal(5))) == [{"sku": "A", "name": "Sal"}]
+    assert values_of(content, target=store_with(price=Decimal(0), open_price=True)) == values_of(content)
+
+
+@pytest.mark.parametrize(
+    "content", [f"{OWN}A,Sal,,", "Référence;Désignation;Prix¶A;Sal;", "Codigo,Nombre,Importe¶A,Sal,2.50"]
+)
+def test_no_price_is_opened_in_the_store_s_own_columns_or_beside_unknown_amounts(content):
+    assert values_of(content) == [{"sku": "A", "name": "Sal"}]
+
+
+def test_unknown_amounts_beside_names_are_asked_about():
+    assert refusal_of("Nombre,Categoria,Importe¶Sal,Especias,2.50") == "column_missing"
+
+
+def test_a_price_of_zero_is_noted():
+    assert "charges nothing" in notes_of(f"{OTHER}A,Sal,0,")
+
+
+@pytest.mark.parametrize("again", ["A,Sal,2,5", "a,sal,2.00,", "A,,,5"])
+def test_a_row_that_adds_nothing_to_an_earlier_one_is_skipped(again):
+    with read(f"{OTHER}A,Sal,2,5¶{again}") as sheet:
+        assert [line.values["initial_quantity"] for line in sheet.lines] == [5]
+        assert [(one.row, one.message) for one in sheet.skipped] == [(3, "the same product as row 2")]
+
+
+@pytest.mark.parametrize(
+    "content",
+    [
+        f"{OTHER}A,Sal,2,5¶A,Sal,3,5",
+        f"{OTHER}A,Sal,2,5¶A,Sal,2,6",
+        f"{OWN}A,Sal,2,5¶A,Mel,3,5",
+        f"{OWN}A,a,2,5¶A,a,2,5",
+    ],
+)
+def test_a_contradiction_and_a_repeat_in_the_store_s_own_columns_are_refused(content):
+    assert wrong_of(content) == [("A3", "repeated")]
+
+
+def test_a_translation_is_no_other_product():
+    assert skus_of("sku,locale,name,price¶A,en,Salt,2¶A,fr,Sel,2") == {"Salt": "A"}
+
+
+def test_products_that_share_a_code_keep_their_skus_in_any_order():
+    first = skus_of(f"{OTHER}A,Sal,2,¶A,Mel,3,")
+    assert first["Sal"] == "A" != first["Mel"]
+    assert skus_of(f"{OTHER}A,Mel,4,¶A,Sal,2,", target=store_with(name="Sal")) == first
+    assert "Another product" in notes_of(f"{OTHER}A,Sal,2,¶A,Mel,3,")
+
+
+def test_variants_that_share_an_id_are_different_products():
+    skus = skus_of("Item ID,Item Name,Variation Name,Price¶A,Tea,Small,3¶A,Tea,Large,3")
+    assert skus["Tea Small"] == "A" != skus["Tea Large"]
+
+
+def test_ids_tell_apart_products_of_one_sku_and_name_in_any_order():
+    first, second = values_of("id,sku,name,price¶1,A,Oil,5¶2,A,Oil,9")
+    store = {one["sku"]: Product(name="Oil") for one in (first, second)}
+    again = values_of("id,sku,name,price¶2,A,Oil,9¶1,A,Oil,5", target=Target("CAD", find_product=store.get))
+    assert (len(store), again) == (2, [second, first])
+
+
+def test_namesakes_without_a_code_are_numbered_and_copies_are_not():
+    lines = values_of("Name,Brand,Price¶Oak,X,1¶Oak,X,1¶Oak,Y,1¶Oak,X,2")
+    [alone] = values_of("Name,Price¶Oak,9")
+    assert [one["sku"] for one in lines] == [alone["sku"] + end for end in ("", "-2", "-3")]
+
+
+@pytest.mark.parametrize("content", ["Name,Price¶Oak,1¶Oak,2¶Oak,ask", f"{OTHER}A,Sal,2,¶A,Mel,ask,"])
+def test_a_corrected_row_keeps_its_sku(content):
+    file = io.StringIO()
+    with read(content) as sheet:
+        corrections.write(sheet, {}, file)
+    assert values_of(file.getvalue().replace(",ask,", ",7,")) == values_of(content.replace("ask", "7"))
+
+
+def test_damaged_accents_are_restored_or_noted():
+    content = "CÃ³digo,Nome,PreÃ§o¶A,CafÃ© dâ€™or,2¶B,Caf\ufffd,3"
+    assert skus_of(content) == {"Café d\u2019or": "A", "Caf\ufffd": "B"}
+    assert all(text in notes_of(content) for text in ("restored", "taken as it stands"))
+    assert "taken as it stands" in notes_of(f"{OTHER}A,\u0e40\u0e19\x81,2,")
+
+
+@pytest.mark.parametrize(
+    ("name", "encoding"), [("PEQUEñAS", "windows-1252"), ("Süße Größe", "windows-1252"), ("CRÈME BRÛLÉE", "macintosh")]
+)
+def test_an_older_encoding_is_found_for_capitals_and_other_languages(name, encoding):
+    assert skus_of(f"sku,name,price\nA,{name},2".encode(encoding)) == {name: "A"}
+
+
+@settings(derandomize=True, max_examples=60, deadline=None)
+@given(some.text("ab éèçñãßœ€ạ»"))
+def test_misread_text_is_mended_and_other_text_stays(text):
+    assert encodings.mend(text.encode().decode("windows-1252")) == text
+    assert encodings.mend(text) == text
+
+
+@pytest.mark.parametrize(
+    ("currency", "text", "price"),
+    [("CLP", "$12.990", "12990"), ("JPY", "1,200", "1200"), ("BRL", "R$ 5,90", "5.90"), ("PKR", "Rs. 120", "120")],
+)
+def test_amounts_follow_the_store_s_currency(currency, text, price):
+    assert values_of(f"sku;price¶A;{text}", target=Target(currency)) == [{"sku": "A", "price": price}]
+
+
+def test_three_decimals_of_a_program_are_rounded():
+    content = "Handle,Title,Variant Price¶cap,Cap,19.995"
+    assert values_of(content)[0]["price"] == "20.00"
+    assert "rounded" in notes_of(content)
