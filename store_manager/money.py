@@ -18,6 +18,15 @@ _OTHER_PLACES = {
 Source: list one of ISO 4217 as of 2026-02-01, in https://github.com/datasets/currency-codes (`data/codes-all.csv`).
 """
 _PLACES = {code: places for places, codes in _OTHER_PLACES.items() for code in codes.split()}
+_WITH_USUAL_PLACES = """
+AED AFN ALL AMD ANG AOA ARS AUD AWG AZN BAM BBD BDT BGN BMD BND BOB BOV BRL BSD BTN BWP BYN BZD CAD CDF CHE CHF CHW
+CNY COP COU CRC CUC CUP CVE CZK DKK DOP DZD EGP ERN ETB EUR FJD FKP GBP GEL GHS GIP GMD GTQ GYD HKD HNL HRK HTG HUF
+IDR ILS INR IRR JMD KES KGS KHR KPW KYD KZT LAK LBP LKR LRD LSL MAD MDL MGA MKD MMK MNT MOP MRU MUR MVR MWK MXN MXV
+MYR MZN NAD NGN NIO NOK NPR NZD PAB PEN PGK PHP PKR PLN QAR RON RSD RUB SAR SBD SCR SDG SEK SGD SHP SLE SLL SOS SRD
+SSP STN SVC SYP SZL THB TJS TMT TOP TRY TTD TWD TZS UAH USD USN UYU UZS VED VES WST XCD XCG YER ZAR ZMW ZWG ZWL
+"""
+CURRENCIES = frozenset([*_PLACES, *_WITH_USUAL_PLACES.split()])
+"""The codes of ISO 4217, without metals and test codes. A store also runs with another code, such as a newer one."""
 
 
 def decimal_places(currency: str) -> int:

@@ -15,6 +15,7 @@ from store_manager.errors import StoreError
 from store_manager.machines import first_start, folders, repairs, shop_roots
 from store_manager.machines.addresses import Addresses, parse_host
 from store_manager.machines.errors import DeploymentInvalid
+from store_manager.money import CURRENCIES
 from store_manager.services.upkeep.repair_alarms import FULL
 from store_manager.settings import Settings, load
 from store_manager.settings.declarations import SETTINGS
@@ -52,6 +53,11 @@ def create(
     addresses = Addresses.parse(own, shop_address, floating_address, load_balancer=load_balancer)
     given = {"STORE_CURRENCY": currency.strip().upper(), "STORE_TIMEZONE": timezone.strip()}
     settings = {one.name: str(one.parse(given[one.name])) for one in SETTINGS if one.name in given}
+    if settings["STORE_CURRENCY"] not in CURRENCIES:
+        raise DeploymentInvalid(
+            f"{settings['STORE_CURRENCY']} is not a currency of ISO 4217, such as EUR or USD. If you mean it, "
+            "omit --currency, and set STORE_CURRENCY in the .env of each machine."
+        )
     authority = shop_roots.read(root) if root else shop_roots.create(addresses.shop)
     if not shop_roots.is_limited_to(authority, addresses.shop):
         raise DeploymentInvalid(f"The root in {root} is not limited to {addresses.shop}: omit --root to get a new one.")
@@ -60,6 +66,12 @@ def create(
     click.echo("There, run: docker compose up --build --detach")
     click.echo(f"Keep {output} safe: it has the passwords, and you need it to replace a machine.")
     click.echo(f"SHA-256 of the shop's root certificate: {authority.fingerprint}")
+    if addresses.floating and addresses.floating not in addresses.likely_subnet:
+        click.echo(
+            f"Warning: {addresses.floating} is outside {addresses.likely_subnet}, where the machines are. Clients can "
+            f"reach it only if the machines' subnet includes it. If it does not, delete {output} and start again.",
+            err=True,
+        )
 
 
 @machines.command("root-certificate")

@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from contextlib import suppress
 from dataclasses import dataclass
-from ipaddress import IPv4Address, IPv6Address, ip_address
+from ipaddress import IPv4Address, IPv4Network, IPv6Address, ip_address
 from typing import TYPE_CHECKING, TypeAlias
 
 from store_manager.machines.errors import DeploymentInvalid
@@ -14,6 +14,7 @@ if TYPE_CHECKING:
     from collections.abc import Sequence
 
 MACHINE_COUNT = 3
+USUAL_PREFIX_LENGTH = 24
 
 Host: TypeAlias = IPv4Address | IPv6Address | str
 """An IP address, or a DNS name in lower case."""
@@ -28,6 +29,14 @@ class Addresses:
     machines: tuple[IPv4Address, ...]
     shop: Host
     floating: IPv4Address | None
+
+    @property
+    def likely_subnet(self) -> IPv4Network:
+        """The smallest network of at least the usual size that has all machines. Only they know their real netmask."""
+        subnet = IPv4Network((self.machines[0], USUAL_PREFIX_LENGTH), strict=False)
+        while not all(machine in subnet for machine in self.machines):
+            subnet = subnet.supernet()
+        return subnet
 
     @classmethod
     def parse(cls, machines: Sequence[str], shop: str, floating: str | None, *, load_balancer: bool) -> Addresses:

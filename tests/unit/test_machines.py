@@ -95,6 +95,7 @@ def test_one_machine_repairs_and_keepalived_runs_unless_there_is_a_load_balancer
         (f"{CREATE} {SHOP} --floating-address 192.0.2.9", "that is a name"),
         (f"{CREATE} shop.example --floating-address {SHOP} --load-balancer", "either"),
         (f"{CREATE} {SHOP} --currency euros", "STORE_CURRENCY"),
+        (f"{CREATE} {SHOP} --currency euo", "EUO is not a currency"),
         (f"{CREATE} {SHOP} --timezone Paris", "STORE_TIMEZONE"),
         (f"{CREATE} {SHOP} --root nowhere", "root.crt and root.key"),
         (f"{CREATE} {SHOP} --output no/where", "can't be written"),
@@ -103,6 +104,21 @@ def test_one_machine_repairs_and_keepalived_runs_unless_there_is_a_load_balancer
 def test_a_mistake_is_named_and_nothing_is_written(words, message, tmp_path):
     assert message in run(words, status=1)
     assert list(tmp_path.iterdir()) == []
+
+
+@pytest.mark.parametrize(
+    ("words", "warnings"),
+    [
+        (f"{CREATE} 192.0.3.20", ["192.0.3.20 is outside 192.0.2.0/24"]),
+        (f"{CREATE} shop.example --floating-address 198.51.100.7", ["198.51.100.7 is outside 192.0.2.0/24"]),
+        (f"{CREATE} {SHOP}", []),
+        (f"{CREATE} 198.51.100.7 --load-balancer", []),
+        ("create 10.0.0.5 10.0.1.5 10.0.2.5 --shop-address 10.0.3.5", []),
+    ],
+)
+def test_a_floating_address_that_seems_outside_the_machines_subnet_gets_a_warning(words, warnings):
+    assert re.findall("Warning: (.*?),", run(words)) == warnings
+    assert Path("machines").exists()
 
 
 @settings(derandomize=True, deadline=None, database=None)
