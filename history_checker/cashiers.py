@@ -98,7 +98,9 @@ def create_checkout(server: Server) -> Checkout:
     """Give the shop Quebec's taxes, new tills, empty gift cards and a product. Raises NoAnswerError."""
     tag = uuid4().hex[:16]
     tills = [f"front-{tag}", f"back-{tag}"]
-    send_until_answered(server, "PATCH", "/shop", {"preset": "quebec", "tills": [{"till": till} for till in tills]})
+    kept = send_until_answered(server, "GET", "/shop").body["tills"]  # a till that holds cash can't be removed
+    listed = [*kept, *({"till": till} for till in tills)]
+    send_until_answered(server, "PATCH", "/shop", {"preset": "quebec", "tills": listed})
     product = {"name": "Pencil", "sku": tag, "price": PRICE}
     product_id = send_until_answered(server, "POST", "/products", product, key=uuid4().hex).body["product_id"]
     send_until_answered(server, "POST", "/stocks", {"product_id": product_id, "quantity": UNITS}, key=uuid4().hex)

@@ -25,7 +25,7 @@ from store_manager.http.operations import READS_OTHER, Answer, Contract, StoreRe
 from store_manager.http.representations import Fields, Input, Query, Representation
 from store_manager.services.access.roles import VIEWER
 from store_manager.services.common.pages import Page
-from store_manager.services.money import presets, shop
+from store_manager.services.money import presets, shifts, shop
 from store_manager.services.reports.accounting import FIXED_ACCOUNTS
 
 if TYPE_CHECKING:
@@ -222,7 +222,8 @@ class ShopSettings(StoreResource):
         Fields that are left out do not change, and a list is replaced as a whole. Other servers follow within five
         seconds. Existing orders and their receipts keep the settings that they used.
         """
-        return answer(SHOP, shop.change(presets.expand(body, store().settings.store_currency), version))
+        changes = presets.expand(body, store().settings.store_currency)
+        return answer(SHOP, shop.change(changes, version, shifts.require_removable))
 
 
 @ns.route("/presets")

@@ -141,6 +141,23 @@ def test_a_closing_reports_cash_methods_and_taxes(counter):
         counter.get(path, status=status)
 
 
+def test_a_till_can_be_removed_only_when_it_is_closed_and_empty(counter):
+    def remove(status):
+        return counter.call("PATCH", "/shop", {"tills": []}, status=status)
+
+    counter.call("PATCH", "/shop", {"tills": [{"till": counter.till}, {"till": uuid4().hex}]})
+    counter.sell(1, {"method": "CARD"})
+    assert counter.till in remove(400).json["errors"][0]["message"]
+    counter.call("PATCH", "/shop", {"tills": [{"till": counter.till, "name": "Renamed"}]})
+    counter.post(f"{counter.shift()}/closing", {"counted": 20})
+    assert params_of(remove(400)) == ["tills"]
+    counter.post(f"{counter.shift(2)}/closing", {"counted": 20, "left_in_drawer": 0})
+    assert remove(200).json["tills"] == []
+
+    counter.sell(sold_at=f"{clocks.now().isoformat()}Z")
+    assert counter.post(f"{counter.shift(3)}/closing", {"counted": "11.50"})["difference"] == "0.00"
+
+
 def test_an_offline_sale_that_arrives_after_the_closing_explains_its_surplus(counter):
     sold_at = clocks.now() - timedelta(minutes=5)
     counter.post(f"{counter.shift()}/closing", {"counted": "11.50"})

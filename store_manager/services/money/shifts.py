@@ -136,6 +136,19 @@ def expected_cash(shift: Shift) -> Decimal:
     return opening + summaries.cash_taken(figures) + summaries.cash_moved(figures)
 
 
+def require_removable(till: str) -> None:
+    """Raise `RequestInvalid` if a till holds cash, or its open shift has postings that no closing has counted.
+
+    A sale may still arrive after this check. So a removed till keeps its shifts, and they can be read and closed.
+    """
+    if _find_last(till) is None:
+        return
+    shift = current(till)
+    if shift.version > 1 or shift.opening_cash:
+        reason = f"must keep {till!r}: first close its shift, and leave no cash in the drawer"
+        raise RequestInvalid(f"`tills` {reason}.", [FieldError("tills", reason)])
+
+
 def closing_document(closed: Shift) -> tuple[Position, Figures]:
     """Return what the journal gets of a closed shift: its cash movements, and the difference of the count."""
     sums, figures = Figures.decode(closed.figures), Figures()

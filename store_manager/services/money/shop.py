@@ -210,9 +210,12 @@ def at_version(version: int) -> Shop:
     return Shop.decode(row.document)
 
 
-def change(changes: dict[str, Any], version: int | None = None) -> Shop:
+def change(
+    changes: dict[str, Any], version: int | None = None, require_removable: Callable[[str], None] = lambda _: None
+) -> Shop:
     """Store a new version with these changes, if the newest one is `version`. None accepts any version.
 
+    `require_removable` gets each till that the change removes, and raises to keep it.
     Raises `VersionStale`, and `RequestInvalid` if the settings would contradict each other or the products.
     """
     given = Shop.from_json(changes)
@@ -224,6 +227,8 @@ def change(changes: dict[str, Any], version: int | None = None) -> Shop:
             return before
         if errors := [*_find_repeats(after), *_find_contradictions(after)] or _find_classes_in_use(before, after):
             raise RequestInvalid("These settings are not valid.", errors)
+        for till in sorted({one.till for one in before.tills} - {one.till for one in after.tills}):
+            require_removable(till)
         after = replace(after, version=before.version + 1, updated_at=clocks.now(), updated_by=callers.caller_name())
         if shop_versions.insert(after.version, after.encode() or "{}"):
             return _remember(after)

@@ -48,7 +48,7 @@ def change_shop(shop):
     body = {
         "taxes": [{"code": "ECO", "rates": [{"percent": 1}]}, *settings["taxes"]],
         "tax_classes": [{"name": "green", "taxes": []}, *settings["tax_classes"]],
-        "tills": [{"till": "front"}],
+        "tills": [{"till": shop.word}],
         "accounts": [{"account": "sales", "number": "4000"}],
     }
     texts = "name address phone business_number receipt_footer taxes.name taxes.name_fr taxes.number tax_classes.name"
