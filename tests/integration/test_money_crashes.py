@@ -106,6 +106,20 @@ def test_an_offline_sale_is_booked_once_with_its_flag(shop):
     assert (balance(none), shop.state()[3:]) == ((0, 0), (TOTAL * len(booked), len(booked)))
 
 
+def test_an_offline_sale_empties_a_card_that_is_too_low_once(shop):
+    card_ids = []
+
+    def overdrawing():
+        card, code = gift_cards.issue()
+        sales.sell(Basket([], "CAD", gift_cards=[CardLoad(code, Decimal(4))]), [Tender("CARD")])
+        card_ids.append(card.card_id)
+        return partial(sales.book_offline, OfflineSale(shop.basket, [Tender(gift_card=code)], clocks.now()), new_key())
+
+    booked = [request() for request in shop.crash(overdrawing)]
+    assert {tuple(entry.amount for entry in one.entries) for one in booked} == {(4, TOTAL - 4)}
+    assert set(map(gift_cards.balance, card_ids)) == {0}
+
+
 def test_a_card_is_debited_only_for_a_payment(shop):
     def paying():
         order_id = placing.place(None, shop.basket.items, "CAD").head.order_id

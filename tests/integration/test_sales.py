@@ -11,6 +11,7 @@ from store_manager.app import create_app
 from store_manager.database import context
 from store_manager.services.common import clocks
 from store_manager.services.common.idempotency_keys import IdempotencyKey
+from store_manager.services.money import gift_cards
 from store_manager.services.orders import lifecycle, sales
 from store_manager.services.orders.baskets import Basket, Item
 from store_manager.services.orders.entries import Tender
@@ -150,9 +151,23 @@ def test_nothing_that_the_store_disagrees_with_drops_an_offline_sale(api):
     sale = api.sell(retired, unknown, payments=payments, sold_at=ago(days=-400), till="gone", user_id=str(uuid4()))
     kinds = sorted(flag["kind"] for flag in sale["flags"])
     assert kinds == ["CARD", "CARD", "CUSTOMER", "PRODUCT", "PRODUCT", "TILL", "TIME", "TOTAL"]
-    assert (sale["created_at"], stock_of(retired), balance_of(code)) == (sale["received_at"], (49, 0), 1)
+    assert (sale["created_at"], stock_of(retired), balance_of(code)) == (sale["received_at"], (49, 0), 0)
     api.on(sale, "returns", items=[retired, unknown])
-    assert [entry.collected for entry in lifecycle.get(UUID(sale["order_id"])).entries] == [2, 2, 9, -9, -2, -2]
+    assert [entry.collected for entry in lifecycle.get(UUID(sale["order_id"])).entries] == [1, 1, 2, 9, -9, -2, -1, -1]
+
+
+def test_an_offline_sale_that_overdraws_a_card_empties_it_and_flags_the_rest(api):
+    item, code = new_item(), api.new_card("4.00")
+    body = {"payments": [{"gift_card": code}], "sold_at": ago(minutes=1)}
+    first, second = api.sell(item, **body), api.sell(item, **body)
+    assert balance_of(code) == 0
+    assert (flags_of(first), flags_of(second)) == ([("CARD", None, "6.00")], [("CARD", None, "10.00")])
+    assert [[entry["amount"] for entry in sale["entries"]] for sale in (first, second)] == [["4.00", "6.00"], ["10.00"]]
+    assert len(gift_cards.history(gift_cards.id_of(code))) == 2, "the load and one debit"
+
+    api.on(first, "payment", verb="PATCH", entry=2, method="CASH")  # the customer came back and paid the rest
+    api.on(first, "returns", items=[item])
+    assert balance_of(code) == 4
 
 
 @pytest.mark.parametrize(("on_hand", "online"), [(1, 201), (0, 409)])

@@ -105,6 +105,13 @@ def debit(card_id: UUID, operation: str, amount: Decimal, order_id: UUID) -> Non
         raise InsufficientBalance("This payment took too long and was undone. The card was not charged.")
 
 
+def debit_up_to(card_id: UUID, operation: str, amount: Decimal, order_id: UUID) -> Decimal:
+    """Take as much of an amount as the card has, once. Return what was taken; a repeat returns the same."""
+    key = operation_key(order_id, operation)
+    done = apply_once(card_id, key, lambda card: CardOperation(amount=-min(amount, card.balance), order_id=order_id))
+    return ZERO if done.undone else -done.amount
+
+
 def undo_debit(card_id: UUID, operation: str, order_id: UUID) -> None:
     """Give a debit back. If it has not arrived, make sure that it is never applied."""
     key = operation_key(order_id, operation)

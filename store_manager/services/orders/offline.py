@@ -12,8 +12,8 @@ from enum import StrEnum
 from typing import TYPE_CHECKING
 
 from store_manager.dao import orders as order_rows
-from store_manager.errors import GiftCardNotFound, InsufficientBalance, RequestInvalid
-from store_manager.models.order_money import PAYMENT, Flag
+from store_manager.errors import GiftCardNotFound, RequestInvalid
+from store_manager.models.order_money import PAYMENT, Entry, Flag
 from store_manager.models.orders import PENDING
 from store_manager.models.products import Product
 from store_manager.money import ZERO, round_to_step
@@ -29,7 +29,6 @@ if TYPE_CHECKING:
     from datetime import datetime
     from uuid import UUID
 
-    from store_manager.models.order_money import Entry
     from store_manager.models.orders import Order
 
 MAX_AGE = timedelta(days=30)
@@ -180,22 +179,35 @@ def complete(order: Order) -> Order | None:
     head, terms = order.head, order.terms
     since = terms.received_at or head.created_at
     found = reservations.reserve_sold(head.order_id, order.stock_demand, order.name_for(PENDING), since)
-    flags, payments, demand = list(terms.flags), [], order.demand
+    flags, payments, demand = list(terms.flags), list[Entry](), order.demand
     for row in order.lines:
         if missing := found.pop(row.product_id, 0):
             sold = demand[row.product_id]
             flags.append(Flag(Difference.STOCK, row.line, str(sold - missing), str(sold)))
     for planned in order.stored_entries:
-        payment = replace(planned, version=head.version + 1)
-        try:
-            entries.debit(order, payment)
-        except InsufficientBalance:
-            flags.append(Flag(Difference.CARD, actual=str(payment.collected)))
-            payment.card_id = payment.operation = None
-        payments.append(payment)
+        for payment in _debit_card(order, planned, flags):
+            payments.append(replace(payment, number=len(payments) + 1, version=head.version + 1))
     order_listings.add(order)
     sales_sums.note_change(head.created_at)
     return order_rows.complete_sale(order, payments, replace(terms, flags=tuple(flags)), at=clocks.now())
+
+
+def _debit_card(order: Order, payment: Entry, flags: list[Flag]) -> list[Entry]:
+    """Take a payment from its card, if it has one. What the card lacks becomes a flagged payment without a card.
+
+    The card's row records what was taken, so every call that finishes this sale splits the payment alike.
+    """
+    if not (payment.card_id and payment.operation):
+        return [payment]
+    taken = gift_cards.debit_up_to(payment.card_id, payment.operation, payment.collected, order.head.order_id)
+    if taken == payment.collected:
+        return [payment]
+    flags.append(Flag(Difference.CARD, actual=str(payment.collected - taken)))
+    amount = min(taken, payment.amount)
+    covered = replace(payment, amount=amount, rounding=taken - amount, completes=False)
+    rest = replace(payment, amount=payment.amount - amount, rounding=payment.rounding - covered.rounding)
+    rest.card_id = rest.operation = None
+    return [covered, rest] if taken else [rest]
 
 
 def has_same_content(sale: OfflineSale, order: Order) -> bool:
