@@ -16,7 +16,7 @@ from store_manager.app import roles_of
 from store_manager.controllers.keys import LINK_NEW
 from store_manager.database import connections
 from store_manager.services.access import keys as access_keys
-from store_manager.services.access import staff
+from store_manager.services.access import leaks, staff
 from store_manager.services.common import clocks
 from store_manager.settings import load
 
@@ -24,7 +24,7 @@ if TYPE_CHECKING:
     from collections.abc import Iterator
 
     from store_manager.errors import FieldError
-    from store_manager.models import AccessKey
+    from store_manager.models import AccessKey, StaffMember
     from store_manager.settings import Settings
 
 out = Console(highlight=False)
@@ -124,7 +124,7 @@ def _state(key: AccessKey) -> str:
 
 @keys.command()
 @click.argument("key")
-@click.option("--cascade", is_flag=True, help="After a leak: also revoke the keys and sign-ins that were made with it.")
+@click.option("--cascade", is_flag=True, help="After a leak: also end the keys, devices and PINs that came from it.")
 def revoke(key: str, *, cascade: bool) -> None:
     """Revoke a key by its id, or all of a name.
 
@@ -132,20 +132,37 @@ def revoke(key: str, *, cascade: bool) -> None:
     """
     with _connected(load()):
         found = [one for one in access_keys.list_all() if key in (str(one.key_id), one.name)]
-        valid, made = [one for one in found if not one.revoked_at], access_keys.find_made_with(found)
-        if not valid and not made:
+        valid, (made, people) = [one for one in found if not one.revoked_at], leaks.find_suspects(found)
+        if not (valid or made or people):
             raise click.ClickException(f"No key has the id or the name {key}; `store-manager keys list` shows all")
         for one in valid + made if cascade else valid:
             access_keys.revoke(one)
             click.echo(f"Revoked {one.key_id} ({one.kind.lower()}) of {one.name}.")
-        if made and not cascade:
+        if cascade:
+            _remove_pins(people)
+        elif made or people:
             click.echo("These may have been made with it, and still work. To revoke them, repeat with --cascade:")
             for one in made:
                 click.echo(f"  {one.key_id} ({one.kind.lower()}, {one.role or 'no role'}) of {one.name}")
-        if cascade and (people := [member for member in staff.list_all() if member.has_pin]):
-            click.echo("A leaked key may have added people or changed PINs. Check these, and the devices, in /office:")
             for member in people:
-                click.echo(f"  {member.name} ({member.role})")
+                click.echo(f"  the PIN of {member.name} ({member.role})")
+
+
+def _remove_pins(people: list[StaffMember]) -> None:
+    for member in people:
+        staff.remove_pin(member.staff_id)
+        click.echo(f"Removed the PIN of {member.name} ({member.role}).")
+    members = staff.list_all()
+    if people:
+        click.echo(
+            "In /office, remove the strangers among them. Check the roles of the others, and give them new PINs."
+        )
+        if not staff.has_owner(members):
+            click.echo("No owner has a PIN now. Sign in with `store-manager keys link NAME --role owner`.")
+    if others := [member for member in members if member.has_pin]:
+        click.echo("These people can still sign in. Check them, and the devices, in /office:")
+        for member in others:
+            click.echo(f"  {member.name} ({member.role})")
 
 
 @keys.command()

@@ -47,7 +47,7 @@ STAFF_MEMBER = Representation(
     "StaffMember",
     {
         **shown_fields(StaffMember),
-        "has_pin": FlagField(description="False after a restore, until an owner sets a PIN", required=True),
+        "has_pin": FlagField(description="False after a restore or a leak, until an owner sets a PIN", required=True),
         "is_locked": FlagField(description="Whether too many wrong PINs were tried", required=True),
         "has_recovery_code": FlagField(description="Whether this owner has an unused recovery code", required=True),
     },

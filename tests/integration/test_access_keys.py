@@ -6,7 +6,7 @@ import json
 from concurrent.futures import ThreadPoolExecutor
 from typing import TYPE_CHECKING, Any
 from unittest.mock import Mock, create_autospec
-from uuid import uuid4
+from uuid import UUID, uuid4
 
 import pytest
 from click.testing import CliRunner
@@ -17,7 +17,7 @@ from store_manager.database import connections
 from store_manager.database.connections import Database
 from store_manager.errors import DatabaseUnavailable
 from store_manager.http.contexts import EXTENSION
-from store_manager.services.access import callers
+from store_manager.services.access import callers, staff
 from store_manager.services.access import keys as access_keys
 
 if TYPE_CHECKING:
@@ -129,9 +129,27 @@ def test_the_command_line_makes_lists_revokes_and_clears_keys(
     grandchild = make(client, child, name="friend", role="clerk").json["secret"]
     assert "(key, clerk) of friend" in run("revoke", "Marie").stdout
     assert client.get("/orders", headers=bearer(grandchild)).status_code == 200
-    client.post("/staff", json={"name": "Eve", "role": "owner", "pin": "2580"}, headers=bearer(child))
+
+    def hire(name: str, role: str, maker: str) -> str:
+        hired = client.post("/staff", json={"name": name, "role": role, "pin": "2580"}, headers=bearer(maker))
+        return str(hired.json["staff_id"])
+
+    hire("Ann", "clerk", other)
+    client.patch(f"/staff/{hire('Bob', 'clerk', other)}", json={"pin": "1470"}, headers=bearer(child))
+    eve = hire("Eve", "owner", child)
+    callers.set_caller(callers.Caller("Eve", "owner", uuid4()))  # signed in by her PIN
+    staff.change(UUID(eve), {"name": "Zed"}, lambda _: None)
+    callers.set_caller(callers.Caller("Zed", "owner", uuid4()))
+    by_eve = access_keys.create("back door", "owner").secret
+    callers.set_caller(None)
+    assert "the PIN of Zed (owner)" in run("revoke", "Marie").stdout
+    assert all(member.has_pin for member in staff.list_all())
+
     cascaded = run("revoke", "Marie", "--cascade")
-    assert (cascaded.exit_code, cascaded.stdout.splitlines()[-1]) == (0, "  Eve (owner)")
+    assert {member.name: member.has_pin for member in staff.list_all()} == {"Ann": True, "Bob": False, "Zed": False}
+    assert (cascaded.exit_code, cascaded.stdout.splitlines()[-1]) == (0, "  Ann (clerk)")
+    assert "No owner has a PIN now" in cascaded.stdout
+    assert client.get("/orders", headers=bearer(by_eve)).status_code == 401
     assert [client.get("/orders", headers=bearer(one)).status_code for one in (child, grandchild, other)] == [
         401,
         401,

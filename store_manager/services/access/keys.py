@@ -159,21 +159,6 @@ def get(key_id: UUID) -> AccessKey:
     raise AccessKeyNotFound(f"There is no access key {key_id}.")
 
 
-def find_made_with(keys: list[AccessKey]) -> list[AccessKey]:
-    """Return the valid keys, links and sessions that may have been made with these keys, directly or through others.
-
-    A key records only the name of its maker. So everything counts that this name has made since the key exists.
-    """
-    makers, now = {key.key_id: key for key in keys}, clocks.now()
-    found = []
-    for key in reversed(list_all()):
-        is_made = any(key.created_by == one.name and key.created_at >= one.created_at for one in makers.values())
-        if is_made and key.key_id not in makers:
-            makers[key.key_id] = key
-            found.append(key)
-    return [key for key in found if key.revoked_at is None and key.ends_at > now]
-
-
 def end_session(key: AccessKey) -> None:
     """Sign out: revoke the session of a link, or end that of a device, which stays enrolled. A KEY stays."""
     if key.kind == SESSION:

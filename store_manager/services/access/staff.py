@@ -128,6 +128,12 @@ def clear_secrets() -> None:
     _update_all(_NO_SECRETS)
 
 
+def remove_pin(staff_id: UUID) -> None:
+    """Remove a person's PIN and recovery code, also the last owner's. That ends their sessions; the person stays."""
+    member = _save(lambda members: _pick(members, staff_id).replace(**_NO_SECRETS), may_leave_no_owner=True)
+    _list_change(member, CHANGED, "pin")
+
+
 def check_pin(staff_id: UUID, pin: str) -> StaffMember:
     """Return the person if this is their PIN. Raises `PinWrong`, `PinLocked` and `StaffMemberNotFound`."""
 
