@@ -86,7 +86,7 @@ LOW_STOCK_QUERY = page_query(
     {
         "below": WholeField(
             description="Only products with fewer available units; by default, fewer than their own `low_stock_at`, or "
-            f"than {DEFAULT_LOW} where it is null",
+            f"than {DEFAULT_LOW} times their `price_per` where it is null",
             limits={"minimum": 1, "maximum": MAX_QUANTITY},
             example=DEFAULT_LOW,
         )

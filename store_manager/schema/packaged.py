@@ -11,4 +11,5 @@ PACKAGED: tuple[str, ...] = (
     "0005_find_products_with_low_stock",
     "0006_spread_the_search_index",
     "0007_write_the_journal",
+    "0008_find_low_stock_by_weight",
 )

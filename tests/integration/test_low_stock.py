@@ -126,3 +126,14 @@ def test_more_units_in_an_order_make_a_product_low_as_well() -> None:
     order = sell(product, 1)
     order_items.change(order.head.order_id, [Item(product.product_id, 5)])
     assert product.product_id in find_low()
+
+
+def test_goods_by_weight_are_low_below_ten_times_the_quantity_that_their_price_is_for() -> None:
+    cheese, tea = shops.new_product(10_000, unit="g"), shops.new_product(1_000, unit="g", price_per=100)
+    ribbon = shops.new_product(500, unit="mm", low_stock_at=500)
+    ids = {product.product_id for product in (cheese, tea, ribbon)}
+    assert not ids & find_low()
+    for product in (cheese, tea):
+        balances.adjust(product.product_id, {"delta": -1, "reason": "LOST"})
+    products.change(ribbon.product_id, {"low_stock_at": None}, None)
+    assert ids <= find_low()

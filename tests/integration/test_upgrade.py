@@ -9,6 +9,7 @@ from store_manager.schema import own_tables
 from store_manager.schema.migrations import read_migrations
 from store_manager.schema.packaged import PACKAGED
 from store_manager.services.catalogue import products
+from store_manager.services.stock import balances
 from store_manager.settings import to_environment
 from tests.support import shops
 from tests.support.keyspaces import own_keyspace, used
@@ -20,7 +21,8 @@ def test_a_store_with_its_own_first_migration_gets_all_packaged_ones(database, s
     [applied] = read_migrations(tmp_path)
     with own_keyspace(database, settings, kept=cassandra.temporary) as own, used(own):
         product = shops.new_product(name="Kettle")
-        for table in ("schema_migrations", "search_terms"):
+        cheese = shops.new_product(500, unit="g")
+        for table in ("schema_migrations", "search_terms", "low_stock"):
             database.raw.execute(f"TRUNCATE {own.cassandra_keyspace}.{table}")
         record = {"name": applied.name, "checksum": applied.checksum, "outcome": own_tables.APPLIED}
         own_tables.write_migration(database, own_tables.SchemaMigration(book=own_tables.BOOK, **record))
@@ -38,3 +40,5 @@ def test_a_store_with_its_own_first_migration_gets_all_packaged_ones(database, s
         assert json.loads(synced.stdout)["applied"] == list(PACKAGED)
         [found] = products.find_page(search="kettle", cursor=None, limit=5).items
         assert found.product_id == product.product_id
+        low = balances.find_low(below=None, limit=5, cursor=None).items
+        assert [line.product.product_id for line in low] == [cheese.product_id, product.product_id]

@@ -36,16 +36,16 @@ if TYPE_CHECKING:
     from store_manager.models.stocks import Stock
 
 DEFAULT_LOW = 10
-"""With fewer units available, the stock of a product without a minimum of its own is low."""
+"""The minimum of a product without its own, in the quantity that its price is for: 10 pieces, or 10 kilograms."""
 
 OWN = "own"
 STEPS = {str(step): step for step in (1, 10, 100, 1_000)}
 """The other lists, each with its bound. Nearly all products have fewer units than a higher one."""
 
 
-def minimum_of(low_stock_at: int | None) -> int:
+def minimum_of(product: Product) -> int:
     """Return with how many available units the stock of a product is not low, by its own minimum or none."""
-    return DEFAULT_LOW if low_stock_at is None else low_stock_at
+    return int(DEFAULT_LOW * product.price_per if product.low_stock_at is None else product.low_stock_at)
 
 
 def find_list(below: int | None) -> str | None:
@@ -58,7 +58,7 @@ def find_list(below: int | None) -> str | None:
 
 def belongs(product: Product, scope: str, available: int) -> bool:
     """Tell whether a product with this many available units belongs in a list."""
-    return available < STEPS.get(scope, minimum_of(product.low_stock_at)) and _has_stock(product)
+    return available < (STEPS.get(scope) or minimum_of(product)) and _has_stock(product)
 
 
 def _has_stock(product: Product) -> bool:
@@ -142,7 +142,7 @@ def add_before_fall(product_id: UUID, product: Product | None, before: int, afte
 
 def add_before_raise(product: Product, low_stock_at: int | None) -> None:
     """List a product if its minimum is about to be raised, however many units it has. Raises `DatabaseUnavailable`."""
-    if minimum_of(low_stock_at) > minimum_of(product.low_stock_at):
+    if minimum_of(product.replace(low_stock_at=low_stock_at)) > minimum_of(product):
         with outcomes.nothing_follows():
             rows.add(rows.rows_of(product, [OWN]))
 

@@ -337,7 +337,7 @@ def find_low(*, below: int | None, limit: int, cursor: str | None) -> Page[Stock
         available = line.stock.available
         if scope is not None and not low_stock.belongs(line.product, scope, available):
             outdated.append(line.product)
-        minimum = low_stock.minimum_of(line.product.low_stock_at) if below is None else below
+        minimum = low_stock.minimum_of(line.product) if below is None else below
         return available < minimum and bool(line.product.tracked)
 
     if scope is None:
