@@ -25,14 +25,15 @@ _SEVERAL = ("barcode", "option", "phone")
 _OWN_NAMES = frozenset(
     {*map(fold_name, NAMES), "stock", "reference", "item number", "ean", "upc", "title", "retail price", "department"}
     | {"minimum stock", "reorder point", "ugs", "code article", "code barres", "gencod", "nom", "designation", "prix"}
-    | {"prix de vente", "prix ttc", "categorie", "rayon", "stock minimum", "seuil d alerte", "descriptif", ""}
+    | {"prix de vente", "prix ttc", "categorie", "rayon", "stock minimum", "seuil d alerte", "descriptif"}
+    | {"in stock", "on hand", "en stock", "inventaire", "quantite", ""}
 ) - {"id", "handle"}
 """The names that the store writes, and those that the guide gives for a plain list of products."""
 
 _MODEL = re.compile("model(e|l|l?o)?")
 _PICTURE = re.compile(r"\b(image|immagin|img|photo|foto|picture|bild|gambar)")
 _PACK_SIZE = re.compile("^(net |pack )?(weight|size|volume|poids|contenance)")
-_NOT_KEPT = re.compile(r"\b(weight|grams|poids|images?|photos?|tax|vat|tva|discount)\b")
+_NOT_KEPT = re.compile(r"\b(weight|grams|poids|images?|photos?|tax|vat|tva|discount(value)?)\b")
 
 
 class Layout:
@@ -205,8 +206,9 @@ class Layout:
         ):
             fields.pop("family", None)
             fields.pop("options", None)
-        if "on_hand" not in fields:
-            fields.pop("location", None)
+        for field, needed in (("location", "on_hand"), ("on_sale", "sale_price")):
+            if needed not in fields:
+                fields.pop(field, None)
 
     def _needs_options(self) -> bool:
         """Tell whether only columns such as size and colour can tell products apart."""

@@ -36,7 +36,7 @@ def correct(field: str, header: str, values: list[Cell]) -> str:
     if field == "name" and fold_name(header) in ("item", "article") and all(_is_code(str(one)) for one in values):
         return "sku"
     is_no_count = field in ("on_hand", "quantity") and not has_digits
-    is_no_flag = field in ("active", "archived") and not words & (YES | NO)
+    is_no_flag = field in ("active", "archived", "on_sale") and not words & (YES | NO)
     is_no_price = field in (*PRICES, "sale_price", "cost") and are_flags(values)
     return "" if is_no_count or is_no_flag or is_no_price else field
 

@@ -33,7 +33,7 @@ _PRODUCT_FIELDS = (
     *(*_CODES, "barcodes", "name", "category", "description", "supplier", "parent", "option", "option_name"),
     *("price", "currency", "cost", "sale_price", "sale_from", "sale_until", "open_price", "tax_class", "taxable"),
     *("on_hand", "counted_at", "location", "low_stock_at", "tracked", "by_weight", "unit", "price_per"),
-    *("goods_type", "active", "archived", "family", "options", "scale_code", "surcharge"),
+    *("goods_type", "active", "archived", "family", "options", "scale_code", "surcharge", "on_sale"),
 )
 KINDS = {
     kind.name: kind

@@ -29,7 +29,8 @@ NAMES = {
         "intitule, product, produit, title, titre, libelle produit, libelle article, produits, products, item, "
         "items, article, articles, producto, nome, produto, artikelname, bezeichnung, naam, имя, название, "
         "наименование, articulo, prodotto, articolo, produkt, produktname, artikelbezeichnung, productnaam, "
-        "artikelnaam, nama, produk, titulo, titolo, titel, artikeltext, artikeltext1"
+        "artikelnaam, nama, produk, titulo, titolo, titel, artikeltext, artikeltext1, اسم المنتج, الاسم, nazwa, "
+        "naziv, nazev, 商品名, 商品名称"
     ),
     "full_name": "full name, nom complet, customer name, nom du client, customer, client",
     "last_name": "last name, surname, family name, nom de famille",
@@ -40,14 +41,14 @@ NAMES = {
         "precio normal, preis, verkaufspreis, preco, prezzo, regularer preis, prezzo di listino, prijs, "
         "reguliere prijs, цена, базовая цена, prezzo di vendita, preco de venda, verkoopprijs, precio publico, "
         "precio al publico, pvp, prezzo al pubblico, precio final, p venta, preco venda, valor de venda, "
-        "valor venda, prezzo vendita, vk, vk preis, harga jual, harga"
+        "valor venda, prezzo vendita, vk, vk preis, harga jual, harga, السعر, cena, pris, 価格, 价格"
     ),
     "currency": "currency, devise, monnaie, currency code, moneda, moeda, valuta, wahrung",
     "category": (
         "category, categorie, product category, categorie de produit, department, famille, rayon, categories, "
         "category name, main category, categoria, categorias, kategorie, product line, group, product type, "
         "type de produit, type, kategorien, категория, категории, department name, rubro, familia, departamento, "
-        "grupo, warengruppe, reparto, kategori, gruppe, artikelgruppe"
+        "grupo, warengruppe, reparto, kategori, gruppe, artikelgruppe, القسم, الفية, kategoria"
     ),
     "low_stock_at": (
         "low stock at, minimum stock, min stock, stock minimum, stock mini, stock min, reorder point, reorder level, "
@@ -106,6 +107,8 @@ NAMES = {
         "tarif promo, prix solde, precio rebajado, preco promocional, angebotspreis, prezzo in offerta, "
         "precio oferta, precio de oferta, aanbiedingsprijs, harga promo"
     ),
+    "on_sale": "on sale, en promo, en oferta, em promocao, in offerta, im angebot",
+    "surcharge": "",
     "sale_from": (
         "sale from, sale start, date sale price starts, special price from, special price from date, "
         "special from date, debut promo, date de debut de promo, data de preco promocional comeca em, "

@@ -216,18 +216,26 @@ class ProductReader(GoodsReader):
     def _read_prices(self, row: Row, inherited: Shared) -> None:
         if "price" in inherited and "price" not in row.filled:
             if inherited["price"] == _WRONG:
-                row.report("price", Fault("parent_price_wrong"))
+                row.report("price", Fault("parent_price_wrong", row=inherited.get("rows", (row.number,))[0]))
             else:
-                row.put("price", f"{Decimal(inherited['price']) + Decimal(row.get('surcharge') or 0):f}")
+                row.put("price", inherited["price"])
         elif row.raw("price").lower() in _OPEN_PRICES:
             row.values |= {"price": "0", "open_price": True}
             row.notes.append(Fault("open_price"))
         elif self.layout.has_own_columns or not _lacks_price(row):
             self.read_price(row)
-            if not (self.layout.has_own_columns or Decimal(row.values.get("price", 1))):
-                row.notes.append(Fault("free"))
+        if "price" in row.values and (surcharge := row.get("surcharge")):
+            row.put("price", f"{Decimal(row.values['price']) + Decimal(surcharge):f}")
         row.copy("open_price", "cost")
+        if not (self.layout.has_own_columns or row.values.get("open_price") or Decimal(row.values.get("price", 1))):
+            row.notes.append(Fault("free"))
+        self._read_sale(row)
+
+    def _read_sale(self, row: Row) -> None:
         if (sale := row.get("sale_price")) is None:
+            return
+        if "on_sale" in self.layout.fields and not row.get("on_sale"):
+            row.notes.append(Fault("not_on_sale"))
             return
         if not self._is_own and not 0 < Decimal(sale) < Decimal(row.values.get("price", "Infinity")):
             row.notes.append(Fault("no_reduction"))

@@ -28,8 +28,8 @@ Label = tuple[str, str]
 class _SharedCode:
     """A code that several products of the file have."""
 
-    rows: dict[str, int]
-    """A row of each name."""
+    rows: dict[int, int]
+    """A row of each name, by the hash of the name."""
     skus: dict[Label, str] = field(default_factory=dict)
     holder_row: int | None = None
     """The row of the product that keeps the code, once it was read."""
@@ -41,10 +41,11 @@ class Repeats:
     def __init__(self, layout: Layout, target: Target) -> None:
         self._target = target
         self._has_translations = any(fold_name(name) in _LANGUAGE_COLUMNS for name in layout.header.names)
-        self._first_labels: dict[str, tuple[Label, int]] = {}
+        self._first_labels: dict[int, tuple[int, int, int]] = {}
+        """By the hash of a code: the hashes of its first label and name, and their row. Hashes need less memory."""
         self._shared: dict[str, _SharedCode] = {}
-        self._firsts: dict[str, tuple[int, Decimal | None, int | None]] = {}
-        """By SKU: its first row, with that row's price and count."""
+        self._firsts: dict[int, tuple[int, int | None, int | None]] = {}
+        """By the hash of a SKU: its first row, with the hash of that row's price, and its count."""
         self._namesakes: dict[str, dict[int, int]] = {}
         """By the SKU that a name gives: the rows with that name, each by the hash of its cells."""
 
@@ -52,24 +53,27 @@ class Repeats:
         """Note the codes that different products have."""
         if (code := _code_of(row)) and "name" in row.filled and not self._has_translations:
             label = _label_of(row)
-            first, first_row = self._first_labels.setdefault(code, (label, row.number))
-            if label != first:
-                self._shared.setdefault(code, _SharedCode({first[0]: first_row})).rows.setdefault(label[0], row.number)
+            hashes = hash(label), hash(label[0])
+            first_label, first_name, first_row = self._first_labels.setdefault(hash(code), (*hashes, row.number))
+            if hashes[0] != first_label:
+                shared = self._shared.setdefault(code, _SharedCode({first_name: first_row}))
+                shared.rows.setdefault(hashes[1], row.number)
 
     def settle(self, row: Row) -> None:
         """Change the SKU of a row that is another product than an earlier row with that SKU. Raises Skip for a copy.
 
         A row that contradicts an earlier one keeps its SKU, so it is reported as repeated.
         """
+        self._first_labels.clear()  # the survey is over
         if not (code := _code_of(row)):
             self._number_namesake(row)
             return
         if code in self._shared and "name" in row.filled:
             self._separate(row, self._shared[code])
-        price = Decimal(row.values["price"]) if "price" in row.values else None
+        price = hash(Decimal(row.values["price"])) if "price" in row.values else None
         count = row.values.get("initial_quantity", row.values.get("quantity"))
         first, first_price, first_count = self._firsts.setdefault(
-            identity_of(row.values["sku"]), (row.number, price, count)
+            hash(identity_of(row.values["sku"])), (row.number, price, count)
         )
         if (
             first != row.number
@@ -97,8 +101,8 @@ class Repeats:
             shared.skus[label] = make_sku([code, row.raw("id") if label[1] else label[0]])
             if shared.holder_row is None and self._target.find_product(shared.skus[label]) is None:
                 known = self._target.find_product(code)
-                stored = identity_of(known.name) if known else ""
-                if stored == label[0] or stored not in shared.rows:
+                stored = hash(identity_of(known.name) if known else "")
+                if stored == hash(label[0]) or stored not in shared.rows:
                     shared.skus[label], shared.holder_row = code, row.number
                 else:
                     row.line.depends_on += (shared.rows[stored],)

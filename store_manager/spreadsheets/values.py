@@ -21,7 +21,7 @@ if TYPE_CHECKING:
 AMOUNTS = ("price", "cost", "sale_price", "surcharge")
 COUNTS = ("on_hand", "received", "quantity", "low_stock_at", "price_per")
 TIMES = ("sale_from", "sale_until", "counted_at", "sold_at")
-FLAGS = ("active", "archived", "tracked", "by_weight", "open_price", "taxable")
+FLAGS = ("active", "archived", "tracked", "by_weight", "open_price", "taxable", "on_sale")
 CODES = ("sku", "barcode", "id", "parent", "order")
 _MENDED = ("name", "description", "category", "supplier", "option", "option_name")
 """The texts of a product that are better taken with a damaged letter than lost."""
@@ -34,6 +34,7 @@ DIGITS_OF_A_GROUP = 3
 _CONTROLS = re.compile("[\x80-\x9f]")
 """What is left of some letters when a program reads UTF-8 in any older encoding."""
 
+_TAX_REMARK = re.compile(r"(.{1,30}?) +(HT|TTC|[A-Za-z]{2,9}\.? [A-Za-z]{3,8}\.?) *")
 _LOCAL_TIME = re.compile(r"(\d\d?)[./-](\d\d?)[./-](\d{4}|\d\d)(?:,? +(.+))?")
 _YEAR_FIRST = re.compile(r"(\d{4})[./-](\d\d?)[./-](\d\d?)(?:[ T]+(.+))?")
 _BY_LOCATION = re.compile(r"[\w -]+=(-?\d{1,9})(?:,|$)")
@@ -104,7 +105,7 @@ class ValueReader:
 
     def _read_amount(self, column: int, cell: Cell, notes: list[Fault]) -> str:
         currency, header = self._target.currency, read_header(self._layout.header.names[column])
-        number = cells.read_number(cell, currency)
+        number = cells.read_number(self._without_tax_remark(column, cell, notes), currency)
         is_unclear = isinstance(number, numbers.UnclearNumber)
         amount = self._settle(number, decimal_places(currency))
         if header.currency:
@@ -118,6 +119,15 @@ class ValueReader:
             notes.append(Fault("rounded", columns=self._layout.header.describe(column)))
             amount = rounded
         return f"{amount:f}"
+
+    def _without_tax_remark(self, column: int, cell: Cell, notes: list[Fault]) -> Cell:
+        """Return the amount of `9,99 incl. VAT`, if the shop's prices treat tax in the same way."""
+        found = _TAX_REMARK.fullmatch(cell) if self._mends and isinstance(cell, str) else None
+        includes_tax = read_header(found[2]).includes_tax if found else None
+        if found is None or includes_tax is None or self._target.prices_include_tax not in (None, includes_tax):
+            return cell
+        notes.append(Fault("with_tax" if includes_tax else "without_tax", columns=self._layout.header.describe(column)))
+        return found[1]
 
     def _read_time(self, field: str, cell: Cell) -> str:
         """Return a moment in UTC. A time without an offset is the store's, and a sale lasts through its last day."""

@@ -87,6 +87,7 @@ def picked(content, fields, **hints):
         ("type,sku,name,price,regular_price¶variable,A,Cap,9,", "name price", "Cap, 9"),
         ("type,sku,name,regular_price¶variable,A,Cap,9¶variation,B,Cap S,9", "sku", "B"),
         ("Handle,Nombre,Vendido por peso,Precio por defecto,Precio [A]¶a,Té,N,80,85¶b,Pan,N,5,", "price", "85; 5"),
+        ("Nombre,Precio,Precio oferta,En oferta¶Sal,9,8,NO¶Mel,9,7,SI", "sale_price", "-; 7"),
         ("Marca,Modelo,Precio¶Acme,A16,128", "name", "A16"),
         ("Name,MRP,Sale Price,Sale Price Tax Included¶Dal,,120,FALSE", "price", "120"),
         ("SKU,Name,Price,Qty,Image¶A1,Mug,9,12,a.jpg", "initial_quantity", "12"),

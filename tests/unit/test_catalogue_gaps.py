@@ -62,6 +62,10 @@ def test_unknown_amounts_beside_names_are_asked_about():
     assert refusal_of("Nombre,Categoria,Importe¶Sal,Especias,2.50") == "column_missing"
 
 
+def test_the_discounts_of_wix_are_named_as_not_imported():
+    assert "E “discountValue”" in notes_of("handleId,fieldType,name,price,discountValue¶a,Product,Cap,10,50")
+
+
 def test_a_price_of_zero_is_noted():
     assert "charges nothing" in notes_of(f"{OTHER}A,Sal,0,")
 
@@ -150,6 +154,12 @@ def test_misread_text_is_mended_and_other_text_stays(text):
 )
 def test_amounts_follow_the_store_s_currency(currency, text, price):
     assert values_of(f"sku;price¶A;{text}", target=Target(currency)) == [{"sku": "A", "price": price}]
+
+
+def test_a_price_that_names_its_tax_must_agree_with_the_shop():
+    content = "Naam;Prijs¶Kam;€9,99 Incl. btw"
+    assert values_of(content, target=Target("EUR", prices_include_tax=True))[0]["price"] == "9.99"
+    assert wrong_of(content, target=Target("EUR", prices_include_tax=False)) == [("B2", "not_a_number")]
 
 
 def test_three_decimals_of_a_program_are_rounded():
