@@ -259,6 +259,8 @@ class Node:
             # Acknowledged writes must survive kill -9; the default, periodic, would lose the last ones.
             "commitlog_sync": "batch",
             "paxos_variant": "v2",
+            # A read scans a block of this size to find its first row. With 4.1's 64 KiB, a search costs twice as much.
+            "column_index_size": "4KiB",
             # `repaired` purges Paxos state only once it is repaired, for which a cluster needs several nodes.
             "paxos_state_purging": "legacy" if len(self.seeds) == 1 else "repaired",
             # These have no conditional writes, so a joining node need not wait until their Paxos state is repaired.

@@ -113,3 +113,4 @@ def test_the_cassandra_image_honours_the_variables_of_the_official_one() -> None
     assert settings["commitlog_sync"] == "batch"
     assert settings["paxos_variant"] == "v2"
     assert settings["dynamic_snitch"] == "false"
+    assert settings["column_index_size"] == "4KiB"

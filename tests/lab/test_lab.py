@@ -85,6 +85,7 @@ def test_a_running_node_answers_cql_and_has_a_status(one_node: Cluster) -> None:
     assert str(local.schema_version) == node.schema_version
     assert (found["commitlog_sync"], found["paxos_variant"]) == ("batch", "v2")
     assert found["dynamic_snitch"] == "false"
+    assert found["column_index_size"] == "4KiB"
 
 
 def test_a_second_up_is_refused_and_changes_nothing(one_node: Cluster) -> None:

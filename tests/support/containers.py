@@ -29,6 +29,7 @@ OPTIONS = (
     "-Dcassandra.settings.commitlog_sync_period=0ms",
     "-Dcassandra.settings.paxos_variant=v2",
     "-Dcassandra.settings.dynamic_snitch=false",
+    "-Dcassandra.settings.column_index_size=4KiB",
     FEWER_OVERHEAD_SAMPLES,
     *java_options.DISPOSABLE,
 )
