@@ -39,6 +39,7 @@ RECORDS = sorted((DOCS / "adr").glob("adr*.md"))
 TWINS = [
     ("docs/arc42/store-manager.fr.md", "docs/arc42/store-manager.en.md"),
     ("docs/adr/adr001.md", "docs/adr/adr001.en.md"),
+    ("docs/fr/back-office.md", "docs/how-to/back-office.md"),
 ]
 LINK = re.compile(r"\]\(([^)\s]+)\)")
 IN_CODE = re.compile(r"`([^`\n]+)`")
