@@ -1,6 +1,7 @@
 """How fast the counter is with a large catalogue, in Chromium beside one server and one node.
 
 The page measures itself: from Enter, or from the start of the navigation, until the frame with the result is painted.
+For a scan it also notes when the line is in the DOM. The rest is the wait for the next frame, and drawing it.
 """
 
 from __future__ import annotations
@@ -47,8 +48,9 @@ new MutationObserver(() => {
   }
   if (enteredAt && document.querySelectorAll(".lines .total").length > scans.length) {
     const since = enteredAt;
+    const updated = performance.now() - since;
     enteredAt = undefined;
-    afterPaint((now) => scans.push(now - since));
+    afterPaint((now) => scans.push([updated, now - since]));
   }
 }).observe(document, { childList: true, subtree: true });
 """
@@ -67,24 +69,25 @@ def open_page(chrome: Chrome, address: str) -> float:
     return float(WebDriverWait(chrome, PATIENCE_S).until(lambda page: page.execute_script("return window.openedMs")))
 
 
-def scan(chrome: Chrome, barcodes: list[str]) -> list[float]:
-    """Scan each product into one basket, and return the milliseconds of each scan."""
+def scan(chrome: Chrome, barcodes: list[str]) -> tuple[list[float], list[float]]:
+    """Scan each product into one basket. Return the milliseconds until each line is in the DOM, and is painted."""
     field = chrome.find_element("id", "code")
     for barcode in barcodes:
         field.send_keys(barcode, Keys.ENTER)
         time.sleep(0.3)  # a fast clerk; the page checks the price and the stock meanwhile
-    times: list[float] = chrome.execute_script("return scans")
+    times: list[list[float]] = chrome.execute_script("return scans")
     if len(times) != len(barcodes):
         raise click.ClickException(f"{len(times)} of {len(barcodes)} scans were timed")
-    return times
+    return [updated for updated, _ in times], [painted for _, painted in times]
 
 
-def report(what: str, times: list[float], goal_ms: int) -> bool:
-    """Print the times, and tell whether their median meets the goal."""
+def report(what: str, times: list[float], goal_ms: int | None = None) -> bool:
+    """Print the times, and tell whether their median meets the goal, if there is one."""
     median = statistics.median(times)
     spread = f"p95 {quantile(times, 0.95):.0f} ms, maximum {max(times):.0f} ms"
-    click.echo(f"{what}: median {median:.0f} ms of {len(times)}, {spread}; goal {goal_ms} ms")
-    return median < goal_ms
+    goal = "" if goal_ms is None else f"; goal {goal_ms} ms"
+    click.echo(f"{what}: median {median:.0f} ms of {len(times)}, {spread}{goal}")
+    return goal_ms is None or median < goal_ms
 
 
 def measure(settings: Settings, products: int, scans: int, reopenings: int) -> bool:
@@ -104,13 +107,14 @@ def measure(settings: Settings, products: int, scans: int, reopenings: int) -> b
             )
             WebDriverWait(chrome, PATIENCE_S).until(lambda page: page.execute_async_script(_IS_STORED))
             online = [open_page(chrome, address) for _ in range(reopenings)]
-            scanned = scan(chrome, barcodes)
+            updated, painted = scan(chrome, barcodes)
         finally:
             server.kill()
         offline = [open_page(chrome, address) for _ in range(reopenings)]
     return all(
         [
-            report("scan to basket", scanned, SCAN_GOAL_MS),
+            report("scan to basket, in the DOM", updated),
+            report("scan to basket, painted", painted, SCAN_GOAL_MS),
             report("reopening with the server", online, REOPEN_GOAL_MS),
             report("reopening without the server", offline, REOPEN_GOAL_MS),
         ]
