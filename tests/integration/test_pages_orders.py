@@ -180,6 +180,33 @@ def test_errand_38_a_product_finds_its_order_or_comes_back_without_one(page, sit
     assert seller.on_hand(other) == 10
 
 
+def test_a_return_like_one_that_was_left_without_a_response_is_booked_after_a_question(page, site, seller):
+    tea = site.product(price="10.00")
+
+    def take_back():
+        page.click("Return without a receipt")
+        page.field("Scan what comes back")
+        scan(page, tea["barcode"])
+        page.see("To pay back, with taxes $11.50")
+        page.click("Cash")
+        page.click("Book the return")
+        page.see("Pay back $11.50?")
+        page.click("Book the return")
+
+    page.open("/counter#/orders")
+    site.line.is_cut_by = "/returns"
+    take_back()
+    page.see("may or may not be booked")
+    site.line.mend()
+    page.click("\u2039 Orders")
+    take_back()
+    page.see("The same was already booked")
+    assert seller.on_hand(tea) == 11
+    page.click("Book it a second time")
+    page.see("Give back $11.50 in cash.")
+    assert seller.on_hand(tea) == 12
+
+
 def test_errand_24_cash_that_was_pressed_for_card_is_corrected(page, site, seller):
     order = seller.sell(site.product(price="10.00"))
     open_order(page, order)
@@ -222,8 +249,9 @@ def test_a_manager_approves_a_return_at_the_clerks_till(page, site, seller, requ
     page.click("Book the return")
     page.click("Marie")
     page.field("PIN of Marie")
+    assert f"Order {order['number']} 1 \u00d7 {tea['name']} To pay back: $11.50 (Cash)" in page.dialog()
     page.type(PIN, Keys.ENTER)
-    page.see("Give back $11.50 in cash.", "Ada (OK: Marie)")
+    page.see("Give back $11.50 in cash.", "Ada (approved by Marie)")
     page.driver.get("about:blank")
 
 

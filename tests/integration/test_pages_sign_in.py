@@ -225,6 +225,7 @@ def test_a_manager_approves_a_discount_at_a_clerks_till(page, team):
     page.see("$9.00")
     pay_by_card(page)
     page.see("Ada wants to give a discount")
+    assert "Discount: Scratched -$1.00 Total $9.00" in page.dialog()
     page.resize(390)
     page.check("counter-approval-phone")
     type_pin(page, "Marie")

@@ -127,6 +127,26 @@ def test_a_part_that_a_card_has_paid_survives_a_reload(page, site):
     page.see(SOLD)
 
 
+def test_a_browser_that_restores_an_older_state_of_its_tab_does_not_offer_a_sold_basket_again(page, site):
+    tea = site.product()
+    open_counter(page)
+    scan(page, tea["barcode"])
+    total_is(page, "$4.35")
+    before_the_sale = page.driver.execute_script("return sessionStorage.getItem('/till')")
+    pay(page)
+    page.see(SOLD)
+    page.open("/static/shop/icon.svg")
+    page.driver.execute_script("sessionStorage.setItem('/till', arguments[0])", before_the_sale)
+    open_counter(page)
+    assert not page.find("button", "Pay")
+    page.see(SOLD, booked(site, tea)["number"])
+
+    scan(page, tea["barcode"])
+    total_is(page, "$4.35")
+    page.driver.refresh()
+    total_is(page, "$4.35")
+
+
 def test_errand_18_discounts_are_booked_as_the_basket_shows_them(page, site):
     tea, cup = site.product(price="10.00"), site.product(price="20.00")
     with configured_shop():
@@ -270,7 +290,10 @@ def test_errand_33_goods_are_sold_by_weight_and_by_scale_label(page, site):
     page.see("Enter a whole number")
     pay(page)
     page.see(SOLD)
-    assert [line["quantity"] for line in booked(site, brie)["lines"]] == [333, 1, 350]
+    order = booked(site, brie)
+    assert [line["quantity"] for line in order["lines"]] == [333, 1, 350]
+    scan(page, order["number"])
+    page.see(f"Order {order['number']}", "$32.00/kg")
 
 
 def test_errand_34_a_service_and_a_variant_are_sold_from_tiles(page, site):

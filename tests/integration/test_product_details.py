@@ -90,7 +90,7 @@ def test_cheese_is_ordered_changed_printed_and_returned_by_weight(api):
     assert pick(sale["lines"][0], "total unit price_per") == ("8.00", "g", 1000)
     printed = api.app.test_client().get(f"/orders/{sale['order_id']}/receipt.html").text
     assert "250 g" in printed
-    assert "/ 1000 g" in printed
+    assert "/ kg" in printed
     assert api.on(sale, "returns", items=[one(cheese, quantity=100)])["refunded"] == "3.20"
     assert stock_of(cheese) == (4850, 500)
     assert not list(find_wrong_money(lifecycle.get(UUID(sale["order_id"]))))

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import {
+  abandonCalls,
   call,
   callOnce,
   hooks,
@@ -49,6 +50,42 @@ test("a call keeps its key until its outcome is known", async () => {
     keys.map((key) => keys.indexOf(key)),
     [0, 0, 0, 3, 4],
   );
+});
+
+test("an abandoned call that was booked stands in for a later one only if a person says so", async () => {
+  const replayed = () => json({ number: 1 }, 201, { "Idempotency-Replayed": "true" });
+  const cases = [
+    { response: replayed(), isAnother: true, questions: 1, keys: [0, 0, 2], number: 2 },
+    { response: replayed(), isAnother: false, questions: 1, keys: [0, 0], number: 1 },
+    { response: json({ number: 1 }, 201), isAnother: true, questions: 0, keys: [0, 0], number: 1 },
+  ];
+  for (const { response, isAnother, ...expected } of cases) {
+    const requests = respond(null, response, json({ number: 2 }, 201));
+    const book = () => callOnce("POST", "/returns", { body: { items: [] } });
+    let questions = 0;
+    hooks.bookAgain = async () => ++questions && isAnother;
+    await assert.rejects(book(), Unanswered);
+    abandonCalls();
+    const { number } = await book();
+    const keys = requests.map((request) => request.headers["Idempotency-Key"]);
+    assert.deepEqual({ questions, keys: keys.map((key) => keys.indexOf(key)), number }, expected);
+  }
+});
+
+test("a call is abandoned after some minutes, but a prompt retry asks nothing", async (context) => {
+  let [now, questions] = [0, 0];
+  context.mock.method(Date, "now", () => now);
+  hooks.bookAgain = async () => ++questions < 0;
+  for (const [pauseMs, expected] of [
+    [20_000, 0],
+    [600_000, 1],
+  ]) {
+    respond(null, json({}, 201, { "Idempotency-Replayed": "true" }));
+    await assert.rejects(callOnce("POST", "/returns", { body: {} }), Unanswered);
+    now += pauseMs;
+    await callOnce("POST", "/returns", { body: {} });
+    assert.equal(questions, expected);
+  }
 });
 
 test("the version of a result goes back as If-Match, also if a proxy made it weak", async () => {

@@ -119,6 +119,11 @@ class Visitor:
         """Return the visible text, with one plain space for all white space."""
         return " ".join(self.driver.execute_script("return document.body?.innerText ?? ''").split())
 
+    def dialog(self):
+        """Return the text of the dialog that has the focus."""
+        script = "return document.activeElement.closest('dialog')?.innerText"
+        return " ".join(self.wait(lambda: self.driver.execute_script(script), "a dialog").split())
+
     def see(self, *texts):
         for text in texts:
             self.wait(lambda text=text: " ".join(text.split()) in self.text(), repr(text))

@@ -10,26 +10,26 @@ import { hasText, texts } from "../ui/texts.js";
 import { findDevice } from "./entrance.js";
 import { PinPrompt } from "./pins.js";
 
-/** @typedef {{ request: string, answer: (headers: Record<string, string> | null) => void }} Waiting */
+/** @typedef {{ request: string, summary: string[], answer: (headers: Record<string, string> | null) => void }} Waiting */
 
 const t = texts("session");
 
 /** The place of the dialog. Refused calls wait for it one after the other. */
 export function Approvals() {
   const [queue, setQueue] = useState(/** @type {Waiting[]} */ ([]));
-  hooks.approve = async ({ problem: { approval_request: request } }) =>
-    request ? new Promise((answer) => setQueue((waiting) => [...waiting, { request, answer }])) : null;
+  hooks.approve = async ({ problem: { approval_request: request } }, { summary = [] }) =>
+    request ? new Promise((answer) => setQueue((waiting) => [...waiting, { request, summary, answer }])) : null;
   const [first] = queue;
   /** @type {Waiting["answer"]} */
   function answer(headers) {
     setQueue((waiting) => waiting.filter((one) => one !== first));
     first.answer(headers);
   }
-  return first ? h(ApprovalDialog, { key: first.request, request: first.request, answer }) : null;
+  return first ? h(ApprovalDialog, { ...first, key: first.request, answer }) : null;
 }
 
 /** @param {Waiting} props */
-function ApprovalDialog({ request, answer }) {
+function ApprovalDialog({ request, summary, answer }) {
   const [operation] = request.split(":");
   const device = useLoad(() => findDevice(operation), []);
   const action = t(hasText("session", `approve_${operation}`) ? `approve_${operation}` : "approve_other");
@@ -45,6 +45,12 @@ function ApprovalDialog({ request, answer }) {
       "div",
       { class: "stack" },
       h("p", null, t("approval_text", { name: session()?.name, action })),
+      summary.length > 0 &&
+        h(
+          Notice,
+          null,
+          summary.map((line) => h("p", null, line)),
+        ),
       loaded(device, (found) =>
         found?.staff.length
           ? h(PinPrompt, { staff: found.staff, submit: t("approve"), onPin })

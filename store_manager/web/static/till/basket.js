@@ -30,6 +30,7 @@ import { price } from "./pricing.js";
  * @property {string[]} exemptFrom
  *
  * @typedef {object} Basket
+ * @property {string} [id] A cart gives it with the first line. The sale that the basket becomes names it.
  * @property {Line[]} lines
  * @property {CardLoad[]} cards
  * @property {Discount[]} discounts

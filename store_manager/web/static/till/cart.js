@@ -1,5 +1,6 @@
 // A basket that is being filled: its scan queue, its prices, and what the stock says about it.
 
+import { newKey } from "../ui/api.js";
 import { quantity as quantityText } from "../ui/formats.js";
 import { texts } from "../ui/texts.js";
 import { toDecimal } from "./amounts.js";
@@ -87,10 +88,10 @@ export class Cart {
 
   /** @param {Basket} basket */
   set(basket) {
-    this.basket = basket;
+    this.basket = { ...basket, id: isEmpty(basket) ? undefined : (basket.id ?? newKey()) };
     this.#priced = undefined;
     this.isPaying &&= !this.isEmpty || this.tenders.length > 0;
-    this.#onChange(basket);
+    this.#onChange(this.basket);
     this.#till.changed();
   }
 

@@ -1,6 +1,6 @@
 // What becomes of the basket: a sale, an order for pick-up, or a changed order. What these functions throw is shown.
 
-import { call, callOnce, hooks, newKey, Refused, url } from "../ui/api.js";
+import { call, hooks, newKey, Refused, url } from "../ui/api.js";
 import { confirm } from "../ui/dialog.js";
 import { Mistake } from "../ui/errors.js";
 import { quantity } from "../ui/formats.js";
@@ -79,7 +79,8 @@ async function bookAsFound(till, shortages) {
   }
   for (const { product_id, requested, available } of short) {
     const body = { delta: requested - available, reason: /** @type {const} */ ("FOUND"), note: t("found_note") };
-    const request = callOnce("POST", "/stocks/{product_id}/adjustments", { path: { product_id }, body });
+    const options = { path: { product_id }, body, key: newKey(), summary: sentences };
+    const request = call("POST", "/stocks/{product_id}/adjustments", options);
     // Without a response the sale goes on offline, and the server books the missing units with it.
     const { refusal } = await till.connection.attempt(request);
     if (refusal) {
@@ -92,6 +93,12 @@ async function bookAsFound(till, shortages) {
 
 /** @param {Refused} refusal */
 const shortagesOf = (refusal) => /** @type {Shortage[]} */ (refusal.problem.lines ?? []);
+
+/** Return what a manager approves of a sale. @param {Till} till @param {Sale["slip"]} slip */
+const summaryOf = ({ money }, { discounts, total }) => [
+  ...discounts.map(({ reason, amount }) => `${t("discount_for", { reason })} ${money(`-${amount}`)}`),
+  `${t("total")} ${money(total)}`,
+];
 
 /** Read again everything that the total depends on. @param {Till} till */
 async function refresh({ cart, connection }) {
@@ -110,7 +117,6 @@ async function refresh({ cart, connection }) {
  * @param {Till} till @param {Sale} sale @param {object} body @param {Record<string, string>} [headers]
  */
 async function store(till, sale, body, headers) {
-  till.beginSale(sale.id);
   try {
     return await (till.isOnline ? till.outbox.submit(sale, body, headers) : till.outbox.keep(sale));
   } catch {
@@ -129,7 +135,7 @@ async function submit(till, content, body) {
   }
   const key = newKey();
   /** @type {Sale} */
-  const sale = { ...content, id: key, key, state: "waiting" };
+  const sale = { ...content, id: key, key, basketId: till.cart.basket.id, state: "waiting" };
   let refusal = await store(till, sale, body);
   if (refusal?.code === "OPERATION_NOT_ALLOWED") {
     // The outbox does not have the sale while the manager decides, so a reload can't book it unapproved.
@@ -139,6 +145,7 @@ async function submit(till, content, body) {
       address: url(sale.path),
       body,
       key,
+      summary: summaryOf(till, sale.slip),
     });
     refusal = headers ? await store(till, sale, body, headers) : refusal;
   }

@@ -156,7 +156,7 @@ function NewProduct({ till, code, onClose, onCreated }) {
   async function onSubmit({ name, price, sku, tax_class }) {
     const barcode = /^\d{7,14}$/.test(code) ? code : undefined;
     const body = { name, price, sku, barcode, tax_class: (tax_class !== default_tax_class && tax_class) || undefined };
-    const product = await callOnce("POST", "/products", { body });
+    const product = await callOnce("POST", "/products", { body, summary: [name, till.money(price)] });
     till.copy.take([product]);
     onCreated(compact(product));
   }

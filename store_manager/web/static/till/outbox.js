@@ -16,6 +16,7 @@ import { sendFormer } from "./former-page.js";
  * @typedef {object} Sale A sale, or an order for pick-up.
  * @property {string} id
  * @property {string} key
+ * @property {string} [basketId]
  * @property {string} at
  * @property {"trying" | "waiting" | "refused" | "booked"} state `trying` while the clerk waits for the first response.
  * @property {"/sales" | "/orders"} path

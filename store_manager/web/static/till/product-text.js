@@ -13,11 +13,10 @@ const t = texts("counter");
 /** What a thousand of each unit are called. Scales and clerks count in these. @type {Record<string, string>} */
 export const LARGE_UNITS = { g: "kg", ml: "L", mm: "m" };
 
-/** @param {string} price @param {string} [unit] @param {number} [pricePer] */
-export function priceText(price, unit, pricePer = 1) {
-  return unit
-    ? `${money(price)}/${pricePer === 1000 ? LARGE_UNITS[unit] : `${number(pricePer)}\u00a0${unit}`}`
-    : money(price);
+/** @param {string} price @param {string} [unit] @param {number} [pricePer] @param {string} [currency] */
+export function priceText(price, unit, pricePer = 1, currency = undefined) {
+  const amount = money(price, currency);
+  return unit ? `${amount}/${pricePer === 1000 ? LARGE_UNITS[unit] : `${number(pricePer)}\u00a0${unit}`}` : amount;
 }
 
 /** @param {Product} product */

@@ -8,6 +8,7 @@ import { loaded, useLoad } from "../ui/loading.js";
 import { Notice } from "../ui/notice.js";
 import { h, useLayoutEffect, useRef, useState } from "../ui/preact.js";
 import { go, href } from "../ui/routes.js";
+import { signedBy } from "../ui/shop-names.js";
 import { table } from "../ui/table.js";
 import { hasText, texts } from "../ui/texts.js";
 import { focusField } from "./input-guards.js";
@@ -139,7 +140,10 @@ const movementsTable = (rows, units) =>
         cell: ({ reason, note }) =>
           [hasText("counter", `reason_${reason}`) ? t(`reason_${reason}`) : reason, note].filter(Boolean).join(" · "),
       },
-      { title: t("when"), cell: (one) => [dateTime(one.created_at ?? 0), one.created_by].filter(Boolean).join(", ") },
+      {
+        title: t("when"),
+        cell: (one) => [dateTime(one.created_at ?? 0), signedBy(one.created_by)].filter(Boolean).join(", "),
+      },
     ],
   });
 

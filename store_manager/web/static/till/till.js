@@ -57,8 +57,6 @@ export class Till {
   message = { text: "", kind: "good" };
   /** The sale that the slip shows until the next one begins. */
   lastSaleId = "";
-  /** The sale that the basket is becoming. If the outbox has it after a reload, the basket is sold. */
-  #pendingSaleId = "";
   hasStorage = true;
   hasUpdate = false;
   #syncedAt = Number.NEGATIVE_INFINITY;
@@ -131,10 +129,14 @@ export class Till {
     } catch {
       this.hasStorage = false;
     }
-    const isSold = this.outbox.sales.some((sale) => sale.id === tab.pendingSaleId);
-    this.lastSaleId = (isSold ? tab.pendingSaleId : tab.lastSaleId) ?? "";
-    this.cart.set(isSold ? EMPTY : tab.basket);
-    if (!isSold && tab.tenders?.length) {
+    // After a crash, a browser may restore an older state of the tab. The disk knows what has become of its basket.
+    // Pages of earlier releases noted `pendingSaleId` instead of an id of the basket.
+    const basketId = tab.basket.id ?? null;
+    const sale = this.outbox.sales.find((one) => one.basketId === basketId || one.id === tab.pendingSaleId);
+    const isGone = sale !== undefined || this.parked.some((one) => one.basket.id === basketId);
+    this.lastSaleId = sale?.id ?? tab.lastSaleId ?? "";
+    this.cart.set(isGone ? EMPTY : tab.basket);
+    if (!isGone && tab.tenders?.length) {
       const tenders = tab.tenders.map((/** @type {{offered: string}} */ one) => ({
         ...one,
         offered: BigInt(one.offered),
@@ -192,22 +194,12 @@ export class Till {
     const { lastSaleId, cart } = this;
     // A card terminal has already charged its part, so a reload must not ask for the whole total again.
     const tenders = cart.tenders.map((one) => ({ ...one, offered: String(one.offered) }));
-    sessionStorage.setItem(
-      NAME,
-      JSON.stringify({ basket: cart.basket, tenders, pendingSaleId: this.#pendingSaleId, lastSaleId }),
-    );
-  }
-
-  /** Note that the basket is about to become this sale. @param {string} id */
-  beginSale(id) {
-    this.#pendingSaleId = id;
-    this.#remember();
+    sessionStorage.setItem(NAME, JSON.stringify({ basket: cart.basket, tenders, lastSaleId }));
   }
 
   /** Empty the basket, and show the sale that it has become. Without an id, show no sale. */
   endSale(id = "") {
     this.lastSaleId = id;
-    this.#pendingSaleId = "";
     this.message = { text: "", kind: "good" };
     this.cart.clear();
   }

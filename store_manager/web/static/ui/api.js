@@ -5,11 +5,13 @@
  * @template {keyof import("../../../../build/api.js").components["schemas"]} Name
  * @typedef {import("./schema.js").Schema<Name>} Schema
  */
-/** @typedef {{ method: string, path: string, address: string, body: unknown, key?: string }} Request */
+/** @typedef {{ method: string, path: string, address: string, body: unknown, key?: string, summary?: string[] }} Request */
 /** @typedef {Omit<Options<"GET", "/session">, "path" | "query" | "body"> & { path?: any, query?: any, body?: any }} AnyOptions */
 
 const TIMEOUT_MS = 15000;
 const MAX_APPROVALS = 3;
+/** An identical call within this time counts as a retry of one that got no response. */
+const RETRY_WITHIN_MS = 120_000;
 
 /** After these refusals the same call may succeed a moment later. */
 const PASSING = new Set(["IDEMPOTENCY_KEY_IN_USE", "TOO_MANY_REQUESTS", "BODY_INCOMPLETE"]);
@@ -47,10 +49,14 @@ export const hooks = {
    * @type {(refused: Refused, request: Request) => Promise<Record<string, string> | null>}
    */
   approve: async () => null,
+  /** Asked when an identical, abandoned call was booked. True books this one too. @type {() => Promise<boolean>} */
+  bookAgain: async () => false,
 };
 
 /** @type {WeakMap<object, string>} */
 const versions = new WeakMap();
+/** The results that repeat the outcome of an earlier call. @type {WeakSet<object>} */
+const replays = new WeakSet();
 
 let clockErrorMs = 0;
 
@@ -98,36 +104,47 @@ export async function call(method, path, options = {}) {
   if (version) {
     versions.set(result, version);
   }
+  if (response.headers.has("Idempotency-Replayed")) {
+    replays.add(result);
+  }
   return result;
 }
 
-/** @type {Map<string, string>} */
-const unansweredKeys = new Map();
+/** The calls without a response, by their content. @type {Map<string, {key: string, sentAt: number, isAbandoned: boolean}>} */
+const unansweredCalls = new Map();
+
+/** Note that the person has turned to something else, so an identical call may no longer be a retry. */
+export function abandonCalls() {
+  for (const attempt of unansweredCalls.values()) {
+    attempt.isAbandoned = true;
+  }
+}
 
 /**
- * Like `call`, with an idempotency key: a call that got no answer keeps its key when it is made again.
+ * Like `call`, with an idempotency key: a call that got no response keeps its key when it is made again. If the store
+ * has booked an abandoned call, `hooks.bookAgain` decides whether this one is another.
  * @template {Method} M
  * @template {Path<M>} P
  * @param {M} method @param {P} path @param {Options<M, P>} [options]
  * @returns {Promise<Result<M, P>>}
  */
 export async function callOnce(method, path, options = {}) {
-  const request = JSON.stringify([method, path, options]);
-  const wasUnanswered = unansweredKeys.has(request);
-  const key = unansweredKeys.get(request) ?? newKey();
-  unansweredKeys.set(request, key);
-  try {
-    const result = await call(method, path, { ...options, key });
-    unansweredKeys.delete(request);
-    return result;
-  } catch (error) {
+  const request = JSON.stringify([method, path, { ...options, summary: undefined }]);
+  const earlier = unansweredCalls.get(request);
+  const key = earlier?.key ?? newKey();
+  const isAbandoned = earlier !== undefined && (earlier.isAbandoned || Date.now() - earlier.sentAt > RETRY_WITHIN_MS);
+  unansweredCalls.set(request, { key, sentAt: Date.now(), isAbandoned });
+  const result = await call(method, path, { ...options, key }).catch((error) => {
     // A refused caller learns nothing about the earlier attempt.
-    const isSettled = error instanceof Refused && !(wasUnanswered && [401, 403].includes(error.status));
+    const isSettled = error instanceof Refused && !(earlier && [401, 403].includes(error.status));
     if (isSettled || (error instanceof Unanswered && error.code === "ORDER_GIVEN_UP")) {
-      unansweredKeys.delete(request);
+      unansweredCalls.delete(request);
     }
     throw error;
-  }
+  });
+  unansweredCalls.delete(request);
+  const isAnother = isAbandoned && replays.has(result) && (await hooks.bookAgain());
+  return isAnother ? callOnce(method, path, options) : result;
 }
 
 /**
@@ -182,7 +199,7 @@ async function send(method, path, address, options) {
     if (refused.code === "ACCESS_KEY_NEEDED") {
       hooks.signedOut();
     }
-    const request = { method, path, address, body: options.body, key: options.key };
+    const request = { method, path, address, body: options.body, key: options.key, summary: options.summary };
     const added = options.quiet || attempt === MAX_APPROVALS ? null : await remedy(refused, request);
     if (!added) {
       throw refused;

@@ -4,7 +4,7 @@ import { h, useId, useLayoutEffect, useRef, useState } from "./preact.js";
 import { texts } from "./texts.js";
 
 /** @import { ComponentChildren } from "./preact.js" */
-/** @typedef {{ title: string, text?: string, action: string, isDanger?: boolean }} Question */
+/** @typedef {{ title: string, text?: string, action: string, cancel?: string, isDanger?: boolean }} Question */
 
 const t = texts("ui");
 
@@ -55,7 +55,7 @@ export function Questions() {
     h(
       "div",
       { class: "buttons" },
-      h("button", { type: "button", class: "quiet", onClick: () => close(false) }, t("cancel")),
+      h("button", { type: "button", class: "quiet", onClick: () => close(false) }, question.cancel ?? t("cancel")),
       h(
         "button",
         { type: "button", class: question.isDanger ? "danger" : "", onClick: () => close(true) },

@@ -1,7 +1,7 @@
 // Says why a call failed, in the language of the page.
 
 import { Refused, Unanswered } from "./api.js";
-import { hasText, language, texts } from "./texts.js";
+import { hasText, language, namesIn, texts } from "./texts.js";
 
 const t = texts("errors");
 
@@ -25,10 +25,24 @@ export function explain(error) {
   if (!hasText("errors", error.code)) {
     return error.message;
   }
-  return NEEDS_DETAIL.has(error.code) ? `${t(error.code)} (${error.message})` : t(error.code);
+  const causes = error.problem.errors?.map(({ param, message }) => `${param}: ${translate(message) ?? message}`);
+  return NEEDS_DETAIL.has(error.code) ? `${t(error.code)} (${causes?.join("; ") || error.message})` : t(error.code);
+}
+
+/** The area `fields` names each sentence by the API's message, with {gaps} for what varies. @param {string} message */
+function translate(message) {
+  for (const name of namesIn("fields")) {
+    const pattern = name.replace(/[.*+?^$()|[\]\\]/g, "\\$&").replace(/\{(\w+)\}/g, "(?<$1>.+)");
+    const match = message.match(new RegExp(`^${pattern}$`));
+    if (match) {
+      return texts("fields")(name, match.groups);
+    }
+  }
+  return undefined;
 }
 
 /** Return the API's message about one field as a sentence. @param {string} message */
 export function explainField(message) {
-  return language === "en" ? `${message[0].toUpperCase()}${message.slice(1)}.` : t("field", { message });
+  const asItIs = language === "en" ? `${message[0].toUpperCase()}${message.slice(1)}.` : t("field", { message });
+  return translate(message) ?? asItIs;
 }

@@ -2,8 +2,8 @@
 
 import { Entrance } from "../session/entrance.js";
 import { Who } from "../session/who.js";
-import { ROOT, url } from "./api.js";
-import { Questions } from "./dialog.js";
+import { abandonCalls, hooks, ROOT, url } from "./api.js";
+import { confirm, Questions } from "./dialog.js";
 import { Empty, Messages } from "./notice.js";
 import { PAGES } from "./pages.js";
 import { Fragment, h, render } from "./preact.js";
@@ -19,6 +19,14 @@ export const pageUrl = (path) => url(path, { lang: new URLSearchParams(location.
 
 /** Draw a page. With a remembered session, it does not wait for the server. @param {string} page @param {ComponentType} App */
 export async function start(page, App) {
+  addEventListener("hashchange", abandonCalls);
+  hooks.bookAgain = () =>
+    confirm({
+      title: t("booked_before"),
+      text: t("booked_before_text"),
+      action: t("book_again"),
+      cancel: t("keep_one"),
+    });
   const isRemembered = Boolean(session() && shop());
   const loading = Promise.all([loadSession(), isRemembered && loadShop()]);
   if (!isRemembered) {

@@ -28,6 +28,8 @@ export type Options<M extends Method, P extends keyof paths> = {
   /** The version that the resource must still have: an ETag, or the number in it. */
   version?: string | number | null;
   headers?: Record<string, string>;
+  /** What the call does, in lines for a colleague who is asked to approve it. */
+  summary?: string[];
   timeoutMs?: number;
   /** For calls in the background: a refusal asks nobody to sign in or to approve. */
   quiet?: boolean;

@@ -1,18 +1,34 @@
-// Names for people of the tills and tax classes that the API calls by their codes.
+// Names for people of the tills, tax classes and signatures that the API writes in its own form.
 
 import { number, today } from "./formats.js";
 import { shop } from "./session.js";
-import { language, texts } from "./texts.js";
+import { hasText, language, texts } from "./texts.js";
 
 /** @import { Schema } from "./api.js" */
 
 const t = texts("settings");
+const ui = texts("ui");
 
 /** @param {string} code */
 export const tillName = (code) => shop()?.tills.find((one) => one.till === code)?.name || code;
 
 /** @param {Schema<"ShopTax">} tax */
 export const nameOfTax = (tax) => (language === "fr" && tax.name_fr) || tax.name || tax.code;
+
+/** The classes of the presets have English names, which are translated. @param {string} name */
+export const nameOfClass = (name) => (hasText("settings", `preset_class_${name}`) ? t(`preset_class_${name}`) : name);
+
+/** Split a signature such as `Ada (OK: Marie)` or `Ada (via Bob)`. @param {string | null | undefined} signature */
+export function readSignature(signature) {
+  const [, name = signature ?? "", mark, other] = signature?.match(/^(.*) \((OK:|via) (.+)\)$/) ?? [];
+  return { name, other, relation: mark === "via" ? "sent_by" : "approved_by" };
+}
+
+/** Return who did something, with who approved it or sent it later. @param {string | null | undefined} signature */
+export function signedBy(signature) {
+  const { name, other, relation } = readSignature(signature);
+  return other ? ui(relation, { name, other }) : name;
+}
 
 /** Return a class with today's rates, such as "reduced (GST 5%)". @param {Schema<"ShopTaxClass">} taxClass */
 export function taxClassName({ name, taxes }) {
@@ -23,5 +39,5 @@ export function taxClassName({ name, taxes }) {
       const rate = begun.sort((one, other) => (one.from ?? "").localeCompare(other.from ?? "")).at(-1);
       return rate ? [`${nameOfTax(tax)} ${t("rate", { percent: number(rate.percent, 4) })}`] : [];
     });
-  return `${name} (${charged.join(" + ") || t("no_tax")})`;
+  return `${nameOfClass(name)} (${charged.join(" + ") || t("no_tax")})`;
 }

@@ -10,6 +10,7 @@ import { Action, Empty } from "../../ui/notice.js";
 import { h, useId, useState } from "../../ui/preact.js";
 import { href } from "../../ui/routes.js";
 import { may } from "../../ui/session.js";
+import { readSignature } from "../../ui/shop-names.js";
 import { pagedTable } from "../../ui/table.js";
 import { hasText, texts } from "../../ui/texts.js";
 
@@ -87,9 +88,9 @@ function Filter({ label, options, onChoose }) {
 
 /** @param {Change} change */
 function describePerson({ by }) {
-  const [, name, mark, other] = by?.match(/^(.*) \((OK:|via) (.+)\)$/) ?? [];
+  const { name, other, relation } = readSignature(by);
   if (other) {
-    return [name, h("div", { class: "soft small" }, t(mark === "via" ? "sent_by" : "approved_by", { name: other }))];
+    return [name, h("div", { class: "soft small" }, t(relation, { name: other }))];
   }
   return by && by !== "store-manager" ? by : h("span", { class: "soft" }, t(by ? "the_store" : "nobody"));
 }

@@ -12,6 +12,7 @@ import { Action, Empty, Notice } from "../../ui/notice.js";
 import { h, useState } from "../../ui/preact.js";
 import { go, href } from "../../ui/routes.js";
 import { may, shop } from "../../ui/session.js";
+import { signedBy } from "../../ui/shop-names.js";
 import { table } from "../../ui/table.js";
 import { texts } from "../../ui/texts.js";
 
@@ -82,7 +83,7 @@ function Card({ id }) {
             columns: [
               { title: t("when"), cell: (one) => dateTime(one.at) },
               { title: t("what"), cell: describe },
-              { title: t("who"), isWide: true, cell: (one) => one.made_by },
+              { title: t("who"), isWide: true, cell: (one) => signedBy(one.made_by) },
               { title: t("amount"), isNumber: true, cell: (one) => money(one.amount) },
             ],
           }),

@@ -8,6 +8,7 @@ import { usePages } from "../../ui/loading.js";
 import { Action, Notice } from "../../ui/notice.js";
 import { h, useState } from "../../ui/preact.js";
 import { may } from "../../ui/session.js";
+import { signedBy } from "../../ui/shop-names.js";
 import { pagedTable } from "../../ui/table.js";
 import { texts } from "../../ui/texts.js";
 import { undo } from "./batches.js";
@@ -129,7 +130,7 @@ function EarlierImports({ imports, onUndone }) {
               h(
                 "span",
                 { class: "soft small" },
-                [dateTime(batch.created_at), batch.created_by].filter(Boolean).join(" · "),
+                [dateTime(batch.created_at), signedBy(batch.created_by)].filter(Boolean).join(" · "),
               ),
             ),
         },

@@ -9,6 +9,7 @@ import { loaded, useLoad } from "../../ui/loading.js";
 import { Action, Notice } from "../../ui/notice.js";
 import { h, useState } from "../../ui/preact.js";
 import { may } from "../../ui/session.js";
+import { signedBy } from "../../ui/shop-names.js";
 import { table } from "../../ui/table.js";
 import { texts } from "../../ui/texts.js";
 import { explainProblem, undoBatches } from "../goods/batches.js";
@@ -142,7 +143,7 @@ function changeTable(rows, undo) {
     columns: [
       { title: t("change"), cell: titleCell },
       { title: t("when"), cell: ({ batches }) => dateTime(String(batches[0].created_at)) },
-      { title: t("who"), isWide: true, cell: ({ batches }) => batches[0].created_by },
+      { title: t("who"), isWide: true, cell: ({ batches }) => signedBy(batches[0].created_by) },
       { title: t("undo"), hasHiddenTitle: true, isNumber: true, cell: undoCell },
     ],
   });

@@ -5,6 +5,7 @@ import { Form, useForm } from "../../ui/form.js";
 import { useLeaveQuestion } from "../../ui/leaving.js";
 import { notify } from "../../ui/notice.js";
 import { h, useRef } from "../../ui/preact.js";
+import { signedBy } from "../../ui/shop-names.js";
 import { texts } from "../../ui/texts.js";
 import { noteCategory } from "../goods/catalogue.js";
 import { fitTogether, ProductFields } from "./fields.js";
@@ -63,7 +64,7 @@ export function EditForm({ product, onSaved }) {
         for (const name of conflicts) {
           form.fail(
             name,
-            t("conflict", { who: present.updated_by ?? t("somebody"), value: theirs[name] || t("nothing") }),
+            t("conflict", { who: signedBy(present.updated_by) || t("somebody"), value: theirs[name] || t("nothing") }),
           );
         }
         return null;

@@ -7,6 +7,7 @@ import { usePages } from "../../ui/loading.js";
 import { Action, Empty, notify } from "../../ui/notice.js";
 import { h, useRef } from "../../ui/preact.js";
 import { go, href } from "../../ui/routes.js";
+import { signedBy } from "../../ui/shop-names.js";
 import { pagedTable } from "../../ui/table.js";
 import { texts } from "../../ui/texts.js";
 
@@ -40,7 +41,7 @@ export function Retired() {
       columns: [
         { title: t("sku"), cell: (change) => change.label },
         { title: t("retired_at"), cell: (change) => dateTime(change.at) },
-        { title: t("retired_by"), isWide: true, cell: (change) => change.by },
+        { title: t("retired_by"), isWide: true, cell: (change) => signedBy(change.by) },
         {
           title: t("restore"),
           hasHiddenTitle: true,

@@ -10,7 +10,7 @@ import { Empty } from "../../ui/notice.js";
 import { h } from "../../ui/preact.js";
 import { href } from "../../ui/routes.js";
 import { shop } from "../../ui/session.js";
-import { nameOfTax } from "../../ui/shop-names.js";
+import { nameOfTax, signedBy } from "../../ui/shop-names.js";
 import { pagedTable, table } from "../../ui/table.js";
 import { hasText, texts } from "../../ui/texts.js";
 import { cutNote, moneyColumn, moneyPoint, tiles, total, useReport } from "./parts.js";
@@ -142,7 +142,7 @@ export function Closings({ option: till }) {
           h("a", { href: href("reports", "closings", till, String(shift)) }, shifts("shift_number", { shift })),
       },
       { title: shifts("closed"), cell: (row) => (row.closed_at ? dateTime(row.closed_at) : shifts("still_open")) },
-      { title: shifts("closed_by"), isWide: true, cell: (row) => row.closed_by },
+      { title: shifts("closed_by"), isWide: true, cell: (row) => signedBy(row.closed_by) },
       moneyColumn("net_sales", (row) => row.sales, true),
       { title: shifts("difference"), isNumber: true, cell: differenceMark },
     ],

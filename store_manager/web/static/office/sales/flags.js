@@ -9,6 +9,7 @@ import { Empty, notify } from "../../ui/notice.js";
 import { h } from "../../ui/preact.js";
 import { href } from "../../ui/routes.js";
 import { may } from "../../ui/session.js";
+import { signedBy } from "../../ui/shop-names.js";
 import { pagedTable } from "../../ui/table.js";
 import { texts } from "../../ui/texts.js";
 
@@ -80,7 +81,7 @@ export function Flags({ order, onReviewed }) {
     { class: review ? "notice stack" : "notice warn stack" },
     h("h2", null, t(review ? "flags_reviewed" : "flags")),
     listFlags(order),
-    review && h("p", null, [dateTime(review.at), review.by, review.note].filter(Boolean).join(" · ")),
+    review && h("p", null, [dateTime(review.at), signedBy(review.by), review.note].filter(Boolean).join(" · ")),
     !review &&
       may("clear_flags") &&
       h(

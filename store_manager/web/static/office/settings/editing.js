@@ -7,6 +7,7 @@ import { Form } from "../../ui/form.js";
 import { Action, notify } from "../../ui/notice.js";
 import { h, useRef } from "../../ui/preact.js";
 import { loadShop } from "../../ui/session.js";
+import { signedBy } from "../../ui/shop-names.js";
 import { texts } from "../../ui/texts.js";
 
 /** @import { Schema } from "../../ui/api.js" */
@@ -45,7 +46,7 @@ export function Editor({ title, shop, form, edit, removal, onClose, children }) 
       const theirs = change.describe(seen.current);
       if (theirs !== before) {
         throw new Mistake(
-          t("conflict", { name: seen.current.updated_by ?? t("somebody"), theirs: theirs || t("none") }),
+          t("conflict", { name: signedBy(seen.current.updated_by) || t("somebody"), theirs: theirs || t("none") }),
         );
       }
       return save(change);

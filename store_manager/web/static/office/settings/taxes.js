@@ -6,7 +6,7 @@ import { date, decimalInput, number } from "../../ui/formats.js";
 import { loaded, useLoad } from "../../ui/loading.js";
 import { Notice } from "../../ui/notice.js";
 import { h, useState } from "../../ui/preact.js";
-import { nameOfTax } from "../../ui/shop-names.js";
+import { nameOfClass, nameOfTax } from "../../ui/shop-names.js";
 import { language, texts } from "../../ui/texts.js";
 import { opener } from "../section.js";
 import { Editor, makeCode, withEntry } from "./editing.js";
@@ -212,7 +212,10 @@ export function ClassDialog({ shop, taxClass, onClose }) {
       : undefined;
   return h(
     Editor,
-    { title: taxClass ? taxClass.name : t("add_class"), shop, form, onClose, edit, removal },
+    { title: taxClass ? nameOfClass(taxClass.name) : t("add_class"), shop, form, onClose, edit, removal },
+    taxClass &&
+      nameOfClass(taxClass.name) !== taxClass.name &&
+      h("p", { class: "soft" }, t("class_in_files", { name: taxClass.name })),
     !taxClass &&
       h(Field, { name: "name", label: t("class_name"), hint: t("class_name_hint"), required: true, maxLength: 64 }),
     h(

@@ -6,7 +6,7 @@ import { loaded, useLoad } from "../../ui/loading.js";
 import { Notice } from "../../ui/notice.js";
 import { h, useState } from "../../ui/preact.js";
 import { loadShop, useSession } from "../../ui/session.js";
-import { nameOfTax } from "../../ui/shop-names.js";
+import { nameOfClass, nameOfTax, signedBy } from "../../ui/shop-names.js";
 import { texts } from "../../ui/texts.js";
 import { Entry, entryList, opener, Section } from "../section.js";
 import { DETAILS, DetailsDialog, nameOfTill, PRICES, PricesDialog, showValue, TillDialog } from "./shop.js";
@@ -89,7 +89,7 @@ function classes(shop, open) {
   const entries = shop.tax_classes.map((taxClass) => {
     const edit = open((props) => h(ClassDialog, { ...props, taxClass }));
     const usual = taxClass.name === shop.default_tax_class && h("span", { class: "mark good" }, t("usual"));
-    const { name } = taxClass;
+    const name = nameOfClass(taxClass.name);
     return h(Entry, { name, note: [describeClass(taxClass, shop.taxes), " ", usual] }, editButton(name, edit));
   });
   return (
@@ -131,5 +131,5 @@ const footer = ({ currency, timezone, updated_at, updated_by }) =>
     { class: "soft small" },
     t("fixed", { currency, timezone }),
     " ",
-    updated_at && t(updated_by ? "changed_by" : "changed", { at: dateTime(updated_at), name: updated_by }),
+    updated_at && t(updated_by ? "changed_by" : "changed", { at: dateTime(updated_at), name: signedBy(updated_by) }),
   );

@@ -11,6 +11,7 @@ import { Empty, notify } from "../../ui/notice.js";
 import { h, useRef, useState } from "../../ui/preact.js";
 import { href } from "../../ui/routes.js";
 import { may } from "../../ui/session.js";
+import { signedBy } from "../../ui/shop-names.js";
 import { pagedTable } from "../../ui/table.js";
 import { hasText, texts } from "../../ui/texts.js";
 import { explainProblem } from "../goods/batches.js";
@@ -176,7 +177,7 @@ function Movements({ product, version }) {
       columns: [
         { title: t("when"), cell: (one) => one.created_at && dateTime(one.created_at) },
         { title: t("reason"), cell: reasonCell },
-        { title: t("who"), isWide: true, cell: (one) => one.created_by },
+        { title: t("who"), isWide: true, cell: (one) => signedBy(one.created_by) },
         { title: t("change"), isNumber: true, cell: (one) => showChange(one.delta, product) },
       ],
     }),

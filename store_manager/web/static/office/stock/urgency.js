@@ -2,11 +2,11 @@
 
 /** @typedef {import("../../ui/api.js").Schema<"StockLine">} Line */
 
-/** The API's minimum for a product without its own. */
+/** The API's minimum for a product without its own: 10 pieces, or 10 of the unit of its price. */
 const USUAL_MINIMUM = 10;
 
 /** @param {Line} line */
-export const minimumOf = (line) => line.low_stock_at ?? USUAL_MINIMUM;
+export const minimumOf = (line) => line.low_stock_at ?? USUAL_MINIMUM * (line.price_per ?? 1);
 
 /** @param {Line} line */
 export function stateOf(line) {

@@ -4,9 +4,10 @@ import { dateTime, money, number, quantity } from "../../ui/formats.js";
 import { Action, Notice } from "../../ui/notice.js";
 import { h } from "../../ui/preact.js";
 import { may, shop } from "../../ui/session.js";
-import { tillName } from "../../ui/shop-names.js";
+import { signedBy, tillName } from "../../ui/shop-names.js";
 import { table } from "../../ui/table.js";
 import { language, texts } from "../../ui/texts.js";
+import { priceText } from "../product-text.js";
 import { decimalOf, figures, methodName, nameUnits, unitsOf } from "./labels.js";
 import { PaperChoice, printReceipt } from "./printing.js";
 
@@ -45,7 +46,7 @@ export function OrderDetails({ order }) {
 function drawLines({ lines, currency, status }) {
   /** @param {Line} line */
   function describe(line) {
-    const price = money(line.unit_price, currency);
+    const price = priceText(line.unit_price, line.unit ?? undefined, line.price_per ?? 1, currency);
     /** @param {string} name @param {number} units */
     const mark = (name, units) =>
       units > 0 && [" ", h("span", { class: "mark" }, t(name, { units: quantity(units, line.unit) }))];
@@ -56,7 +57,7 @@ function drawLines({ lines, currency, status }) {
       h(
         "span",
         { class: "soft small" },
-        line.unit ? `${price} / ${quantity(line.price_per ?? 1, line.unit)}` : t("each", { price }),
+        line.unit ? price : t("each", { price }),
         status === "PAID" && mark("units_handed_over", line.handed_over),
         mark("units_returned", line.returned),
         mark("units_given_up", line.given_up),
@@ -101,7 +102,7 @@ function drawEntries({ order_id, entries, currency }) {
       h(
         "span",
         { class: "soft small" },
-        [dateTime(entry.at), entry.by, entry.till && tillName(entry.till)].filter(Boolean).join(" · "),
+        [dateTime(entry.at), signedBy(entry.by), entry.till && tillName(entry.till)].filter(Boolean).join(" · "),
       ),
     );
   /** @param {Schema<"OrderEntry">} entry */
@@ -138,7 +139,7 @@ function drawHistory({ history, returns, reviews }) {
     ...reviews.map((one) => ({ ...one, text: t("reviewed") })),
   ].sort((one, other) => one.at.localeCompare(other.at));
   const items = events.map(({ at, text, by, note }) =>
-    h("li", null, [dateTime(at), text, by, note].filter(Boolean).join(" · ")),
+    h("li", null, [dateTime(at), text, signedBy(by), note].filter(Boolean).join(" · ")),
   );
   return h("details", { class: "order-history" }, h("summary", null, t("history")), h("ol", null, items));
 }

@@ -10,12 +10,13 @@ import { h, useEffect, useState } from "../../ui/preact.js";
 import { go, href } from "../../ui/routes.js";
 import { texts } from "../../ui/texts.js";
 import { CartLines, useCart } from "../cart-lines.js";
+import { nameOf } from "../catalogue.js";
 import { PaymentStep } from "../payment-step.js";
 import { useScanField } from "../scan-field.js";
-import { decimalOf, figures, methodName, methodOptions, moneyOf, places, unitsOf } from "./labels.js";
+import { decimalOf, figures, methodName, methodOptions, moneyOf, nameUnits, places, unitsOf } from "./labels.js";
 import { drawOutcome, moneyToGive, outcomeOf } from "./outcome.js";
 import { refundFor, unitsToReturn } from "./refunds.js";
-import { refundMethodField, refundNotice } from "./steps.js";
+import { describeRefund, refundMethodField, refundNotice, summaryOf } from "./steps.js";
 import { chosenUnits, namedLine, unitFields } from "./units.js";
 
 /** @import { Values } from "../../ui/form.js" */
@@ -71,6 +72,10 @@ function requireGoods(cart) {
 const nameTotal = (cart, name) =>
   Object.values(cart.priced.taxes).some(Boolean) ? t("with_taxes", { name: t(name) }) : t(name);
 
+/** @param {Cart} cart */
+const nameGoods = (cart) =>
+  cart.basket.lines.map(({ product, quantity }) => nameUnits({ name: nameOf(product), unit: product.unit }, quantity));
+
 /** @param {Till} till @param {Cart} cart @param {string} hint */
 const drawCart = (till, cart, hint) =>
   cart.isEmpty && cart.scans.entries.length === 0 ? h("p", { class: "soft" }, t(hint)) : h(CartLines, { till, cart });
@@ -117,12 +122,19 @@ export function Exchange({ till, order, onEnd }) {
       till: till.code,
       method: (due < 0n && method) || undefined,
     };
+    const difference =
+      due > 0n ? [t("to_pay", { amount: moneyOf(due) })] : describeRefund(order, -due, method, credit + due);
+    const summary = summaryOf(order, chosen, [t("in_exchange", { items: nameGoods(cart).join(", ") }), ...difference]);
     if (await endIfChanged("changed_meanwhile")) {
       return;
     }
     await book(async () => {
       try {
-        const { returned: after, sale } = await callOnce("POST", "/orders/{order_id}/exchanges", { path, body });
+        const { returned: after, sale } = await callOnce("POST", "/orders/{order_id}/exchanges", {
+          path,
+          body,
+          summary,
+        });
         const entries = after.entries.slice(order.entries.length);
         await onEnd({
           kind: "good",
@@ -199,12 +211,16 @@ export function UnlistedReturn({ till }) {
     requireGoods(cart);
     const { items, expected_total } = cart.request();
     const body = { items: items.map((item) => ({ ...item, restock })), expected_total, method, note, till: till.code };
+    const summary = [
+      ...nameGoods(cart),
+      t("to_pay_back", { amount: money(expected_total), method: methodName(method) }),
+    ];
     const title = t("unlisted_title", { amount: money(expected_total) });
     if (
       await confirm({ title, text: t("unlisted_question", { method: methodName(method) }), action: t("return_now") })
     ) {
       await book(async () => {
-        setOutcome(outcomeOf(t("returned"), await callOnce("POST", "/returns", { body }), 0));
+        setOutcome(outcomeOf(t("returned"), await callOnce("POST", "/returns", { body, summary }), 0));
         cart.clear();
       });
     }

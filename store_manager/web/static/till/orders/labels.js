@@ -43,7 +43,7 @@ export function statusMark({ status, lines, refunded }) {
   return h("span", { class: `mark ${MARKS[status] ?? ""}` }, t(name));
 }
 
-/** @param {Schema<"OrderLineSummary">} line @param {number} units */
+/** @param {Pick<Schema<"OrderLineSummary">, "name" | "unit">} line @param {number} units */
 export const nameUnits = (line, units) => `${quantity(units, line.unit)}${line.unit ? "" : " ×"} ${line.name}`;
 
 /** Rows of one customer share a request. It is dropped once it is answered. @type {Map<string, Promise<string>>} */

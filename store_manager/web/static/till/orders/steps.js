@@ -8,11 +8,11 @@ import { Notice } from "../../ui/notice.js";
 import { h } from "../../ui/preact.js";
 import { texts } from "../../ui/texts.js";
 import { sum } from "../amounts.js";
-import { decimalOf, methodKey, methodName, methodOptions, moneyOf, places, unitsOf } from "./labels.js";
+import { decimalOf, methodKey, methodName, methodOptions, moneyOf, nameUnits, places, unitsOf } from "./labels.js";
 import { paymentsOf, refundable, refundFor, splitByMethod, unitsToHandOver, unitsToReturn } from "./refunds.js";
 import { chosenUnits, namedLine, typedUnits, unitFields } from "./units.js";
 
-/** @import { Order } from "./refunds.js" */
+/** @import { Order, Units } from "./refunds.js" */
 /** @import { Values } from "../../ui/form.js" */
 /**
  * @typedef {object} StepProps
@@ -40,19 +40,31 @@ export const refundMethodField = () =>
  * Say what will be paid back, by which method.
  * @param {Order} order @param {bigint} refund @param {string} method @param {bigint} [credit] As in `splitByMethod`.
  */
-export function refundNotice(order, refund, method, credit) {
+export function describeRefund(order, refund, method, credit) {
   const parts = method ? new Map([[method, refund]]) : splitByMethod(order, refund, places(), credit);
-  const sentences = [...parts].map(([way, part]) =>
-    t("to_pay_back", { amount: moneyOf(part), method: methodName(way) }),
-  );
+  return refund > 0n
+    ? [...parts].map(([way, part]) => t("to_pay_back", { amount: moneyOf(part), method: methodName(way) }))
+    : [t("nothing_to_pay_back")];
+}
+
+/** Draw `describeRefund`. @param {Order} order @param {bigint} refund @param {string} method @param {bigint} [credit] */
+export function refundNotice(order, refund, method, credit) {
+  const sentences = describeRefund(order, refund, method, credit);
   return refund > 0n
     ? h(
         Notice,
         { kind: "warn" },
         sentences.map((text) => h("p", null, h("strong", null, text))),
       )
-    : h(Notice, null, t("nothing_to_pay_back"));
+    : h(Notice, null, sentences);
 }
+
+/** Return what a manager approves of a step. @param {Order} order @param {Units[]} chosen @param {string[]} sentences */
+export const summaryOf = (order, chosen, sentences) => [
+  t("order_number", { number: order.number }),
+  ...chosen.map(({ line, quantity }) => nameUnits(line, quantity)),
+  ...sentences,
+];
 
 /** @param {StepProps} props */
 export function HandOver({ order, finish, onCancel }) {
@@ -78,7 +90,8 @@ export function HandOver({ order, finish, onCancel }) {
 /** @param {StepProps} props */
 export function Return({ order, till, finish, onCancel }) {
   const form = useForm({ restock: true, method: "" });
-  const refund = refundFor(order, chosenUnits(order, form.values, unitsToReturn), places());
+  const chosen = chosenUnits(order, form.values, unitsToReturn);
+  const refund = refundFor(order, chosen, places());
   /** @param {Values} values */
   function onSubmit({ restock, method, note, ...values }) {
     const items = chosenUnits(order, values, unitsToReturn).map((units) => ({ ...namedLine(units), restock }));
@@ -86,7 +99,8 @@ export function Return({ order, till, finish, onCancel }) {
       throw new Mistake(t("no_units"));
     }
     const body = { items, note, till, method: method ?? undefined };
-    return finish(callOnce("POST", "/orders/{order_id}/returns", { ...targetOf(order), body }), t("returned"));
+    const summary = summaryOf(order, chosen, describeRefund(order, refund, method));
+    return finish(callOnce("POST", "/orders/{order_id}/returns", { ...targetOf(order), body, summary }), t("returned"));
   }
   return h(
     Form,
@@ -108,7 +122,8 @@ export function Refund({ order, till, finish, onCancel }) {
   /** @param {Values} values */
   function onSubmit({ refund, method, note }) {
     const body = { refund, note, till, method: method ?? undefined };
-    return finish(callOnce("POST", "/orders/{order_id}/returns", { ...targetOf(order), body }), t("refunded"));
+    const summary = summaryOf(order, [], describeRefund(order, unitsOf(refund), method));
+    return finish(callOnce("POST", "/orders/{order_id}/returns", { ...targetOf(order), body, summary }), t("refunded"));
   }
   const limits = { min: decimalOf(1n), max: decimalOf(most), hint: t("at_most", { amount: moneyOf(most) }) };
   return h(
@@ -136,7 +151,8 @@ export function Cancellation({ order, till, finish, onCancel }) {
       throw new Mistake(t("no_units"));
     }
     const body = { items: isAll ? undefined : chosen.map(namedLine), till, method: method || undefined };
-    const request = callOnce("POST", "/orders/{order_id}/cancellations", { ...targetOf(order), body });
+    const summary = summaryOf(order, chosen, describeRefund(order, refund, method));
+    const request = callOnce("POST", "/orders/{order_id}/cancellations", { ...targetOf(order), body, summary });
     return finish(request, t(isWhole ? "cancelled" : "cancelled_partly"));
   }
   // The focus starts on the text, so that a scanner's Enter cancels nothing.
@@ -163,10 +179,13 @@ export function Correction({ order, finish, onCancel }) {
   /** @param {Values} values */
   function onSubmit(values) {
     const body = { entry: Number(values.entry), method: values.method || values.other };
-    if (methodKey(body.method) === methodKey(payments.find((one) => one.number === body.entry)?.method ?? null)) {
+    const payment = payments.find((one) => one.number === body.entry) ?? first;
+    if (methodKey(body.method) === methodKey(payment.method)) {
       throw new Mistake(t("same_method"));
     }
-    const request = call("PATCH", "/orders/{order_id}/payment", { ...targetOf(order), body });
+    const change = `${money(payment.amount)} · ${methodName(payment.method)} → ${methodName(body.method)}`;
+    const summary = summaryOf(order, [], [change]);
+    const request = call("PATCH", "/orders/{order_id}/payment", { ...targetOf(order), body, summary });
     return finish(request, t("corrected", { method: methodName(body.method) }));
   }
   const options = payments.map((one) => [String(one.number), `${money(one.amount)} · ${methodName(one.method)}`]);

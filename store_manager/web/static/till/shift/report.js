@@ -5,7 +5,7 @@ import { dateTime, money, number, time } from "../../ui/formats.js";
 import { loaded, useLoad } from "../../ui/loading.js";
 import { h } from "../../ui/preact.js";
 import { shop } from "../../ui/session.js";
-import { tillName } from "../../ui/shop-names.js";
+import { signedBy, tillName } from "../../ui/shop-names.js";
 import { texts } from "../../ui/texts.js";
 import { taxName } from "../orders/details.js";
 import { figures, methodName } from "../orders/labels.js";
@@ -49,7 +49,7 @@ export function CashMovements({ shift: { till, shift, expected } }) {
   );
   /** @param {Schema<"CashMovement">} one @returns {[string, string]} */
   const row = (one) => [
-    [time(one.at), t(`movement_${one.kind}`), one.note, one.made_by].filter(Boolean).join(" · "),
+    [time(one.at), t(`movement_${one.kind}`), one.note, signedBy(one.made_by)].filter(Boolean).join(" · "),
     money(one.amount),
   ];
   return loaded(
@@ -65,7 +65,7 @@ export function ShiftReport({ shift }) {
   const times = [
     t("opened_at", { time: dateTime(shift.opened_at) }),
     shift.closed_at
-      ? [t("closed_at", { time: dateTime(shift.closed_at) }), shift.closed_by].filter(Boolean).join(" · ")
+      ? [t("closed_at", { time: dateTime(shift.closed_at) }), signedBy(shift.closed_by)].filter(Boolean).join(" · ")
       : t("still_open"),
     shift.receipts > 0 &&
       t("receipt_range", { count: shift.receipts, first: shift.first_receipt, last: shift.last_receipt }),

@@ -8,7 +8,7 @@ import { Action, Empty, Notice } from "../../ui/notice.js";
 import { h, useEffect, useState } from "../../ui/preact.js";
 import { go, href } from "../../ui/routes.js";
 import { may } from "../../ui/session.js";
-import { tillName } from "../../ui/shop-names.js";
+import { signedBy, tillName } from "../../ui/shop-names.js";
 import { pagedTable } from "../../ui/table.js";
 import { texts } from "../../ui/texts.js";
 import { Choice } from "../orders/period.js";
@@ -150,7 +150,7 @@ function Receipts({ shift: { till, shift, receipts: count } }) {
   /** @param {Schema<"TillReceipt">} receipt */
   function describe({ number, kind, order_id, at, made_by }) {
     const name = t(`receipt_${kind}`, { number });
-    const facts = h("span", { class: "soft small" }, [time(at), made_by].filter(Boolean).join(" · "));
+    const facts = h("span", { class: "soft small" }, [time(at), signedBy(made_by)].filter(Boolean).join(" · "));
     return h(
       "div",
       { class: "order-summary" },
