@@ -226,7 +226,7 @@ def test_nodes_of_ones_own_are_told_to_be_set_as_those_of_the_lab_and_of_compose
     page = read("docs/how-to/use-your-own-cassandra.md")
     block = re.findall(r"```yaml\n(.*?)```", page, re.DOTALL)[0]
     told = {name: re.sub(r"[\[\] ]", "", value) for name, value in re.findall(r"^ *(\w+): (.+)$", block, re.MULTILINE)}
-    assert len(told) == 5
+    assert len(told) == 6
     node = initial_nodes(tmp_path, 3, "127.0.7", "store", heap_mb=256)[0]
     node.write_files()
     lab = json.loads((node.directory / "conf" / "cassandra.yaml").read_text(encoding="utf-8"))
@@ -238,7 +238,7 @@ def test_nodes_of_ones_own_are_told_to_be_set_as_those_of_the_lab_and_of_compose
 
 
 def as_property(value: object) -> str:
-    return ",".join(value) if isinstance(value, list) else str(value).lower()
+    return ",".join(value) if isinstance(value, list) else json.dumps(value).strip('"')
 
 
 def test_no_other_container_of_a_shop_gets_the_address_of_its_proxy() -> None:
