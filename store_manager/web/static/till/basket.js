@@ -150,6 +150,7 @@ export function setDiscount(basket, lineId, discount) {
 
 /**
  * Bring the lines up to the catalogue. A line whose price changes remembers the one that it showed.
+ * An unchanged line stays the same object, so it is not drawn again.
  * @param {Basket} basket
  * @param {(id: string) => Product | undefined} find
  * @param {Date} at
@@ -159,7 +160,10 @@ export function reprice(basket, find, at) {
   const lines = basket.lines.map((line) => {
     const product = find(line.product.product_id) ?? line.product;
     const now = product.open_price || line.orderTaxes ? line.price : priceAt(product, at);
-    return now === line.price ? { ...line, product } : { ...line, product, price: now, priceBefore: line.price };
+    if (now !== line.price) {
+      return { ...line, product, price: now, priceBefore: line.price };
+    }
+    return product === line.product ? line : { ...line, product };
   });
   return lines.reduce((result, line) => asOrderKeeps(result, line.product, at), { ...basket, lines });
 }

@@ -1,7 +1,7 @@
 // The lines of a cart, and below them the scans that are not in it yet.
 
 import { decimalInput, money, parseDecimal, quantity as quantityText } from "../ui/formats.js";
-import { h, useLayoutEffect, useRef, useState } from "../ui/preact.js";
+import { h, useLayoutEffect, useMemo, useRef, useState } from "../ui/preact.js";
 import { texts } from "../ui/texts.js";
 import { toDecimal, toUnits } from "./amounts.js";
 import { MAX_QUANTITY, setQuantity } from "./basket.js";
@@ -19,6 +19,7 @@ import { takeText } from "./scan-field.js";
  * @import {Line} from "./basket.js"
  * @import {Till} from "./till.js"
  * @typedef {{till: Till, cart: Cart, onDiscount?: ((line: Line) => void) | undefined}} Props
+ * @typedef {Props & {line: Line, total: string, available: number | undefined, isNewest: boolean, isRetired: boolean}} LineProps
  */
 
 const t = texts("counter");
@@ -49,7 +50,7 @@ export function CartLines({ till, cart, onDiscount }) {
     "ul",
     { ref: list, class: "lines" },
     basket.lines.map((line, index) =>
-      h(CartLine, {
+      h(KeptLine, {
         key: `line ${line.id}`,
         till,
         cart,
@@ -57,6 +58,8 @@ export function CartLines({ till, cart, onDiscount }) {
         onDiscount,
         total: toDecimal(priced.lines[index].total, till.places),
         available: available.get(line.product.product_id),
+        isNewest: line.id === cart.newestLineId,
+        isRetired: !line.orderTaxes && till.copy.retired.has(line.product.product_id),
       }),
     ),
     basket.cards.map(({ code, amount }, index) =>
@@ -76,8 +79,11 @@ export function CartLines({ till, cart, onDiscount }) {
   );
 }
 
-/** @param {Props & {line: Line, total: string, available: number | undefined}} props */
-function CartLine({ till, cart, line, total, available, onDiscount }) {
+/** Draw a line again only when its properties change, so that a scan costs the same in a long basket. @param {LineProps} props */
+const KeptLine = (props) => useMemo(() => h(CartLine, props), Object.values(props));
+
+/** @param {LineProps} props */
+function CartLine({ till, cart, line, total, available, isNewest, isRetired, onDiscount }) {
   const [draft, setDraft] = useState(/** @type {string | null} */ (null));
   const [isRefused, setRefused] = useState(false);
   const { product, quantity } = line;
@@ -112,12 +118,12 @@ function CartLine({ till, cart, line, total, available, onDiscount }) {
   const notes = [
     isRefused && t(unit ? "not_a_measure" : "not_whole"),
     line.priceBefore && t("price_changed", { before: money(line.priceBefore) }),
-    !line.orderTaxes && till.copy.retired.has(product.product_id) && t("retired"),
+    isRetired && t("retired"),
     available !== undefined && t("only_in_stock", { quantity: quantityText(available, unit) }),
   ];
   return h(
     "li",
-    { class: line.id === cart.newestLineId ? "newest" : "" },
+    { class: isNewest ? "newest" : "" },
     h("span", { class: "name" }, name),
     h("span", { class: "number total" }, money(total)),
     h("span", { class: "number soft unit" }, priceText(line.price, unit, product.price_per)),

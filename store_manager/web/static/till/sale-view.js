@@ -3,7 +3,7 @@
 import { confirm } from "../ui/dialog.js";
 import { money, number, time } from "../ui/formats.js";
 import { Action, Notice } from "../ui/notice.js";
-import { Fragment, h, useLayoutEffect, useState } from "../ui/preact.js";
+import { Fragment, h, useCallback, useLayoutEffect, useState } from "../ui/preact.js";
 import { texts } from "../ui/texts.js";
 import { setDiscount } from "./basket.js";
 import { CartLines } from "./cart-lines.js";
@@ -93,6 +93,10 @@ function Basket({ till, open }) {
   const slip = slipOf(basket, cart.priced, [], till.places);
   const isOpen = !order && !cart.isPaying;
   const mayDiscount = isOpen && till.mayAsk("batch_prices");
+  const discountLine = useCallback(
+    (/** @type {OpenDialog["line"]} */ line) => open({ name: "discount", line }),
+    [open],
+  );
   async function discard() {
     const question = {
       title: t(order ? "drop_changes_question" : "empty_question"),
@@ -125,7 +129,7 @@ function Basket({ till, open }) {
       (order || !cart.isEmpty) && !cart.isPaying && link(t(order ? "drop_changes" : "empty"), discard),
     ),
     cart.isEmpty && cart.scans.entries.length === 0 && h("p", { class: "soft" }, t("empty_basket")),
-    h(CartLines, { till, cart, onDiscount: mayDiscount ? (line) => open({ name: "discount", line }) : undefined }),
+    h(CartLines, { till, cart, onDiscount: mayDiscount ? discountLine : undefined }),
     discounts,
     taxFigures(till, slip),
     !order &&

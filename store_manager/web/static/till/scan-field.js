@@ -99,6 +99,8 @@ export function ScanField({ till }) {
     if (step) {
       event.preventDefault();
       stops.at((stops.indexOf(/** @type {HTMLElement} */ (event.target)) + step) % stops.length)?.focus();
+    } else if (event.key === "Enter" && !event.isComposing && event.target === input.current) {
+      onSubmit(event); // earlier and cheaper than the submit event, which remains for phones
     } else if (event.key === "Escape") {
       takeOut();
       input.current?.focus();

@@ -21,9 +21,14 @@ export function money(amount, currency = shop()?.currency ?? "") {
   return format.format(/** @type {number} */ (amount));
 }
 
+/** @type {Intl.NumberFormat[]} By their decimal places. */
+const numberFormats = [];
+
 /** @param {string | number} value @param {number} [maxPlaces] */
-export const number = (value, maxPlaces = 3) =>
-  new Intl.NumberFormat(locale, { maximumFractionDigits: maxPlaces }).format(/** @type {number} */ (value));
+export function number(value, maxPlaces = 3) {
+  numberFormats[maxPlaces] ??= new Intl.NumberFormat(locale, { maximumFractionDigits: maxPlaces });
+  return numberFormats[maxPlaces].format(/** @type {number} */ (value));
+}
 
 /** Return a number of units, with the product's unit if it has one. @param {number} units @param {string | null} [unit] */
 export const quantity = (units, unit) => (unit ? `${number(units)}\u00a0${unit}` : number(units));

@@ -29,7 +29,7 @@ const FIELDS = `
   sku name price on_hand barcode barcodes category description cost supplier sale_price sale_from sale_until
   open_price currency tax_class taxable low_stock_at received quantity counted_at location tracked by_weight unit
   price_per option option_name handle parent id goods_type active archived first_name email phone tax_exemption
-  exempt_from order sold_at family options scale_code
+  exempt_from order sold_at family options scale_code on_sale surcharge
 `
   .trim()
   .split(/\s+/);
