@@ -36,7 +36,7 @@ def cluster() -> Iterator[Cluster]:
     with lab_cluster("drill-join", 3, NETWORK) as cluster:
         with talk_to(*cluster.addresses, level=ConsistencyLevel.QUORUM, timeout_s=30) as session:
             session.execute("CREATE KEYSPACE drill WITH replication = {'class': 'NetworkTopologyStrategy', 'dc1': 3}")
-            session.execute("CREATE TABLE drill.numbers (number uuid PRIMARY KEY)")
+            session.execute("CREATE TABLE drill.numbers (number uuid PRIMARY KEY) WITH speculative_retry = 'NONE'")
         yield cluster
 
 
@@ -84,23 +84,22 @@ def test_a_node_that_joins_has_what_was_written_before_and_meanwhile(cluster: Cl
     assert find_missing(cluster, node.number, written) == []
 
 
-def _read_hints(address: str) -> list[object]:
-    with talk_to(address) as session:
-        return list(session.execute("SELECT * FROM system_views.pending_hints"))
-
-
-def find_missing(cluster: Cluster, number: int, written: list[UUID]) -> list[UUID]:
-    """Return what a node lacks of the rows that are its; all others are stopped, so it answers with what it has."""
-    address = cluster.node(number).address
+def ask_for_missing(address: str, written: list[UUID]) -> list[UUID]:
+    """Return the rows that a node should have and does not return. At level ONE it reads its own, and repairs none."""
     with talk_to(address, level=ConsistencyLevel.ONE, timeout_s=30) as session:
         replicas = session.cluster.metadata.get_replicas
         owned = [key for key in written if address in {host.address for host in replicas("drill", key.bytes)}]
         assert len(owned) > len(written) / 2
-        for other in cluster.nodes:
-            if other.number != number:
-                cluster.stop(other.number)
         select = session.prepare("SELECT number FROM drill.numbers WHERE number = ?")
         return [key for key in owned if session.execute(select, [key]).one() is None]
+
+
+def find_missing(cluster: Cluster, number: int, written: list[UUID]) -> list[UUID]:
+    """Return what a node lacks of the rows that are its; all others are stopped, so it answers with what it has."""
+    for other in cluster.nodes:
+        if other.number != number:
+            cluster.stop(other.number)
+    return ask_for_missing(cluster.node(number).address, written)
 
 
 def test_a_cluster_that_a_node_has_joined_comes_up_as_a_whole(cluster: Cluster) -> None:
@@ -117,8 +116,8 @@ def test_an_empty_node_in_the_place_of_a_dead_one_has_what_was_written_before_an
         assert eventually(lambda: cluster.status()[dead - 1].gossip == "DN")
         with writing(session, insert, written):
             cluster.replace(dead)
-        # What was written while it was away and while it streamed comes as hints.
-        assert eventually(lambda: not any(_read_hints(address) for address in cluster.addresses))
+    # What was written while it streamed comes as hints. `pending_hints` does not list those that are still in memory.
+    eventually(lambda: not ask_for_missing(cluster.node(dead).address, written))
     assert [one.gossip for one in cluster.status()] == ["UN"] * len(cluster.nodes)
     assert find_missing(cluster, dead, written) == []
     cluster.down()
