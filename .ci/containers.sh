@@ -61,7 +61,7 @@ drive_nodes_of_compose() { # three nodes, one that is replaced, a fourth, and a 
     wait_until 300 nodes_are_up 3 || { compose_of three-nodes logs --tail=50 cassandra-2; fail 'the node was not replaced'; }
     compose_of three-nodes rm --stop --force cassandra-2
     compose_of three-nodes up -d --no-build --no-deps cassandra-2
-    wait_until 180 nodes_are_up 3 || fail 'the new node does not start as one of three'
+    wait_until 180 nodes_are_up 3 || { compose_of three-nodes logs --tail=50 cassandra-2; fail 'the new node does not start as one of three'; }
     compose_of three-nodes exec -T store store-manager audit
     say 'A fourth node joins'
     compose_of $composed up -d --no-build cassandra-4

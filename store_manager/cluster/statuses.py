@@ -11,6 +11,7 @@ import re
 import time
 from collections import Counter
 from dataclasses import dataclass, field
+from operator import itemgetter
 from typing import TYPE_CHECKING, Any
 
 from cassandra import ConsistencyLevel, Unauthorized
@@ -185,7 +186,9 @@ def _find_growing_heartbeats(before: Mapping[str, _Answer], now: Mapping[str, _A
 def _combine(answers: Mapping[str, _Answer], alive: set[str]) -> list[NodeStatus]:
     """Combine the answers of all nodes about themselves and about each other."""
     members = _find_members(answers)
-    gossip = {address: row for answer in answers.values() for address, row in answer.gossip.items()}
+    # The newest gossip counts: a node may still remember the predecessor of a replacement as normal.
+    rows = [row for answer in answers.values() for row in answer.gossip.values()]
+    gossip = {str(row["address"]): row for row in sorted(rows, key=itemgetter("generation", "heartbeat"))}
     owned = shares({host_id: _tokens(member.row) for host_id, member in members.items()})
     hints = Counter[str]()
     for answer in answers.values():

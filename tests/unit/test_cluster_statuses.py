@@ -33,6 +33,7 @@ class FakeCluster:
         self.schemas = dict.fromkeys(TOKENS, "s1")
         self.status = dict.fromkeys(TOKENS, "NORMAL,-1")
         self.hints: dict[str, list[tuple[str, int]]] = {}
+        self.outdated: dict[tuple[str, str], dict[str, Any]] = {}
         self.looks = 0
 
     @property
@@ -52,7 +53,7 @@ class FakeCluster:
         return {
             statuses.LOCAL: [self._row(address) | {"broadcast_address": self.inside(address)}],
             statuses.PEERS: [self._row(other) | self._peer(other) for other in TOKENS if other != address],
-            statuses.GOSSIP: [self._gossip(other) for other in TOKENS],
+            statuses.GOSSIP: [self._gossip(other) | self.outdated.get((address, other), {}) for other in TOKENS],
             statuses.HINTS: [{"host_id": target, "files": files} for target, files in self.hints.get(address, [])],
             statuses.PAXOS: [{"mebibytes": 7}],
         }[query]
@@ -112,6 +113,14 @@ def test_a_node_that_is_silent_to_us_and_alive_to_others_is_up() -> None:
     fake = FakeCluster()
     fake.silent = {TWO}
     assert ask(fake)[TWO].state == "UN"
+
+
+@pytest.mark.parametrize("uninformed", [ONE, TEN])
+def test_a_replacement_is_joining_although_a_node_still_remembers_the_dead_one(uninformed):
+    fake = FakeCluster()
+    fake.silent, fake.status[TWO] = {TWO}, "hibernate,true"
+    fake.outdated[uninformed, TWO] = {"generation": 0, "heartbeat": 2**31 - 1, "status_with_port": "shutdown,true"}
+    assert ask(fake)[TWO].state == "UJ"
 
 
 def test_a_cluster_of_which_no_node_answers_is_not_shown_as_one_without_nodes() -> None:
