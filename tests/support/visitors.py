@@ -140,7 +140,8 @@ class Visitor:
         """Assert that axe finds nothing and that the page does not scroll sideways."""
         if name:
             self.screenshot(name)
-        assert find_barriers(self.driver) == []
+        barriers = find_barriers(self.driver)
+        assert not barriers, barriers
         assert self.driver.execute_script("return document.documentElement.scrollWidth <= innerWidth")
 
     def screenshot(self, name):
