@@ -6,7 +6,7 @@ def test_a_clerk_sees_their_name_and_no_link_to_the_ring_or_the_api(page):
     page.see("The ring", "The API")
     page.sign_in("clerk", "Marie")
     page.open("/office")
-    page.see("Marie", "Counter")
+    page.see("Marie", "Counter", "Name, SKU or barcode")
     assert "The ring" not in page.text()
     assert "The API" not in page.text()
     page.check("frame")

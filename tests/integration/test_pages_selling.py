@@ -62,7 +62,7 @@ def test_errand_12_a_customer_is_found_with_orders_and_store_credit(page, site, 
     assert "Erase" not in page.text()
     assert "Reports" not in page.text()
     page.click(order["number"])
-    page.see("Refund · Store credit")
+    page.see("Refund · Store credit", user["name"])
     page.check("sale")
 
 
