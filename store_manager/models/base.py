@@ -23,10 +23,13 @@ if TYPE_CHECKING:
 MAX_QUANTITY = 1_000_000_000
 """The most units that one request may name and that a product may have on hand."""
 
-TABLE_OPTIONS: dict[str, str | int] = {"speculative_retry": "MIN(99p,50ms)"}
-"""Every table's options: a coordinator asks a second replica after 50 ms, so that a hung one does not stall a read."""
+TABLE_OPTIONS: dict[str, str | int] = {"speculative_retry": "50ms"}
+"""Every table's options: a coordinator asks a second replica after 50 ms, so that a hung one does not stall a read.
 
-QUICK_READ_OPTIONS = TABLE_OPTIONS | {"speculative_retry": "MIN(99p,5ms)"}
+With a percentile, even in `MIN(99p,50ms)`, a node waits 2.5 s for a table that it has not read since its start.
+"""
+
+QUICK_READ_OPTIONS = TABLE_OPTIONS | {"speculative_retry": "5ms"}
 """For the tables that tills read all the time. Nodes take 18 s to notice a dead replica, and ask it until then."""
 
 
