@@ -51,14 +51,14 @@ drive_nodes_of_compose() { # three nodes, one that is replaced, a fourth, and a 
     run_newman
     compose_of three-nodes run -T --rm --no-deps store sample
     wait_until 60 system_keyspaces_are_spread || fail 'Cassandra keeps its own keyspaces in fewer copies'
-    say 'An empty node takes the place of a dead one'
+    say 'An empty node takes the place of a dead one' # for minutes, it records a Paxos repair of each range of each table
     local dead_id dead
     dead_id=$(compose_of three-nodes ps --quiet cassandra-2)
     dead=$(docker inspect --format '{{range .NetworkSettings.Networks}}{{.IPAddress}}{{end}}' "$dead_id")
     compose_of three-nodes rm --stop --force cassandra-2
     docker volume rm "${COMPOSE_PROJECT_NAME}_three-nodes-2"
     REPLACED=$dead compose_of three-nodes replacing-node up -d --no-build --no-deps cassandra-2
-    wait_until 300 nodes_are_up 3 || { compose_of three-nodes logs --tail=50 cassandra-2; fail 'the node was not replaced'; }
+    wait_until 900 nodes_are_up 3 || { compose_of three-nodes logs --tail=50 cassandra-2; fail 'the node was not replaced'; }
     compose_of three-nodes rm --stop --force cassandra-2
     compose_of three-nodes up -d --no-build --no-deps cassandra-2
     wait_until 180 nodes_are_up 3 || { compose_of three-nodes logs --tail=50 cassandra-2; fail 'the new node does not start as one of three'; }
@@ -66,7 +66,7 @@ drive_nodes_of_compose() { # three nodes, one that is replaced, a fourth, and a 
     say 'A fourth node joins'
     compose_of $composed up -d --no-build cassandra-4
     run_newman # meanwhile
-    wait_until 300 nodes_are_up 4 || { compose_of $composed logs --tail=50 cassandra-4; fail 'the fourth node did not join'; }
+    wait_until 900 nodes_are_up 4 || { compose_of $composed logs --tail=50 cassandra-4; fail 'the fourth node did not join'; }
     say 'The first node, which is its own seed, finds the others again'
     compose_of $composed restart cassandra-1
     wait_until 180 nodes_are_up 4 || fail 'the first node stays away'
