@@ -304,7 +304,7 @@ class Shop:
 
     def sell(self, body):
         order, money = self.quote(body), []
-        for tender in body["payments"]:
+        for tender in body["payments"] or ([] if order.total else [{"method": "CARD"}]):  # free goods need none
             require(order.status == "CONFIRMED", INVALID)
             money.append(self._take(order, tender))
         require(order.status == "PAID", INVALID)
