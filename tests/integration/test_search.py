@@ -112,7 +112,8 @@ def test_one_letter_finds_the_newest_and_a_cursor_goes_on_while_products_are_mad
 
 def test_the_product_whose_whole_name_is_typed_comes_first_and_once() -> None:
     own = letters()
-    wanted, *others = [shops.new_product(name=f"Vase {own} {number}").product_id for number in (1, 12, 13)]
+    # A SKU with digits could have the whole word `1`.
+    wanted, *others = [shops.new_product(name=f"Vase {own} {one}", sku=letters()).product_id for one in (1, 12, 13)]
     assert search_products(f"vase {own}  1 ") == [wanted, *reversed(others)]
     assert search_products(f"vase {own} 1", limit=1) == [wanted]
 
