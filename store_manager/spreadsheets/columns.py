@@ -26,7 +26,10 @@ _OWN_NAMES = frozenset(
     {*map(fold_name, NAMES), "stock", "reference", "item number", "ean", "upc", "title", "retail price", "department"}
     | {"minimum stock", "reorder point", "ugs", "code article", "code barres", "gencod", "nom", "designation", "prix"}
     | {"prix de vente", "prix ttc", "categorie", "rayon", "stock minimum", "seuil d alerte", "descriptif"}
-    | {"in stock", "on hand", "en stock", "inventaire", "quantite", ""}
+    | {"in stock", "on hand", "en stock", "inventaire", "quantite", "purchase price", "cout", "prix d achat", "vendor"}
+    | {"fournisseur", "special price", "prix promo", "en promo", "sale start", "sale end", "debut promo", "fin promo"}
+    | {"classe de taxe", "unite", "sold by weight", "vendu au poids", "track stock", "suivi du stock", "status"}
+    | {"discontinued", "actif", "archive", "emplacement", "date du comptage", ""}
 ) - {"id", "handle"}
 """The names that the store writes, and those that the guide gives for a plain list of products."""
 

@@ -68,9 +68,11 @@ def find_kind(fields: KeysView[str], *, orders: int, has_pictures: bool) -> Kind
         if orders > 1 and "supplier" not in fields:
             return KINDS[HISTORY]
         raise Fault("unclear_kind", sentence="unclear_kind_with_date")  # it may be a supplier's invoice
-    # A delivery note has names, prices and quantities too. It has a code, and rarely a category or a picture.
+    # A delivery note has names, prices and quantities too. It has a code, and rarely a category.
     is_catalogue = {"name", "price"} <= fields and (
-        has_pictures or fields & {"category", "low_stock_at", "on_hand", "cost"} or not fields & {"sku", "barcode"}
+        (has_pictures and "description" in fields)
+        or fields & {"category", "low_stock_at", "on_hand", "cost"}
+        or not fields & {"sku", "barcode"}
     )
     if "quantity" in fields and not is_catalogue:
         raise Fault("unclear_kind", sentence="unclear_kind_with_price" if "price" in fields else "")

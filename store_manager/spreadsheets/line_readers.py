@@ -11,6 +11,7 @@ from store_manager.models.exposure import exposure_of
 from store_manager.models.products import Product
 from store_manager.services.common import texts
 from store_manager.spreadsheets import numbers
+from store_manager.spreadsheets.cells import read_number
 from store_manager.spreadsheets.faults import Fault
 from store_manager.spreadsheets.names import fold_name
 from store_manager.spreadsheets.rows import Row, Skip
@@ -150,11 +151,23 @@ class GoodsReader(LineReader):
     def read_price(self, row: Row) -> None:
         """Give the line its price, unless the column of the currency names another one."""
         row.copy("price")
+        if "price" in row.values and self._has_other_price(row):
+            row.notes.append(Fault("first_price", columns=self.layout.header.describe(row.filled["price"][0])))
         if "price" in row.values and (code := row.raw("currency")):
             try:
                 numbers.check_unit(code.upper(), code, self.target.currency)
             except Fault:
                 row.report("price", Fault("other_currency", text=code, currency=self.target.currency))
+
+    def _has_other_price(self, row: Row) -> bool:
+        """Tell whether the columns of a program, such as those of its locations, have different prices."""
+        if len(columns := row.filled["price"]) == 1:
+            return False
+        try:
+            prices = [read_number(row.cells[column], self.target.currency) for column in columns]
+        except Fault:  # such as `variable`
+            return True
+        return len({one.value if isinstance(one, numbers.Number) else one for one in prices}) > 1
 
     def survey(self, row: Row) -> None:
         """Note the count of each location, the SKUs that variants share, and the names that categories share."""

@@ -14,11 +14,18 @@ from store_manager.spreadsheets.names import fold_name
 from store_manager.spreadsheets.rows import Row, Skip
 
 if TYPE_CHECKING:
+    from collections.abc import Iterable
+
     from store_manager.spreadsheets.columns import Layout
     from store_manager.spreadsheets.options import Target
 
 _LANGUAGE_COLUMNS = frozenset({"locale", "language", "lang", "store", "store view code"})
 """With one of these columns, another name for a code is a translation."""
+
+_NUMBERS = ("price", "initial_quantity", "quantity")
+
+Fact = tuple[str, Decimal] | tuple[int, int]
+"""One of `_NUMBERS` with its value, or a column with the hash of its text."""
 
 Label = tuple[str, str]
 """What tells products with one code apart: the name, and the price if the rows have ids of their own."""
@@ -44,14 +51,18 @@ class Repeats:
         self._first_labels: dict[int, tuple[int, int, int]] = {}
         """By the hash of a code: the hashes of its first label and name, and their row. Hashes need less memory."""
         self._shared: dict[str, _SharedCode] = {}
-        self._firsts: dict[int, tuple[int, int | None, int | None]] = {}
-        """By the hash of a SKU: its first row, with the hash of that row's price, and its count."""
+        self._is_repeated: dict[int, bool] = {}
+        """By the hash of a code: whether several rows have it."""
+        self._firsts: dict[str, tuple[int, set[Fact]]] = {}
+        """By a SKU of a repeated code: its first row, and what that row says."""
         self._namesakes: dict[str, dict[int, int]] = {}
         """By the SKU that a name gives: the rows with that name, each by the hash of its cells."""
 
     def survey(self, row: Row) -> None:
-        """Note the codes that different products have."""
-        if (code := _code_of(row)) and "name" in row.filled and not self._has_translations:
+        """Note the codes that several rows have, and those that different products have."""
+        code = _code_of(row)
+        self._is_repeated[hash(code)] = hash(code) in self._is_repeated
+        if code and "name" in row.filled and not self._has_translations:
             label = _label_of(row)
             hashes = hash(label), hash(label[0])
             first_label, first_name, first_row = self._first_labels.setdefault(hash(code), (*hashes, row.number))
@@ -70,17 +81,22 @@ class Repeats:
             return
         if code in self._shared and "name" in row.filled:
             self._separate(row, self._shared[code])
-        price = hash(Decimal(row.values["price"])) if "price" in row.values else None
-        count = row.values.get("initial_quantity", row.values.get("quantity"))
-        first, first_price, first_count = self._firsts.setdefault(
-            hash(identity_of(row.values["sku"])), (row.number, price, count)
+        if self._is_repeated[hash(code)]:
+            self._skip_if_copy(row)
+
+    def _skip_if_copy(self, row: Row) -> None:
+        """Skip a row that adds nothing to the first row of its product."""
+        numbers: set[Fact] = {(name, Decimal(row.values[name])) for name in _NUMBERS if name in row.values}
+        first, known = self._firsts.setdefault(
+            identity_of(row.values["sku"]), (row.number, numbers | _texts_of(row, range(len(row.cells))))
         )
-        if (
-            first != row.number
-            and not row.line.refused
-            and price in (None, first_price)
-            and count in (None, first_count)
-        ):
+        if self._has_translations:
+            compared: Iterable[int] = row.filled.get("barcode", ())
+        elif row.values.get("initial_quantity") or row.values.get("quantity"):
+            compared = range(len(row.cells))  # a column that is not read may name a second shelf
+        else:
+            compared = [one for name, columns in row.filled.items() if name != "id" for one in columns]
+        if first != row.number and not row.line.refused and numbers | _texts_of(row, compared) <= known:
             raise Skip("copy", sentence="same_product", row=first)
 
     def _number_namesake(self, row: Row) -> None:
@@ -110,6 +126,12 @@ class Repeats:
             row.line.depends_on += (shared.holder_row or max(shared.rows.values()),)
             row.put("sku", shared.skus[label])
             row.notes.append(Fault("code_shared"))
+
+
+def _texts_of(row: Row, columns: Iterable[int]) -> set[Fact]:
+    """Return the filled cells of these columns. Price and stock are left out, because they are compared as numbers."""
+    others = set(columns).difference(row.filled.get("price", ()), row.filled.get("on_hand", ()))
+    return {(one, hash(identity_of(str(row.cells[one]).strip()))) for one in others if not is_empty(row.cells[one])}
 
 
 def _code_of(row: Row) -> str:

@@ -114,8 +114,9 @@ class ValueReader:
             amount = amount.scaleb(-decimal_places(currency))
         rounded = round_amount(amount, currency)
         # `1.299` may be a mistyped thousand and 0.001 is not free, so both stay as they are and are refused.
-        # A program mistypes nothing.
-        if rounded and rounded != amount and (not is_unclear or self._layout.program.name):
+        # A program's `19.995` is rounded if the decimal sign is known.
+        is_sign_known = self._layout.program.name and (self._signs or self._given_sign)
+        if rounded and rounded != amount and (not is_unclear or is_sign_known):
             notes.append(Fault("rounded", columns=self._layout.header.describe(column)))
             amount = rounded
         return f"{amount:f}"

@@ -90,7 +90,7 @@ def picked(content, fields, **hints):
         ("Nombre,Precio,Precio oferta,En oferta¶Sal,9,8,NO¶Mel,9,7,SI", "sale_price", "-; 7"),
         ("Marca,Modelo,Precio¶Acme,A16,128", "name", "A16"),
         ("Name,MRP,Sale Price,Sale Price Tax Included¶Dal,,120,FALSE", "price", "120"),
-        ("SKU,Name,Price,Qty,Image¶A1,Mug,9,12,a.jpg", "initial_quantity", "12"),
+        ("SKU,Name,Price,Qty,Image,Description¶A1,Mug,9,12,a.jpg,Blue", "initial_quantity", "12"),
         ("Type,SKU,Name,Regular price,Attribute 1 value(s)¶simple,A,Gin,9,Serbia", "name family", "Gin, -"),
         ("Token,Item Name,Variation Name,Price,Price Main St¶T1,Tea,Regular,,3", "price", "3"),
     ],

@@ -82,12 +82,36 @@ def test_a_row_that_adds_nothing_to_an_earlier_one_is_skipped(again):
     [
         f"{OTHER}A,Sal,2,5¶A,Sal,3,5",
         f"{OTHER}A,Sal,2,5¶A,Sal,2,6",
+        "Codigo,Nombre,Precio,Stock,Estante¶A,Sal,2,5,front¶A,Sal,2,5,back",
+        "Codigo,Nombre,Precio,EAN¶A,Sal,2,4006381333931¶A,Sal,2,96385074",
+        "Codigo,Nombre,Precio,Unit¶A,Sal,2,¶A,Sal,2,kg",
         f"{OWN}A,Sal,2,5¶A,Mel,3,5",
         f"{OWN}A,a,2,5¶A,a,2,5",
     ],
 )
 def test_a_contradiction_and_a_repeat_in_the_store_s_own_columns_are_refused(content):
     assert wrong_of(content) == [("A3", "repeated")]
+
+
+@pytest.mark.parametrize("header", ["Foto", "id"])
+def test_a_row_that_only_adds_a_picture_or_an_id_is_skipped(header):
+    assert skus_of(f"Codigo,Nombre,Precio,{header}¶A,Sal,2,a1¶A,Sal,2,b2") == {"Sal": "A"}
+
+
+@pytest.mark.parametrize("header", ["Vendor", "Purchase price", "Prix d'achat", "Track stock"])
+def test_the_other_names_of_the_guide_are_the_store_s_own_too(header):
+    assert wrong_of(f"SKU,Name,Price,{header}¶A,Sal,2,¶A,Mel,3,") == [("A3", "repeated")]
+
+
+@pytest.mark.parametrize(("other", "is_noted"), [("5", True), ("3.00", False), ("", False)])
+def test_another_price_of_a_second_location_is_noted(other, is_noted):
+    content = f"Token,Item Name,Variation Name,Price Downtown,Price Airport¶T1,Tea,Regular,3,{other}"
+    assert values_of(content)[0]["price"] == "3"
+    assert ("D “Price Downtown” is taken" in notes_of(content)) == is_noted
+
+
+def test_a_picture_does_not_make_a_delivery_note_a_catalogue():
+    assert refusal_of("SKU,Name,Unit price,Quantity,Photo¶A,Mug,4,12,a.jpg") == "unclear_kind"
 
 
 def test_a_translation_is_no_other_product():
@@ -162,7 +186,9 @@ def test_a_price_that_names_its_tax_must_agree_with_the_shop():
     assert wrong_of(content, target=Target("EUR", prices_include_tax=False)) == [("B2", "not_a_number")]
 
 
-def test_three_decimals_of_a_program_are_rounded():
-    content = "Handle,Title,Variant Price¶cap,Cap,19.995"
-    assert values_of(content)[0]["price"] == "20.00"
-    assert "rounded" in notes_of(content)
+def test_three_decimals_of_a_program_are_rounded_only_if_the_decimal_sign_is_known():
+    alone = "Handle,Title,Variant Price¶cap,Cap,19.995"
+    assert values_of(alone)[0]["price"] == "19.995"  # which the store refuses
+    assert values_of(alone, decimal_sign=".")[0]["price"] == "20.00"
+    assert values_of(f"{alone}¶mug,Mug,4.50")[0]["price"] == "20.00"
+    assert "rounded" in notes_of(f"{alone}¶mug,Mug,4.50")
