@@ -105,7 +105,12 @@ def repair(*, paxos: bool, as_json: bool) -> None:
 
 
 @cluster.command("note-repair")
-@click.option("--began", required=True, type=click.DateTime(["%Y-%m-%dT%H:%M:%S%z"]), help="2026-11-22T03:00:00Z")
+@click.option(
+    "--began",
+    required=True,
+    type=click.DateTime(["%Y-%m-%dT%H:%M:%S%z"]),
+    help="When the repair began, such as 2026-11-22T03:00:00Z.",
+)
 @click.option("--paxos", is_flag=True, help="The repair covered only the Paxos state.")
 def note_repair(*, began: datetime, paxos: bool) -> None:
     """Record a repair of every range that was made by other means, such as nodetool on each node."""

@@ -34,8 +34,8 @@ def machines() -> None:
 @click.option("--shop-address", required=True, help="What clients use: a free IP address of the network, or a name.")
 @click.option("--floating-address", help="The free IP address to which that name points.")
 @click.option("--load-balancer", is_flag=True, help="A load balancer has the shop's address: run no keepalived.")
-@click.option("--currency", default=Settings.store_currency, show_default=True, help="STORE_CURRENCY.")
-@click.option("--timezone", default=Settings.store_timezone, show_default=True, help="STORE_TIMEZONE.")
+@click.option("--currency", default=Settings.store_currency, show_default=True, help="The shop's currency (ISO 4217).")
+@click.option("--timezone", default=Settings.store_timezone, show_default=True, help="The shop's time zone.")
 @click.option("--root", type=FOLDER, help="Folder with the root.crt and root.key that the devices trust already.")
 @click.option("--output", type=FOLDER, default="machines", show_default=True, help="The folder to create.")
 def create(

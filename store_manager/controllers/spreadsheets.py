@@ -246,10 +246,11 @@ class Spreadsheets(StoreResource):
         ),
     )
     def post(self, file: bytes, query: dict[str, Any]) -> Response:
-        """Read a CSV, `.xlsx`, `.xls` or `.ods` file, and import nothing.
+        """Read a CSV file or a workbook, and import nothing.
 
-        The response has the lines that `POST /batches/...` takes, and every wrong cell by its place. A file may have
-        5,000 rows. If its columns are not clear, the problem lists them as `columns`.
+        A workbook may be `.xlsx`, `.xls` or `.ods`. The response has the lines that `POST /batches/...` takes, and
+        every wrong cell by its place. A file may have 5,000 rows. If its columns are not clear, the problem lists them
+        as `columns`.
         """
         if query["remember"]:
             require_operation("batch_products")

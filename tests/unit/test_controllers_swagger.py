@@ -114,6 +114,12 @@ def test_every_operation_has_a_name_of_its_own_a_summary_and_answers_that_say_wh
             assert response["description"], (name, status)
 
 
+def test_no_summary_is_cut_at_a_point_inside_its_sentence(operations):
+    for name, operation in operations.items():
+        assert operation["summary"].count("`") % 2 == 0, name
+        assert not operation.get("description", "")[:1].islower(), name
+
+
 def test_every_answer_of_an_error_is_the_problem_and_every_answer_of_success_has_its_representation(
     operations: dict[str, Any],
 ) -> None:
