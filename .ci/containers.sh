@@ -96,6 +96,7 @@ store_is_healthy() {
 }
 
 nodes_are_up() { # NUMBER
+    sleep 5 # each look starts two programs, which slows the nodes down
     [ "$(compose_of three-nodes exec -T store store-manager cluster status | grep -c '^UN')" = "$1" ]
 }
 

@@ -1,6 +1,6 @@
 # A fourth node joins the three of three-nodes.yml while the store sells:
 # docker compose -f compose/three-nodes.yml -f compose/joining-node.yml up -d cassandra-4
-# It streams its part from the others, which takes about a minute here; then each of them removes what it handed over:
+# After some minutes, it has streamed its part from the others. Then each of them removes what it handed over:
 # docker compose -f compose/three-nodes.yml -f compose/joining-node.yml exec cassandra-1 nodetool cleanup
 # See docs/how-to/nodes.md. From then on name both files in every command.
 services:

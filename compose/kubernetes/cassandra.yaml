@@ -28,6 +28,7 @@ spec:
       paxos_state_purging: repaired
       dynamic_snitch: false
       column_index_size: 4KiB
+      repair_request_timeout: 30m
       skip_paxos_repair_on_topology_change_keyspaces: [system_auth, system_distributed, system_traces]
     jvm-server-options:
       initial_heap_size: 2G
