@@ -19,8 +19,8 @@ services:
       # than its own, also those of the dead. Only the store's keyspace has conditional writes, so only there is anything to
       # be finished before a node joins. A node that starts makes 100,000 rows to find out how large one is; a thousand
       # tell the same. And one that hung or was cut off while the schema changed would ask for it after a minute only.
-      # With the default column_index_size, a search costs a node twice as much. With the default
-      # repair_request_timeout, a node that joins or replaces another may start its Paxos repair again and again.
+      # With the default column_index_size, a search costs a node twice as much. With the two default timeouts
+      # of repairs, a node that joins or replaces another may start its Paxos repair again and again.
       JVM_EXTRA_OPTS: >-
         -Dcassandra.config.allow_system_properties=true
         -Dcassandra.settings.commitlog_sync=batch
@@ -29,6 +29,7 @@ services:
         -Dcassandra.settings.dynamic_snitch=false
         -Dcassandra.settings.column_index_size=4KiB
         -Dcassandra.settings.repair_request_timeout=30m
+        -Dcassandra.paxos_repair_retry_timeout_millis=1800000
         -Dcassandra.memtable_row_overhead_computation_step=1000
         -Dcassandra.migration_delay_ms=1000
         -Dcassandra.skip_paxos_repair_on_topology_change_keyspaces=system_auth,system_distributed,system_traces

@@ -33,4 +33,4 @@ spec:
     jvm-server-options:
       initial_heap_size: 2G
       max_heap_size: 2G
-      additional-jvm-opts: [-Dcassandra.migration_delay_ms=1000]
+      additional-jvm-opts: [-Dcassandra.migration_delay_ms=1000, -Dcassandra.paxos_repair_retry_timeout_millis=1800000]
