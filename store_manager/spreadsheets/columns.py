@@ -252,7 +252,8 @@ class Layout:
             self.notes.append(Fault("history_may_have_tax", columns=column))
         if said[best[0]].is_cents:
             self.notes.append(Fault("cents", columns=column))
-        return best
+        general = self.program.general_price
+        return best + [one for one in self._unread() if general and re.fullmatch(general, self._folded[one])]
 
     def _require_one(self, field: str, columns: list[int]) -> None:
         if len(columns) > 1:

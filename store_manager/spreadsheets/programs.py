@@ -29,6 +29,8 @@ class Program:
     """Whether a row without a name is a variant of the row above it."""
     tracker: str | None = None
     """The column that is empty for a product whose stock is not tracked."""
+    general_price: str | None = None
+    """The column whose price holds at a location that has none of its own."""
     variant_type: str | None = None
     """The `goods_type` of the rows that stand below their product's own row, and add a `surcharge` to its price."""
 
@@ -65,6 +67,7 @@ PROGRAMS = (
             "active": "",
         },
         category_list=",",
+        general_price="price",
     ),
     Program(
         "WooCommerce",
@@ -113,6 +116,7 @@ PROGRAMS = (
             "by_weight": "sold by weight, vendido por peso, vendu au poids",
         },
         continues_rows=True,
+        general_price="default price|precio por defecto|prix par defaut",
     ),
     Program(
         "PrestaShop",

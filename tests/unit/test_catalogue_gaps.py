@@ -110,6 +110,11 @@ def test_another_price_of_a_second_location_is_noted(other, is_noted):
     assert ("D “Price Downtown” is taken" in notes_of(content)) == is_noted
 
 
+def test_a_location_without_a_price_of_its_own_has_the_general_one():
+    content = "Token,Item Name,Variation Name,Price,Price Town,Price Mall¶T1,Tea,Regular,3,4,¶T2,Mug,Regular,8,,9"
+    assert [one["price"] for one in values_of(content, named={"Price Mall": "price"})] == ["3", "9"]
+
+
 def test_a_picture_does_not_make_a_delivery_note_a_catalogue():
     assert refusal_of("SKU,Name,Unit price,Quantity,Photo¶A,Mug,4,12,a.jpg") == "unclear_kind"
 
