@@ -187,6 +187,8 @@ def _confirm_and_run(sheet: Sheet, importer: _Importer, *, yes: bool, remember: 
         raise click.ClickException("Correct these cells first: a delivery is booked as a whole.")
     if importer.has_work and not yes:
         click.confirm("Import these rows?", abort=True)
+        while importer.show_changes_since_preview():
+            click.confirm("Overwrite these changes too? Otherwise nothing is imported.", abort=True)
     if remember:
         imports.remember_columns(sheet)
     if importer.has_work:
@@ -200,6 +202,8 @@ class _Importer:
         self._sheet, self._plan, self._currency, self._shown = sheet, plan, currency, shown
         self._counts: Counter[str] = Counter()
         self._refusals: dict[int, str] = {}
+        self._previewed: set[int] = set()
+        """What the previews have found would be overwritten."""
 
     @property
     def has_work(self) -> bool:
@@ -213,18 +217,34 @@ class _Importer:
 
     def preview(self) -> None:
         """Show what would become of each row. What was sent before is not looked at again."""
-        begun = 0
-        with _progress("Comparing with the store", self._sheet.accepted) as advance:
-            for piece, lines in imports.split(self._sheet):
-                if piece in self._plan.begun:
-                    begun += len(lines)
-                else:
-                    self._note(lines, self._send(piece, lines, preview=True), {CREATED, CHANGED, REFUSED})
-                advance(len(lines))
-        if begun:
+        for line, done in self._compare():
+            self._note(line, done, {CREATED, CHANGED, REFUSED})
+            self._previewed |= _overwritten_by(line, done)
+        if begun := self._sheet.accepted - self._counts.total():
             out.print(f"{count_rows(begun)} imported before as “{self._plan.reference}”.")
             out.print("They are not booked twice. To book them again, give a new --reference.")
         self._sum_up("Would be")
+
+    def show_changes_since_preview(self) -> bool:
+        """Show the rows that would now overwrite other values than in the preview, and tell whether there are any."""
+        count = 0
+        for line, done in self._compare():
+            if unseen := _overwritten_by(line, done) - self._previewed:
+                self._previewed |= unseen
+                count += 1
+                if count <= self._shown:
+                    out.print(f"  {describe_outcome(self._sheet, line, done)}")
+        if count:
+            out.print(f"{count_rows(count)} would overwrite what somebody has changed since the preview.")
+        return bool(count)
+
+    def _compare(self) -> Iterator[tuple[Line, runs.Line]]:
+        """Yield each row that was not sent before, with what would become of it now."""
+        with _progress("Comparing with the store", self._sheet.accepted) as advance:
+            for piece, lines in imports.split(self._sheet):
+                if piece not in self._plan.begun:
+                    yield from zip(lines, self._send(piece, lines, preview=True).lines, strict=True)
+                advance(len(lines))
 
     def run(self) -> None:
         """Change the store."""
@@ -234,7 +254,8 @@ class _Importer:
         try:
             with _progress("Importing", self._sheet.accepted) as advance:
                 for piece, lines in imports.split(self._sheet):
-                    self._note(lines, self._send(piece, lines), {REFUSED, UNKNOWN})
+                    for line, result in zip(lines, self._send(piece, lines).lines, strict=True):
+                        self._note(line, result, {REFUSED, UNKNOWN})
                     advance(len(lines))
                     done += len(lines)
         except (KeyboardInterrupt, DatabaseUnavailable) as error:
@@ -282,14 +303,19 @@ class _Importer:
                     raise
             time.sleep(PAUSE_S)
 
-    def _note(self, lines: list[Line], batch: Batch, outcomes: set[str]) -> None:
-        """Count what became of a piece, and show the first rows with each of these outcomes."""
-        for line, done in zip(lines, batch.lines, strict=True):
-            self._counts[done.outcome] += 1
-            if done.problem is not None:
-                self._refusals[line.row] = done.problem.message
-            if done.outcome in outcomes and self._counts[done.outcome] <= self._shown:
-                out.print(f"  {describe_outcome(self._sheet, line, done)}")
+    def _note(self, line: Line, done: runs.Line, outcomes: set[str]) -> None:
+        """Count what became of a row, and show the first rows with each of these outcomes."""
+        self._counts[done.outcome] += 1
+        if done.problem is not None:
+            self._refusals[line.row] = done.problem.message
+        if done.outcome in outcomes and self._counts[done.outcome] <= self._shown:
+            out.print(f"  {describe_outcome(self._sheet, line, done)}")
+
+
+def _overwritten_by(line: Line, done: runs.Line) -> set[int]:
+    """Return a hash of each stored value that a row replaces. Stock is left out, because every sale changes it."""
+    before = done.before if done.outcome == CHANGED and done.before else {}
+    return {hash((line.row, field, str(value))) for field, value in before.items() if field != "quantity"}
 
 
 def _undo(reference: str) -> None:

@@ -8,6 +8,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any
 from unittest.mock import create_autospec
 
+import click
 import pytest
 from click.testing import CliRunner
 
@@ -67,6 +68,27 @@ def test_a_file_is_looked_at_first_done_once_and_taken_back(run: Any, tmp_path: 
     assert (is_sold(new), find(known.sku).name) == (False, "Souris")
     assert run("import", str(file), "--yes").exit_code == 1
     assert (is_sold(new), find(known.sku).name) == (True, "Rat")
+
+
+@pytest.mark.parametrize(("agrees", "prices"), [(False, ["29.99", "11.11"]), (True, ["31.99", "29.99"])])
+def test_an_import_asks_before_it_overwrites_a_change_since_its_preview(run, tmp_path, monkeypatch, agrees, prices):
+    dearer, same, questions = shops.new_product(5), shops.new_product(), []
+
+    def confirm(question, **_options):
+        questions.append(question)
+        if len(questions) == 1:
+            products.change(same.product_id, {"price": Decimal("11.11")}, None)
+        elif not agrees:
+            raise click.Abort
+
+    file = tmp_path / "prices.csv"
+    file.write_text(f"sku,price\n{dearer.sku},31.99\n{same.sku},29.99\n")
+    monkeypatch.setattr(click, "confirm", confirm)
+    done = run("import", str(file))
+    assert f"row 3 {same.sku}: price 11.11 -> 29.99" in done.stdout
+    assert "1 row would overwrite what somebody has changed" in done.stdout
+    assert (len(questions), done.exit_code) == (2, int(not agrees))
+    assert [str(find(one.sku).price) for one in (dearer, same)] == prices
 
 
 def test_a_delivery_is_booked_once_even_if_its_file_is_corrected(run: Any, tmp_path: Path) -> None:

@@ -45,6 +45,21 @@ def test_errand_06_a_catalogue_comes_in_once_with_its_stock_and_is_undone(page, 
     assert (find(site, new), find(site, known["sku"])["name"]) == (None, "Cup")
 
 
+def test_an_import_shows_a_colleague_s_change_before_it_overwrites_it(page, site, tmp_path):
+    tea, same, file = site.product(quantity=50), site.product(), tmp_path / "prices.csv"
+    file.write_text(f"SKU,Price\n{tea['sku']},7.00\n{same['sku']},{same['price']}\n")
+    page.open("/office#/import")
+    preview(page, file)
+    page.see("Changed: 1 Unchanged: 1")
+    site.post("/batches/prices", {"lines": [{"sku": same["sku"], "price": "11.11"}]})
+    page.click("Import these rows")
+    page.see("somebody has changed a value that row 3 overwrites", "Changed: 2", f"11.11 → {same['price']}")
+    assert [find(site, one["sku"])["price"] for one in (tea, same)] == [tea["price"], "11.11"]
+    page.click("Import these rows")
+    page.see("The import is done.")
+    assert [find(site, one["sku"])["price"] for one in (tea, same)] == ["7.00", same["price"]]
+
+
 def test_a_file_of_counts_asks_for_their_time_and_keeps_the_sales_since(page, site, tmp_path):
     tea, file = site.product(quantity=50), tmp_path / "count.csv"
     file.write_text(f"SKU,Stock\n{tea['sku']},60\n")
@@ -75,9 +90,10 @@ def test_a_quantity_is_a_delivery_if_people_say_so(page, site, tmp_path):
     page.fill("Reference", unique_word())
     page.click("See what changes")
     page.see("Stock: 5 → 35")
+    site.post("/sales", {"items": items_of(mouse, 2), "payments": [{"method": "CASH"}]})
     page.click("Import these rows")
     page.see("The import is done.")
-    assert on_hand(site, mouse) == 35
+    assert on_hand(site, mouse) == 33
 
 
 def test_an_unclear_price_is_assigned_once_and_refused_rows_are_saved(page, site, tmp_path):

@@ -32,7 +32,8 @@ class Line:
             start_response("503 Cut", [])
         else:
             response = self._app(environ, start_response)
-            if (environ["REQUEST_METHOD"], environ["PATH_INFO"]) != ("POST", self.is_cut_by):
+            is_write = environ["REQUEST_METHOD"] == "POST" and "preview=true" not in environ["QUERY_STRING"]
+            if not is_write or environ["PATH_INFO"] != self.is_cut_by:
                 return response
             self.is_cut = True
         environ["werkzeug.socket"].shutdown(socket.SHUT_RDWR)

@@ -97,6 +97,18 @@ export function countRows(sheet, rows) {
   };
 }
 
+/** Return the stored values that a row replaces. Stock is left out, because every sale changes it. @param {Row} row */
+const overwrittenBy = ({ row, outcome, from }) =>
+  Object.entries((outcome === "changed" && from) || {})
+    .filter(([field]) => field !== "quantity")
+    .map((entry) => JSON.stringify([row, entry]));
+
+/** Return the numbers of the rows that would now overwrite other values than a preview showed. @param {Row[]} shown @param {Row[]} now */
+export function findOvertaken(shown, now) {
+  const seen = new Set(shown.flatMap(overwrittenBy));
+  return now.filter((row) => overwrittenBy(row).some((value) => !seen.has(value))).map((row) => row.row);
+}
+
 /** Tell whether a file would replace counts without saying when they were made, and so undo later sales. @param {Sheet} sheet */
 export const hasUndatedCounts = ({ batch, lines }) =>
   ["counts", "products"].includes(batch) &&

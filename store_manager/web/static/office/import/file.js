@@ -8,7 +8,7 @@ import { Action, Notice } from "../../ui/notice.js";
 import { h, useEffect, useId, useRef, useState } from "../../ui/preact.js";
 import { may } from "../../ui/session.js";
 import { texts } from "../../ui/texts.js";
-import { countRows, hasUndatedCounts, sendLines } from "./batches.js";
+import { countRows, findOvertaken, hasUndatedCounts, sendLines } from "./batches.js";
 import { ColumnChoices, kindFields, NO_OPTIONS, queryOf, rareFields } from "./options.js";
 import { useProgress } from "./progress.js";
 import { Rows, Summary } from "./rows.js";
@@ -24,6 +24,7 @@ import { Rows, Summary } from "./rows.js";
  * @property {Sheet} sheet
  * @property {Row[]} rows
  * @property {boolean} needsTime Whether people must first say when the stock was counted.
+ * @property {number[]} [overtaken] The rows whose values somebody has changed since the previous preview.
  * @property {boolean} [isDone]
  */
 
@@ -83,6 +84,14 @@ export function FileImport({ undos, onImported }) {
 
   /** @param {Preview} shown */
   async function start(shown) {
+    const now = await progress.run("comparing", (onProgress) =>
+      sendLines(shown.sheet, { isPreview: true, onProgress }),
+    );
+    const overtaken = findOvertaken(shown.rows, now);
+    if (overtaken.length > 0) {
+      setResult({ inputs, preview: { ...shown, rows: now, overtaken } });
+      return;
+    }
     const rows = await progress
       .run("importing", async (onProgress) => {
         if (shown.query.columns && may("batch_products")) {
@@ -91,7 +100,7 @@ export function FileImport({ undos, onImported }) {
         return sendLines(shown.sheet, { isPreview: false, onProgress });
       })
       .finally(onImported);
-    setResult({ inputs, preview: { ...shown, rows, isDone: true } });
+    setResult({ inputs, preview: { ...shown, rows, overtaken, isDone: true } });
   }
 
   /** A browser reports no change when the same file is chosen again, as after a correction. @param {Event} event */
@@ -153,7 +162,7 @@ export function FileImport({ undos, onImported }) {
 
 /** @param {{ preview: Preview, bar: ComponentChildren, onStart: () => Promise<void>, onDated: (time: string | null) => Promise<void> }} props */
 function Result({ preview, bar, onStart, onDated }) {
-  const { file, query, sheet, rows, needsTime, isDone = false } = preview;
+  const { file, query, sheet, rows, needsTime, overtaken = [], isDone = false } = preview;
   const title = useRef(/** @type {HTMLHeadingElement | null} */ (null));
   useEffect(() => {
     title.current?.focus({ preventScroll: true });
@@ -176,6 +185,7 @@ function Result({ preview, bar, onStart, onDated }) {
     h("h2", { ref: title, tabIndex: -1, class: "lead" }, t(isDone ? "outcome" : "result")),
     isDone &&
       h(Notice, { kind: refused ? "warn" : "good" }, refused ? t("done_partly", { count: refused }) : t("done")),
+    overtaken.length > 0 && h(Notice, { kind: "warn" }, t("overtaken", { count: overtaken.length, row: overtaken[0] })),
     isPartOfDelivery && h(Notice, { kind: "warn" }, t("delivery_whole")),
     !isDone && !hasWork && h(Notice, null, t("nothing_to_do")),
     h(Summary, { sheet, rows }),
