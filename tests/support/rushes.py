@@ -27,6 +27,27 @@ LONG = timedelta(hours=1)
 
 PATIENCE_S = 300.0
 
+ROUNDS_PER_AUDIT = 10
+"""How much each actor may do during one audit. Without a bound, a longer audit leaves more orders for the next one to
+read, and the time grows exponentially."""
+
+
+class Rounds:
+    """The rounds that each actor may still do."""
+
+    def __init__(self, actors):
+        self._left, self._is_over = [threading.Semaphore(0) for _ in range(actors)], False
+
+    def grant(self, *, is_over=False):
+        self._is_over = is_over
+        for one in self._left:
+            one.release(ROUNDS_PER_AUDIT)
+
+    def await_next(self, actor):
+        """Wait for a round; False if there are no more."""
+        self._left[actor].acquire()
+        return not self._is_over
+
 
 def fulfil(order_id: UUID) -> None:
     lifecycle.pay(order_id, None, None)
@@ -61,19 +82,19 @@ def audit_while_many_buy(audits: int) -> list[Finding]:
     The last one begins once everybody has done their work, so after each of the `ENDS`.
     """
     hot, spare = shops.new_product(1_000, category="hot"), shops.new_product(1_000)
-    user, stop, wrong = shops.new_user(), threading.Event(), list[Finding]()
+    user, rounds, wrong = shops.new_user(), Rounds(len(ENDS) + 1), list[Finding]()
     names, done = cycle(("hot", "cold", None)), [0] * (len(ENDS) + 1)
 
     def buy(number: int) -> None:
         for end in cycle(ENDS[number:] + ENDS[:number]):
-            if stop.is_set():
+            if not rounds.await_next(number):
                 return
             items = [Item(hot.product_id, 1 + number % 2), Item(spare.product_id, 1)]
             end(placing.place(user.user_id, items, shops.CURRENCY).head.order_id)
             done[number] += 1
 
     def administer(number: int) -> None:
-        while not stop.is_set():
+        while rounds.await_next(number):
             someone = shops.new_user()
             users.change(someone.user_id, {"email": f"{shops.new_key()}@example.ca"}, None)
             products.change(hot.product_id, {"category": next(names)}, None)
@@ -88,10 +109,11 @@ def audit_while_many_buy(audits: int) -> list[Finding]:
             for number in count():
                 if number >= audits and min(done) > 0:
                     return
+                rounds.grant()
                 events = audit.run(audit.plan(GracePeriod(LONG)), repair=bool(number % 2))
                 wrong.extend(one for one in events if isinstance(one, Finding) and one.severity is Severity.WRONG)
         finally:
-            stop.set()
+            rounds.grant(is_over=True)
 
     acts = [buy] * len(ENDS) + [administer, watch]
     for failed in filter(None, shops.at_once(len(acts), lambda number: acts[number](number), patience_s=PATIENCE_S)):
