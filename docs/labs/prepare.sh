@@ -89,6 +89,11 @@ hints() { # stored|replayed: prints how many hints the nodes have stored or repl
     store-manager cluster healing --json | pick "sum(node['hints_$1'] for node in answer.values()) or exit(1)"
 }
 
+all_replayed() { # fails while a node has hints left: each coordinator replays its own, and one may be later than another
+    hints replayed >/dev/null &&
+        store-manager cluster healing --json | pick "all(node['hints_replayed'] >= node['hints_stored'] for node in answer.values()) or exit(1)"
+}
+
 ask_alone() { # NODE PRODUCT: kills the two other nodes, reads the stock of a product at ONE, and starts them again
     local node others
     others=$(seq 3 | grep -v "$1")
