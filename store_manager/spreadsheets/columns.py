@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import re
 from functools import cached_property
+from itertools import filterfalse
 from typing import TYPE_CHECKING
 
 from store_manager.spreadsheets import guesses, kinds, programs
@@ -170,7 +171,7 @@ class Layout:
 
     def _guess_from_values(self) -> None:
         found: dict[str, list[int]] = {}
-        for column in self._unread():
+        for column in filterfalse(self._is_general_price, self._unread()):
             is_model = "description" not in self.fields and _MODEL.fullmatch(self._folded[column])
             is_name = is_model or re.search(r"(name|title)\b|^(nom|nombre|libelle) ", self._folded[column])
             found.setdefault(guesses.guess(self.header.values_of(column)) or ("name" if is_name else ""), []).append(
@@ -252,8 +253,11 @@ class Layout:
             self.notes.append(Fault("history_may_have_tax", columns=column))
         if said[best[0]].is_cents:
             self.notes.append(Fault("cents", columns=column))
-        general = self.program.general_price
-        return best + [one for one in self._unread() if general and re.fullmatch(general, self._folded[one])]
+        return best + list(filter(self._is_general_price, self._unread()))
+
+    def _is_general_price(self, column: int) -> bool:
+        pattern = self.program.general_price
+        return bool(pattern and re.fullmatch(pattern, self._folded[column]))
 
     def _require_one(self, field: str, columns: list[int]) -> None:
         if len(columns) > 1:

@@ -160,8 +160,8 @@ class GoodsReader(LineReader):
                 row.report("price", Fault("other_currency", text=code, currency=self.target.currency))
 
     def _has_other_price(self, row: Row) -> bool:
-        """Tell whether the columns of a program, such as those of its locations, have different prices."""
-        if len(columns := row.filled["price"]) == 1:
+        """Tell whether the columns of a program, such as those of its locations, leave a choice of prices."""
+        if len(columns := row.filled["price"]) == 1 or columns[0] in self.layout.assigned:
             return False
         try:
             prices = [read_number(row.cells[column], self.target.currency) for column in columns]

@@ -112,7 +112,12 @@ def test_another_price_of_a_second_location_is_noted(other, is_noted):
 
 def test_a_location_without_a_price_of_its_own_has_the_general_one():
     content = "Token,Item Name,Variation Name,Price,Price Town,Price Mall¶T1,Tea,Regular,3,4,¶T2,Mug,Regular,8,,9"
-    assert [one["price"] for one in values_of(content, named={"Price Mall": "price"})] == ["3", "9"]
+    named = {"Price Mall": "price"}
+    assert [one["price"] for one in values_of(content, named=named)] == ["3", "9"]
+    with read(content, named=named) as sheet:
+        assert not any("is taken" in note for note in sheet.notes())
+    is_open = content.replace(",3,", ",variable,").replace(",8,", ",variable,")
+    assert [one.get("open_price") for one in values_of(is_open, named=named)] == [True, None]
 
 
 def test_a_picture_does_not_make_a_delivery_note_a_catalogue():
