@@ -89,9 +89,10 @@ hints() { # stored|replayed: prints how many hints the nodes have stored or repl
     store-manager cluster healing --json | pick "sum(node['hints_$1'] for node in answer.values()) or exit(1)"
 }
 
-all_replayed() { # fails while a node has hints left: each coordinator replays its own, and one may be later than another
-    hints replayed >/dev/null &&
-        store-manager cluster healing --json | pick "all(node['hints_replayed'] >= node['hints_stored'] for node in answer.values()) or exit(1)"
+wait_for_replay() { # until every node has replayed its own hints. An expired hint is never replayed, so it ends after a minute
+    wait_until 'hints replayed'
+    local end=$((SECONDS + 60)) is_done="all(one['hints_replayed'] >= one['hints_stored'] for one in answer.values())"
+    wait_until "((SECONDS > $end)) || store-manager cluster healing --json | pick \"$is_done or exit(1)\""
 }
 
 ask_alone() { # NODE PRODUCT: kills the two other nodes, reads the stock of a product at ONE, and starts them again
