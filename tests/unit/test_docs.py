@@ -226,15 +226,17 @@ def test_nodes_of_ones_own_are_told_to_be_set_as_those_of_the_lab_and_of_compose
     page = read("docs/how-to/use-your-own-cassandra.md")
     block = re.findall(r"```yaml\n(.*?)```", page, re.DOTALL)[0]
     told = {name: re.sub(r"[\[\] ]", "", value) for name, value in re.findall(r"^ *(\w+): (.+)$", block, re.MULTILINE)}
-    assert len(told) == 6
+    assert len(told) == 7
     node = initial_nodes(tmp_path, 3, "127.0.7", "store", heap_mb=256)[0]
     node.write_files()
     lab = json.loads((node.directory / "conf" / "cassandra.yaml").read_text(encoding="utf-8"))
-    assert {name: as_property(lab[name]) for name in told} == told
+    assert lab["num_tokens"] == 1  # so its repairs are short
+    assert all(as_property(lab[name]) == told[name] for name in told.keys() - {"repair_request_timeout"})
     options = read("compose/services.yml") + read("compose/three-nodes.yml")
     compose = dict(re.findall(r"-Dcassandra\.(?:settings\.)?(\w+)=(\S+)", options))
     assert {name: compose[name] for name in told} == told
-    assert f"\n   -Dcassandra.migration_delay_ms={compose['migration_delay_ms']}\n" in page
+    for name in ("migration_delay_ms", "paxos_repair_retry_timeout_millis"):
+        assert f"\n   -Dcassandra.{name}={compose[name]}\n" in page
 
 
 def as_property(value: object) -> str:
