@@ -101,8 +101,8 @@ BATCH_LINE = Representation(
         **shown_fields(BatchLine, only=("product_id", "user_id")),
         "from": ObjectField(
             attribute="before",
-            description="The changed fields, as they were; null for what is new. Of customers, a batch that is looked "
-            "up has only the names of the fields",
+            description="The changed fields, as they were; null for what is new. For customers, a batch that is read "
+            "later has only the field names",
             required=True,
             nullable=True,
             example={"quantity": 12},

@@ -46,7 +46,9 @@ CHANGE_QUERY = page_query(
             limits={"minLength": 1, "maxLength": 60},
         ),
         "kind": TextField(description="What was changed", limits={"enum": list(KINDS)}),
-        "id": IdField(attribute="thing_id", description="The order, product, user or access key that was changed"),
+        "id": IdField(
+            attribute="thing_id", description="The order, product, user, access key or member of staff that was changed"
+        ),
         "since": DayField(description="The first day, in the store's time zone"),
     },
 )

@@ -223,7 +223,7 @@ class Ready(StoreResource):
         ns,
         Contract(
             "get_readiness",
-            {200: Answer("Requests can be served", READINESS), 503: Answer("No request can", READINESS)},
+            {200: Answer("Requests can be served", READINESS), 503: Answer("No request can be served", READINESS)},
             needs=NO_KEY,
             asks_database=False,
         ),

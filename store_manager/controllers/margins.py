@@ -56,9 +56,11 @@ STOCK_VALUE = Representation(
         "total_at_cost": amount("The sum of `at_cost`"),
         "currency": MARGINS.model["currency"],
         "complete": FlagField(
-            attribute=lambda value: value.next is None, description="False if `next` has more products", required=True
+            attribute=lambda value: value.next is None,
+            description="False if more products remain; request them with `next`",
+            required=True,
         ),
-        "next": TextField(description="The `cursor` for the other products, whose values add to these", **OPTIONAL),
+        "next": TextField(description="The `cursor` for the remaining products; add their values to these", **OPTIONAL),
     },
     rows=("categories",),
 )

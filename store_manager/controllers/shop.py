@@ -79,7 +79,7 @@ TAX_CLASS = Input(
 TILL = Input(
     "ShopTill",
     {
-        "till": _CodeField("a code of up to 32 small letters, digits and hyphens", "front", TILL_CODE),
+        "till": _CodeField("a code of up to 32 lowercase letters, digits and hyphens", "front", TILL_CODE),
         "name": text("Its name for people", "Front counter", 64, nullable=True),
     },
 )

@@ -58,7 +58,7 @@ RECOVERY_CODE = Representation(
     {
         **shown_fields(StaffMember, only=("staff_id", "name"), under="member"),
         "recovery_code": TextField(
-            description="Lets this owner set a new PIN from any browser. It is shown this once, and kept nowhere",
+            description="Lets this owner set a new PIN from any browser. It is shown only once, and is not stored",
             required=True,
             example="7KQ4-M2XD-90AB-CDEF-GH12-3456",
         ),

@@ -49,7 +49,7 @@ class Change(Listing):
     action = shown(
         columns.Text(),
         "What was done: the new status of an order, or HANDED_OVER (in part), GIVEN_UP or RETURNED; the `reason` of a "
-        "movement; CREATED, CHANGED, RETIRED, DELETED or REVOKED; of staff also LOCKED, UNLOCKED or RECOVERED",
+        "movement; CREATED, CHANGED, RETIRED, DELETED or REVOKED; for staff, also LOCKED, UNLOCKED or RECOVERED",
         example=CHANGED,
     )
     made_by = shown(
@@ -66,8 +66,8 @@ class Change(Listing):
     )
     details = shown(
         columns.Text(),
-        "Each changed field, with its old and new value; of a user or an order only the names of the fields; of an "
-        "access key its kind and role",
+        "Each changed field, with its old and new value; for a user or an order, only the field names; for an "
+        "access key, its kind and role",
         example="price: 29.99 -> 24.99",
     )
 

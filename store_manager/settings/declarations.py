@@ -28,7 +28,7 @@ from store_manager.settings.values import (
 HOSTS = list_of(r"[A-Za-z0-9._:-]+", "host names or addresses")
 HOST_NAMES = list_of(r"\*|[A-Za-z0-9._:-]+", "host names or addresses without a port, or *")
 NETWORKS = list_of_networks("addresses or networks of proxies alone, such as 10.0.0.0/24")
-ORIGINS = list_of(r"https?://[a-z0-9._-]+(:\d{1,5})?", "origins in small letters, without a path")
+ORIGINS = list_of(r"https?://[a-z0-9._-]+(:\d{1,5})?", "origins in lowercase letters, without a path")
 ENDPOINTS = list_of(r"[A-Za-z0-9._-]+(:\d{1,5})?", "host or host:port")
 PORT = between(1, 65535, int)
 SECONDS = between(0.1, 600, float)

@@ -51,7 +51,7 @@ def test_a_gift_card_is_sold_beside_an_empty_list_of_items(api):
 @pytest.mark.parametrize(
     ("change", "advice"),
     [
-        ({"tills": [{"till": "Caisse 1"}]}, "small letters"),
+        ({"tills": [{"till": "Caisse 1"}]}, "lowercase letters"),
         ({"taxes": [{"code": "tva", "rates": [{"percent": 20}]}]}, "capitals"),
         ({"accounts": [{"account": "payments:cash", "number": "1010"}]}, "payments:CASH"),
     ],
