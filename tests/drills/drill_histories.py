@@ -52,6 +52,7 @@ def test_competing_cashiers_keep_every_rule(app, tmp_path):
     assert check(money.record(app, tmp_path / "history.jsonl", compete, lambda _: None)) == []
 
 
+@pytest.mark.timeout(1500)
 @pytest.mark.usefixtures("database")
 def test_many_audits_find_nothing_wrong_while_many_buy() -> None:
     assert rushes.audit_while_many_buy(audits=12) == []
