@@ -14,6 +14,7 @@ from history_checker.checks import Rule, check
 from store_manager.app import create_app
 from tests.support import planted_money_bugs as money
 from tests.support import rushes
+from tests.support.keyspaces import own_keyspace, used
 from tests.support.planted_bugs import BUGS, Plant, act_at_random, at_once, record
 
 if TYPE_CHECKING:
@@ -52,7 +53,7 @@ def test_competing_cashiers_keep_every_rule(app, tmp_path):
     assert check(money.record(app, tmp_path / "history.jsonl", compete, lambda _: None)) == []
 
 
-@pytest.mark.timeout(1500)
-@pytest.mark.usefixtures("database")
-def test_many_audits_find_nothing_wrong_while_many_buy() -> None:
-    assert rushes.audit_while_many_buy(audits=12) == []
+def test_many_audits_find_nothing_wrong_while_many_buy(database, settings, cassandra):
+    # The shared keyspace has the damage of the planted bugs.
+    with own_keyspace(database, settings, kept=cassandra.temporary) as own, used(own):
+        assert rushes.audit_while_many_buy(audits=12) == []

@@ -25,8 +25,7 @@ if TYPE_CHECKING:
 LONG = timedelta(hours=1)
 """The limit at which all that is under way counts as in flight."""
 
-PATIENCE_S = 1200.0
-"""The deadline of all the work together. Each audit also reads what other tests have stored."""
+PATIENCE_S = 300.0
 
 ROUNDS_PER_AUDIT = 10
 """How much each actor may do during one audit. Without a bound, a longer audit leaves more orders for the next one to
