@@ -67,7 +67,8 @@ def describe_outcome(sheet: Sheet, line: Line, done: runs.Line) -> str:
         return f"{sheet.place_of(line.row, param)} {name}: {done.problem.message}"
     after = done.after or {}
     if done.before is None:
-        after = after | {"price": "open price"} if after.get("open_price") and not after.get("price") else after
+        if after.get("open_price") and not after.get("price"):
+            after = after | {"price": "open price"}
         values = [_show(after[field]) for field in ("name", "price", "category", "phone") if field in after]
         if "items" in line.values:
             values = [line.values["sold_at"], count_rows(len(line.values["items"]))]

@@ -7,7 +7,7 @@ from decimal import Decimal
 from typing import TYPE_CHECKING
 
 from store_manager.services.common.texts import identity_of
-from store_manager.spreadsheets.cells import is_empty
+from store_manager.spreadsheets.cells import Cell, is_empty
 from store_manager.spreadsheets.faults import Fault
 from store_manager.spreadsheets.line_readers import make_sku, options_in
 from store_manager.spreadsheets.names import fold_name
@@ -101,7 +101,7 @@ class Repeats:
 
     def _number_namesake(self, row: Row) -> None:
         rows = self._namesakes.setdefault(row.values["sku"], {})
-        cells = hash(tuple("" if is_empty(cell) else identity_of(str(cell).strip()) for cell in row.cells))
+        cells = hash(tuple(map(_text_of, row.cells)))
         if cells in rows:
             raise Skip("copy")
         if rows:
@@ -128,10 +128,14 @@ class Repeats:
             row.notes.append(Fault("code_shared"))
 
 
+def _text_of(cell: Cell) -> str:
+    return "" if is_empty(cell) else identity_of(str(cell).strip())
+
+
 def _texts_of(row: Row, columns: Iterable[int]) -> set[Fact]:
     """Return the filled cells of these columns. Price and stock are left out, because they are compared as numbers."""
     others = set(columns).difference(row.filled.get("price", ()), row.filled.get("on_hand", ()))
-    return {(one, hash(identity_of(str(row.cells[one]).strip()))) for one in others if not is_empty(row.cells[one])}
+    return {(one, hash(_text_of(row.cells[one]))) for one in others if not is_empty(row.cells[one])}
 
 
 def _code_of(row: Row) -> str:

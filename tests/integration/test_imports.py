@@ -91,6 +91,12 @@ def test_an_import_asks_before_it_overwrites_a_change_since_its_preview(run, tmp
     assert [str(find(one.sku).price) for one in (dearer, same)] == prices
 
 
+def test_a_preview_names_an_open_price_and_shows_no_zero(run, tmp_path):
+    sku, file = shops.new_key(), tmp_path / "repairs.csv"
+    file.write_text(f"sku,name,price\n{sku},Repair,variable\n")
+    assert f"row 2 {sku}: new, Repair, open price" in run("import", str(file), "--preview").stdout
+
+
 def test_a_delivery_is_booked_once_even_if_its_file_is_corrected(run: Any, tmp_path: Path) -> None:
     mouse, lamp, reference = shops.new_product(5), shops.new_product(), shops.new_key()
     file = tmp_path / "delivery.csv"
