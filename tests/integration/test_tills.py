@@ -4,12 +4,13 @@ import html
 import re
 from datetime import date, timedelta
 from decimal import Decimal
+from unittest.mock import patch
 from uuid import uuid4
 
 import pytest
 
 from store_manager.app import create_app
-from store_manager.errors import InsufficientBalance
+from store_manager.errors import DatabaseUnavailable, InsufficientBalance
 from store_manager.services.access import callers
 from store_manager.services.common import clocks
 from store_manager.services.money import gift_cards, shifts, shop
@@ -139,6 +140,33 @@ def test_a_closing_reports_cash_methods_and_taxes(counter):
     assert pick(counter.get("/tills")["tills"][0]["open_shift"], "shift expected first_receipt") == [2, "111.50", 4]
     for path, status in ((counter.shift(3), 404), (counter.shift("x"), 400), ("/tills/nowhere", 404)):
         counter.get(path, status=status)
+
+
+@pytest.mark.parametrize("number", [1, 2])
+@pytest.mark.parametrize(
+    ("method", "path", "body", "expected"),
+    [
+        ("GET", "", None, {"counted": "7.00"}),
+        ("POST", "/closing", {"counted": 1}, {"code": "SHIFT_CLOSED"}),
+        ("POST", "/cash-movements", {"kind": "IN", "amount": 1}, {"code": "SHIFT_CLOSED"}),
+    ],
+)
+def test_a_shift_that_a_colleague_opens_and_closes_during_a_request_is_found(
+    counter, monkeypatch, number, method, path, body, expected
+):
+    if number == 2:
+        with patch.object(shifts, "open_next", side_effect=DatabaseUnavailable("Lost before the next shift")):
+            counter.post(f"{counter.shift(1)}/closing", {"counted": 0})
+    find = shifts.shifts.find
+
+    def find_before_a_colleague_closes(*key, **options):
+        monkeypatch.setattr(shifts.shifts, "find", find)
+        assert find(*key, **options) is None
+        shifts.close(counter.till, number, None, counted=Decimal(7))
+
+    monkeypatch.setattr(shifts.shifts, "find", find_before_a_colleague_closes)
+    response = counter.call(method, counter.shift(number) + path, body, status=200 if method == "GET" else 409)
+    assert expected.items() <= response.json.items()
 
 
 def test_a_till_can_be_removed_only_when_it_is_closed_and_empty(counter):

@@ -74,10 +74,12 @@ def current_number(till: str) -> int:
 
 def get(till: str, number: int, *, serial: bool = False) -> Shift:
     """Return a shift. Raises `ShiftNotFound`."""
-    shift = shifts.find(till, number, serial=serial) or get_open(till)
-    if shift.shift != number:
-        raise ShiftNotFound(f"The till {till} has no shift {number}. Its open shift is {shift.shift}.")
-    return shift
+    if shift := shifts.find(till, number, serial=serial):
+        return shift
+    last = get_open(till)  # this creates the shift if it is due, and a colleague may already have closed it
+    if number <= last.shift and (shift := shifts.find(till, number, serial=True)):
+        return shift
+    raise ShiftNotFound(f"The till {till} has no shift {number}. Its open shift is {last.shift}.")
 
 
 def get_open(till: str) -> Shift:
