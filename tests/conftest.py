@@ -27,7 +27,13 @@ if TYPE_CHECKING:
     from store_manager.database.connections import Database
     from store_manager.settings import Settings
 
-pytest_plugins = ("tests.support.order_pages", "tests.support.ordering", "tests.support.pages", "tests.support.skips")
+pytest_plugins = (
+    "tests.support.order_pages",
+    "tests.support.ordering",
+    "tests.support.pages",
+    "tests.support.races",
+    "tests.support.skips",
+)
 
 # Every run tries the same examples, and none fails because the machine is slow.
 hypothesis.settings.register_profile(

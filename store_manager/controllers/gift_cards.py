@@ -170,7 +170,7 @@ class OneGiftCard(StoreResource):
     )
     def get(self, card_id: UUID) -> Response:
         """Read a card with its credits and debits."""
-        return answer(HISTORY, _History(gift_cards.get(card_id), gift_cards.history(card_id)))
+        return answer(HISTORY, _History(*gift_cards.get_with_history(card_id)))
 
 
 @ns.route("/<card_id>/payouts")

@@ -1,5 +1,6 @@
 """A colleague, a crash or a change of the shop comes between two steps of a payment, a refund or an offline sale."""
 
+from concurrent.futures import ThreadPoolExecutor
 from datetime import timedelta
 from decimal import Decimal
 from uuid import UUID, uuid4
@@ -7,9 +8,11 @@ from uuid import UUID, uuid4
 import pytest
 
 from store_manager.app import create_app
+from store_manager.dao import gift_cards as card_rows
 from store_manager.dao import orders as order_rows
 from store_manager.errors import DatabaseUnavailable, VersionStale
 from store_manager.services.common import clocks
+from store_manager.services.money import gift_cards
 from store_manager.services.orders import entries, lifecycle, recovery, refunds
 from tests.support.counters import CARD, Counter, as_clerk, balance_of, new_item, one, pick, stock_of
 from tests.support.tills import configured_shop
@@ -20,21 +23,10 @@ def api(settings, database):
     return Counter(create_app(settings, database))
 
 
-@pytest.fixture
-def before(monkeypatch):
-    """Run an act just before the next call of a function."""
-
-    def plant(owner, name, act):
-        original = getattr(owner, name)
-
-        def interrupted(*args, **options):
-            monkeypatch.setattr(owner, name, original)
-            act()
-            return original(*args, **options)
-
-        monkeypatch.setattr(owner, name, interrupted)
-
-    return plant
+def elsewhere(act):
+    """Act in another thread, so that nothing of the present request is inherited."""
+    with ThreadPoolExecutor(1) as pool:
+        return pool.submit(act).result()
 
 
 def days_ago(days):
@@ -56,6 +48,53 @@ def test_a_refused_payment_gives_the_debit_back_though_the_colleague_who_interru
     assert balance_of(code) == 30
     assert lifecycle.pay(order_id, None, None, gift_card=code).paid == 10
     assert balance_of(code) == 20
+
+
+def test_a_repeated_payment_is_not_refused_because_its_first_call_has_just_emptied_the_card(api, before):
+    code, order, key = api.new_card("10.00"), api.place(new_item()), uuid4().hex
+
+    def pay():
+        return api.on(order, "payment", gift_card=code, key=key)
+
+    before(entries, "plan_payment", lambda: elsewhere(pay))
+    paid = pay()
+    assert (paid["status"], len(paid["entries"]), balance_of(code)) == ("PAID", 1, 0)
+
+
+def test_a_repeated_exchange_is_not_refused_because_its_first_call_has_just_taken_the_last_unit(api, before):
+    old, new, key = new_item(), new_item(on_hand=1), uuid4().hex
+    sale = api.sell(old)
+
+    def exchange():
+        return api.on(sale, "exchanges", returned=[old], items=[new], key=key)
+
+    before(refunds, "for_return", lambda: elsewhere(exchange))
+    assert exchange()["sale"]["status"] == "FULFILLED"
+    assert (stock_of(old), stock_of(new)) == ((50, 0), (0, 0))
+
+
+@pytest.mark.parametrize(("first", "second"), [("a", "b"), ("a", None), (None, "b")])
+def test_a_second_clerk_is_not_told_to_hand_over_an_order_that_is_still_being_settled(api, before, first, second):
+    order, responses = api.on(api.place(new_item()), "payment", **CARD), []
+
+    def fulfil(key):
+        responses.append(api.send("POST", f"/orders/{order['order_id']}/fulfilment", key).status_code)
+
+    before(lifecycle, "settle", lambda: elsewhere(lambda: fulfil(second)))
+    fulfil(first)
+    assert responses == [409, 200]
+
+
+def test_the_history_of_a_card_adds_up_to_its_balance_though_a_colleague_debits_it(api, before):
+    code = api.new_card("30.00")
+    before(
+        card_rows, "list_operations", lambda: elsewhere(lambda: api.sell(new_item(), payments=[{"gift_card": code}]))
+    )
+    card = api.call("GET", f"/gift-cards/{gift_cards.id_of(code)}")
+    assert (card["balance"], [operation["amount"] for operation in card["operations"]]) == (
+        "20.00",
+        ["-10.00", "30.00"],
+    )
 
 
 def test_an_offline_sale_waits_for_its_online_attempt_that_crashed_at_another_price(api, before):

@@ -88,6 +88,16 @@ def history(card_id: UUID) -> list[CardOperation]:
     )
 
 
+def get_with_history(card_id: UUID) -> tuple[GiftCard, list[CardOperation]]:
+    """Return a card with the operations of the same version. Raises `GiftCardNotFound`."""
+    card = get(card_id)
+    for _ in conditional.attempts():
+        version, operations, card = card.version, history(card_id), get(card_id)
+        if card.version == version:
+            return card, operations
+    raise Contended("Other requests kept changing the gift card.")
+
+
 def operation_key(order_id: UUID, operation: str) -> str:
     """Return the key that an operation of an order has on the card."""
     return f"{order_id}/{operation}"

@@ -25,6 +25,7 @@ from store_manager.errors import (
     OrderNotFound,
     OrderStateConflict,
     RequestInvalid,
+    StockShort,
 )
 from store_manager.models.handovers import GIVEN_UP, HANDED_OVER, Handover
 from store_manager.models.orders import (
@@ -145,8 +146,13 @@ def advance(
             message = "This sale was imported, so the store has no payment of it. Take goods back with POST /returns."
             raise OrderStateConflict(message, order_status=head.status)
         if head.settled:
-            if changed := step(order):
-                return changed
+            try:
+                if changed := step(order):
+                    return changed
+            except (InsufficientBalance, StockShort):
+                # Another call with this key may have used the card or the stock. It has then changed the order first.
+                if key is None or get(order_id, serial=True).head.version == head.version:
+                    raise
         elif head.status != CONFIRMED or not head.card_debits or clocks.now() - head.updated_at > POLITENESS:
             finish(order)
             continue
@@ -238,7 +244,7 @@ def _end_once(order_id: UUID, status: str, version: int | None, key: Idempotency
     first = _read_for(status, order_id, version) if status == FULFILLED else None
     for _ in conditional.attempts():
         order, first = first or get(order_id, serial=True), None
-        if is_repeated(key, order.head.step_keys.get(status)) or _is_already_done(order, status, version):
+        if is_repeated(key, order.head.step_keys.get(status)) or _is_already_done(order, status, version, key):
             return finish(order)
         check_version(order.head.version, version)
         check_allowed(order, status)
@@ -261,13 +267,14 @@ def end(order: Order, status: str, stamp: entries.Stamp, ways: Sequence[Tender] 
     return changed and finish(changed)
 
 
-def _is_already_done(order: Order, status: str, version: int | None) -> bool:
+def _is_already_done(order: Order, status: str, version: int | None, key: IdempotencyKey | None) -> bool:
     """Tell whether the order got this status by a request that a crash interrupted.
 
     An order that is already cancelled counts as done for every request to cancel it. A request for a version of the
-    order is for no later one.
+    order is for no later one. If either request has a key, only `is_repeated` can tell that they are the same.
     """
-    is_interrupted = version is None and not order.head.settled and order.unsettled_transfer is None
+    may_be_same = version is None and key is None and not order.head.step_keys.get(status)
+    is_interrupted = may_be_same and not order.head.settled and order.unsettled_transfer is None
     return bool(order.head.status == status and (status == CANCELLED or is_interrupted))
 
 
