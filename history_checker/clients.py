@@ -320,7 +320,7 @@ def get_until_answered(server: Server, path: str, *, timeout_s: float = 60.0) ->
 def send_until_answered(
     server: Server, method: str, path: str, body: Any = None, *, key: str | None = None, timeout_s: float = 60.0
 ) -> Reply:
-    """Repeat a request until the answer is 200, 201 or 404; raises NoAnswerError after the timeout."""
+    """Repeat a request until the answer is 200, 201 or 404, and not stale; raises NoAnswerError after the timeout."""
     deadline_s = time.monotonic() + timeout_s
     while True:
         try:
@@ -329,8 +329,8 @@ def send_until_answered(
             if time.monotonic() > deadline_s:
                 raise
         else:
-            if reply.status in (HTTPStatus.OK, HTTPStatus.CREATED, HTTPStatus.NOT_FOUND):
+            if reply.status in (HTTPStatus.OK, HTTPStatus.CREATED, HTTPStatus.NOT_FOUND) and not reply.stale:
                 return reply
             if time.monotonic() > deadline_s:
-                raise NoAnswerError(reply.body["code"], was_sent=True)
+                raise NoAnswerError(POSSIBLY_STALE if reply.stale else reply.body["code"], was_sent=True)
         time.sleep(RETRY_PAUSE_S)
