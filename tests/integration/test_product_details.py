@@ -12,12 +12,14 @@ from PIL import ExifTags, Image
 
 from store_manager.app import create_app
 from store_manager.audit.order_money import find_wrong_money
+from store_manager.errors import DatabaseUnavailable
 from store_manager.http import access
 from store_manager.services.access.callers import AccessKeys, Caller
 from store_manager.services.catalogue import products
 from store_manager.services.common import clocks
 from store_manager.services.indexes import tallies
 from store_manager.services.orders import lifecycle
+from store_manager.services.unique import claims
 from tests.support.counters import Counter, as_clerk, one, pick, stock_of
 
 
@@ -307,3 +309,40 @@ def test_history_keeps_its_dates_and_numbers_and_touches_neither_stock_nor_takin
     api.call("DELETE", f"/batches/{batch_id}", status=207)
     assert revenue() == []
     assert (send(sale)[1], revenue()) == (["created"], ["16.00"])
+
+
+def test_a_product_that_a_colleague_retires_during_its_restoration_is_not_called_unknown(api, monkeypatch):
+    product, find = create(api), products.products.find
+
+    def find_and_retire(product_id, **options):
+        monkeypatch.setattr(products.products, "find", find)
+        found = find(product_id, **options)
+        products.retire(product_id, None)
+        return found
+
+    monkeypatch.setattr(products.products, "find", find_and_retire)
+    assert api.call("POST", f"{url(product)}/restoration")["sku"] == product["sku"]
+
+
+@pytest.mark.parametrize("is_sku_taken", [False, True])
+@pytest.mark.parametrize("field", ["barcode", "barcodes"])
+def test_a_barcode_is_refused_only_for_a_product_that_exists_though_its_creation_crashed(
+    api, monkeypatch, field, is_sku_taken
+):
+    other, barcode, sku, acquire = create(api), code(), code(), claims.acquire
+
+    def crash_at_the_sku(kind, *arguments):
+        if kind == products.PRODUCTS.unique[-1].kind:
+            raise DatabaseUnavailable("The server died.")
+        return acquire(kind, *arguments)
+
+    with monkeypatch.context() as crashing:
+        crashing.setattr(claims, "acquire", crash_at_the_sku)
+        assert api.send("POST", "/products", sku=sku, name="Brie", price=1, barcode=barcode).status_code >= 500
+    change = {field: barcode if field == "barcode" else [barcode]}
+    if is_sku_taken:
+        create(api, sku=sku)
+        assert change.items() <= api.call("PATCH", url(other), **change).items()
+    else:
+        holder = api.call("PATCH", url(other), **change, status=409)
+        assert api.call("GET", url(holder))["sku"] == sku

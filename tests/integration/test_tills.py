@@ -13,7 +13,7 @@ from store_manager.app import create_app
 from store_manager.errors import DatabaseUnavailable, InsufficientBalance
 from store_manager.services.access import callers
 from store_manager.services.common import clocks
-from store_manager.services.money import gift_cards, shifts, shop
+from store_manager.services.money import gift_cards, presets, shifts, shop
 from tests.support import shops
 from tests.support.tills import Counter, configured_shop, pick
 
@@ -152,21 +152,20 @@ def test_a_closing_reports_cash_methods_and_taxes(counter):
     ],
 )
 def test_a_shift_that_a_colleague_opens_and_closes_during_a_request_is_found(
-    counter, monkeypatch, number, method, path, body, expected
+    counter, before, number, method, path, body, expected
 ):
     if number == 2:
         with patch.object(shifts, "open_next", side_effect=DatabaseUnavailable("Lost before the next shift")):
             counter.post(f"{counter.shift(1)}/closing", {"counted": 0})
-    find = shifts.shifts.find
-
-    def find_before_a_colleague_closes(*key, **options):
-        monkeypatch.setattr(shifts.shifts, "find", find)
-        assert find(*key, **options) is None
-        shifts.close(counter.till, number, None, counted=Decimal(7))
-
-    monkeypatch.setattr(shifts.shifts, "find", find_before_a_colleague_closes)
+    before(shifts, "get_open", lambda: shifts.close(counter.till, number, None, counted=Decimal(7)))
     response = counter.call(method, counter.shift(number) + path, body, status=200 if method == "GET" else 409)
     assert expected.items() <= response.json.items()
+
+
+def test_the_list_leaves_out_a_till_that_a_colleague_removes_meanwhile(counter, before):
+    counter.call("PATCH", "/shop", {"tills": [{"till": counter.till}, {"till": uuid4().hex}]})
+    before(shifts, "get_open", lambda: shop.change(presets.expand({"tills": [{"till": counter.till}]}, "CAD")))
+    assert [one["till"] for one in counter.get("/tills")["tills"]] == [counter.till]
 
 
 def test_a_till_can_be_removed_only_when_it_is_closed_and_empty(counter):

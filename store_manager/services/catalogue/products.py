@@ -248,6 +248,8 @@ def restore(product_id: UUID) -> Product:
     """
     for _ in conditional.attempts():
         product = products.find(product_id, serial=True)
+        if product is not None and product.state == ACTIVE:
+            return product
         if product is None or product.state != RETIRED:
             return get(product_id)
         shop.require_known({"tax_class": product.tax_class})

@@ -3,10 +3,12 @@
 from __future__ import annotations
 
 import re
+from contextlib import suppress
 from operator import attrgetter
 from typing import NamedTuple
 
 from store_manager.dao import shifts as shift_rows
+from store_manager.errors import ShiftNotFound
 from store_manager.models.journal import Figure, Figures
 from store_manager.models.tills import CASH_MOVEMENT, RECEIPT, Posting, Shift
 from store_manager.money import ZERO
@@ -54,7 +56,11 @@ def get_till(till: str) -> TillState:
 
 def list_tills() -> list[TillState]:
     """Return the tills of the shop's settings."""
-    return [get_till(one.till) for one in shop.read().tills]
+    found = []
+    for one in shop.read().tills:
+        with suppress(ShiftNotFound):  # a colleague has just removed this till, before its first shift
+            found.append(get_till(one.till))
+    return found
 
 
 def report_on(shift: Shift) -> ShiftReport:

@@ -479,10 +479,12 @@ class UniqueResource(ABC, Generic[RowT]):
         return row.state in (DRAFT, ACTIVE) and (key in self.claims_of(row) or key == self.pending_claim_of(row))
 
     def find_holder(self, key: ClaimKey) -> UUID | None:
-        """Return the id of the row that has a value or may still get it, or None."""
+        """Return the id of the row that has a value or may still get it, or None. A draft is completed first."""
         claim = claim_rows.find(*key)
         holder = self.rows.find(claim.holder_id, serial=True) if claim else None
-        return self.id_of(holder) if holder is not None and self._keeps(holder, key) else None
+        if holder is None or not self._keeps(holder, key):
+            return None
+        return self.id_of(holder) if holder.state != DRAFT or self._complete(holder, key) else None
 
     def claim(self, key: ClaimKey, holder_id: UUID) -> UUID:
         """Claim a value for a holder whose row already wants it; return the id of the row that has the claim now."""
