@@ -11,6 +11,7 @@ from flask_restx import Namespace
 from store_manager.controllers.money_fields import PositiveAmountField, amount, list_of, text
 from store_manager.controllers.receipts import PAYOUT_RECEIPT, PRINT_OPTIONS, answer_page
 from store_manager.errors import (
+    Contended,
     FieldError,
     GiftCardNotFound,
     InsufficientBalance,
@@ -164,7 +165,7 @@ class OneGiftCard(StoreResource):
             "get_gift_card",
             {200: Answer("The card", HISTORY)},
             needs=CLERK,
-            refuses=(GiftCardNotFound,),
+            refuses=(GiftCardNotFound, Contended),
             reads=READS_OTHER,
         ),
     )

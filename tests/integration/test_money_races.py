@@ -73,6 +73,17 @@ def test_a_repeated_exchange_is_not_refused_because_its_first_call_has_just_take
     assert (stock_of(old), stock_of(new)) == ((50, 0), (0, 0))
 
 
+def test_a_repeated_exchange_is_not_refused_because_its_first_call_has_just_used_most_of_the_card(api, before):
+    old, new, code, key = new_item(), new_item("25.00"), api.new_card("20.00"), uuid4().hex
+    sale = api.sell(old)
+
+    def exchange():
+        return api.on(sale, "exchanges", returned=[old], items=[new], payments=[{"gift_card": code}], key=key)
+
+    before(refunds, "for_return", lambda: elsewhere(exchange))
+    assert (exchange()["sale"]["status"], balance_of(code)) == ("FULFILLED", 5)
+
+
 @pytest.mark.parametrize(("first", "second"), [("a", "b"), ("a", None), (None, "b")])
 def test_a_second_clerk_is_not_told_to_hand_over_an_order_that_is_still_being_settled(api, before, first, second):
     order, responses = api.on(api.place(new_item()), "payment", **CARD), []

@@ -322,6 +322,7 @@ def test_a_product_that_a_colleague_retires_during_its_restoration_is_not_called
 
     monkeypatch.setattr(products.products, "find", find_and_retire)
     assert api.call("POST", f"{url(product)}/restoration")["sku"] == product["sku"]
+    api.call("GET", url(product), status=404)
 
 
 @pytest.mark.parametrize("is_sku_taken", [False, True])

@@ -5,16 +5,20 @@ import pytest
 
 @pytest.fixture
 def before(monkeypatch):
-    """Run an act just before the next call of a function."""
+    """Run an act just before the next call of a function. The test fails if that call never comes."""
+    waiting = []
 
     def plant(owner, name, act):
         original = getattr(owner, name)
 
         def interrupted(*args, **options):
             monkeypatch.setattr(owner, name, original)
+            waiting.remove(name)
             act()
             return original(*args, **options)
 
+        waiting.append(name)
         monkeypatch.setattr(owner, name, interrupted)
 
-    return plant
+    yield plant
+    assert not waiting

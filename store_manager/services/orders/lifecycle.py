@@ -19,13 +19,14 @@ from store_manager.dao import conditional, listings, order_numbers, orders
 from store_manager.dao import recovery as checkpoints
 from store_manager.dao.listings import MAX_USERS
 from store_manager.errors import (
+    Conflict,
     Contended,
     FieldError,
     InsufficientBalance,
     OrderNotFound,
     OrderStateConflict,
+    ReferenceInvalid,
     RequestInvalid,
-    StockShort,
 )
 from store_manager.models.handovers import GIVEN_UP, HANDED_OVER, Handover
 from store_manager.models.orders import (
@@ -149,8 +150,8 @@ def advance(
             try:
                 if changed := step(order):
                     return changed
-            except (InsufficientBalance, StockShort):
-                # Another call with this key may have used the card or the stock. It has then changed the order first.
+            except (Conflict, ReferenceInvalid, RequestInvalid):
+                # Another call with this key may have used up a card or a stock. It has then changed the order first.
                 if key is None or get(order_id, serial=True).head.version == head.version:
                     raise
         elif head.status != CONFIRMED or not head.card_debits or clocks.now() - head.updated_at > POLITENESS:
