@@ -60,6 +60,15 @@ def test_an_import_shows_a_colleague_s_change_before_it_overwrites_it(page, site
     assert [find(site, one["sku"])["price"] for one in (tea, same)] == ["7.00", same["price"]]
 
 
+def test_a_french_preview_writes_prices_with_a_comma(page, site, tmp_path):
+    tea, file = site.product(name="Thé"), tmp_path / "prix.csv"
+    file.write_text(f"SKU,Name,Price\n{tea['sku']},Thé 2.0,18.00\n{unique_word()},Bol 1.5,7.25\n")
+    page.open("/office#/import", language="fr")
+    page.fill("Fichier", file)
+    page.click("Voir ce qui change")
+    page.see("→ Thé 2.0", f"{tea['price'].replace('.', ',')} → 18,00", "Bol 1.5, 7,25")
+
+
 def test_a_file_of_counts_asks_for_their_time_and_keeps_the_sales_since(page, site, tmp_path):
     tea, file = site.product(quantity=50), tmp_path / "count.csv"
     file.write_text(f"SKU,Stock\n{tea['sku']},60\n")

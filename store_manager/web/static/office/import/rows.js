@@ -2,7 +2,7 @@
 
 import { Refused } from "../../ui/api.js";
 import { explain } from "../../ui/errors.js";
-import { number } from "../../ui/formats.js";
+import { decimalInput, number } from "../../ui/formats.js";
 import { Notice } from "../../ui/notice.js";
 import { h } from "../../ui/preact.js";
 import { table } from "../../ui/table.js";
@@ -16,6 +16,7 @@ const t = texts("import");
 
 const MAX_SHOWN_ROWS = 200;
 const MAX_VALUE_LENGTH = 60;
+const AMOUNTS = ["price", "sale_price", "cost"];
 
 /** @type {Record<string, string>} */
 const MARKS = { created: "good", changed: "good", refused: "bad" };
@@ -27,8 +28,11 @@ export const nameColumn = ({ letter, header }) => t("column", { letter, header }
 const nameRow = ({ values }) =>
   values.sku ?? values.barcode ?? values.email ?? values.phone ?? values.number ?? values.name;
 
-/** @param {unknown} value */
-function brief(value) {
+/** @param {string} field @param {unknown} value */
+function brief(field, value) {
+  if (AMOUNTS.includes(field) && typeof value === "string") {
+    return decimalInput(value);
+  }
   const text = value instanceof Object ? Object.values(value).join(" / ") : String(value ?? t("nothing_there"));
   return text.length > MAX_VALUE_LENGTH ? `${text.slice(0, MAX_VALUE_LENGTH)}…` : text;
 }
@@ -39,13 +43,13 @@ function describeChange(sheet, row) {
   const to = row.to ?? {};
   if (from === null) {
     const stock = "quantity" in to && t("in_stock", { units: number(to.quantity) });
-    const shown = [to.name, to.price, to.category, to.phone, values.sold_at, stock].filter(Boolean);
+    const shown = [to.name, decimalInput(to.price), to.category, to.phone, values.sold_at, stock].filter(Boolean);
     return `${nameRow(row)} · ${t("new_row", { values: shown.join(", ") })}`;
   }
   const changes = Object.keys(to).map((name) => {
     const own = name === "quantity" ? t("field_on_hand") : sheet.columns.find((one) => one.field === name)?.header;
     const field = own ?? (hasText("import", `field_${name}`) ? t(`field_${name}`) : name);
-    return t("change", { field, before: brief(from[name]), after: brief(to[name]) });
+    return t("change", { field, before: brief(name, from[name]), after: brief(name, to[name]) });
   });
   return `${nameRow(row)} · ${changes.join(", ")}`;
 }
