@@ -1,5 +1,6 @@
 """Batches whose lines depend on each other, or on what others did later."""
 
+from datetime import datetime
 from decimal import Decimal
 from uuid import uuid4
 
@@ -7,9 +8,10 @@ import pytest
 
 from store_manager.app import create_app
 from store_manager.errors import RequestInvalid
-from store_manager.services.batches import runs
+from store_manager.services.batches import records, runs
 from store_manager.services.catalogue import products
 from store_manager.services.common import clocks
+from store_manager.services.orders import history
 from store_manager.services.stock import balances
 from tests.support import shops
 from tests.support.statements import counted
@@ -69,6 +71,37 @@ def test_a_new_product_that_was_ordered_keeps_its_stock(settings, database):
     order = {"user_id": shops.new_user().user_id, "items": [{"product_id": mug.product_id, "quantity": 2}]}
     assert create_app(settings, database).test_client().post("/orders", json=order).status_code == 201
     assert (undo(batch), units(mug)) == (["refused"], 5)
+
+
+def test_a_new_product_is_not_left_on_sale_without_its_units_if_a_colleague_edits_it_during_the_undo(before):
+    batch, mug = create(initial_quantity=5)
+    before(balances, "change_units", lambda: products.change(mug.product_id, {"name": "Cup"}, None))
+    assert (undo(batch), products.PRODUCTS.find(mug.product_id)) == (["changed"], None)
+
+
+def run_twice_at_once(before, kind, line):
+    """Return a batch that was planned before a colleague ran the same one."""
+
+    def send():
+        return runs.run(kind, [dict(line)], currency="CAD")
+
+    before(records, "begin", send)
+    return send()
+
+
+def test_the_undo_of_a_second_import_keeps_the_price_that_the_first_has_just_set(before):
+    mug = shops.new_product(price=Decimal(10))
+    second = run_twice_at_once(before, "prices", {"sku": mug.sku, "price": Decimal(12)})
+    undo(second)
+    assert (second.lines[0].outcome, products.get(mug.product_id).price) == ("unchanged", 12)
+
+
+def test_the_undo_of_a_second_import_keeps_the_past_sale_that_the_first_has_just_stored(before):
+    items = [{"sku": shops.new_key(), "quantity": Decimal(1), "price": Decimal(3)}]
+    sale = {"number": shops.new_key(), "sold_at": datetime.fromisoformat("2007-03-09"), "items": items}
+    second = run_twice_at_once(before, "history", sale)
+    undo(second)
+    assert (second.lines[0].outcome, history.find(sale["number"])[1] is not None) == ("unchanged", True)
 
 
 def test_the_lines_of_one_product_run_in_order_and_are_undone_in_reverse():

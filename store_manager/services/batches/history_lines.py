@@ -36,8 +36,8 @@ class HistoryKind(Kind):
         """Store a new sale."""
         if line.before is not None:
             return UNCHANGED
-        history.add(line.planned_id, PastSale(**line.given), batch.currency)
-        return CREATED
+        is_new = history.add(line.planned_id, PastSale(**line.given), batch.currency)
+        return CREATED if is_new or line.was_tried else UNCHANGED
 
     def undo(self, batch: Batch, line: Line) -> str:  # noqa: ARG002 - as other kinds
         """Remove the sale, if this line has stored it."""

@@ -85,7 +85,8 @@ class ProductKind(ResourceKind):
         try:
             _note_units(line, stock_lines.change_units(batch, line))
         except Conflict:  # the stock has changed since the plan, and a refused line must change nothing
-            super().undo(batch, _without_stock(line))
+            if outcome != UNCHANGED:
+                super().undo(batch, _without_stock(line))
             raise
         return CHANGED if outcome == UNCHANGED else outcome
 
@@ -109,8 +110,9 @@ class ProductKind(ResourceKind):
         created = dict.fromkeys(self.changeable) | DEFAULTS | (own.after or {})
         if product.updated_at != product.created_at and not has_values(product, created):
             raise changed_since_error()
-        stock_lines.undo_units(batch, line, must_be_unused=True)
-        self.end(product)
+        has_moved = stock_lines.undo_units(batch, line, must_be_unused=True)
+        # Once its units are gone, it is too late to refuse. A restoration brings back what a colleague has just edited.
+        products.retire(product.product_id, None if has_moved else product.version)
         return CHANGED
 
 

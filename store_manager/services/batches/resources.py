@@ -117,8 +117,8 @@ class ResourceKind(Kind):
             return CREATED
         if not line.after:
             return UNCHANGED
-        self._replace(line.planned_id, line.before, line.after)
-        return CHANGED
+        # A colleague may have set the same values since the plan. An undo of this batch must leave those.
+        return CHANGED if self._replace(line.planned_id, line.before, line.after) or line.was_tried else UNCHANGED
 
     @abstractmethod
     def create(self, line: Line, batch: Batch, key: IdempotencyKey) -> object:

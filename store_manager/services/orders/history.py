@@ -71,8 +71,11 @@ def check(sale: PastSale, found: dict[str, Product]) -> None:
             raise field_error(f"items[{number}].quantity", f"must come to whole {product.unit or 'pieces'}, not to 0")
 
 
-def add(order_id: UUID, sale: PastSale, currency: str) -> Order:
-    """Store a sale under the id from `find`, once. Raises as `check` and `placing.submit`."""
+def add(order_id: UUID, sale: PastSale, currency: str) -> bool:
+    """Store a sale under the id from `find`, once. Return False if an earlier call has stored it.
+
+    Raises as `check` and `placing.submit`.
+    """
     found = find_products([sale])
     check(sale, found)
     rows = [_build_line(order_id, n, found[item["sku"]], item, currency) for n, item in enumerate(sale.items)]
@@ -89,8 +92,8 @@ def add(order_id: UUID, sale: PastSale, currency: str) -> Order:
         settled=False,
     )
     key = IdempotencyKey(order_id, sale.digest, timedelta(0))
-    order = placing.submit(lambda _id, _at: Draft(order, {}), key)
-    return lifecycle.finish(order)
+    lifecycle.finish(placing.submit(lambda _id, _at: Draft(order, {}), key))
+    return not key.replayed
 
 
 def _build_line(order_id: UUID, number: int, product: Product, item: dict[str, Any], currency: str) -> OrderRow:
