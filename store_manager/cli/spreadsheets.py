@@ -313,7 +313,12 @@ class _Importer:
 
 
 def _overwritten_by(line: Line, done: runs.Line) -> set[int]:
-    """Return a hash of each stored value that a row replaces. Stock is left out, because every sale changes it."""
+    """Return a hash of each stored value that a row replaces. Stock is left out, because every sale changes it.
+
+    A row that creates something replaces its absence: a colleague may just have retired the product.
+    """
+    if done.outcome == CREATED:
+        return {hash((line.row, CREATED))}
     before = done.before if done.outcome == CHANGED and done.before else {}
     return {hash((line.row, field, str(value))) for field, value in before.items() if field != "quantity"}
 
@@ -324,8 +329,11 @@ def _undo(reference: str) -> None:
     if not heads:
         raise click.ClickException(f"Nothing was imported as “{reference}”")
     counts: Counter[str] = Counter()
+    earlier = 0
     with _progress("Taking back", len(heads)) as advance:
         for head in heads:
+            if head.taken_back_at:
+                earlier += sum(line.taken_back == CHANGED for line in runs.get(head.batch_id).lines)
             batch = _undo_one(head.batch_id)
             for line in batch.lines:
                 if line.taken_back is not None:
@@ -333,7 +341,8 @@ def _undo(reference: str) -> None:
                 if line.taken_back == REFUSED and line.problem is not None and counts[REFUSED] <= SHOWN:
                     out.print(f"  {_name_of(line)}: {line.problem.message}")
             advance(1)
-    out.print(f"{count_rows(counts[CHANGED])} undone, {counts[REFUSED] + counts[UNKNOWN]:,} refused")
+    summary = f"{count_rows(counts[CHANGED] - earlier)} undone, {counts[REFUSED] + counts[UNKNOWN]:,} refused"
+    out.print(f"{summary}, {earlier:,} undone before" if earlier else summary)
     raise SystemExit(bool(counts[REFUSED] or counts[UNKNOWN]))
 
 

@@ -91,6 +91,20 @@ def test_an_import_asks_before_it_overwrites_a_change_since_its_preview(run, tmp
     assert [str(find(one.sku).price) for one in (dearer, same)] == prices
 
 
+def test_an_import_asks_before_it_creates_a_product_that_was_retired_since_its_preview(run, tmp_path, monkeypatch):
+    mug, file = shops.new_product(5), tmp_path / "mug.csv"
+
+    def confirm(_question, **_options):
+        if not is_sold(mug.sku):
+            raise click.Abort
+        products.retire(mug.product_id, None)
+
+    file.write_text(f"sku,name,price\n{mug.sku},Mug,12\n")
+    monkeypatch.setattr(click, "confirm", confirm)
+    assert f"row 2 {mug.sku}: new, Mug" in run("import", str(file)).stdout
+    assert not is_sold(mug.sku)
+
+
 def test_a_preview_names_an_open_price_and_shows_no_zero(run, tmp_path):
     sku, file = shops.new_key(), tmp_path / "repairs.csv"
     file.write_text(f"sku,name,price\n{sku},Repair,variable\n")
@@ -271,7 +285,8 @@ def test_past_sales_come_in_once_and_leave_the_stock_alone(run):
     assert "Done: 2 new" in bring(run, content).stdout
     assert "2 unchanged" in bring(run, content).stdout
     assert balances.get(mug.product_id).on_hand == 5
-    assert "2 rows undone" in run("import", "file.csv", "--undo").stdout
+    assert run("import", "file.csv", "--undo").stdout.endswith("2 rows undone, 0 refused\n")
+    assert run("import", "file.csv", "--undo").stdout.endswith("0 rows undone, 0 refused, 2 undone before\n")
 
 
 @pytest.mark.parametrize("option", [("--preview",), ("--refused", "refused.csv")])

@@ -2,8 +2,10 @@
 
 import os
 from datetime import UTC, datetime
+from uuid import UUID
 
 from store_manager.http import csv as tables
+from store_manager.services.catalogue import products
 from tests.support.order_pages import items_of, save_file
 from tests.support.sites import unique_word
 
@@ -58,6 +60,18 @@ def test_an_import_shows_a_colleague_s_change_before_it_overwrites_it(page, site
     page.click("Import these rows")
     page.see("The import is done.")
     assert [find(site, one["sku"])["price"] for one in (tea, same)] == ["7.00", same["price"]]
+
+
+def test_an_import_asks_before_it_creates_a_product_that_a_colleague_has_retired(page, site, tmp_path):
+    tea, file = site.product(), tmp_path / "tea.csv"
+    file.write_text(f"SKU,Name,Price\n{tea['sku']},Tea,7.00\n")
+    page.open("/office#/import")
+    preview(page, file)
+    page.see("Changed: 1")
+    products.retire(UUID(tea["product_id"]), None)
+    page.click("Import these rows")
+    page.see("Nothing is imported yet", "New: 1")
+    assert find(site, tea["sku"]) is None
 
 
 def test_a_french_preview_writes_prices_with_a_comma(page, site, tmp_path):

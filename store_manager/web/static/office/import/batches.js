@@ -97,9 +97,13 @@ export function countRows(sheet, rows) {
   };
 }
 
-/** Return the stored values that a row replaces. Stock is left out, because every sale changes it. @param {Row} row */
+/**
+ * Return the stored values that a row replaces. Stock is left out, because every sale changes it.
+ * A row that creates something replaces its absence: a colleague may just have retired the product.
+ * @param {Row} row
+ */
 const overwrittenBy = ({ row, outcome, from }) =>
-  Object.entries((outcome === "changed" && from) || {})
+  Object.entries(outcome === "created" ? { absent: true } : (outcome === "changed" && from) || {})
     .filter(([field]) => field !== "quantity")
     .map((entry) => JSON.stringify([row, entry]));
 
