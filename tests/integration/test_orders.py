@@ -7,7 +7,6 @@ from collections import Counter
 from datetime import UTC, datetime, timedelta
 from decimal import Decimal
 from itertools import count, cycle
-from random import randrange
 from typing import TYPE_CHECKING, Any
 from unittest.mock import Mock
 from uuid import UUID, uuid4
@@ -262,10 +261,13 @@ def test_orders_are_listed_from_one_time_on_and_before_another(*, oldest_first: 
     assert lifecycle.find_page(placed=(between[0], between[0]), limit=9, cursor=None).items == []
 
 
+UNUSED_DAYS = (datetime.fromisoformat("2011-01-01") + timedelta(days=days) for days in count(step=30))
+
+
 @pytest.fixture
 def long_ago(monkeypatch: pytest.MonkeyPatch) -> Iterator[datetime]:
-    """Let this test's orders be placed on a day when no other one was."""
-    begin, now = datetime.fromisoformat("2001-01-01") + timedelta(days=randrange(5000)), clocks.now()
+    """Let this test's orders be placed in a month when no other one was."""
+    begin, now = next(UNUSED_DAYS), clocks.now()
     with monkeypatch.context() as planted:
         planted.setattr(clocks, "now", lambda: begin + (datetime.now(UTC).replace(tzinfo=None) - now))
         planted.setattr(parallel, "run_in_background", lambda what: what())
