@@ -7,7 +7,7 @@ readonly short_labs=('[1-where-does-my-product-live]' '[6-a-race]') # of `make d
 job_tests() {
     make --no-print-directory test-pages
     archive_classes
-    run_tests embedded tests/{cluster,lab,integration,unit} "${short_labs[@]/#/tests/drills/drill_labs.py::$lab_test}"
+    run_tests embedded tests/{cluster,lab,browser,integration,tools,unit} "${short_labs[@]/#/tests/drills/drill_labs.py::$lab_test}"
 }
 
 job_drills() {

@@ -31,7 +31,7 @@ from store_manager.models.orders import Order
 from store_manager.models.stocks import HEAD, LEDGER_SPAN, NO_OPERATION
 from store_manager.services.catalogue import products
 from store_manager.services.indexes import changes, order_listings
-from store_manager.services.money import documents
+from store_manager.services.money import bookings
 from store_manager.services.orders import lifecycle, sales
 from store_manager.services.orders.baskets import Basket, Item
 from store_manager.services.orders.entries import Tender
@@ -99,9 +99,9 @@ def _sell(sale: OrderRow, product_id: UUID, times: int) -> Iterator[BatchPart]:
             order_listings.SOURCE.add(order)  # this also announces the buckets
         yield from (row.addition() for row in order_listings.SOURCE.rows_of(order))
         yield from changes.additions_of_order(order_id, at, "Marie")
-        [document] = documents.of_order(order)
-        day, shard = journal._partition_of(position := str(document.position))  # noqa: SLF001 - to write in batches
-        yield _DOCUMENT.part(day=day, shard=shard, position=position, figures=document.figures.encode())
+        [booking] = bookings.of_order(order)
+        day, shard = journal._partition_of(position := str(booking.position))  # noqa: SLF001 - to write in batches
+        yield _DOCUMENT.part(day=day, shard=shard, position=position, figures=booking.figures.encode())
         ids = {"order_id": order_id, "operation_id": reservations.operation_id_of(order_id, product_id)}
         moved.append(LedgerMovement(reason="RESERVED", delta=0, reserved_delta=1, **ids))
         moved.append(LedgerMovement(reason="FULFILLED", delta=-1, reserved_delta=-1, **ids))

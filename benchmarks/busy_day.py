@@ -33,7 +33,7 @@ from store_manager.models.orders import FULFILLED, Order, OrderRow
 from store_manager.server import memory
 from store_manager.services.common import clocks
 from store_manager.services.indexes import periods, sales_sums
-from store_manager.services.money import documents, journal
+from store_manager.services.money import bookings, journal
 from store_manager.services.reports import accounting
 
 if TYPE_CHECKING:
@@ -74,7 +74,7 @@ def write_sales(writer: catalogues.Writer, sales: Iterator[Order]) -> None:
     while some := list(islice(sales, AT_ONCE)):
         write_orders(writer, iter(some))
         heads = (order.head for order in some)
-        positions = [str(documents.Position(one.created_at, documents.ORDER, str(one.order_id), "1")) for one in heads]
+        positions = [str(bookings.Position(one.created_at, bookings.ORDER, str(one.order_id), "1")) for one in heads]
         journal_rows.add(positions[0], text)  # by which readers find the day
         writer.write(journal_rows._ADD, ([*journal_rows._partition_of(one), one, text] for one in positions))  # noqa: SLF001
 

@@ -3,8 +3,8 @@
 Many shoppers buy, cancel, restock and read over HTTP, at two servers on three nodes, and record every answer. Meanwhile
 servers and nodes (one node at a time) are killed by SIGKILL, or frozen for longer than every timeout; at the end all
 nodes are killed at once and started again. Then no order may be PENDING, one order of events must explain the history
-(`history_checker`), and `store-manager audit` must find nothing but rows too many in lists, which a crash may leave,
-which readers skip, and which its `--repair` removes.
+(`benchmarks.histories`), and `store-manager audit` must find nothing but rows too many in lists, which a crash may
+leave, which readers skip, and which its `--repair` removes.
 
 Four cashiers share two tills and two gift cards. They sell with taxes and split payments, refund, and close shifts. No
 cent may be lost or doubled, no receipt number skipped, and no card overspent.
@@ -44,13 +44,13 @@ from rich.table import Table
 
 from benchmarks import harness
 from benchmarks.faults import CALM_S, Faults
+from benchmarks.histories.cashiers import create_checkout, read_books
+from benchmarks.histories.checks import check
+from benchmarks.histories.clients import Client, HttpServer, get_until_answered, parse_order
+from benchmarks.histories.final_states import read_final_state
+from benchmarks.histories.histories import Journal, OperationKind, Outcome, read_history
+from benchmarks.histories.shoppers import Traffic, Workload, create_stocked_shop
 from benchmarks.server_processes import ChaosError, ServerProcess, run_command
-from history_checker.cashiers import create_checkout, read_books
-from history_checker.checks import check
-from history_checker.clients import Client, HttpServer, get_until_answered, parse_order
-from history_checker.final_states import read_final_state
-from history_checker.histories import Journal, OperationKind, Outcome, read_history
-from history_checker.shoppers import Traffic, Workload, create_stocked_shop
 from store_manager.audit.findings import Code, Severity
 from store_manager.errors import StoreError
 from store_manager.models.orders import PENDING
@@ -58,9 +58,9 @@ from store_manager.models.orders import PENDING
 if TYPE_CHECKING:
     from collections.abc import Iterator, Sequence
 
-    from history_checker.checks import Breach
-    from history_checker.histories import FinalState, History
-    from history_checker.shoppers import Shop
+    from benchmarks.histories.checks import Breach
+    from benchmarks.histories.histories import FinalState, History
+    from benchmarks.histories.shoppers import Shop
     from store_manager.lab.clusters import Cluster
     from store_manager.settings import Settings
 

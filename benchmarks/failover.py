@@ -62,8 +62,8 @@ from benchmarks.failover_reports import (
     read_rows,
     show,
 )
+from benchmarks.histories.clients import HttpServer
 from benchmarks.server_processes import SERVE, ServerProcess, run_command
-from history_checker.clients import HttpServer
 from store_manager.errors import StoreError
 from store_manager.lab import cuts, scheduling
 

@@ -29,6 +29,7 @@ from benchmarks.http_cost import FLOOR, PROGRAMS, STORE, Request, Server, start_
 from benchmarks.sales_reports import DAYS, make_orders, write_orders, write_sums
 from benchmarks.thresholds import quantile
 from store_manager.dao import indexes, listings, order_numbers, recovery
+from store_manager.dao import intents as intent_rows
 from store_manager.database.connections import connect
 from store_manager.models.orders import CONFIRMED, number_of
 from store_manager.services.common import clocks
@@ -108,7 +109,7 @@ def write_shop(settings: Settings, products: int, orders: int) -> Shop:
         indexes.add([order_numbers.row_of(first)])
         write_sums(now, orders=orders, customers=CUSTOMERS, products=SOLD)
         sales_sums.make_missing()  # those of today
-        for shard in range(listings.INTENTS.shards):
+        for shard in range(intent_rows.INTENTS.shards):
             recovery.save_checkpoint(recovery.PENDING, shard, listings.time_of(now))
     return Shop(products, orders, settings, catalogue, number_of(first))
 

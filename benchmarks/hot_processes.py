@@ -24,8 +24,8 @@ import orjson
 from rich.console import Console
 
 from benchmarks import harness
+from benchmarks.histories.clients import HttpServer, get_until_answered
 from benchmarks.server_processes import ChaosError, ServerProcess
-from history_checker.clients import HttpServer, get_until_answered
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterator

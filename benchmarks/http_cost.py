@@ -35,9 +35,9 @@ from rich.console import Console
 
 from benchmarks import catalogues, checkouts, harness
 from benchmarks.catalogues import Catalogue
+from benchmarks.histories.clients import HttpServer, get_until_answered
 from benchmarks.server_processes import SERVE, ServerProcess, run_command
 from benchmarks.thresholds import quantile
-from history_checker.clients import HttpServer, get_until_answered
 from store_manager import app
 from store_manager.database.connections import connect
 

@@ -9,9 +9,9 @@ from itertools import count
 from typing import TYPE_CHECKING, Any
 
 from benchmarks.direct_sales import Measurement, buy_repeatedly
+from benchmarks.histories.clients import HttpServer, NoAnswerError, get_until_answered
 from benchmarks.server_processes import ServerProcess
 from benchmarks.strategy_servers import COUNTS_PATH, PROGRAM
-from history_checker.clients import HttpServer, NoAnswerError, get_until_answered
 
 if TYPE_CHECKING:
     from collections.abc import Iterator, Sequence

@@ -19,8 +19,8 @@ from random import Random
 from typing import TYPE_CHECKING, Any
 from uuid import uuid4
 
-from history_checker.clients import UNKNOWN_OUTCOME_CODES, HttpServer, NoAnswerError
-from history_checker.shoppers import create, create_shop
+from benchmarks.histories.clients import UNKNOWN_OUTCOME_CODES, HttpServer, NoAnswerError
+from benchmarks.histories.shoppers import create, create_shop
 from store_manager.errors import KeySpent
 from store_manager.http.requests import KEY_HEADER
 
@@ -28,7 +28,7 @@ if TYPE_CHECKING:
     from collections.abc import Callable, Iterable
     from concurrent.futures import Future
 
-    from history_checker.shoppers import Shop
+    from benchmarks.histories.shoppers import Shop
 
 READ, ORDER = "reads", "orders"
 READS_PER_ORDER = 4

@@ -23,6 +23,7 @@ from rich.console import Console
 from benchmarks import harness
 from store_manager.app import create_app
 from store_manager.dao import changes, listings, low_stock, sales_sums, stocks, words
+from store_manager.dao import intents as intent_rows
 from store_manager.database import connections
 from store_manager.models import journal, orders, sales, tills
 from store_manager.models.batches import MAX_LINES
@@ -74,14 +75,14 @@ BOUNDS = {
     "order_listing": Bound(SALES_A_DAY // listings.ORDERS.shards, "a day"),
     "open_order_listing": Bound(SALES_A_DAY // listings.OPEN_ORDERS.shards, "a day, all in one status"),
     "user_order_listing": Bound(HOT_SALES_A_DAY, "a day of the best customer"),
-    "order_intents": Bound(2 * SALES_A_DAY // listings.INTENTS.shards, "a day, two steps of each order"),
+    "order_intents": Bound(2 * SALES_A_DAY // intent_rows.INTENTS.shards, "a day, two steps of each order"),
     "product_listing_directory": _directory(listings.PRODUCTS),
     "category_listing_directory": _directory(listings.CATEGORIES),
     "user_listing_directory": _directory(listings.USERS),
     "order_listing_directory": _directory(listings.ORDERS),
     "open_order_listing_directory": _directory(listings.OPEN_ORDERS),
     "user_order_listing_directory": _directory(listings.USER_ORDERS),
-    "order_intent_directory": _directory(listings.INTENTS),
+    "order_intent_directory": _directory(intent_rows.INTENTS),
     "low_stock": Bound(PRODUCTS // low_stock.SHARDS, "all products are low"),
     "search_terms": Bound(80 * PRODUCTS // (words.BUCKETS * words.SHARDS), "80 terms for each product"),
     "words": Bound(0, "written only during an upgrade, then emptied", 100),

@@ -30,10 +30,10 @@ import orjson
 from cassandra.concurrent import execute_concurrent_with_args
 
 from benchmarks.concurrent_syncs import DrillError
+from benchmarks.histories.clients import HttpServer, NoAnswerError, Reply
 from benchmarks.loads import create_plentiful_shop
 from benchmarks.server_processes import CLI, ServerProcess
 from benchmarks.thresholds import quantile
-from history_checker.clients import HttpServer, NoAnswerError, Reply
 from store_manager.database.connections import open_database
 from store_manager.lab import processes
 from store_manager.settings import to_environment
@@ -41,7 +41,7 @@ from store_manager.settings import to_environment
 if TYPE_CHECKING:
     from collections.abc import Callable, Sequence
 
-    from history_checker.shoppers import Shop
+    from benchmarks.histories.shoppers import Shop
     from store_manager.settings import Settings
 
 PACKAGE = Path(__file__).parent.parent / "store_manager"

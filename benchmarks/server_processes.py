@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING
 
 import psutil
 
-from history_checker.clients import HttpServer, NoAnswerError
+from benchmarks.histories.clients import HttpServer, NoAnswerError
 from store_manager.errors import StoreError
 from store_manager.lab import processes
 from store_manager.settings import to_environment

@@ -9,32 +9,16 @@ from typing import TYPE_CHECKING, Any
 
 from flask import Flask
 
-from store_manager.controllers import (
-    batches,
-    catalogue,
-    changes,
-    counter,
-    devices,
-    explanations,
-    gift_cards,
-    health,
-    keys,
-    margins,
-    office,
-    order_changes,
-    pin_sessions,
-    products,
-    receipts,
-    reports,
-    sales,
-    shop,
-    sign_in,
-    spreadsheets,
-    staff,
-    stocks,
-    tills,
-    users,
-)
+from store_manager.controllers.access import devices, keys, pin_sessions, sign_in, staff
+from store_manager.controllers.batches import batches, spreadsheets
+from store_manager.controllers.catalogue import copies, products
+from store_manager.controllers.customers import users
+from store_manager.controllers.money import gift_cards, receipts, tills
+from store_manager.controllers.orders import order_changes, sales
+from store_manager.controllers.reports import changes, margins, reports
+from store_manager.controllers.shop import counter, office, shop
+from store_manager.controllers.stock import stocks
+from store_manager.controllers.system import explanations, health
 from store_manager.database.connections import connect
 from store_manager.database.connectors import DatabaseConnector
 from store_manager.errors import DatabaseUnavailable, SchemaBehind, SettingError
@@ -55,7 +39,7 @@ if TYPE_CHECKING:
 
 NAMESPACES = (
     products.ns,
-    catalogue.ns,
+    copies.ns,
     stocks.ns,
     batches.ns,
     spreadsheets.ns,

@@ -19,6 +19,7 @@ import structlog
 from xdist.scheduler import LoadScopeScheduling
 
 from tests.support import containers, java_options
+from tests.support.folders import SHARE_NODES
 from tests.support.places import Place, lab_cluster, settings_for, store_keyspace
 
 if TYPE_CHECKING:
@@ -33,6 +34,7 @@ pytest_plugins = (
     "tests.support.pages",
     "tests.support.races",
     "tests.support.skips",
+    "tests.support.without_database",
 )
 
 # Every run tries the same examples, and none fails because the machine is slow.
@@ -59,7 +61,7 @@ class ByNodes(LoadScopeScheduling):  # type: ignore[misc]
 
     def _split_scope(self, nodeid: str) -> str:
         file = Path(nodeid.partition("::")[0])
-        return str(file) if file.parent.name in {"integration", "unit"} else file.parent.name
+        return file.parent.name if file.parent.name in SHARE_NODES else str(file)
 
 
 def pytest_collection_finish() -> None:

@@ -7,10 +7,10 @@ from dataclasses import replace
 from typing import TYPE_CHECKING, Any
 from uuid import uuid4
 
+from benchmarks.histories.clients import HttpServer, get_until_answered
 from benchmarks.server_processes import CLI, START_TIMEOUT_S, ServerProcess, run_command
 from benchmarks.shops.base import HITS, PRICE, UNITS, Shop, require
 from benchmarks.shops.tills import HOST, MAX_ATTEMPTS
-from history_checker.clients import HttpServer, get_until_answered
 from store_manager.models.batches import MAX_LINES
 
 if TYPE_CHECKING:

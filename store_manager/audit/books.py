@@ -1,4 +1,4 @@
-"""Audit of the books: every document of an order is in the journal and at its till, and the journal has no other."""
+"""Audit of the books: every booking of an order is in the journal and at its till, and the journal has no other."""
 
 from __future__ import annotations
 
@@ -15,8 +15,8 @@ from store_manager.models import JournalDocument, JournalSum, OrderRow
 from store_manager.models.journal import Figures
 from store_manager.services.indexes import periods
 from store_manager.services.indexes.periods import Length, Period
-from store_manager.services.money import documents, gift_cards, journal, payouts, shifts
-from store_manager.services.money.documents import CARD, ORDER, TILL, Document, Position
+from store_manager.services.money import bookings, gift_cards, journal, payouts, shifts
+from store_manager.services.money.bookings import CARD, ORDER, TILL, Booking, Position
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
@@ -38,7 +38,7 @@ class BookingCheck(Check[OrderRow, UUID]):
     def select_suspects(self, items: list[OrderRow]) -> list[UUID]:
         """Return the orders for which something is missing."""
         found = orders.find_many(row.order_id for row in items)
-        booked = {key: _list_documents(order) for key, order in found.items() if order.head.settled}
+        booked = {key: _list_bookings(order) for key, order in found.items() if order.head.settled}
         stored = journal_rows.find_many(str(one.position) for some in booked.values() for one in some)
         return [
             key
@@ -51,41 +51,41 @@ class BookingCheck(Check[OrderRow, UUID]):
         order = orders.find(key, serial=True)
         if order is None or not order.head.settled:
             return []
-        return [*judge_booking(_list_documents(order)), *_judge_cards(order)]
+        return [*judge_booking(_list_bookings(order)), *_judge_cards(order)]
 
 
-def _list_documents(order: Order) -> list[Document]:
-    """Return the documents of an order, or none if it lacks amounts, which `OrderCheck` reports."""
+def _list_bookings(order: Order) -> list[Booking]:
+    """Return the bookings of an order, or none if it lacks amounts, which `OrderCheck` reports."""
     is_complete = all(None not in (row.order_total, row.quantity, row.total) for row in order.lines)
-    return documents.of_order(order) if is_complete else []
+    return bookings.of_order(order) if is_complete else []
 
 
-def find_documents(positions: list[Position]) -> dict[Position, Document]:
-    """Return the documents of the orders and cards that these positions name."""
+def find_bookings(positions: list[Position]) -> dict[Position, Booking]:
+    """Return the bookings of the orders and cards that these positions name."""
     order_ids, card_ids = ({UUID(one.source_id) for one in positions if one.source == kind} for kind in (ORDER, CARD))
-    found = [one for order in orders.find_many(order_ids).values() for one in _list_documents(order)]
+    found = [one for order in orders.find_many(order_ids).values() for one in _list_bookings(order)]
     for card in filter(None, map(card_rows.find, card_ids)):
-        found += payouts.list_documents(card)
+        found += payouts.list_bookings(card)
     return {one.position: one for one in found}
 
 
-def judge_booking(booked: list[Document], stored: dict[str, str] | None = None) -> Iterator[Finding]:
-    """Yield what the journal and the tills lack of these documents. `stored` are journal rows that were read before."""
+def judge_booking(booked: list[Booking], stored: dict[str, str] | None = None) -> Iterator[Finding]:
+    """Yield what the journal and the tills lack of these bookings. `stored` are journal rows that were read before."""
     stored = journal_rows.find_many(str(one.position) for one in booked) if stored is None else stored
-    for document in booked:
-        yield from judge_copy(document.position, document.figures, stored)
-        if document.first_shift and shifts.find_posting(document) is None:
-            where = f"shifts {document.first_shift[0]}, {document.position}"
+    for booking in booked:
+        yield from judge_copy(booking.position, booking.figures, stored)
+        if booking.first_shift and shifts.find_posting(booking) is None:
+            where = f"shifts {booking.first_shift[0]}, {booking.position}"
             yield Finding(
-                Code.POSTING_MISSING, "No shift contains this document", where, repair=partial(shifts.post, document)
+                Code.POSTING_MISSING, "No shift contains this booking", where, repair=partial(shifts.post, booking)
             )
 
 
 def judge_copy(position: Position, figures: Figures, stored: dict[str, str]) -> Iterator[Finding]:
-    """Yield a finding unless the journal has a document with these figures."""
+    """Yield a finding unless the journal has a booking with these figures."""
     where, repair = f"journal {position}", partial(journal.add, position, figures)
     if str(position) not in stored:
-        yield Finding(Code.JOURNAL_MISSING, "The document is missing from the journal", where, repair=repair)
+        yield Finding(Code.JOURNAL_MISSING, "The booking is missing from the journal", where, repair=repair)
     elif Figures.decode(stored[str(position)]) != figures:
         yield Finding(Code.JOURNAL_WRONG, "The journal's amounts differ from those of the source", where, repair=repair)
 
@@ -110,7 +110,7 @@ def _judge_cards(order: Order) -> Iterator[Finding]:
 
 
 class JournalCheck(Check[JournalDocument, Position]):
-    """Checks that each document of the journal has a source, and that readers find its day."""
+    """Checks that each booking of the journal has a source, and that readers find its day."""
 
     name = "journal"
 
@@ -119,20 +119,20 @@ class JournalCheck(Check[JournalDocument, Position]):
         return scans.scan_table(JournalDocument, ("position",))
 
     def select_suspects(self, items: list[JournalDocument]) -> list[Position]:
-        """Return the closings, the documents without a source, and one document of each day that readers skip."""
+        """Return the closings, the bookings without a source, and one booking of each day that readers skip."""
         positions = [Position.parse(row.position) for row in items]
-        known, one_per_day = find_documents(positions), {one.at.date(): one for one in positions}
+        known, one_per_day = find_bookings(positions), {one.at.date(): one for one in positions}
         return [*(one for one in positions if one not in known), *filter(_is_skipped, one_per_day.values())]
 
     def inspect(self, key: Position) -> list[Finding]:
-        """Return what is wrong with a document."""
+        """Return what is wrong with a booking."""
         if key.source == TILL:
             shift = shift_rows.find(key.source_id, int(key.part), serial=True)
             has_source = shift is not None and shift.closed_at == key.at
         else:
-            has_source = key in find_documents([key])
+            has_source = key in find_bookings([key])
         if not has_source:
-            return [Finding(Code.JOURNAL_DEAD, f"The {key.source} has no such document", f"journal {key}")]
+            return [Finding(Code.JOURNAL_DEAD, f"The {key.source} has no such booking", f"journal {key}")]
         if _is_skipped(key):
             severity, repair = self.grace.judge_severity(key.at), partial(journal.note_change, key.at)
             return [
@@ -153,7 +153,7 @@ def _is_skipped(position: Position) -> bool:
 
 
 class JournalSumCheck(Check[JournalSum, Period]):
-    """Checks every valid sum against the documents of its period."""
+    """Checks every valid sum against the bookings of its period."""
 
     name = "journal_sums"
 
@@ -167,7 +167,7 @@ class JournalSumCheck(Check[JournalSum, Period]):
 
     def inspect(self, key: Period) -> list[Finding]:
         """Return a finding for each wrong sum of a day."""
-        return inspect_repeatedly(partial(_judge_sums, key))  # a late document may be about to invalidate its sums
+        return inspect_repeatedly(partial(_judge_sums, key))  # a late booking may be about to invalidate its sums
 
 
 def _judge_sums(day: Period) -> list[Finding]:
@@ -180,13 +180,13 @@ def _judge_sums(day: Period) -> list[Finding]:
         Period(Length(row.length), row.start): Figures.decode(row.figures) for row in rows if journal.is_valid(row)
     }
     right = {day: Figures()}
-    for period, figures in journal.sum_documents(day.split()) if stored else ():
+    for period, figures in journal.sum_bookings(day.split()) if stored else ():
         right[period] = figures
         right[day].add_all(figures)
     return [
         Finding(
             Code.JOURNAL_SUM_WRONG,
-            "The stored sum differs from the sum of its documents",
+            "The stored sum differs from the sum of its bookings",
             f"journal_sums {period.length} from {period.start.isoformat()}",
             repair=partial(journal.note_change, period.start),
         )

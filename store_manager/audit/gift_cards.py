@@ -53,7 +53,7 @@ class CardCheck(Check[GiftCard, UUID]):
             order, key = found.get(one.order_id), (card.card_id, one.operation)
             if one.payout:
                 severity = self.grace.with_recovery().judge_severity(one.at)
-                for finding in books.judge_booking([payouts.document_of(card, one)]):
+                for finding in books.judge_booking([payouts.booking_of(card, one)]):
                     yield replace(finding, severity=severity)
             elif order is None or (order.head.settled and key not in books.card_operations_of(order)):
                 yield Finding(Code.CARD_OPERATION_WRONG, f"No order accounts for {one.amount}", f"{where}, {key[1]}")

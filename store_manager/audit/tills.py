@@ -13,7 +13,7 @@ from store_manager.dao import shifts as shift_rows
 from store_manager.models.journal import Figure, Figures
 from store_manager.models.tills import CASH_MOVEMENT, RECEIPT, Posting, Shift
 from store_manager.services.money import shifts
-from store_manager.services.money.documents import Document, Position
+from store_manager.services.money.bookings import Booking, Position
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
@@ -68,19 +68,19 @@ def _judge_sums(shift: Shift, where: str) -> Iterator[Finding]:
 
 def _judge_receipts(shift: Shift, where: str) -> Iterator[Finding]:
     receipts = {Position.parse(one.position): one for one in shift_rows.list_postings(shift.till, shift.shift, RECEIPT)}
-    documents = books.find_documents(list(receipts))
+    bookings = books.find_bookings(list(receipts))
     for position, posting in receipts.items():
-        if fault := _find_fault(posting, documents.get(position)):
+        if fault := _find_fault(posting, bookings.get(position)):
             yield Finding(Code.POSTING_WRONG, fault, f"{where}, {position}")
 
 
-def _find_fault(posting: Posting, document: Document | None) -> str | None:
-    if document is None:
+def _find_fault(posting: Posting, booking: Booking | None) -> str | None:
+    if booking is None:
         return "No order or card has this receipt"
     figures = Figures.decode(posting.figures)
-    if figures.add(Figure.LATE_CASH, -figures.of(Figure.LATE_CASH)) != document.figures:
+    if figures.add(Figure.LATE_CASH, -figures.of(Figure.LATE_CASH)) != booking.figures:
         return "Its amounts differ from those of its order or card"
-    if document.first_shift != (posting.till, posting.shift) and shifts.find_posting(document) != posting:
+    if booking.first_shift != (posting.till, posting.shift) and shifts.find_posting(booking) != posting:
         return "It belongs to another shift"
     return None
 

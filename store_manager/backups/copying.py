@@ -24,7 +24,7 @@ from store_manager.models.claims import ACTIVE
 from store_manager.models.order_money import Entry
 from store_manager.models.orders import VOID, Order, OrderRow
 from store_manager.models.stocks import LEDGER_SPAN, MOVEMENT
-from store_manager.services.money.documents import CARD, Position
+from store_manager.services.money.bookings import CARD, Position
 
 if TYPE_CHECKING:
     from collections.abc import Callable

@@ -22,7 +22,7 @@ from store_manager.models.handovers import GIVEN_UP, HANDED_OVER
 from store_manager.models.orders import CANCELLED, FULFILLED, PENDING, REJECTED, SALE_STATUSES, Order
 from store_manager.models.stocks import HELD
 from store_manager.services.indexes import sales_sums
-from store_manager.services.money import books, documents, gift_cards
+from store_manager.services.money import bookings, books, gift_cards
 from store_manager.services.orders import entries, recovery
 from store_manager.services.stock import balances, reservations
 
@@ -51,9 +51,9 @@ def roll_forward(order_ids: Iterable[UUID]) -> None:
         for (card_id, key), amount in card_operations_of(order).items():
             _add_to_card(card_id, key, amount, order.head.order_id)
         sales_sums.note_change(order.head.created_at)
-    for document in sorted((one for order in decided for one in documents.of_order(order)), key=attrgetter("position")):
+    for booking in sorted((one for order in decided for one in bookings.of_order(order)), key=attrgetter("position")):
         with suppress(ShiftNotFound):
-            books.record_document(document)
+            books.record_booking(booking)
     for order in recent:
         if not order.head.settled:
             recovery.finish_placing(order.head.order_id, pending_before=datetime.max)  # noqa: DTZ901 - naive UTC
@@ -86,9 +86,9 @@ def _follow_sale(order: Order, product_id: UUID, held: int | None) -> None:
     if held is None and units:
         reservations.reserve(head.order_id, {product_id: units}, order.name_for(PENDING))
     elif held != units and not order.terms.is_sale:
-        version = order.transfers[0].version - 1 if order.transfers else head.version
+        version = order.handovers[0].version - 1 if order.handovers else head.version
         reservations.change(order.replace(version=version), {product_id: units})
-    for handover in order.transfers:
+    for handover in order.handovers:
         items = tuple(item for item in handover.items if item.product_id == product_id)
         if items and handover.kind in (HANDED_OVER, GIVEN_UP):
             units -= sum(item.quantity for item in items)

@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Any
 
 from rich.console import Console
 
-from store_manager.spreadsheets.kinds import HISTORY
+from store_manager.spreadsheets.layout.kinds import HISTORY
 from store_manager.spreadsheets.sheets import Line, Sheet, name_rows
 
 if TYPE_CHECKING:

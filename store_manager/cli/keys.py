@@ -13,7 +13,7 @@ from rich.table import Table
 
 from store_manager import logs
 from store_manager.app import roles_of
-from store_manager.controllers.keys import LINK_NEW
+from store_manager.controllers.access.keys import LINK_NEW
 from store_manager.database import connections
 from store_manager.services.access import keys as access_keys
 from store_manager.services.access import leaks, staff

@@ -17,7 +17,7 @@ from rich.progress import BarColumn, MofNCompleteColumn, Progress, TextColumn, T
 
 from store_manager import logs
 from store_manager.cli.import_reports import count_rows, describe_file, describe_outcome, out
-from store_manager.controllers.spreadsheets import check_line, read_lines
+from store_manager.controllers.batches.line_checks import check_line, read_lines
 from store_manager.database import connections
 from store_manager.errors import Contended, DatabaseUnavailable, KeyInUse, SpreadsheetUnreadable
 from store_manager.http.fields import DECIMAL_PLACES
@@ -28,12 +28,12 @@ from store_manager.services.catalogue import products
 from store_manager.services.common import texts
 from store_manager.services.customers import users
 from store_manager.services.indexes import former_words
-from store_manager.services.stock import balances
+from store_manager.services.stock import stock_lists
 from store_manager.settings import load
 from store_manager.spreadsheets import corrections, imports, reading, writing
-from store_manager.spreadsheets.encodings import ENCODINGS
-from store_manager.spreadsheets.kinds import DELIVERY, KINDS
-from store_manager.spreadsheets.names import NAMES
+from store_manager.spreadsheets.formats.encodings import ENCODINGS
+from store_manager.spreadsheets.layout.kinds import DELIVERY, KINDS
+from store_manager.spreadsheets.layout.names import NAMES
 from store_manager.spreadsheets.numbers import DECIMAL_SIGNS
 from store_manager.spreadsheets.options import Hints
 
@@ -394,7 +394,7 @@ def _read_products() -> Iterator[list[Value]]:
 
 
 def _read_stock() -> Iterator[list[Value]]:
-    for one in _read_all(balances.overview):
+    for one in _read_all(stock_lists.overview):
         units = one.stock.on_hand if one.counted else None
         yield [one.product.sku, one.product.barcode, one.product.name, units]
 

@@ -6,7 +6,7 @@ from store_manager.database.queries import param, prepare
 from store_manager.models.facts import StoreFact
 
 UPGRADE_BEGUN, UPGRADE_FINISHED = "words_copied_until", "words_finished"
-"""While only the first of these facts is recorded, servers of the previous release may still run."""
+"""While only the first of these facts is recorded, servers of version 0.1.0 may still run."""
 
 _FIND = prepare(StoreFact.objects.filter(name=param()))
 _RECORD = prepare(StoreFact.objects.insert("name", "value"))

@@ -8,14 +8,11 @@ from datetime import UTC, date, datetime, timedelta
 from itertools import accumulate, groupby
 from operator import attrgetter, itemgetter
 from typing import TYPE_CHECKING, Any, NamedTuple
-from uuid import UUID
 
 from cassandra import ConsistencyLevel
 from cassandra.cqlengine.connection import get_session
-from cassandra.query import UNSET_VALUE
 from cassandra.util import Date
 
-from store_manager.dao import indexes
 from store_manager.dao.indexes import SETTLED_S, IndexRow, IndexTable, microseconds_of
 from store_manager.database import context
 from store_manager.database.queries import BatchPart, Query, param, params, prepare
@@ -24,8 +21,6 @@ from store_manager.errors import DatabaseUnavailable
 from store_manager.models import (
     CategoryListing,
     CategoryListingDirectory,
-    OrderIntent,
-    OrderIntentDirectory,
     OrderListing,
     OrderListingDirectory,
     OrdersByStatus,
@@ -39,7 +34,7 @@ from store_manager.models import (
 )
 
 if TYPE_CHECKING:
-    from collections.abc import Iterable
+    from uuid import UUID
 
     from store_manager.models.listings import Listing, ListingDirectory
 
@@ -162,7 +157,6 @@ USERS = ListingTable(UserListing, UserListingDirectory, shards=4)
 ORDERS = ListingTable(OrderListing, OrderListingDirectory, shards=8, is_popular=True)
 USER_ORDERS = ListingTable(UserOrderListing, UserOrderListingDirectory, shards=1)
 OPEN_ORDERS = ListingTable(OrdersByStatus, OrdersByStatusDirectory, shards=8, forgets_days=True)
-INTENTS = ListingTable(OrderIntent, OrderIntentDirectory, shards=4)
 
 _DAYS_OF_USERS = {
     order: prepare(
@@ -180,14 +174,6 @@ _ORDERS_OF_USERS = _prepare_walks(UserOrderListing, scope__in=param("users"), sh
 _OPEN_BUCKETS = prepare(OrdersByStatusDirectory.objects.filter(scope=param(), day__lte=param("last")))
 _FORGET_OPEN_BUCKET = prepare(
     OrdersByStatusDirectory.objects.filter(**params("scope", "day", "shard")).timestamp(param()).delete()
-)
-_INTENT_DAYS = prepare(OrderIntentDirectory.objects.filter(scope=param(), day__gte=param("first")))
-_INTENTS_UPWARDS = prepare(
-    OrderIntent.objects.filter(**params("scope", "day", "shard"))
-    .filter(position__gt=param("after"), position__lte=param("until"))
-    .only(["position", "key"])
-    .order_by("position")
-    .limit(param())
 )
 
 
@@ -216,33 +202,6 @@ def moment_of(position: str) -> datetime:
 def bucket_of(table: ListingTable, key: UUID, created_at: datetime) -> Bucket:
     """Return in which bucket of its scope a key stands: the same for the same key and time (naive UTC), always."""
     return created_at.date(), key.int % table.shards
-
-
-NOTHING = UUID(int=0)
-"""What an intent names whose call did nothing."""
-
-
-def note_intent(scope: str, order_id: UUID, at: datetime, call_id: UUID, *, others: Iterable[BatchPart] = ()) -> None:
-    """Note that a call may work on an order from now on (naive UTC), by one statement, which makes `others` as well.
-
-    Consistency: the write level. Idempotent: each call has its own row. Partitions: as `indexes.add`.
-    """
-    indexes.add([_intent_row(scope, order_id, at, call_id)], others=others)
-
-
-def _intent_row(scope: str, order_id: UUID, at: datetime, call_id: UUID) -> IndexRow:
-    return IndexRow(INTENTS, (scope, *bucket_of(INTENTS, order_id, at), position_of(call_id, at), order_id))
-
-
-def forget_intent(scope: str, order_id: UUID, at: datetime, call_id: UUID) -> None:
-    """Note that a call which has ended did nothing to the order, whether or not its intent was written.
-
-    The row names nothing from now on: a deletion would leave a tombstone, which walks can't go on from.
-    Consistency: any one replica, for an intent that was refused may be on one, too; the others get a hint. Idempotent.
-    Partition: the intent's.
-    """
-    where = _intent_row(scope, order_id, at, call_id).primary_key
-    INTENTS.add.run(**where, key=NOTHING, timestamp=UNSET_VALUE, level=ConsistencyLevel.LOCAL_ONE)
 
 
 def forget_done_days(scope: str) -> None:
@@ -375,20 +334,3 @@ def _walk_users(users: list[str], after: str, before: str, limit: int, order: st
     if len(entries) == limit:
         return Walk(entries, entries[-1].position)
     return Walk(entries, None if done == len(days) else str(days[done - 1] if order == NEWEST_FIRST else days[done]))
-
-
-def list_intent_days(scope: str, shard: int, *, since: date) -> list[date]:
-    """Return the days from `since` on that have intents in a shard, oldest first.
-
-    Consistency: the read level. Idempotent. Partition: the directory's (scope).
-    """
-    return sorted(row.day for row in _INTENT_DAYS.all(scope=scope, first=since) if row.shard == shard)
-
-
-def list_intents(scope: str, bucket: Bucket, *, after: str, until: str, limit: int) -> list[Entry]:
-    """Return up to `limit` intents of one bucket after a position and up to another, oldest first.
-
-    Consistency: the read level. Idempotent. Partition: (scope, day, shard).
-    """
-    found = _INTENTS_UPWARDS.rows(scope=scope, day=bucket[0], shard=bucket[1], after=after, until=until, limit=limit)
-    return [Entry(**row) for row in found]

@@ -183,7 +183,7 @@ def fence(order: Order) -> bool:
     return ROWS.apply(_FENCE, order.head, {}) is not None
 
 
-def add_transfer(
+def add_handover(
     order: Order, handover: Handover, refunds: Sequence[Entry] = (), *, fulfils: bool = False
 ) -> Order | None:
     """Note a handover that makes the next version of an order, if the order still has the version that was read.
@@ -249,7 +249,7 @@ def _advance(
     return _with_head(order, ROWS.apply(_CHANGE_MONEY, after.head, {"settled": False}, others=[*puts, *others]))
 
 
-def settle(order: Order) -> bool:
+def mark_settled(order: Order) -> bool:
     """Record that the order's last change was applied to the stock. The version, which callers see, does not change.
 
     Returns whether the order still had the version that was read.

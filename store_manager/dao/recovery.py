@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from datetime import datetime
 
+from store_manager.dao import intents as intent_rows
 from store_manager.dao import listings
 from store_manager.database.queries import param, prepare
 from store_manager.models.orders import RecoveryCheckpoint
@@ -30,7 +31,7 @@ def find_finished_until(purpose: str) -> datetime:
 
     Consistency: the read level. Idempotent. Partition: (purpose, shard) of each shard.
     """
-    shards = range(listings.INTENTS.shards)
+    shards = range(intent_rows.INTENTS.shards)
     found = [row.position for row in _FIND_ALL.all(purpose=purpose, shards=shards)]
     return listings.moment_of(min(found)) if len(found) == len(shards) else datetime.min  # noqa: DTZ901 - naive UTC
 

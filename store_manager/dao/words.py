@@ -90,13 +90,13 @@ def read(kind: str, terms: Iterable[str], *, before: bytes, wanted: int) -> dict
 
 
 def former_rows_of(kind: str, key: UUID, created_at: datetime, beginnings: Iterable[str]) -> list[IndexRow]:
-    """Return the rows by which servers of the previous release find a resource."""
+    """Return the rows by which servers of version 0.1.0 find a resource."""
     position = position_of(key, created_at)
     return [IndexRow(FORMER_TABLE, (kind, key.int % SHARDS, beginning, position, key)) for beginning in beginnings]
 
 
 def clear_former(kind: str) -> None:
-    """Empty the index of the previous release, including what servers write in the next `SETTLED_S`.
+    """Empty the index of version 0.1.0, including what servers write in the next `SETTLED_S`.
 
     Consistency: the write level. Idempotent. Partitions: all (kind, shard).
     """

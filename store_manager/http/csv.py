@@ -1,6 +1,6 @@
 """Lists and reports as tables in CSV, made from the same representations as the JSON.
 
-Text that a spreadsheet program would change is written as `store_manager.spreadsheets.escapes` says.
+Text that a spreadsheet program would change is written as `store_manager.spreadsheets.formats.escapes` says.
 """
 
 from __future__ import annotations
@@ -17,7 +17,7 @@ from werkzeug.datastructures import MIMEAccept
 from store_manager.database import context
 from store_manager.http.fields import MoneyField, TextField
 from store_manager.http.pagination import MAX_ENTRIES, NEXT
-from store_manager.spreadsheets.escapes import escape
+from store_manager.spreadsheets.formats.escapes import escape
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterator

@@ -1,7 +1,8 @@
 """Turns what a service returns into the content of a response, with `flask_restx.marshal`.
 
 Lists are the exception: `marshal` would look up every field again for each entry. So a list field gets a marshaller
-that is put together once. `tests/unit/test_marshalling.py` compares the result with plain `marshal` for every model.
+that is put together once. `tests/unit/http/test_marshalling.py` compares the result with plain `marshal` for
+every model.
 """
 
 from __future__ import annotations

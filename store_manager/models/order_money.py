@@ -39,7 +39,7 @@ def sum_taxes(parts: Iterable[Mapping[str, Decimal]]) -> dict[str, Decimal]:
 
 
 @dataclass
-class Document:
+class JsonValue:
     """A value that is stored as a JSON object. Instances are shared, so `dataclasses.replace` is how one changes."""
 
     readers: ClassVar[dict[str, Callable[[Any], Any]]] = {}
@@ -62,14 +62,14 @@ class Document:
         return cls(**{key: readers[key](one) if key in readers else one for key, one in stored.items() if key in known})
 
 
-def _to_json(value: Document | Decimal) -> dict[str, Any] | str:
+def _to_json(value: JsonValue | Decimal) -> dict[str, Any] | str:
     if isinstance(value, Decimal):
         return str(value)
     return {one.name: member for one in fields(value) if (member := getattr(value, one.name)) not in (one.default, {})}
 
 
 @dataclass
-class Discount(Document):
+class Discount(JsonValue):
     """A discount by `percent` or by `amount`, on one `line` or on the order. `applied` is what it took off."""
 
     reason: str
@@ -83,7 +83,7 @@ class Discount(Document):
 
 
 @dataclass
-class Flag(Document):
+class Flag(JsonValue):
     """A difference between an offline sale and what the store would have accepted."""
 
     kind: str
@@ -93,7 +93,7 @@ class Flag(Document):
 
 
 @dataclass
-class Review(Document):
+class Review(JsonValue):
     """Who cleared the flags of an order, and when (naive UTC)."""
 
     at: datetime
@@ -104,7 +104,7 @@ class Review(Document):
 
 
 @dataclass
-class Terms(Document):
+class Terms(JsonValue):
     """The terms on which an order was sold. Later changes of the shop or the customer don't affect them.
 
     `rates` has the percent of each tax code. `exemption` is why the customer does not pay the taxes in `exempt_from`.
@@ -136,7 +136,7 @@ class Terms(Document):
 
 
 @dataclass
-class LinePricing(Document):
+class LinePricing(JsonValue):
     """A line's share of the discounts and of each tax. `payable` is None where it is the line's total.
 
     A line with a `card_id` sells no product: it loads that gift card. A line that is not `tracked` has no stock.
@@ -180,7 +180,7 @@ def read_pricing(text: str | None) -> LinePricing:
 
 
 @dataclass
-class Entry(Document):
+class Entry(JsonValue):
     """A payment, a refund or half of a correction. An entry never changes; `number` counts those of an order from 1.
 
     `amount` is what counts against the order, and `amount + rounding` is what changed hands. Only a correction can be

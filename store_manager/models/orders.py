@@ -196,7 +196,7 @@ class Order:
     def remaining(self) -> dict[UUID, int]:
         """The units of each product that were neither handed over in parts nor given up."""
         remaining = self.demand
-        for handover in self.transfers:
+        for handover in self.handovers:
             if handover.kind != RETURNED:
                 for item in handover.items:
                     remaining[item.product_id] -= item.quantity
@@ -223,20 +223,20 @@ class Order:
         return {product_id: units for product_id, units in self.demand.items() if product_id not in untracked}
 
     @cached_property
-    def transfers(self) -> tuple[Handover, ...]:
+    def handovers(self) -> tuple[Handover, ...]:
         """The hand-overs in parts and the returns, in their order."""
         return tuple(Handover.decode(number, text) for number, text in sorted(self.head.transfers.items()))
 
     @property
-    def unsettled_transfer(self) -> Handover | None:
+    def unsettled_handover(self) -> Handover | None:
         """The handover that made this version of the order, if the stock may not have followed yet."""
-        last = self.transfers[-1] if self.transfers and not self.head.settled else None
+        last = self.handovers[-1] if self.handovers and not self.head.settled else None
         return last if last and last.version == self.head.version else None
 
     @property
     def returns(self) -> list[Handover]:
-        """The transfers with a refund, in their order: returns, and units that were given up."""
-        return [handover for handover in self.transfers if handover.kind != HANDED_OVER]
+        """The handovers with a refund, in their order: returns, and units that were given up."""
+        return [handover for handover in self.handovers if handover.kind != HANDED_OVER]
 
     @property
     def refunded(self) -> Decimal:
@@ -254,7 +254,7 @@ class Order:
                 if row.quantity
             ]
         sums = [
-            sum_by_line(handover for handover in self.transfers if handover.kind == kind)
+            sum_by_line(handover for handover in self.handovers if handover.kind == kind)
             for kind in (HANDED_OVER, RETURNED, GIVEN_UP)
         ]
         lines = []
@@ -301,7 +301,7 @@ class Order:
     def latest_entries(self) -> list[Entry]:
         """The entries that the last change of an unsettled order added."""
         head = self.head
-        if not head.entries and head.status in (PAID, CANCELLED) and self.unsettled_transfer is None:
+        if not head.entries and head.status in (PAID, CANCELLED) and self.unsettled_handover is None:
             return list(self.entries[-1:])  # it is implied, so its version is not known
         return [entry for entry in self.entries if entry.version == head.version]
 

@@ -9,15 +9,15 @@ from functools import lru_cache
 from typing import Any, ClassVar
 from uuid import UUID
 
-from store_manager.models.order_money import Document
+from store_manager.models.order_money import JsonValue
 
 UNITS = ("g", "ml", "mm")
 USUAL_PRICE_PER = 1000
 
 
 @dataclass
-class ProductDetails(Document):
-    """The details of a product. `store_manager.controllers.product_fields` describes each of them."""
+class ProductDetails(JsonValue):
+    """The details of a product. `store_manager.controllers.catalogue.product_fields` describes each of them."""
 
     family: str | None = None
     options: dict[str, str] | None = None

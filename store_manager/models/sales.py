@@ -17,7 +17,7 @@ class SalesSum(StoreModel):
     The quarter-hours of a day share a partition, and so do the days of a month; a month has one of its own. A sum of
     many entries is cut into parts. It is valid if its orders were read, from `summed_at` on, after `changed_at`.
 
-    A large sum has only a row with 0 `parts` here, and the rest in `LargeSalesSum`. Servers of the previous release
+    A large sum has only a row with 0 `parts` here, and the rest in `LargeSalesSum`. Servers of version 0.1.0
     take it for missing, and store its parts here.
 
     Partition size: at most 288 rows of `MAX_SMALL_BYTES`, one for each period and dimension.

@@ -14,7 +14,7 @@ class ShopVersion(StoreModel):
     """
 
     __table_name__ = "shop_versions"
-    __written_by__ = "store_manager.services.money.shop"
+    __written_by__ = "store_manager.services.shop.shop"
 
     scope = columns.Text(partition_key=True)
     version = columns.Integer(primary_key=True, clustering_order="DESC")

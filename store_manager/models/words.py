@@ -1,4 +1,4 @@
-"""The search index of the previous release."""
+"""The search index of version 0.1.0."""
 
 from __future__ import annotations
 

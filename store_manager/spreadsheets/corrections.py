@@ -6,15 +6,15 @@ import csv
 import re
 from typing import TYPE_CHECKING, TextIO
 
-from store_manager.spreadsheets.escapes import escape
 from store_manager.spreadsheets.faults import sentences
-from store_manager.spreadsheets.headers import original_headers
+from store_manager.spreadsheets.formats.escapes import escape
+from store_manager.spreadsheets.layout.headers import original_headers
 
 if TYPE_CHECKING:
     from codecs import StreamWriter
     from collections.abc import Mapping
 
-    from store_manager.spreadsheets.cells import Cell
+    from store_manager.spreadsheets.formats.cells import Cell
     from store_manager.spreadsheets.sheets import Sheet
 
 _NEEDS_ESCAPE = re.compile(r'(?!-[\d.,]+\Z|="[\w -]*"\Z)[=+\-@].*|0\d+|\d{12,}', re.DOTALL)

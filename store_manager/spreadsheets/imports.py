@@ -17,10 +17,10 @@ from store_manager.models.batches import MAX_LINES
 from store_manager.services.batches import column_choices, runs
 from store_manager.services.catalogue import products
 from store_manager.services.common.texts import identity_of
-from store_manager.services.money import shop
+from store_manager.services.shop import shop
 from store_manager.spreadsheets.faults import Fault
-from store_manager.spreadsheets.headers import original_headers
-from store_manager.spreadsheets.kinds import DELIVERY, STOCK
+from store_manager.spreadsheets.layout.headers import original_headers
+from store_manager.spreadsheets.layout.kinds import DELIVERY, STOCK
 from store_manager.spreadsheets.options import Check, Target
 
 if TYPE_CHECKING:

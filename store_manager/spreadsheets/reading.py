@@ -12,18 +12,20 @@ import re
 from contextlib import ExitStack
 from typing import TYPE_CHECKING, BinaryIO
 
-from store_manager.spreadsheets import csv_tables, kinds, line_readers, workbooks
-from store_manager.spreadsheets.cells import is_empty
-from store_manager.spreadsheets.columns import Layout
-from store_manager.spreadsheets.encodings import find_encoding
 from store_manager.spreadsheets.faults import Fault
-from store_manager.spreadsheets.headers import Table, find_header
-from store_manager.spreadsheets.history_reader import HistoryReader
+from store_manager.spreadsheets.formats import csv_tables, workbooks
+from store_manager.spreadsheets.formats.cells import is_empty
+from store_manager.spreadsheets.formats.encodings import find_encoding
+from store_manager.spreadsheets.layout import kinds
+from store_manager.spreadsheets.layout.columns import Layout
+from store_manager.spreadsheets.layout.headers import Table, find_header
 from store_manager.spreadsheets.options import COMMAND_LIMITS, Hints, Limits, Target
-from store_manager.spreadsheets.product_reader import ProductReader
-from store_manager.spreadsheets.rows import Row, Skip
+from store_manager.spreadsheets.readers import lines as line_readers
+from store_manager.spreadsheets.readers.history import HistoryReader
+from store_manager.spreadsheets.readers.products import ProductReader
+from store_manager.spreadsheets.readers.rows import Row, Skip
+from store_manager.spreadsheets.readers.values import ValueReader
 from store_manager.spreadsheets.sheets import Sheet, SkippedRow
-from store_manager.spreadsheets.values import ValueReader
 
 if TYPE_CHECKING:
     from collections.abc import Iterator, Sequence

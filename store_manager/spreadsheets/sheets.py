@@ -11,13 +11,13 @@ from typing import TYPE_CHECKING, Any, Generic, NamedTuple, Self, TypeVar
 import orjson
 
 from store_manager.spreadsheets.faults import Fault
-from store_manager.spreadsheets.names import letter_of
+from store_manager.spreadsheets.layout.names import letter_of
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
 
-    from store_manager.spreadsheets.cells import Cell
-    from store_manager.spreadsheets.columns import Layout
+    from store_manager.spreadsheets.formats.cells import Cell
+    from store_manager.spreadsheets.layout.columns import Layout
 
 SPOOLED = 8 << 20
 """More than these bytes are kept on disk."""

@@ -13,8 +13,8 @@ from decimal import Decimal
 from tempfile import SpooledTemporaryFile
 from typing import TYPE_CHECKING, Any, cast
 
-from store_manager.spreadsheets.cells import needs_apostrophe, trim
-from store_manager.spreadsheets.escapes import escape
+from store_manager.spreadsheets.formats.cells import needs_apostrophe, trim
+from store_manager.spreadsheets.formats.escapes import escape
 from store_manager.spreadsheets.sheets import SPOOLED
 
 if TYPE_CHECKING:

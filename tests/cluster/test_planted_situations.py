@@ -15,8 +15,8 @@ from uuid import UUID, uuid4
 
 import pytest
 
+from benchmarks.histories.clients import HttpServer, order_id_of
 from benchmarks.server_processes import ServerProcess
-from history_checker.clients import HttpServer, order_id_of
 from store_manager.dao import conditional
 from store_manager.dao import orders as order_rows
 from store_manager.dao import stocks as stock_rows
@@ -25,7 +25,7 @@ from store_manager.database.statements import Kind
 from store_manager.errors import KeySpent, OutcomeUnknown
 from store_manager.services.common import clocks
 from store_manager.services.common.idempotency_keys import IdempotencyKey
-from store_manager.services.orders import lifecycle, placing, recovery
+from store_manager.services.orders import finding, lifecycle, placing, recovery
 from store_manager.services.orders.placing import Item
 from store_manager.services.stock import balances, reservations
 from tests.support import shops, workers
@@ -37,7 +37,7 @@ if TYPE_CHECKING:
     from concurrent.futures import Future
     from pathlib import Path
 
-    from history_checker.clients import Reply
+    from benchmarks.histories.clients import Reply
     from store_manager.database.connections import Database
     from store_manager.lab.clusters import Cluster
     from store_manager.lab.nodes import Node
@@ -190,7 +190,7 @@ def test_a_service_whose_clock_is_two_seconds_ahead_does_no_harm(
     assert [change.status for change in lifecycle.get(kept).history] == ["PENDING", "CONFIRMED", "PAID"]
     assert [change.status for change in lifecycle.get(cancelled).history] == ["PENDING", "CONFIRMED", "CANCELLED"]
     assert lifecycle.fulfil(kept).head.status == "FULFILLED"
-    listed = lifecycle.find_page(user_id=user.user_id, limit=9, cursor=None).items
+    listed = finding.find_page(user_id=user.user_id, limit=9, cursor=None).items
     assert {order.head.order_id for order in listed} == {kept, cancelled}
     assert balance(product.product_id) == (8, 0) == sums(product.product_id)
 

@@ -12,7 +12,7 @@ from tests.support.nodes import talk_to
 from tests.support.places import lab_cluster
 
 NETWORK = "127.0.61"
-AREAS = ("orders", "stocks", "search")
+TEST_FILES = ("orders/test_orders", "stock/test_stocks", "catalogue/test_search")
 
 pytestmark = pytest.mark.timeout(1800)
 
@@ -43,6 +43,6 @@ def test_the_integration_tests_pass_with_the_java_of_the_system(monkeypatch):
         pytest.skip(error.message)
     with lab_cluster("drill-cassandra5", 1, NETWORK, java_options.DISPOSABLE) as cluster:
         assert read_version(cluster) == releases.CASSANDRA_5.version
-        files = [f"tests/integration/test_{area}.py" for area in AREAS]
+        files = [f"tests/integration/{name}.py" for name in TEST_FILES]
         command = [sys.executable, "-m", "pytest", "-q", f"--cassandra={cluster.addresses[0]}", *files]
         assert subprocess.run(command, cwd=operators.ROOT, check=False).returncode == 0

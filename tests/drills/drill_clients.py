@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 
 from store_manager.app import create_app
-from tests.integration.test_changes import sign_in
+from tests.integration.reports.test_changes import sign_in
 from tests.support import shops
 from tests.support.browsers import served
 

@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING
 
 import pytest
 
-from history_checker.checks import Rule, check
+from benchmarks.histories.checks import Rule, check
 from store_manager.app import create_app
 from tests.support import planted_money_bugs as money
 from tests.support import rushes

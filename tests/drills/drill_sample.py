@@ -8,7 +8,7 @@ import pytest
 from store_manager.dao import scans
 from store_manager.errors import Conflict
 from store_manager.services.catalogue import products
-from store_manager.services.money import shop
+from store_manager.services.shop import shop
 from store_manager.services.stock import balances
 from store_manager.services.upkeep import sample_catalogue, sample_shop
 from tests.support import audits, backups, shops

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { ticksFor } from "../../store_manager/web/static/office/reports/plots.js";
-import { toDecimal } from "../../store_manager/web/static/till/amounts.js";
-import { refundFor, splitByMethod } from "../../store_manager/web/static/till/orders/refunds.js";
+import { toDecimal } from "../../store_manager/web/static/shared/amounts.js";
+import { refundFor, splitByMethod } from "../../store_manager/web/static/shared/orders/refunds.js";
 
 test("any sequence of returns ends at exactly what was paid", () => {
   for (const prices_include_tax of [false, true]) {

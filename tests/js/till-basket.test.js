@@ -8,7 +8,7 @@ import {
   requestOf,
   setDiscount,
   setQuantity,
-} from "../../store_manager/web/static/till/basket.js";
+} from "../../store_manager/web/static/till/basket/basket.js";
 
 const NOW = new Date("2026-03-01T03:00:00Z");
 const SHOP = {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { CatalogueCopy } from "../../store_manager/web/static/till/copy.js";
+import { CatalogueCopy } from "../../store_manager/web/static/till/offline/copy.js";
 
 const mug = (price) => ({ product_id: "mug", sku: "MUG", name: "Mug", price });
 

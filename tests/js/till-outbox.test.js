@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { setImmediate } from "node:timers/promises";
-import { Connection } from "../../store_manager/web/static/till/connection.js";
-import { adoptSales } from "../../store_manager/web/static/till/former-page.js";
-import { Outbox } from "../../store_manager/web/static/till/outbox.js";
+import { Connection } from "../../store_manager/web/static/till/offline/connection.js";
+import { adoptSales } from "../../store_manager/web/static/till/offline/former-page.js";
+import { Outbox } from "../../store_manager/web/static/till/offline/outbox.js";
 
 const BOOKED = { order: { order_id: "o", number: "AAAA-BBBB", total: "10.00" } };
 const SILENCE = {};

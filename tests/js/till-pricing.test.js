@@ -1,12 +1,12 @@
-// The till's arithmetic passes the worked examples of the server. `tests/unit/test_till_pricing.py` compares random sales.
+// The till's arithmetic passes the worked examples of the server. `tests/unit/money/test_till_pricing.py` compares random sales.
 
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
-import { sum, toDecimal, toUnits } from "../../store_manager/web/static/till/amounts.js";
-import { ratesAt } from "../../store_manager/web/static/till/basket.js";
-import { price } from "../../store_manager/web/static/till/pricing.js";
-import { applyTenders, paymentOf, roundSums } from "../../store_manager/web/static/till/tenders.js";
+import { sum, toDecimal, toUnits } from "../../store_manager/web/static/shared/amounts.js";
+import { ratesAt } from "../../store_manager/web/static/till/basket/basket.js";
+import { price } from "../../store_manager/web/static/till/basket/pricing.js";
+import { applyTenders, paymentOf, roundSums } from "../../store_manager/web/static/till/basket/tenders.js";
 
 const { examples } = JSON.parse(readFileSync(new URL("../support/money_examples.json", import.meta.url), "utf8"));
 

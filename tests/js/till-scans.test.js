@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { setImmediate } from "node:timers/promises";
+import { Keystrokes, likeliest } from "../../store_manager/web/static/shared/keystrokes.js";
 import { Catalogue, compact } from "../../store_manager/web/static/till/catalogue.js";
-import { Keystrokes, likeliest } from "../../store_manager/web/static/till/keystrokes.js";
-import { interpret, ScanQueue } from "../../store_manager/web/static/till/scans.js";
+import { interpret, ScanQueue } from "../../store_manager/web/static/till/scan/scans.js";
 
 const product = (sku, name, more) => ({ product_id: sku, sku, name, price: "10.00", ...more });
 const PRODUCTS = [

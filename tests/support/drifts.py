@@ -1,6 +1,6 @@
 """Every kind of drift: how a cluster comes to it, what `plan` says of it, and what plain `sync_table` does.
 
-`tests/integration/test_schema_drift.py` makes each of them on a real Cassandra and holds all this against what happens
+`tests/integration/schema/test_drift.py` makes each of them on a real Cassandra and holds all this against what happens
 there; `python -m tests.support.drifts` prints the table as `docs/reference/schema-drift.md`.
 """
 

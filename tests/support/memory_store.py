@@ -18,9 +18,9 @@ from store_manager.models.stocks import HELD
 from store_manager.services.common import parallel
 from store_manager.services.indexes import busy_days, changes, order_listings, sales_sums
 from store_manager.services.money import books
-from store_manager.services.money import shop as shop_settings
 from store_manager.services.orders import items as order_items
 from store_manager.services.orders.intents import Intent
+from store_manager.services.shop import shop as shop_settings
 from store_manager.services.stock import reservations, rules
 from store_manager.services.stock.rules import Balance, Operation, Reservation
 from store_manager.services.stock.writers import CompletedOperation
@@ -30,7 +30,7 @@ if TYPE_CHECKING:
 
     import pytest
 
-order_settle = order_rows.settle
+order_settle = order_rows.mark_settled
 
 ON_HAND = 12
 
@@ -65,9 +65,9 @@ class MemoryStore:
         planted.setattr(books, "record", lambda _: None)
         planted.setattr(shop_settings, "current", lambda **_: shop_settings.Shop())
         planted.setattr(changes, "add", lambda *_: None)
-        planted.setattr(order_items, "POLITENESS", timedelta(-1))
+        planted.setattr(order_items, "CONCURRENT_CHANGE_WAIT", timedelta(-1))
         planted.setattr(order_items, "time", SimpleNamespace(sleep=lambda _: None))
-        for name in ("change_status", "add_transfer", "change_lines", "fence", "settle"):
+        for name in ("change_status", "add_handover", "change_lines", "fence", "mark_settled"):
             planted.setattr(order_rows, name, self.on_version(getattr(order_rows, name)))
         planted.setattr(order_rows, "find", lambda order_id, **_: self.orders.get(order_id))
         planted.setattr(products, "find_many", self.find_products)

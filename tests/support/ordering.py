@@ -2,6 +2,8 @@
 
 import random
 
+from tests.support.folders import SHARE_NODES, WITHOUT_DATABASE, folder_of
+
 
 def pytest_addoption(parser):
     parser.addoption("--order-seed", type=int, help="repeat the order of unit tests that an earlier run printed")
@@ -28,17 +30,17 @@ def pytest_terminal_summary(terminalreporter, config):
 
 
 def pytest_collection_modifyitems(config, items):
-    folders = list(dict.fromkeys(item.path.parent for item in items))
+    folders = list(dict.fromkeys(map(folder_of, items)))
     items.sort(
         key=lambda item: (
             # Folders whose files stay together come first: they take longest, and all workers shall end together.
-            item.path.parent.name in {"integration", "unit"},
-            folders.index(item.path.parent),
-            random_rank(item, config.option.order_seed) if item.path.parent.name == "unit" else (),
+            folder_of(item) not in SHARE_NODES,
+            folders.index(folder_of(item)),
+            random_rank(item, config.option.order_seed) if folder_of(item) in WITHOUT_DATABASE else (),
             # This one looks at nodes that have just come up.
             item.path.name != "test_cluster_up.py",
             # A node reads all its table definitions for each schema change, so these come before there are many.
-            "schema" not in item.path.name,
+            "schema" not in (item.path.parent.name, *item.path.stem.split("_")),
             # A restarted node has to compile its code again.
             item.get_closest_marker("restarts_nodes") is not None,
         )
@@ -47,4 +49,4 @@ def pytest_collection_modifyitems(config, items):
 
 def random_rank(item, seed):
     """Keep a file's tests together for their fixtures. A selection of tests keeps the order that it has among all."""
-    return tuple(random.Random(f"{seed} {name}").random() for name in (item.path.name, item.name))
+    return tuple(random.Random(f"{seed} {name}").random() for name in (item.nodeid.partition("::")[0], item.name))

@@ -15,12 +15,12 @@ from uuid import UUID, uuid4
 
 import pytest
 
-from history_checker import histories
-from history_checker.checks import Rule
-from history_checker.clients import Client, NoAnswerError, Reply, parse_reply
-from history_checker.final_states import read_final_state
-from history_checker.histories import Journal
-from history_checker.shoppers import SCARCE_UNITS, Traffic, Workload, create_stocked_shop
+from benchmarks.histories import histories
+from benchmarks.histories.checks import Rule
+from benchmarks.histories.clients import Client, NoAnswerError, Reply, parse_reply
+from benchmarks.histories.final_states import read_final_state
+from benchmarks.histories.histories import Journal
+from benchmarks.histories.shoppers import SCARCE_UNITS, Traffic, Workload, create_stocked_shop
 from store_manager.dao import orders as order_rows
 from store_manager.dao import stocks as stock_rows
 from store_manager.database.queries import BatchPart, param, params, prepare
@@ -37,8 +37,8 @@ if TYPE_CHECKING:
 
     from flask import Flask
 
-    from history_checker.histories import Attempt, History
-    from history_checker.shoppers import Shop
+    from benchmarks.histories.histories import Attempt, History
+    from benchmarks.histories.shoppers import Shop
     from store_manager.services.stock.writers import Done
 
 ID = re.compile(r"[0-9a-f-]{36}")

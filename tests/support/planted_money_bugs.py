@@ -7,14 +7,14 @@ from random import Random
 
 import pytest
 
-from history_checker import clients
-from history_checker.cashiers import CASH, create_checkout, read_books
-from history_checker.histories import FinalState, Journal, read_history
-from history_checker.money_checks import MoneyRule
+from benchmarks.histories import clients
+from benchmarks.histories.cashiers import CASH, create_checkout, read_books
+from benchmarks.histories.histories import FinalState, Journal, read_history
+from benchmarks.histories.money_checks import MoneyRule
 from store_manager.dao import gift_cards as card_rows
 from store_manager.dao import shifts as shift_rows
 from store_manager.models.journal import Figure
-from store_manager.services.money import documents, gift_cards, journal, pricing, shifts
+from store_manager.services.money import bookings, gift_cards, journal, pricing, shifts
 from store_manager.services.orders import lifecycle, placing
 from store_manager.services.stock import reservations
 from tests.support.planted_bugs import MAX_S, InProcess
@@ -79,8 +79,8 @@ def skip_a_number_after_a_closing(planted):
 
 
 def forget_cash_rounding(planted):
-    add_up = documents.sum_entries
-    planted.setattr(documents, "sum_entries", lambda found: add_up([replace(one, rounding=0) for one in found]))
+    add_up = bookings.sum_entries
+    planted.setattr(bookings, "sum_entries", lambda found: add_up([replace(one, rounding=0) for one in found]))
 
 
 def store_another_count(planted):

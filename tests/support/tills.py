@@ -5,7 +5,7 @@ from decimal import Decimal
 from uuid import uuid4
 
 from store_manager.dao import shop_versions
-from store_manager.services.money import presets, shop
+from store_manager.services.shop import presets, shop
 from tests.support import shops
 
 

@@ -112,4 +112,4 @@ def test_the_tests_start_cassandra_with_testcontainers(monkeypatch):
 
 def test_no_source_stands_in_a_new_top_level_folder():
     folders = {path.parent.name for path in ROOT.glob("[!.]*/*.py")}
-    assert folders <= {"store_manager", "tests", "docs", "migrations", "compose", "benchmarks", "history_checker"}
+    assert folders <= {"store_manager", "tests", "docs", "migrations", "compose", "benchmarks"}

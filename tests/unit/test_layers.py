@@ -123,7 +123,8 @@ def test_who_sends_a_statement_says_its_consistency_its_idempotence_and_its_part
 def test_whoever_sends_a_statement_is_known() -> None:
     found = {path.stem: senders_in(path) for path in DAOS}
     assert {"find_at", "touch"} <= found["products"].keys()
-    assert {"forget_intent", "walk"} <= found["listings"].keys()
+    assert "walk" in found["listings"]
+    assert "forget_intent" in found["intents"]
     assert {"scan_products", "scan_recent_movements", "find_orders"} <= found["scans"].keys()
     assert "position_of" not in found["listings"]
     assert not found["chunks"]

@@ -12,8 +12,8 @@ from store_manager.errors import Conflict, Contended, FieldError, ReferenceInval
 from store_manager.models.batches import CHANGED, CREATED, UNCHANGED
 from store_manager.services.batches.lines import Batch, Kind, Line, refuse_repeated
 from store_manager.services.customers import users
-from store_manager.services.money import shop
-from store_manager.services.orders import lifecycle
+from store_manager.services.orders import finding
+from store_manager.services.shop import shop
 
 if TYPE_CHECKING:
     from collections.abc import Hashable, Iterator
@@ -211,6 +211,6 @@ class CustomerKind(ResourceKind):
         """Delete a customer who was not changed since, and has not ordered: that can't be undone."""
         if row.updated_at != row.created_at:
             raise VersionStale("Somebody has changed this customer since; nothing was deleted.")
-        if lifecycle.find_page(limit=1, cursor=None, user_id=row.user_id).items:
+        if finding.find_page(limit=1, cursor=None, user_id=row.user_id).items:
             raise Conflict("This customer has ordered since; nothing was deleted.")
         users.delete(row.user_id, row.version)

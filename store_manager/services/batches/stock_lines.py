@@ -124,7 +124,7 @@ def _operation_of(line: Line, operation_id: UUID) -> Operation:
     counted_at = given.get("counted_at")
     if counted_at is None:
         return Operation(Action.COUNT, operation_id, given["quantity"])
-    if counted_at > clocks.now() + balances.CLOCKS_DIFFER:
+    if counted_at > clocks.now() + clocks.USUAL_SKEW:
         raise RequestInvalid("The time of the count is in the future.", [FieldError("counted_at", "is in the future")])
     stock = stocks.find(line.planned_id, serial=True)
     later = _standing([one for one in balances.read_back(stock, since=counted_at) if one.created_at > counted_at])
@@ -148,7 +148,7 @@ def undo_units(batch: Batch, line: Line, *, must_be_unused: bool = False) -> boo
         stock = stocks.find(line.planned_id, serial=True)
         if stock is None:
             return False
-        movements = list(balances.read_back(stock, since=batch.head.created_at - balances.CLOCKS_DIFFER))
+        movements = list(balances.read_back(stock, since=batch.head.created_at - clocks.USUAL_SKEW))
         is_undone = any(one.movement_id in undo_ids for one in movements)
         delta = 0 if is_undone else sum(one.delta for one in movements if one.movement_id == operation_id)
         if must_be_unused and (stock.on_hand != delta or any(one.order_id for one in movements)):

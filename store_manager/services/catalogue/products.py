@@ -23,7 +23,7 @@ from store_manager.services.common import barcodes, outcomes, texts, words
 from store_manager.services.common.pages import Page, read_page
 from store_manager.services.indexes import former_words, low_stock
 from store_manager.services.indexes.search import Search
-from store_manager.services.money import shop
+from store_manager.services.shop import shop
 from store_manager.services.unique import several_claims
 from store_manager.services.unique.resources import (
     NOBODY,
@@ -45,7 +45,7 @@ _BARCODE = UniqueColumn(
 )
 _SKU = UniqueColumn("sku", SKU, texts.identity_of, "SKU", SkuTaken)
 _SKU_AS_WRITTEN = UniqueColumn("sku", SKU, str, "SKU", SkuTaken)
-"""How the previous release compares SKUs: with this claim, too, its servers may sell beside those of this one."""
+"""How version 0.1.0 compares SKUs: with this claim, too, its servers may sell beside those of this one."""
 
 
 def _name_variant(product: Product) -> list[str]:
@@ -128,7 +128,7 @@ PRODUCTS = _Products()
 def category_scopes(category: str | None) -> list[str]:
     """Return where the products of a category are listed: first under its identity, which is where readers look.
 
-    They are also listed under the text itself, where servers of the previous release look.
+    They are also listed under the text itself, where servers of version 0.1.0 look.
     """
     return [] if category is None else list(dict.fromkeys([texts.identity_of_category(category) or category, category]))
 

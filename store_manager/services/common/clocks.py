@@ -7,6 +7,12 @@ from datetime import UTC, date, datetime, time, timedelta, tzinfo
 TICK = timedelta(milliseconds=1)
 """The smallest difference between two timestamps of Cassandra."""
 
+USUAL_SKEW = timedelta(minutes=2)
+"""How far the clocks of two servers may differ where a wider margin would read or accept too much."""
+
+WORST_SKEW = timedelta(days=1)
+"""How far they may differ where a narrower margin would move stock twice, or hide a row."""
+
 
 def now() -> datetime:
     """Return the present time as naive UTC in whole milliseconds, which is what a Cassandra timestamp holds."""

@@ -14,7 +14,7 @@ from store_manager.services.common import phones, texts, words
 from store_manager.services.common.pages import Page, read_page
 from store_manager.services.indexes import former_words
 from store_manager.services.indexes.search import Search
-from store_manager.services.money import shop
+from store_manager.services.shop import shop
 from store_manager.services.unique.resources import UniqueColumn, UniqueResource, source_of
 
 if TYPE_CHECKING:

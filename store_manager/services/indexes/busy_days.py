@@ -2,7 +2,7 @@
 
 Each process counts what it lists in a scope on a day. After `QUIET_CHANGES`, it announces the day, and from then on
 uses the day's partitions. Readers read the months and the announced days, so either place is right for any change.
-Servers of the previous release read only the months. So no day is announced until the upgrade is finished.
+Servers of version 0.1.0 read only the months. So no day is announced until the upgrade is finished.
 """
 
 from __future__ import annotations

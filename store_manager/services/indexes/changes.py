@@ -46,10 +46,6 @@ LISTED_STATUSES = (CONFIRMED, PAID, FULFILLED, CANCELLED)
 """An order that was refused has changed nothing."""
 
 
-CLOCKS_DIFFER = timedelta(days=1)
-"""How far the clock of another server may be ahead."""
-
-
 def additions_of(change: Change) -> Iterator[BatchPart]:
     """Yield the statements that list a change, for a batch."""
     yield from change_rows.additions_of(change, _scopes_of(change.kind, change.made_by), busy_days.count_change)
@@ -109,7 +105,7 @@ def find_page(
         )
 
     now = clocks.now()
-    before = min(decode_cursor(cursor) or listings.AFTER_ALL, listings.time_of(now + CLOCKS_DIFFER))
+    before = min(decode_cursor(cursor) or listings.AFTER_ALL, listings.time_of(now + clocks.WORST_SKEW))
     first = now - timedelta(days=KEPT_DAYS)
     after = listings.time_of(max(since or first, first))
     scopes = [str(thing_id)] if thing_id else [_scopes_of(one, by)[-1] for one in KINDS if kind in (None, one)]
@@ -151,7 +147,7 @@ def _changes_of(order: Order) -> list[Change]:
         for one in order.history
         if one.status in LISTED_STATUSES
     ]
-    made += [(handover.at, handover.kind, handover.by) for handover in order.transfers]
+    made += [(handover.at, handover.kind, handover.by) for handover in order.handovers]
     return [_change_of(order, at, action, made_by) for at, action, made_by in made] + [
         _change_of(order, at, CHANGED, made_by, details=details) for at, made_by, details in _money_changes_of(order)
     ]

@@ -1,4 +1,4 @@
-"""Keeps search working while servers of the previous release, which know only the table `words`, run beside this one.
+"""Keeps search working while servers of version 0.1.0, which know only the table `words`, run beside this one.
 
 From the migration until the operator finishes the upgrade, this release also writes `words`. A background job follows
 the list of changes, and adds to the new index what the old servers wrote. A new store does neither.
@@ -51,7 +51,7 @@ def keep_for(search: Search[Any]) -> None:
 
 
 def _beginnings_of(kind: str, row: Any) -> Iterator[str]:
-    """Yield exactly what the previous release writes, so that each release removes the rows of the other."""
+    """Yield exactly what version 0.1.0 writes, so that each release removes the rows of the other."""
     found = []
     if kind == "product":
         given = [row.sku, row.name, row.category, row.barcode]

@@ -9,7 +9,7 @@ from functools import partial
 from typing import TYPE_CHECKING
 
 from store_manager.services.common import parallel
-from store_manager.services.money import documents, journal, shifts
+from store_manager.services.money import bookings, journal, shifts
 
 if TYPE_CHECKING:
     from store_manager.models.orders import Order
@@ -17,21 +17,21 @@ if TYPE_CHECKING:
 
 
 def record(order: Order) -> Posting | None:
-    """Book the newest document of an order, if it has one. Returns the posting if a till took the money."""
-    return record_document(documents.of_order(order)[-1]) if order.entries else None
+    """Book the newest booking of an order, if it has one. Returns the posting if a till took the money."""
+    return record_booking(bookings.of_order(order)[-1]) if order.entries else None
 
 
-def record_document(document: documents.Document) -> Posting | None:
-    """Book a document. Returns the posting if a till took the money."""
-    if document.first_shift is None:
-        journal.add(document.position, document.figures)
+def record_booking(booking: bookings.Booking) -> Posting | None:
+    """Book a booking. Returns the posting if a till took the money."""
+    if booking.first_shift is None:
+        journal.add(booking.position, booking.figures)
         return None
     posting: Posting
-    posting, _ = parallel.run(partial(shifts.post, document), partial(journal.add, document.position, document.figures))
+    posting, _ = parallel.run(partial(shifts.post, booking), partial(journal.add, booking.position, booking.figures))
     return posting
 
 
 def find_posting(order: Order, version: int | None = None) -> Posting | None:
     """Return the posting of the entries with this version, by default of the newest entries."""
-    found = [one for one in documents.of_order(order) if version in (None, one.entries[0].version)]
+    found = [one for one in bookings.of_order(order) if version in (None, one.entries[0].version)]
     return shifts.find_posting(found[-1]) if found else None

@@ -1,12 +1,12 @@
-"""The journal and its sums. A report reads stored sums, and only the documents of the last minutes.
+"""The journal and its sums. A report reads stored sums, and only the bookings of the last minutes.
 
-Invariant: a valid sum equals the documents of its period.
+Invariant: a valid sum equals the bookings of its period.
 
 1. A period closes `CLOSED_AFTER` its end. Only the sums of closed periods are stored.
-2. A writer looks at the clock after its document is written. If the period has closed, the writer notes a change.
+2. A writer looks at the clock after its booking is written. If the period has closed, the writer notes a change.
 3. A sum is valid if its reading began after the last noted change.
 
-If a writer dies between its two writes, the source of the document is still unsettled, so recovery repeats both.
+If a writer dies between its two writes, the source of the booking is still unsettled, so recovery repeats both.
 """
 
 from __future__ import annotations
@@ -24,7 +24,7 @@ from store_manager.services.common import clocks, leases
 from store_manager.services.indexes import periods
 from store_manager.services.indexes.periods import Length, Period
 from store_manager.services.indexes.sales_sums import CLOSED_AFTER, LAST_S, MAX_CLOCK_SKEW, SAFE_LEVELS
-from store_manager.services.money.documents import Position
+from store_manager.services.money.bookings import Position
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
@@ -32,14 +32,14 @@ if TYPE_CHECKING:
     from store_manager.models.journal import JournalSum
 
 FIRST_TIME = datetime(1970, 1, 1)  # noqa: DTZ001 - naive UTC
-"""No store has an earlier document."""
+"""No store has an earlier booking."""
 
 ROWS_PER_SHARD = 250
-"""How many documents one statement reads from each shard."""
+"""How many bookings one statement reads from each shard."""
 
 
 def add(position: Position, figures: Figures) -> None:
-    """Write a document. It is safe to write the same one again."""
+    """Write a booking. It is safe to write the same one again."""
     journal.add(str(position), figures.encode())
     if clocks.now() > periods.containing(position.at)[-1].end + CLOSED_AFTER:
         note_change(position.at)
@@ -51,13 +51,13 @@ def note_change(at: datetime) -> None:
 
 
 def list_days(start: datetime, end: datetime) -> list[JournalSum]:
-    """Return the row of each UTC day that has documents and overlaps this range, oldest first."""
+    """Return the row of each UTC day that has bookings and overlaps this range, oldest first."""
     first_day = periods.containing(max(start, FIRST_TIME))[1]
     return journal.find_sums(Length.DAY, first_day.start, min(end, clocks.now() + periods.DAY))
 
 
 def walk(start: datetime, end: datetime) -> Iterator[tuple[Position, Figures]]:
-    """Yield the documents from `start` until before `end`, oldest first."""
+    """Yield the bookings from `start` until before `end`, oldest first."""
     for day in list_days(start, end):
         yield from _walk_day(max(start, day.start), end)
 
@@ -69,7 +69,7 @@ def _walk_day(start: datetime, end: datetime) -> Iterator[tuple[Position, Figure
 
 
 def total(start: datetime, end: datetime) -> Figures:
-    """Return the sum of the documents from `start` until before `end` (naive UTC, whole quarter-hours).
+    """Return the sum of the bookings from `start` until before `end` (naive UTC, whole quarter-hours).
 
     Raises `ReportNotReady` if the request has no time to make the missing sums. Those that it made are stored.
     """
@@ -88,7 +88,7 @@ def total(start: datetime, end: datetime) -> Figures:
 
 
 def is_valid(row: JournalSum) -> bool:
-    """Tell whether a row has a sum that no later document has changed."""
+    """Tell whether a row has a sum that no later booking has changed."""
     return row.summed_at is not None and (row.changed_at is None or row.summed_at > row.changed_at)
 
 
@@ -100,7 +100,7 @@ def _sum_quarter_hours(wanted: list[Period], began_at: datetime) -> Figures:
     gaps = [list(run) for is_stored, run in groupby(wanted, key=lambda one: one.start in stored) if not is_stored]
     try:
         for gap in gaps:
-            for period, figures in sum_documents(gap):
+            for period, figures in sum_bookings(gap):
                 made[period] = figures
     finally:
         _store(made, began_at)
@@ -109,17 +109,17 @@ def _sum_quarter_hours(wanted: list[Period], began_at: datetime) -> Figures:
     return whole
 
 
-def sum_documents(quarter_hours: list[Period]) -> Iterator[tuple[Period, Figures]]:
-    """Yield each of these consecutive quarter-hours of one day with the sum of its documents."""
-    documents = _walk_day(quarter_hours[0].start, quarter_hours[-1].end)
-    document = next(documents, None)
+def sum_bookings(quarter_hours: list[Period]) -> Iterator[tuple[Period, Figures]]:
+    """Yield each of these consecutive quarter-hours of one day with the sum of its bookings."""
+    bookings = _walk_day(quarter_hours[0].start, quarter_hours[-1].end)
+    booking = next(bookings, None)
     for period in quarter_hours:
         figures, end = Figures(), period.end
-        while document is not None and document[0].at < end:
+        while booking is not None and booking[0].at < end:
             if (left_s := context.remaining_s()) is not None and left_s < LAST_S:
                 raise ReportNotReady("There was no time to sum all payments of these days. What was summed is kept.")
-            figures.add_all(document[1])
-            document = next(documents, None)
+            figures.add_all(booking[1])
+            booking = next(bookings, None)
         yield period, figures
 
 

@@ -11,14 +11,15 @@ from typing import TYPE_CHECKING, NamedTuple
 from uuid import UUID, uuid4
 
 from store_manager.dao import gift_cards as card_rows
-from store_manager.dao import listings
+from store_manager.dao import intents as intent_rows
 from store_manager.errors import FieldError, InsufficientBalance, KeyReused, RequestInvalid
 from store_manager.models.gift_cards import CardOperation, GiftCard
 from store_manager.models.order_money import PAYMENT, REFUND, Entry
 from store_manager.money import ZERO
 from store_manager.services.access import callers
 from store_manager.services.common import clocks, outcomes
-from store_manager.services.money import books, documents, gift_cards, methods, pricing, shifts, shop
+from store_manager.services.money import bookings, books, gift_cards, methods, pricing, shifts
+from store_manager.services.shop import shop
 
 if TYPE_CHECKING:
     from decimal import Decimal
@@ -89,28 +90,28 @@ def pay_out(
         return CardOperation(amount=-taken, payout=entry.encode())
 
     with outcomes.nothing_follows():
-        listings.note_intent(PAYING_OUT, card_id, at, call_id)
+        intent_rows.note_intent(PAYING_OUT, card_id, at, call_id)
     debit = gift_cards.apply_once(card_id, str(key), build)
     entry = Entry.decode(debit.payout)
     if amount not in (None, entry.amount) or (method, till, digest) != (entry.method, entry.till, entry.step_key):
         raise KeyReused("This idempotency key was used for another payout; use a new key.")
     with outcomes.unknown_at(f"/gift-cards/{card_id}"):
-        posting = books.record_document(document_of(known, debit))
+        posting = books.record_booking(booking_of(known, debit))
     return Payout(key, entry, posting, entry.operation != str(call_id))
 
 
-def document_of(card: GiftCard, debit: CardOperation) -> documents.Document:
-    """Return the document of a payout: the card pays, and the same amount is refunded by another method."""
+def booking_of(card: GiftCard, debit: CardOperation) -> bookings.Booking:
+    """Return the booking of a payout: the card pays, and the same amount is refunded by another method."""
     refund = Entry.decode(debit.payout)
     method = methods.GIFT_CARD if card.last4 else methods.STORE_CREDIT
-    figures = documents.sum_entries((replace(refund, kind=PAYMENT, method=method, rounding=ZERO), refund))
-    position = documents.Position(refund.at, documents.CARD, str(card.card_id), debit.operation)
-    return documents.Document(position, documents.PAYOUT, (refund,), figures)
+    figures = bookings.sum_entries((replace(refund, kind=PAYMENT, method=method, rounding=ZERO), refund))
+    position = bookings.Position(refund.at, bookings.CARD, str(card.card_id), debit.operation)
+    return bookings.Booking(position, bookings.PAYOUT, (refund,), figures)
 
 
-def list_documents(card: GiftCard) -> list[documents.Document]:
-    """Return the documents of all payouts of a card."""
-    return [document_of(card, one) for one in card_rows.list_operations(card.card_id) if one.payout]
+def list_bookings(card: GiftCard) -> list[bookings.Booking]:
+    """Return the bookings of all payouts of a card."""
+    return [booking_of(card, one) for one in card_rows.list_operations(card.card_id) if one.payout]
 
 
 def finish(card_id: UUID) -> bool:
@@ -120,6 +121,6 @@ def finish(card_id: UUID) -> bool:
         return True
     if not card_rows.fence(card):  # after the fence, a debit that is still on its way fails
         return False
-    for document in list_documents(card):
-        books.record_document(document)
+    for booking in list_bookings(card):
+        books.record_booking(booking)
     return True

@@ -1,4 +1,4 @@
-"""Receipts. A receipt uses only what never changes: a document, its posting, and the order's version of the shop."""
+"""Receipts. A receipt uses only what never changes: a booking, its posting, and the order's version of the shop."""
 
 from __future__ import annotations
 
@@ -10,8 +10,9 @@ from store_manager.errors import NotFound, OrderStateConflict
 from store_manager.models.order_money import REFUND, Discount, Entry, LinePricing, Terms, read_pricing, sum_taxes
 from store_manager.models.orders import number_of
 from store_manager.money import ZERO
-from store_manager.services.money import documents, gift_cards, payouts, shifts, shop
-from store_manager.services.money.documents import DEPOSIT, SALE
+from store_manager.services.money import bookings, gift_cards, payouts, shifts
+from store_manager.services.money.bookings import DEPOSIT, SALE
+from store_manager.services.shop import shop
 
 if TYPE_CHECKING:
     from datetime import datetime
@@ -93,28 +94,28 @@ def build(order: Order, entry: int | None = None) -> Receipt:
 
     Raises `OrderStateConflict` if nothing was paid, and `NotFound` for an unknown entry.
     """
-    document = _choose(order, entry)
+    booking = _choose(order, entry)
     # A receipt never appears without its number, even if recovery has not posted it yet.
-    posting = shifts.find_posting(document) or shifts.post(document)
+    posting = shifts.find_posting(booking) or shifts.post(booking)
     settings = shop.at_version(order.terms.shop_version)
-    is_payment = document.kind in (SALE, DEPOSIT)
-    payments = list(order.entries[: document.entries[-1].number] if is_payment else document.entries)
+    is_payment = booking.kind in (SALE, DEPOSIT)
+    payments = list(order.entries[: booking.entries[-1].number] if is_payment else booking.entries)
     paid = sum((one.amount for one in payments), ZERO)
     total = order.head.order_total if is_payment else paid
     return Receipt(
-        kind=document.kind,
+        kind=booking.kind,
         order=order,
         reference=order.number,
         currency=order.head.currency,
         terms=order.terms,
         shop=settings,
-        entry=document.entries[0].number,
-        at=document.position.at,
+        entry=booking.entries[0].number,
+        at=booking.position.at,
         till=posting.till if posting else None,
         number=posting.number if posting else None,
-        lines=[_build_line(order, document.kind, item) for item in document.items if item.quantity or item.amount],
-        discounts=order.terms.discounts if document.kind == SALE else (),
-        taxes=_list_taxes(order, settings, document.items),
+        lines=[_build_line(order, booking.kind, item) for item in booking.items if item.quantity or item.amount],
+        discounts=order.terms.discounts if booking.kind == SALE else (),
+        taxes=_list_taxes(order, settings, booking.items),
         total=total,
         payments=payments,
         due=total - paid,
@@ -126,10 +127,10 @@ def build_for_payout(card_id: UUID, payout_id: UUID, currency: str) -> Receipt:
     card, debit = gift_cards.get(card_id), card_rows.find_operation(card_id, str(payout_id))
     if debit is None:
         raise NotFound(f"The card has no payout {payout_id}.")
-    document, refund = payouts.document_of(card, debit), payouts.PayoutEntry.decode(debit.payout)
-    posting = shifts.find_posting(document) or shifts.post(document)
+    booking, refund = payouts.booking_of(card, debit), payouts.PayoutEntry.decode(debit.payout)
+    posting = shifts.find_posting(booking) or shifts.post(booking)
     return Receipt(
-        kind=document.kind,
+        kind=booking.kind,
         order=None,
         reference=number_of(payout_id),
         currency=currency,
@@ -148,8 +149,8 @@ def build_for_payout(card_id: UUID, payout_id: UUID, currency: str) -> Receipt:
     )
 
 
-def _choose(order: Order, entry: int | None) -> documents.Document:
-    found = documents.of_order(order)
+def _choose(order: Order, entry: int | None) -> bookings.Booking:
+    found = bookings.of_order(order)
     if not found:
         raise OrderStateConflict(f"Order {order.number} has no receipt, because nothing was paid.")
     if entry is None:
@@ -159,19 +160,19 @@ def _choose(order: Order, entry: int | None) -> documents.Document:
     return next(one for one in found if entry <= one.entries[-1].number)
 
 
-def _build_line(order: Order, kind: str, item: documents.Item) -> ReceiptLine:
+def _build_line(order: Order, kind: str, item: bookings.Item) -> ReceiptLine:
     tax_on_top = ZERO if order.terms.prices_include_tax else sum(item.taxes.values())
     amount = item.amount - tax_on_top if kind == REFUND else item.row.total
     return ReceiptLine(item.row, item.quantity, amount, list(item.taxes), read_pricing(item.row.pricing).measure)
 
 
-def _list_taxes(order: Order, settings: shop.Shop, items: tuple[documents.Item, ...]) -> list[ReceiptTax]:
+def _list_taxes(order: Order, settings: shop.Shop, items: tuple[bookings.Item, ...]) -> list[ReceiptTax]:
     known, terms = {tax.code: tax for tax in settings.taxes}, order.terms
     return [
         ReceiptTax(
             known.get(code, shop.Tax(code, ())),
             terms.rates[code],
-            documents.tax_base(items, code),
+            bookings.tax_base(items, code),
             amount,
             code in terms.exempt_from,
         )

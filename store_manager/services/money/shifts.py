@@ -1,10 +1,10 @@
 """The shifts of tills: postings, receipt numbers, cash movements and closings.
 
-Invariant: each document of a till is in exactly one shift, and the till's receipt numbers have no gap.
+Invariant: each booking of a till is in exactly one shift, and the till's receipt numbers have no gap.
 
 - One conditional batch on the shift's version inserts a posting, takes the next number and raises the sums.
-- A document is posted after its order has decided, so a failed sale uses no number.
-- A document names the shift that was open before the decision, and every attempt starts there. An attempt moves to the
+- A booking is posted after its order has decided, so a failed sale uses no number.
+- A booking names the shift that was open before the decision, and every attempt starts there. An attempt moves to the
   next shift only after it has read that the shift is closed, and then that it lacks the posting.
 - A closing is one write on the same version. Any process that finds the last shift closed writes the closing to the
   journal and then creates the next shift. So the next use of the till finishes a closing that crashed.
@@ -36,8 +36,9 @@ from store_manager.models.tills import CASH_MOVEMENT, HEAD, MAX_POSTINGS, RECEIP
 from store_manager.money import ZERO
 from store_manager.services.access import callers
 from store_manager.services.common import clocks, outcomes, versions
-from store_manager.services.money import journal, shop, summaries
-from store_manager.services.money.documents import TILL, Document, Position
+from store_manager.services.money import journal, summaries
+from store_manager.services.money.bookings import TILL, Booking, Position
+from store_manager.services.shop import shop
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
@@ -162,34 +163,34 @@ def closing_document(closed: Shift) -> tuple[Position, Figures]:
     return Position(closed.closed_at, TILL, closed.till, str(closed.shift)), figures
 
 
-def post(document: Document) -> Posting | None:
-    """Post a document once and return its posting, usually by one statement. Returns None if it names no till."""
-    if document.first_shift is None:
+def post(booking: Booking) -> Posting | None:
+    """Post a booking once and return its posting, usually by one statement. Returns None if it names no till."""
+    if booking.first_shift is None:
         return None
-    till, number = document.first_shift
+    till, number = booking.first_shift
     with _turn(till):
         seen = _last_seen.get((current_keyspace(), till))
-        if seen and seen.shift == number and not seen.closed_at and (posting := _add_receipt(seen, document)):
+        if seen and seen.shift == number and not seen.closed_at and (posting := _add_receipt(seen, booking)):
             return posting
         for pause_s in conditional.attempts():
             shift = get(till, number, serial=True)
-            if posting := shifts.find_posting(till, number, RECEIPT, str(document.position), serial=True):
+            if posting := shifts.find_posting(till, number, RECEIPT, str(booking.position), serial=True):
                 return posting
             if shift.closed_at:
                 number = open_next(shift).shift
-            elif posting := _add_receipt(shift, document):
+            elif posting := _add_receipt(shift, booking):
                 return posting
             else:
                 time.sleep(pause_s)
     raise _contended_error(till)
 
 
-def find_posting(document: Document) -> Posting | None:
-    """Return the posting of a document, or None if it is not posted."""
-    if document.first_shift is None:
+def find_posting(booking: Booking) -> Posting | None:
+    """Return the posting of a booking, or None if it is not posted."""
+    if booking.first_shift is None:
         return None
-    till, number = document.first_shift
-    while not (posting := shifts.find_posting(till, number, RECEIPT, str(document.position))):
+    till, number = booking.first_shift
+    while not (posting := shifts.find_posting(till, number, RECEIPT, str(booking.position))):
         number += 1
         if shifts.find(till, number) is None:
             return None
@@ -208,19 +209,19 @@ def _turn(till: str) -> Iterator[None]:
         lock.release()
 
 
-def _add_receipt(shift: Shift, document: Document) -> Posting | None:
-    first, figures = document.entries[0], Figures(document.figures)
+def _add_receipt(shift: Shift, booking: Booking) -> Posting | None:
+    first, figures = booking.entries[0], Figures(booking.figures)
     if shift.shift > 1 and first.at < shift.opened_at:
         figures.add(Figure.LATE_CASH, summaries.cash_taken(figures))
     posting = Posting(
         section=RECEIPT,
-        position=str(document.position),
+        position=str(booking.position),
         number=shift.last_number + 1,
-        kind=document.kind,
-        amount=sum(entry.collected for entry in document.entries),
+        kind=booking.kind,
+        amount=sum(entry.collected for entry in booking.entries),
         at=first.at,
-        order_id=document.order_id,
-        entry=first.number if document.order_id else None,
+        order_id=booking.order_id,
+        entry=first.number if booking.order_id else None,
         made_by=first.by,
     )
     return posting if _add(shift, posting, figures) else None

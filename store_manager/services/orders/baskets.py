@@ -23,7 +23,8 @@ from store_manager.money import ZERO, line_total
 from store_manager.services.access import callers
 from store_manager.services.catalogue.products import is_on_sale
 from store_manager.services.common import clocks, parallel
-from store_manager.services.money import gift_cards, pricing, shop
+from store_manager.services.money import gift_cards, pricing
+from store_manager.services.shop import shop
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Mapping, Sequence

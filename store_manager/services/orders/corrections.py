@@ -17,7 +17,7 @@ from store_manager.services.common import clocks
 from store_manager.services.common.pages import Page, read_page
 from store_manager.services.indexes import changes
 from store_manager.services.money import methods
-from store_manager.services.orders import entries, lifecycle
+from store_manager.services.orders import entries, lifecycle, settling
 from store_manager.services.orders.baskets import field_error
 
 if TYPE_CHECKING:
@@ -51,7 +51,7 @@ def correct_method(order_id: UUID, method: str, number: int | None = None, versi
         shown = method if first.completes else order.head.payment_method
         with lifecycle.changing(order, stamp.at, changes.additions_of_order(order_id, stamp.at, stamp.by)):
             changed = order_rows.add_entries(order, [off, onto], payment_method=shown)
-            return changed and lifecycle.finish(changed)
+            return changed and settling.ensure_settled(changed)
 
     return lifecycle.advance(order_id, version, None, step)
 
@@ -94,6 +94,6 @@ def clear_flags(order_id: UUID, note: str | None = None) -> Order:
             raise OrderStateConflict("The order has no flags to clear.", order_status=order.head.status)
         with lifecycle.changing(order, review.at, changes.additions_of_order(order_id, review.at, review.by)):
             changed = order_rows.change_terms(order, replace(order.terms, review=review))
-            return changed and lifecycle.finish(changed)
+            return changed and settling.ensure_settled(changed)
 
     return lifecycle.advance(order_id, None, None, step)

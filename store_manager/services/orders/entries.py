@@ -13,8 +13,9 @@ from store_manager.errors import InsufficientBalance
 from store_manager.models.order_money import CORRECTION, PAYMENT, REFUND, Entry, sum_taxes
 from store_manager.money import ZERO, round_to_step, share
 from store_manager.services.access import callers
-from store_manager.services.money import books, gift_cards, methods, pricing, shifts, shop
+from store_manager.services.money import books, gift_cards, methods, pricing, shifts
 from store_manager.services.orders.baskets import field_error
+from store_manager.services.shop import shop
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
@@ -134,12 +135,12 @@ def present_payments(order: Order) -> dict[int, Entry]:
 
 
 def plan_refunds(
-    order: Order, refund: pricing.Refund, ways: Sequence[Tender], stamp: Stamp, handover: int | None = None
+    order: Order, refund: pricing.Refund, refund_methods: Sequence[Tender], stamp: Stamp, handover: int | None = None
 ) -> list[Entry]:
     """Return the entries of a refund. It counts against the payments, newest first, each up to its amount.
 
-    The money goes out by each of the `ways` up to its `amount`, and the rest the way it was paid. Store credit goes
-    to the order's customer, or to the order itself if it has none.
+    The money goes out by each of the `refund_methods` up to its `amount`, and the rest the way it was paid. Store
+    credit goes to the order's customer, or to the order itself if it has none.
     """
     payments = present_payments(order)
     # A return without an order has no payments.
@@ -147,7 +148,7 @@ def plan_refunds(
     for number, payment in reversed(payments.items()):
         left[number] = payment.amount - sum(one.amount for one in _refunds_of(order.entries, number))
     planned: list[Entry] = []
-    for way in (*ways, None):
+    for way in (*refund_methods, None):
         wanted = refund.amount - sum(one.amount for one in planned)
         wanted = wanted if way is None or way.amount is None else min(wanted, way.amount)
         for source, unrefunded in left.items():
@@ -193,11 +194,11 @@ def _round_refund(refund: Entry, paid: Entry | None, known: Sequence[Entry], *, 
     return max(paid_out + sum(one.collected for one in earlier), ZERO) - refund.amount
 
 
-def plan_cancellation(order: Order, ways: Sequence[Tender], stamp: Stamp) -> list[Entry]:
+def plan_cancellation(order: Order, refund_methods: Sequence[Tender], stamp: Stamp) -> list[Entry]:
     """Return the refunds of all that was paid and not paid back yet. Only a fully paid order has collected taxes."""
     refunded = sum_taxes(entry.taxes for entry in order.entries)
     taxes = {} if order.due else {code: tax - refunded.get(code, ZERO) for code, tax in order.taxes.items()}
-    return plan_refunds(order, pricing.Refund(order.paid - order.paid_back, taxes), ways, stamp)
+    return plan_refunds(order, pricing.Refund(order.paid - order.paid_back, taxes), refund_methods, stamp)
 
 
 # What follows an entry

@@ -12,7 +12,7 @@ from store_manager.models.handovers import RETURNED, Handover, HandoverItem
 from store_manager.models.orders import FULFILLED, PENDING, Order
 from store_manager.money import ZERO
 from store_manager.services.money import methods, pricing
-from store_manager.services.orders import baskets, entries, handovers, lifecycle, placing, refunds, sales
+from store_manager.services.orders import baskets, entries, handovers, lifecycle, placing, refunds, sales, settling
 from store_manager.services.orders.entries import Tender
 from store_manager.services.stock.reservations import ShortProduct
 
@@ -43,12 +43,13 @@ def exchange(
     basket: Basket,
     tenders: Sequence[Tender],
     *,
-    ways: Sequence[Tender] = (),
+    refund_methods: Sequence[Tender] = (),
     till: str | None = None,
     key: IdempotencyKey | None = None,
 ) -> Exchange:
-    """Take back units and sell a basket to the same customer. `tenders` pay a higher price, `ways` refund a lower one.
+    """Take back units and sell a basket to the same customer.
 
+    `tenders` pay a higher price, `refund_methods` refund a lower one.
     The return becomes store credit, which pays for the sale. If the process dies or the sale is refused in between,
     the customer keeps the credit, and a request with the same key continues. Raises as `return_items` and `sell`.
     """
@@ -61,10 +62,10 @@ def exchange(
         items, stamp = _choose_returned(order, returned), handovers.make_stamp(till, key)
         amount = _check_sale(basket, items, tenders, stamp)
         credit = Tender(methods.STORE_CREDIT, EXCHANGE, amount)
-        return handovers.add_transfer(order, RETURNED, items, stamp, ways=[credit, *ways])
+        return handovers.add_handover(order, RETURNED, items, stamp, refund_methods=[credit, *refund_methods])
 
     order = lifecycle.advance(order_id, None, key, return_items)
-    own = [one for one in order.transfers if key is None or one.step_key.startswith(key.ids)][-1]
+    own = [one for one in order.handovers if key is None or one.step_key.startswith(key.ids)][-1]
     credit = sum((one.amount for one in order.entries if (one.transfer, one.reference) == (own.number, EXCHANGE)), ZERO)
     from_credit = [Tender(amount=credit, store_credit=owner)] if credit else []
     sale_key = key and replace(key, resource_id=uuid5(key.resource_id, "sale"), former_id=None)
@@ -142,4 +143,4 @@ def return_without_order(
         )
         return baskets.Draft(order, found)
 
-    return lifecycle.finish(placing.submit(make_draft, key))
+    return settling.ensure_settled(placing.submit(make_draft, key))

@@ -1,6 +1,6 @@
 """Transfers of an order's units: they are handed over in parts, given up, or come back.
 
-A conditional write notes a transfer in the order, and so decides it. Then the stock follows, exactly once. Any process
+A conditional write notes a handover in the order, and so decides it. Then the stock follows, exactly once. Any process
 can finish that after a crash, because the order is not settled until it is done.
 
 Invariant: of no line more units are handed over than were ordered, nor come back than were handed over, and no more
@@ -19,7 +19,7 @@ from store_manager.models.orders import CANCELLED, FULFILLED, PAID
 from store_manager.services.common import clocks
 from store_manager.services.indexes import changes
 from store_manager.services.money import pricing
-from store_manager.services.orders import entries, lifecycle, refunds
+from store_manager.services.orders import entries, lifecycle, refunds, settling
 from store_manager.services.orders.refunds import ReturnedItem
 
 if TYPE_CHECKING:
@@ -32,7 +32,7 @@ if TYPE_CHECKING:
     from store_manager.services.orders.baskets import Item
     from store_manager.services.orders.entries import Stamp, Tender
 
-MAX_TRANSFERS = 100
+MAX_HANDOVERS = 100
 """How many hand-overs in parts and returns one order can have, because each reader gets them all."""
 
 
@@ -51,7 +51,7 @@ def hand_over(
         if _leaves_nothing(order, chosen):
             return lifecycle.end(order, FULFILLED, make_stamp(None, key))
         moved = [HandoverItem(line.row.line, line.row.product_id, quantity) for _, line, quantity in chosen]
-        return add_transfer(order, HANDED_OVER, moved, make_stamp(None, key))
+        return add_handover(order, HANDED_OVER, moved, make_stamp(None, key))
 
     return lifecycle.advance(order_id, version, key, step)
 
@@ -62,22 +62,22 @@ def return_items(
     *,
     refund: Decimal | None = None,
     note: str | None = None,
-    ways: Sequence[Tender] = (),
+    refund_methods: Sequence[Tender] = (),
     till: str | None = None,
     version: int | None = None,
     key: IdempotencyKey | None = None,
 ) -> Order:
     """Take back units that were handed over, or pay back a `refund` without units, and return the order.
 
-    By default, the refund is what the units had cost. `ways` are those of `entries.plan_refunds`.
+    By default, the refund is what the units had cost. `refund_methods` are those of `entries.plan_refunds`.
     Raises as `lifecycle.advance` and `refunds.for_return`.
     """
 
     def step(order: Order) -> Order | None:
         if not items:
             _require_status(order, PAID, FULFILLED)
-        return add_transfer(
-            order, RETURNED, refunds.for_return(order, items, refund), make_stamp(till, key), note, ways
+        return add_handover(
+            order, RETURNED, refunds.for_return(order, items, refund), make_stamp(till, key), note, refund_methods
         )
 
     return lifecycle.advance(order_id, version, key, step)
@@ -87,7 +87,7 @@ def give_up(
     order_id: UUID,
     items: Sequence[ReturnedItem],
     *,
-    ways: Sequence[Tender] = (),
+    refund_methods: Sequence[Tender] = (),
     till: str | None = None,
     version: int | None = None,
     key: IdempotencyKey | None = None,
@@ -107,37 +107,41 @@ def give_up(
         chosen = refunds.choose(order, [replace(item, restock=False) for item in wanted], GIVEN_UP)
         is_last = _leaves_nothing(order, chosen)
         if is_last and not is_begun:
-            return lifecycle.end(order, CANCELLED, make_stamp(till, key), ways)
+            return lifecycle.end(order, CANCELLED, make_stamp(till, key), refund_methods)
         moved = refunds.for_units(order, chosen)
-        return add_transfer(order, GIVEN_UP, moved, make_stamp(till, key), ways=ways, fulfils=is_last)
+        return add_handover(
+            order, GIVEN_UP, moved, make_stamp(till, key), refund_methods=refund_methods, fulfils=is_last
+        )
 
     return lifecycle.advance(order_id, version, key, step)
 
 
-def add_transfer(
+def add_handover(
     order: Order,
     kind: str,
     items: list[HandoverItem],
     stamp: Stamp,
     note: str | None = None,
-    ways: Sequence[Tender] = (),
+    refund_methods: Sequence[Tender] = (),
     *,
     fulfils: bool = False,
 ) -> Order | None:
-    """Store a transfer and its refunds by one write, and settle the order. Return None if the order has changed."""
-    head, number = order.head, len(order.transfers) + 1
-    if number > MAX_TRANSFERS:
-        message = f"The order has {MAX_TRANSFERS} hand-overs and returns, and can't have more."
+    """Store a handover and its refunds by one write, and settle the order. Return None if the order has changed."""
+    head, number = order.head, len(order.handovers) + 1
+    if number > MAX_HANDOVERS:
+        message = f"The order has {MAX_HANDOVERS} hand-overs and returns, and can't have more."
         raise OrderStateConflict(message, order_status=head.status)
-    transfer = Handover(number, kind, head.version + 1, stamp.at, stamp.by, tuple(items), note, stamp.step_key)
-    paid_back = entries.plan_refunds(order, pricing.Refund(transfer.refund, transfer.taxes), ways, stamp, number)
+    handover = Handover(number, kind, head.version + 1, stamp.at, stamp.by, tuple(items), note, stamp.step_key)
+    paid_back = entries.plan_refunds(
+        order, pricing.Refund(handover.refund, handover.taxes), refund_methods, stamp, number
+    )
     with lifecycle.changing(order, stamp.at, changes.additions_of_order(head.order_id, stamp.at, stamp.by)):
-        changed = order_rows.add_transfer(order, transfer, paid_back, fulfils=fulfils)
-        return changed and lifecycle.finish(changed)
+        changed = order_rows.add_handover(order, handover, paid_back, fulfils=fulfils)
+        return changed and settling.ensure_settled(changed)
 
 
 def make_stamp(till: str | None, key: IdempotencyKey | None) -> Stamp:
-    """Return the stamp of a transfer that is made now."""
+    """Return the stamp of a handover that is made now."""
     return entries.make_stamp(clocks.now(), till, lifecycle.step_key_of(key))
 
 

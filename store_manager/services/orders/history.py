@@ -23,7 +23,7 @@ from store_manager.services.common import clocks, texts
 from store_manager.services.common.idempotency_keys import IdempotencyKey, derive_id
 from store_manager.services.indexes import order_listings, sales_sums
 from store_manager.services.indexes.tallies import EPOCH
-from store_manager.services.orders import lifecycle, placing
+from store_manager.services.orders import placing, settling
 from store_manager.services.orders.baskets import FIRST_VERSION, Draft, field_error
 
 
@@ -92,7 +92,7 @@ def add(order_id: UUID, sale: PastSale, currency: str) -> bool:
         settled=False,
     )
     key = IdempotencyKey(order_id, sale.digest, timedelta(0))
-    lifecycle.finish(placing.submit(lambda _id, _at: Draft(order, {}), key))
+    settling.ensure_settled(placing.submit(lambda _id, _at: Draft(order, {}), key))
     return not key.replayed
 
 

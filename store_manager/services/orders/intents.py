@@ -7,7 +7,7 @@ from dataclasses import dataclass, field
 from typing import TYPE_CHECKING
 from uuid import UUID, uuid4
 
-from store_manager.dao import listings
+from store_manager.dao import intents as intent_rows
 from store_manager.database import context
 from store_manager.errors import DatabaseUnavailable, OutcomeUnknown
 
@@ -46,7 +46,7 @@ class Intent:
     def try_to_write(self, *, others: Iterable[BatchPart] = ()) -> DatabaseUnavailable | None:
         """Write the intent, and `others`; return the error if it may be missing."""
         try:
-            listings.note_intent(self.scope, self.order_id, self.at, self.call_id, others=others)
+            intent_rows.note_intent(self.scope, self.order_id, self.at, self.call_id, others=others)
         except DatabaseUnavailable as error:
             return error
         except OutcomeUnknown as error:
@@ -56,4 +56,4 @@ class Intent:
     def withdraw(self) -> None:
         """Withdraw the intent, if the database answers; otherwise recovery checks the order and changes nothing."""
         with suppress(DatabaseUnavailable, OutcomeUnknown), context.deadline(WITHDRAWAL_TIMEOUT_S):
-            listings.forget_intent(self.scope, self.order_id, self.at, self.call_id)
+            intent_rows.forget_intent(self.scope, self.order_id, self.at, self.call_id)

@@ -3,7 +3,7 @@
 `_change_lines` shows the steps. Every additional unit is reserved before a line changes, and nothing is released before
 all lines have changed. If the process dies, or another call is faster, the order is not settled. Then the next call or
 recovery moves its version on, so that this change can't continue, and lets it hold just what its lines say
-(`orders.settle`).
+(`orders.mark_settled`).
 
 Invariant: a settled order has reserved the units of its lines, no more and no less. One that is not settled has
 reserved at least these.
@@ -36,9 +36,9 @@ from store_manager.services.catalogue.products import is_on_sale
 from store_manager.services.common import clocks, outcomes, parallel
 from store_manager.services.common.versions import check_version
 from store_manager.services.indexes import changes, sales_sums
-from store_manager.services.orders import baskets, lifecycle
+from store_manager.services.orders import baskets, lifecycle, settling
 from store_manager.services.orders.intents import CHANGING, Intent
-from store_manager.services.orders.lifecycle import POLITENESS
+from store_manager.services.orders.lifecycle import CONCURRENT_CHANGE_WAIT
 from store_manager.services.stock import reservations
 
 if TYPE_CHECKING:
@@ -84,8 +84,8 @@ def change(
             changed = _change_lines(order, list(planned.lines), items)
             if changed is not None:
                 return changed
-        elif clocks.now() - order.head.updated_at > POLITENESS:
-            lifecycle.finish(order)
+        elif clocks.now() - order.head.updated_at > CONCURRENT_CHANGE_WAIT:
+            settling.ensure_settled(order)
         time.sleep(pause_s)
     raise Contended("Other requests keep changing this order; nothing was changed.")
 
@@ -110,7 +110,7 @@ def _change_lines(order: Order, lines: list[OrderRow], items: list[Item]) -> Ord
                 return None
             # 3. Reserve the additional units.
             if short := reservations.change(begun, more, made_by):
-                if lifecycle.settle(begun, more):
+                if settling.apply_effects(begun, more):
                     parallel.run_in_background(intent.withdraw)
                 raise _stock_short_error(short, items, before)
             order = begun
@@ -122,7 +122,7 @@ def _change_lines(order: Order, lines: list[OrderRow], items: list[Item]) -> Ord
         parallel.run(
             partial(reservations.change, changed, fewer, made_by), partial(sales_sums.note_change, head.created_at)
         )
-        order_rows.settle(changed)
+        order_rows.mark_settled(changed)
     parallel.run_in_background(intent.withdraw)
     changes.add_fields_of_order(changed, "items", at=at, made_by=made_by)
     return changed

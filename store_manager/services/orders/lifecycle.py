@@ -1,9 +1,7 @@
 """Orders after they were placed: read, change, pay, fulfil, cancel.
 
-A conditional write of the new status decides. Then the order is *settled*: the status is applied to the stock of its
-products, and its payments and refunds to the gift cards, the till and the journal, each exactly once. Settling is
-idempotent, so any process can finish it after a crash. Each call settles an order before it changes it, so that only
-the last change can be missing anywhere.
+A conditional write of the new status decides. Then the order is *settled* (`settling`). Each call settles an order
+before it changes it, so that only the last change can be missing anywhere.
 """
 
 from __future__ import annotations
@@ -12,65 +10,48 @@ import time
 from contextlib import contextmanager
 from dataclasses import replace
 from datetime import datetime, timedelta
-from functools import partial
 from typing import TYPE_CHECKING, Any
 
-from store_manager.dao import conditional, listings, order_numbers, orders
-from store_manager.dao import recovery as checkpoints
-from store_manager.dao.listings import MAX_USERS
+from store_manager.dao import conditional, orders
 from store_manager.errors import (
     Conflict,
     Contended,
-    FieldError,
     InsufficientBalance,
     OrderNotFound,
     OrderStateConflict,
     ReferenceInvalid,
     RequestInvalid,
 )
-from store_manager.models.handovers import GIVEN_UP, HANDED_OVER, Handover
 from store_manager.models.orders import (
     CANCELLED,
     CONFIRMED,
-    FLAGGED,
     FULFILLED,
     OPEN_STATUSES,
     PAID,
     PENDING,
-    REJECTED,
-    STATUSES_LISTED_APART,
     TRANSITIONS,
     VOID,
     Order,
 )
 from store_manager.services.access import callers
 from store_manager.services.common import clocks, outcomes, parallel
-from store_manager.services.common.pages import Page, read_page
 from store_manager.services.common.versions import check_version
-from store_manager.services.customers.users import find_users
-from store_manager.services.indexes import changes, order_listings, sales_sums
-from store_manager.services.orders import entries
-from store_manager.services.orders.baskets import FIRST_VERSION
+from store_manager.services.indexes import changes, order_listings
+from store_manager.services.orders import entries, settling
 from store_manager.services.orders.entries import Tender
 from store_manager.services.orders.intents import ADVANCING, CHANGING, Intent
-from store_manager.services.orders.numbers import read_id, read_number
-from store_manager.services.stock import reservations
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterable, Iterator, Sequence
     from uuid import UUID
 
-    from store_manager.dao.listings import ListingTable
     from store_manager.database.queries import BatchPart
     from store_manager.models.order_money import Entry
-    from store_manager.models.tills import Posting
     from store_manager.services.common.idempotency_keys import IdempotencyKey
 
-POLITENESS = timedelta(seconds=1)
+CONCURRENT_CHANGE_WAIT = timedelta(seconds=1)
 """How long a change of a confirmed order waits for another one that is under way. It only spares both a repetition."""
 
-UNCHANGED_AND_FULFILLED = FIRST_VERSION + 3
-"""The version of an order that was only confirmed, paid and fulfilled. Each change of its items would add to it."""
 
 MAX_CARD_DEBITS = 100
 """How many debits of cards an order can attempt, including those that failed."""
@@ -108,7 +89,7 @@ def change(order_id: UUID, values: dict[str, Any], version: int | None = None) -
             present = order.head.status
             message = f"The order is {present}; it can only be changed while it is {' or '.join(OPEN_STATUSES)}."
             raise OrderStateConflict(message, order_status=present)
-        changed = orders.change(finish(order), values)
+        changed = orders.change(settling.ensure_settled(order), values)
         if changed is not None:
             names = [name for name, value in values.items() if value != getattr(order.head, name)]
             if names:
@@ -135,11 +116,11 @@ def advance(
         head = order.head
         made = [
             *head.step_keys.values(),
-            *(one.step_key for one in order.transfers),
+            *(one.step_key for one in order.handovers),
             *(one.step_key for one in order.entries),
         ]
         if any(is_repeated(key, step_key) for step_key in made):
-            return finish(order)
+            return settling.ensure_settled(order)
         check_version(head.version, version)
         if head.status == PENDING:
             raise OrderStateConflict("The order is PENDING; it is still being placed.", order_status=PENDING)
@@ -154,8 +135,10 @@ def advance(
                 # Another call with this key may have used up a card or a stock. It has then changed the order first.
                 if key is None or get(order_id, serial=True).head.version == head.version:
                     raise
-        elif head.status != CONFIRMED or not head.card_debits or clocks.now() - head.updated_at > POLITENESS:
-            finish(order)
+        elif (
+            head.status != CONFIRMED or not head.card_debits or clocks.now() - head.updated_at > CONCURRENT_CHANGE_WAIT
+        ):
+            settling.ensure_settled(order)
             continue
         time.sleep(pause_s)
     raise Contended("Other requests keep changing this order; nothing was changed.")
@@ -212,7 +195,7 @@ def _debit_card(order: Order, payment: Entry) -> Order | None:
         try:
             entries.debit(noted, payment)
         except InsufficientBalance:  # the next attempt reads the balance again, and refuses if it is too low
-            finish(noted)
+            settling.ensure_settled(noted)
             return None
     return noted
 
@@ -220,12 +203,12 @@ def _debit_card(order: Order, payment: Entry) -> Order | None:
 def _add_payment(order: Order, payment: Entry) -> Order | None:
     if not payment.completes:
         changed = orders.add_entries(order, [payment])
-        return changed and finish(changed)
+        return changed and settling.ensure_settled(changed)
     order_listings.add_to_status(order, PAID)
     changed = orders.change_status(
         order, PAID, at=payment.at, by=payment.by, settled=False, entries=[payment], step_key=payment.step_key
     )
-    return changed and finish(changed)
+    return changed and settling.ensure_settled(changed)
 
 
 def fulfil(order_id: UUID, version: int | None = None, key: IdempotencyKey | None = None) -> Order:
@@ -246,26 +229,29 @@ def _end_once(order_id: UUID, status: str, version: int | None, key: Idempotency
     for _ in conditional.attempts():
         order, first = first or get(order_id, serial=True), None
         if is_repeated(key, order.head.step_keys.get(status)) or _is_already_done(order, status, version, key):
-            return finish(order)
+            return settling.ensure_settled(order)
         check_version(order.head.version, version)
         check_allowed(order, status)
         if not order.head.settled:
-            finish(order)
+            settling.ensure_settled(order)
         elif ended := end(order, status, entries.make_stamp(clocks.now(), None, step_key_of(key))):
             return ended
     raise Contended("Other requests keep changing this order; nothing was changed.")
 
 
-def end(order: Order, status: str, stamp: entries.Stamp, ways: Sequence[Tender] = ()) -> Order | None:
-    """Fulfil or cancel a settled order. Return None if it has changed. `ways` are those of `entries.plan_refunds`."""
+def end(order: Order, status: str, stamp: entries.Stamp, refund_methods: Sequence[Tender] = ()) -> Order | None:
+    """Fulfil or cancel a settled order. Return None if it has changed.
+
+    `refund_methods` are those of `entries.plan_refunds`.
+    """
     order_id = order.head.order_id
-    refunds = entries.plan_cancellation(order, ways, stamp) if status == CANCELLED else []
+    refunds = entries.plan_cancellation(order, refund_methods, stamp) if status == CANCELLED else []
     Intent(ADVANCING, order_id, stamp.at).write(others=changes.additions_of_order(order_id, stamp.at, stamp.by))
     with outcomes.unknown_at(f"/orders/{order_id}"):
         changed = orders.change_status(
             order, status, at=stamp.at, by=stamp.by, settled=False, entries=refunds, step_key=stamp.step_key
         )
-    return changed and finish(changed)
+    return changed and settling.ensure_settled(changed)
 
 
 def _is_already_done(order: Order, status: str, version: int | None, key: IdempotencyKey | None) -> bool:
@@ -275,7 +261,7 @@ def _is_already_done(order: Order, status: str, version: int | None, key: Idempo
     order is for no later one. If either request has a key, only `is_repeated` can tell that they are the same.
     """
     may_be_same = version is None and key is None and not order.head.step_keys.get(status)
-    is_interrupted = may_be_same and not order.head.settled and order.unsettled_transfer is None
+    is_interrupted = may_be_same and not order.head.settled and order.unsettled_handover is None
     return bool(order.head.status == status and (status == CANCELLED or is_interrupted))
 
 
@@ -307,185 +293,3 @@ def check_allowed(order: Order, status: str) -> None:
     if status == CANCELLED and any(line.handed_over for line in order.present_lines):
         message = "A part of the order was handed over. Cancel the rest with POST /orders/{order_id}/cancellations."
         raise OrderStateConflict(message, order_status=present)
-
-
-def finish(order: Order) -> Order:
-    """Settle the order unless it is settled, and return it. Raises `OutcomeUnknown`."""
-    if not order.head.settled:
-        with outcomes.unknown_at(f"/orders/{order.head.order_id}"):
-            settle(order, order.demand)
-    return order
-
-
-def settle(order: Order, product_ids: Iterable[UUID]) -> bool:
-    """Apply the order's last change to the stock of these products, to its money and to the listings. Idempotent.
-
-    Then the order is marked as settled. Returns whether it was, and not changed meanwhile.
-    """
-    head, tracked = order.head, order.stock_demand
-    demand = {product_id: tracked[product_id] for product_id in product_ids if product_id in tracked}
-    money: list[Callable[[], object]] = [partial(entries.apply, order)] if order.latest_entries else []
-    if transfer := order.unsettled_transfer:
-        parallel.run(partial(_apply_transfer, order, transfer), *money)
-    elif order.terms.imported_number:
-        order_listings.SOURCE.add(order)
-        sales_sums.note_change(head.created_at)
-    elif is_just_sold(order):
-        apply_sale(order)
-    elif head.status == CONFIRMED and not money:
-        # A call was changing the items or debiting a card, and may still be. Once the version has moved on, that call
-        # can't change the order any more. Only then is it safe to undo what the call has done so far.
-        if not orders.fence(order):
-            return False
-        order = order.replace(version=head.version + 1)
-        parallel.run(
-            partial(reservations.change, order, demand, callers.caller_name()),
-            partial(sales_sums.note_change, head.created_at),
-            partial(entries.undo_unused_debits, order),
-        )
-    elif work := [*_work_of_status(order, demand), *money]:
-        parallel.run(*work)
-    return orders.settle(order)
-
-
-def _work_of_status(order: Order, product_ids: Iterable[UUID]) -> Iterator[Callable[[], object]]:
-    """Yield what has to follow the status of an order; the parts can run in parallel."""
-    head, made_by = order.head, order.name_for(order.head.status)
-    if head.status == REJECTED:
-        yield partial(reservations.release, head.order_id, product_ids, made_by)
-        yield partial(entries.undo_unused_debits, order)
-        if not order.was_refused:
-            yield partial(order_listings.add_interrupted, order)
-    elif head.status == CANCELLED:
-        yield partial(reservations.release, head.order_id, product_ids, made_by)
-        yield partial(order_listings.remove_from_statuses, order, *OPEN_STATUSES)
-        yield partial(order_listings.add_to_status, order, CANCELLED)
-        yield partial(sales_sums.note_change, head.created_at)
-    elif head.status == PAID:
-        yield partial(order_listings.remove_from_statuses, order, CONFIRMED)
-    elif order.terms.review:
-        yield partial(order_listings.remove_from_statuses, order, FLAGGED)
-    elif head.status == FULFILLED:
-        yield partial(_take_units, order, product_ids, made_by)
-        yield partial(order_listings.remove_from_statuses, order, *OPEN_STATUSES)
-
-
-def _take_units(order: Order, product_ids: Iterable[UUID], made_by: str | None) -> None:
-    """Take the reserved units. An order that was never changed holds the units of its lines, which saves the reads."""
-    if order.head.version != UNCHANGED_AND_FULFILLED or order.terms.is_sale or order.transfers:
-        reservations.fulfil(order.head.order_id, product_ids, made_by)
-        return
-    tracked = order.stock_demand
-    demand = {product_id: tracked[product_id] for product_id in product_ids}
-    reservations.prefetch_stocks(demand)
-    reservations.take_sold(order.head.order_id, demand, made_by)
-
-
-def _apply_transfer(order: Order, transfer: Handover) -> None:
-    head, tracked, remaining = order.head, order.stock_demand, order.remaining
-    transfer = replace(transfer, items=tuple(item for item in transfer.items if item.product_id in tracked))
-    if transfer.kind == HANDED_OVER:
-        reservations.hand_over(head.order_id, transfer, remaining)
-        return
-    if transfer.kind == GIVEN_UP:
-        reservations.change(
-            order, {item.product_id: remaining[item.product_id] for item in transfer.items}, transfer.by
-        )
-        if head.status == FULFILLED:
-            parallel.run(*_work_of_status(order, tracked))
-    else:
-        reservations.return_items(head.order_id, transfer)
-    if transfer.version == FIRST_VERSION:  # a return without an order: it was never placed, so it is not listed yet
-        order_listings.add(order)
-    sales_sums.note_change(head.created_at)
-
-
-def is_just_sold(order: Order) -> bool:
-    """Tell whether an order is a sale in one call that was decided and is not settled yet."""
-    return order.terms.is_sale and not order.head.settled and any(entry.completes for entry in order.latest_entries)
-
-
-def apply_sale(order: Order) -> Posting | None:
-    """Take the units of a sale and book its money; return its posting at the till. Idempotent."""
-    take = partial(reservations.take_sold, order.head.order_id, order.stock_demand, order.name_for(FULFILLED))
-    posting: Posting | None = parallel.run(partial(entries.apply, order), take)[0]
-    if order.terms.flags:
-        entries.undo_unused_debits(order)
-        order_listings.add_to_status(order, FLAGGED)
-    return posting
-
-
-def find_page(
-    *,
-    search: str | None = None,
-    user_id: UUID | None = None,
-    placed: tuple[datetime, datetime] | None = None,
-    status: str | None = None,
-    oldest_first: bool = False,
-    limit: int,
-    cursor: str | None,
-) -> Page[Order]:
-    """Return a page of the orders that all filters accept, newest first or oldest first.
-
-    `search` is the number or id of an order, or words of its buyer. `placed` is from when on and before when it was
-    placed (naive UTC). Raises `RequestInvalid` if the words fit too many users, or if there are none.
-    """
-
-    def has_status(order: Order) -> bool:
-        return bool(order.head.status == status if status else order.head.status != VOID)
-
-    if search is not None:
-        numbered = _find_by_number(search)
-        if numbered:
-            first, last = placed or (datetime.min, datetime.max)  # noqa: DTZ901 - naive UTC, too
-            found = [
-                order
-                for order in numbered
-                if has_status(order) and user_id in (None, order.head.user_id) and first <= order.head.created_at < last
-            ]
-            return Page(found, None)
-    buyers = [] if search is None else _find_buyers(search)
-    if search is not None and (not buyers or user_id not in (None, *buyers)):
-        return Page([], None)
-    if status == PENDING:  # only calls that are under way and crashes of late have left any
-        first, last = placed or (datetime.min, datetime.max)  # noqa: DTZ901 - naive UTC, too
-        placed = max(first, checkpoints.find_finished_until(checkpoints.PENDING)), last
-    table, scope = _listing_of(user_id, buyers, status)
-    return read_page(
-        partial(listings.walk, table, scope, oldest_first=oldest_first),
-        orders.find_many,
-        cursor=cursor,
-        limit=limit,
-        keep=has_status,
-        between=placed,
-        oldest_first=oldest_first,
-    )
-
-
-def _listing_of(user_id: UUID | None, buyers: list[UUID], status: str | None) -> tuple[ListingTable, str | list[str]]:
-    """Return the smallest listing that has all these orders, and the scope."""
-    if user_id is not None:
-        return listings.USER_ORDERS, str(user_id)
-    if buyers:
-        return listings.USER_ORDERS, list(map(str, buyers))
-    if status in STATUSES_LISTED_APART:
-        return listings.OPEN_ORDERS, status
-    return listings.ORDERS, listings.ALL
-
-
-def _find_by_number(typed: str) -> list[Order]:
-    """Return the order whose number or id was typed; two orders may have the same number."""
-    order_id, number = read_id(typed), read_number(typed)
-    if order_id is not None:
-        return list(orders.find_many([order_id]).values())
-    rows = order_numbers.find({one for one in (number, typed.strip().upper()) if one})  # an imported one has any form
-    return list(orders.find_many(row.order_id for row in rows).values())
-
-
-def _find_buyers(typed: str) -> list[UUID]:
-    """Return the users who have all typed words."""
-    found = find_users(typed, MAX_USERS + 1)
-    if len(found) > MAX_USERS:
-        message = f"matches more than {MAX_USERS} users; add a word of the name, or use `user_id`"
-        raise RequestInvalid("The search matches too many users.", [FieldError("search", message)])
-    return [user.user_id for user in found]

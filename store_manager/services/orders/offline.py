@@ -20,8 +20,9 @@ from store_manager.money import ZERO, round_to_step
 from store_manager.services.catalogue.products import is_on_sale
 from store_manager.services.common import clocks
 from store_manager.services.indexes import order_listings, sales_sums
-from store_manager.services.money import gift_cards, methods, shop
+from store_manager.services.money import gift_cards, methods
 from store_manager.services.orders import baskets, entries
+from store_manager.services.shop import shop
 from store_manager.services.stock import reservations
 
 if TYPE_CHECKING:

@@ -26,7 +26,7 @@ from store_manager.models.orders import CONFIRMED, FINAL_STATUSES, PENDING, REJE
 from store_manager.services.common import clocks, outcomes, parallel
 from store_manager.services.common.idempotency_keys import IdempotencyKey, key_spent_error
 from store_manager.services.indexes import order_listings, sales_sums
-from store_manager.services.orders import baskets, entries, lifecycle, offline
+from store_manager.services.orders import baskets, entries, lifecycle, offline, settling
 from store_manager.services.orders.baskets import FIRST_VERSION, Basket, Draft, Item
 from store_manager.services.orders.intents import PLACING, Intent
 from store_manager.services.stock import reservations
@@ -146,7 +146,7 @@ def resume_first_call(order: Order, key: IdempotencyKey) -> Order:
         raise key_spent_error()
     key.mark_replayed()
     if head.status == REJECTED:
-        lifecycle.finish(order)  # the first call may have crashed before it released its reservations
+        settling.ensure_settled(order)  # the first call may have crashed before it released its reservations
         raise _refusal_error(json.loads(head.short_lines))
     return order
 
@@ -157,7 +157,7 @@ def resume(order: Order) -> Order:
     if present.head.status == PENDING:
         return _reserve_and_confirm(present)
     if present.head.status in FINAL_STATUSES:
-        lifecycle.finish(present)
+        settling.ensure_settled(present)
         # This reservation may be a second one: after a long sleep, the row that ended the first has been moved to the
         # ledger.
         with outcomes.unknown_at(f"/orders/{present.head.order_id}"):
@@ -181,7 +181,7 @@ def _reject(order: Order, short: list[reservations.ShortProduct], *, is_listed: 
     # A short product has no reservation, so there is none to release. But if several calls have worked on the order,
     # another one may have reserved it, or still may: then a release also keeps a late reservation out.
     unreserved = {one.product_id for one in short} if order.head.version == FIRST_VERSION else set()
-    lifecycle.settle(rejected, [product_id for product_id in order.demand if product_id not in unreserved])
+    settling.apply_effects(rejected, [product_id for product_id in order.demand if product_id not in unreserved])
     raise _refusal_error(lines)
 
 

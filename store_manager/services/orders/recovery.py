@@ -16,6 +16,7 @@ from uuid import uuid4
 
 import structlog
 
+from store_manager.dao import intents as intent_rows
 from store_manager.dao import listings, recovery
 from store_manager.dao import orders as order_rows
 from store_manager.dao.recovery import CHANGED, ENDING, PENDING, UNPAID
@@ -27,7 +28,7 @@ from store_manager.services.access import callers
 from store_manager.services.common import clocks, leases
 from store_manager.services.indexes import order_listings
 from store_manager.services.money import payouts
-from store_manager.services.orders import lifecycle, placing
+from store_manager.services.orders import lifecycle, placing, settling
 from store_manager.services.orders.intents import ADVANCING, CHANGING, PLACING
 
 if TYPE_CHECKING:
@@ -78,7 +79,7 @@ def recover(limits: Limits, *, shares: bool = False) -> Iterator[Recovered]:
     shards are recovered first; then it raises `DatabaseUnavailable` or `OutcomeUnknown`.
     """
     failed: StoreError | None = None
-    for (task, until), shard in product(_plan_tasks(limits), range(listings.INTENTS.shards)):
+    for (task, until), shard in product(_plan_tasks(limits), range(intent_rows.INTENTS.shards)):
         try:
             with ExitStack() as lease:
                 yield from _run_task(task, shard, until, lease if shares else None)
@@ -134,7 +135,7 @@ def _run_task(task: _Task, shard: int, until: str, lease: ExitStack | None = Non
             if not lease.enter_context(leases.hold(f"recovery {task.purpose} {shard}")):
                 return
             lease = None
-        unfinished = _find_unfinished_or_all(task, list({entry.key for entry in page} - {listings.NOTHING}))
+        unfinished = _find_unfinished_or_all(task, list({entry.key for entry in page} - {intent_rows.NOTHING}))
         position = checkpoint
         for entry in page:
             if entry.key in unfinished:
@@ -162,9 +163,9 @@ def _find_unfinished_or_all(task: _Task, order_ids: list[UUID]) -> set[UUID]:
 
 def _read_pages(scope: str, shard: int, checkpoint: str, until: str) -> Iterator[list[listings.Entry]]:
     since = date.fromisoformat(checkpoint[:10]) if checkpoint else date.min
-    for day in listings.list_intent_days(scope, shard, since=since):
+    for day in intent_rows.list_intent_days(scope, shard, since=since):
         after = checkpoint
-        while page := listings.list_intents(scope, (day, shard), after=after, until=until, limit=INTENTS_PER_PAGE):
+        while page := intent_rows.list_intents(scope, (day, shard), after=after, until=until, limit=INTENTS_PER_PAGE):
             yield page
             after = page[-1].position
 
@@ -220,7 +221,7 @@ def finish_placing(order_id: UUID, *, pending_before: datetime) -> bool:
     head = order.head
     if head.status == PENDING_ORDER:
         if order.terms.received_at:
-            lifecycle.finish(placing.resume(order))
+            settling.ensure_settled(placing.resume(order))
             return True
         if head.created_at >= pending_before:
             return False
@@ -233,7 +234,7 @@ def finish_placing(order_id: UUID, *, pending_before: datetime) -> bool:
             order_listings.remove(order)  # the call may have died before it did so
         elif order.head.status == REJECTED:
             order_listings.remove_from_statuses(order, CONFIRMED)  # where it is listed before it is confirmed
-        return lifecycle.settle(order, order.demand) or finish_placing(order_id, pending_before=pending_before)
+        return settling.apply_effects(order, order.demand) or finish_placing(order_id, pending_before=pending_before)
     return True
 
 
@@ -254,7 +255,7 @@ def finish_ending(order_id: UUID) -> bool:
     if order is None or order.head.status == VOID:
         return True
     if not order.head.settled:
-        return lifecycle.settle(order, order.demand) or finish_ending(order_id)
+        return settling.apply_effects(order, order.demand) or finish_ending(order_id)
     return order.head.status in FINAL_STATUSES or order_rows.fence(order) or finish_ending(order_id)
 
 
@@ -267,7 +268,7 @@ def finish_change(order_id: UUID) -> bool:
     order = order_rows.find(order_id, serial=True)
     if order is None or order.head.status in (VOID, PENDING_ORDER):
         return True
-    lifecycle.finish(order)
+    settling.ensure_settled(order)
     return order_rows.fence(order) or finish_change(order_id)
 
 

@@ -16,7 +16,7 @@ from store_manager.models.orders import PENDING, REJECTED, VOID, Order
 from store_manager.money import ZERO
 from store_manager.services.common import outcomes, parallel
 from store_manager.services.money import books
-from store_manager.services.orders import baskets, entries, lifecycle, offline, placing
+from store_manager.services.orders import baskets, entries, offline, placing, settling
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
@@ -94,16 +94,16 @@ def skip_failed_attempts(key: IdempotencyKey) -> Order | None:
     Every process finds the same id, so the key is never spent and still makes at most one sale.
     """
     while (order := order_rows.find(key.resource_id, serial=True)) and order.head.status in (VOID, REJECTED):
-        lifecycle.finish(order)  # it may still hold units, or money of a card
+        settling.ensure_settled(order)  # it may still hold units, or money of a card
         key.resource_id = uuid5(key.resource_id, "again")
     return order
 
 
 def _settle(order: Order) -> Sale:
     with outcomes.unknown_at(f"/orders/{order.head.order_id}"):
-        if lifecycle.is_just_sold(order):
-            posting = lifecycle.apply_sale(order)
-            order_rows.settle(order)
+        if settling.is_just_sold(order):
+            posting = settling.apply_sale(order)
+            order_rows.mark_settled(order)
         else:
             posting = books.find_posting(order, order.entries[0].version)
     return Sale(order.lines, posting.number if posting else None)

@@ -20,7 +20,8 @@ from store_manager.money import ZERO
 from store_manager.services.common import clocks
 from store_manager.services.common.pages import Page, decode_cursor, encode_cursor
 from store_manager.services.indexes import periods
-from store_manager.services.money import documents, journal, methods, shop, summaries
+from store_manager.services.money import bookings, journal, methods, summaries
+from store_manager.services.shop import shop
 
 if TYPE_CHECKING:
     from collections.abc import Iterable
@@ -71,8 +72,8 @@ def journal_per_document(days: DayRange, cursor: str | None = None) -> Page[Jour
     """
     (start, end), after = _bounds(days), "" if cursor in (None, FIRST_PAGE) else decode_cursor(cursor, _CURSOR) or ""
     if after:
-        start = max(start, documents.Position.parse(after).at)
-    later = dropwhile(lambda document: str(document[0]) <= after, journal.walk(start, end))
+        start = max(start, bookings.Position.parse(after).at)
+    later = dropwhile(lambda booking: str(booking[0]) <= after, journal.walk(start, end))
     found = list(islice(later, MAX_DOCUMENTS + 1))
     page, has_more = found[:MAX_DOCUMENTS], len(found) > MAX_DOCUMENTS
     if has_more and cursor is None:
@@ -122,10 +123,10 @@ def _list_lines(named: Iterable[tuple[date, str, Figures]]) -> list[JournalLine]
     ]
 
 
-def _name(position: documents.Position) -> str:
-    if position.source == documents.ORDER:
+def _name(position: bookings.Position) -> str:
+    if position.source == bookings.ORDER:
         return f"order/{number_of(UUID(position.source_id))}/{position.part}"
-    if position.source == documents.CARD:
+    if position.source == bookings.CARD:
         return f"payout/{number_of(UUID(position.part))}"
     return f"closing/{position.source_id}/{position.part}"
 

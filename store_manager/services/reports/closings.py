@@ -13,7 +13,8 @@ from store_manager.models.journal import Figure, Figures
 from store_manager.models.tills import CASH_MOVEMENT, RECEIPT, Posting, Shift
 from store_manager.money import ZERO
 from store_manager.services.common.pages import Page, decode_cursor, encode_cursor
-from store_manager.services.money import shifts, shop, summaries
+from store_manager.services.money import shifts, summaries
+from store_manager.services.shop import shop
 
 _SHIFT_CURSOR = re.compile(r"[0-9]{1,9}")
 _RECEIPT_CURSOR = re.compile(r"[0-9-]{10}T[0-9:.]{12}Z(/[\w-]+){3}")

@@ -13,7 +13,7 @@ from store_manager.money import ZERO, round_amount, round_to_step
 from store_manager.services.common import clocks, texts
 from store_manager.services.indexes.tallies import Dimension, to_money, to_time
 from store_manager.services.reports.sales import DayRange, sum_sales
-from store_manager.services.stock import balances
+from store_manager.services.stock import stock_lists
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
@@ -97,7 +97,7 @@ def value_stock(currency: str, cursor: str | None) -> StockValue:
     """Return the value of the units on hand at the present costs and regular prices, by category."""
     allowed_s, groups = context.require_time(), dict[str, CategoryValue]()
     while True:
-        page = balances.overview(limit=PRODUCTS_PER_READ, cursor=cursor)
+        page = stock_lists.overview(limit=PRODUCTS_PER_READ, cursor=cursor)
         for product, on_hand in ((line.product, line.stock.on_hand) for line in page.items):
             if on_hand and product.tracked:
                 group = groups.setdefault(texts.identity_of(product.category or ""), CategoryValue(product.category))

@@ -1,17 +1,14 @@
-"""Stocks: count, adjust, read, report. Every change goes through the product's writer (`stock_writers`)."""
+"""Stocks: count, adjust, read. Every change goes through the product's writer (`writers`)."""
 
 from __future__ import annotations
 
-import re
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from datetime import timedelta
-from functools import partial
 from typing import TYPE_CHECKING, Any, NamedTuple
 from uuid import UUID, uuid4, uuid5
 
 from store_manager.dao import claims as claim_rows
 from store_manager.dao import listings, products, stocks
-from store_manager.dao import low_stock as low_stock_rows
 from store_manager.errors import (
     CountBelowReserved,
     FieldError,
@@ -25,44 +22,29 @@ from store_manager.errors import (
 from store_manager.models.base import MAX_QUANTITY
 from store_manager.models.changes import STOCK, Change
 from store_manager.models.claims import KEY
-from store_manager.models.products import Product
 from store_manager.models.stocks import DONE_TTL_S, LedgerMovement, Stock, StockMovement, StockOperation
 from store_manager.services.access import callers
 from store_manager.services.catalogue.products import is_on_sale
-from store_manager.services.common import clocks, outcomes, pages, parallel
-from store_manager.services.common.pages import Page
+from store_manager.services.common import clocks, outcomes
 from store_manager.services.common.versions import ABSENT, version_stale_error
 from store_manager.services.indexes import changes, low_stock
 from store_manager.services.stock.rules import Action, Balance, Decision, Operation, Refusal, decide
 from store_manager.services.stock.writers import CompletedOperation, StockWriters, await_completion
 
 if TYPE_CHECKING:
-    from collections.abc import Callable, Iterator
+    from collections.abc import Iterator
     from datetime import datetime
 
     from store_manager.database.queries import BatchPart
+    from store_manager.models.products import Product
     from store_manager.services.common.idempotency_keys import IdempotencyKey
 
 WRITERS = StockWriters()
 """The writers of this process."""
 
-VERSION = re.compile(r"[1-9]\d{0,17}")
-
 
 MOVEMENTS_TOGETHER = 100
 """How many movements are read together when one is looked for."""
-
-CLOCKS_DIFFER = timedelta(minutes=2)
-"""How far the clock of another server may be behind."""
-
-
-@dataclass(frozen=True)
-class StockLine:
-    """A product and its stock, for reports; one that was never `counted` has no units."""
-
-    product: Product
-    stock: Stock
-    counted: bool = True
 
 
 def find(product_id: UUID) -> Stock | None:
@@ -239,7 +221,7 @@ def find_units_change(product_id: UUID, operation_id: UUID, *, since: datetime) 
     is_recorded = bool(stocks.find_operations(product_id, [operation_id]))
     stock = stocks.find(product_id, serial=True)
     on_hand = stock.on_hand if stock else 0
-    for movement in read_back(stock, since=since - CLOCKS_DIFFER):
+    for movement in read_back(stock, since=since - clocks.USUAL_SKEW):
         if movement.movement_id == operation_id:
             return UnitsChange(on_hand - movement.delta, on_hand)
         on_hand -= movement.delta
@@ -313,71 +295,3 @@ def _refusal_error(product_id: UUID, decision: Decision) -> StoreError:
             return StockFull(f"A stock can have at most {MAX_QUANTITY} units.", **details)
         case _:
             return StockShort(f"Only {balance.available} units are available.", **details)
-
-
-def find_page(*, limit: int, cursor: str | None) -> Page[Stock]:
-    """Return a page of the stocks of products on sale that were ever counted, newest product first."""
-    page = _find_lines(limit=limit, cursor=cursor, keep=lambda line: line.counted)
-    return Page([line.stock for line in page.items], page.next)
-
-
-def overview(*, limit: int, cursor: str | None) -> Page[StockLine]:
-    """Return a page of the products on sale, each with its stock, newest first."""
-    return _find_lines(limit=limit, cursor=cursor, keep=lambda _: True)
-
-
-def find_low(*, below: int | None, limit: int, cursor: str | None) -> Page[StockLine]:
-    """Return a page of the products on sale with fewer than `below` available units, newest first.
-
-    Without `below`, each product's own minimum counts, or `low_stock.DEFAULT_LOW`.
-    """
-    scope, at, outdated = low_stock.find_list(below), clocks.now(), list[Product]()
-
-    def keep(line: StockLine) -> bool:
-        available = line.stock.available
-        if scope is not None and not low_stock.belongs(line.product, scope, available):
-            outdated.append(line.product)
-        minimum = low_stock.minimum_of(line.product) if below is None else below
-        return available < minimum and bool(line.product.tracked)
-
-    if scope is None:
-        return _find_lines(limit=limit, cursor=cursor, keep=keep)
-    page = _find_lines(limit=limit, cursor=cursor, keep=keep, walk=partial(low_stock_rows.walk, scope))
-    low_stock.remove_outdated(outdated, scope, at)
-    return page
-
-
-def _find_lines(
-    *,
-    limit: int,
-    cursor: str | None,
-    keep: Callable[[StockLine], bool],
-    walk: Callable[..., listings.Walk] | None = None,
-) -> Page[StockLine]:
-    """Return a page of the products on sale that `keep` accepts, which sees those that were retired, too."""
-    return pages.read_page(
-        walk or partial(listings.walk, listings.PRODUCTS, listings.ALL),
-        _read_lines,
-        cursor=cursor,
-        limit=limit,
-        keep=lambda line: keep(line) and is_on_sale(line.product),
-    )
-
-
-def _read_lines(product_ids: list[UUID]) -> dict[UUID, StockLine]:
-    found, counted = parallel.run(partial(products.find_many, product_ids), partial(stocks.find_many, product_ids))
-    return {
-        key: StockLine(product, counted.get(key) or Stock(product_id=key, on_hand=0, reserved=0), key in counted)
-        for key, product in found.items()
-    }
-
-
-def find_movements(product_id: UUID, *, limit: int, cursor: str | None) -> Page[StockMovement | LedgerMovement]:
-    """Return a page of the movements of a product's stock, newest first. Raises `StockNotFound`."""
-    position = pages.decode_cursor(cursor, VERSION)
-    stock = get(product_id)
-    newest = int(stock.version)
-    before = newest + 1 if position is None else min(int(position), newest + 1)
-    found = stocks.list_movements(stock, before=before, limit=limit)
-    has_more = len(found) == limit and found[-1].sequence > 1
-    return Page(found, pages.encode_cursor(str(found[-1].sequence)) if has_more else None)

@@ -29,9 +29,6 @@ if TYPE_CHECKING:
     from store_manager.models.orders import Order
     from store_manager.models.products import Product
 
-CLOCKS_DIFFER = timedelta(days=1)
-"""How far the clock of another server may be ahead."""
-
 
 @dataclass(frozen=True)
 class ShortProduct:
@@ -82,7 +79,7 @@ def reserve(
     `found` are the products if the caller has just read them. `is_sale` says that `take_sold` follows at once.
     Waits for every outcome. Raises the errors of the writers, an unknown outcome first.
     """
-    operations = _end_or_begin(order_id, Action.RESERVE, demand, made_by)
+    operations = _build_operations(order_id, Action.RESERVE, demand, made_by)
     if found is not None:
         operations = {key: replace(one, product=found.get(key), is_sale=is_sale) for key, one in operations.items()}
     return _list_short(_run_operations(operations), demand)
@@ -93,7 +90,7 @@ def reserve_sold(order_id: UUID, demand: Mapping[UUID, int], made_by: str | None
 
     Idempotent, also in its result. `since` is a time before the first attempt (naive UTC).
     """
-    operations = _end_or_begin(order_id, Action.RESERVE, demand, made_by)
+    operations = _build_operations(order_id, Action.RESERVE, demand, made_by)
     completed = _run_operations(
         {key: replace(one, finds_missing=True, is_sale=True) for key, one in operations.items()}
     )
@@ -101,7 +98,7 @@ def reserve_sold(order_id: UUID, demand: Mapping[UUID, int], made_by: str | None
     for product_id, one in completed.items():
         units = one.decision.delta
         if not one.decision.changes:  # an earlier attempt made the reservation
-            movements = read_back(stocks.find(product_id, serial=True), since=since - CLOCKS_DIFFER)
+            movements = read_back(stocks.find(product_id, serial=True), since=since - clocks.WORST_SKEW)
             units = next((row.delta for row in movements if row.order_id == order_id and row.reserved_delta > 0), 0)
         if units:
             found[product_id] = units
@@ -123,24 +120,24 @@ def change(order: Order, demand: Mapping[UUID, int], made_by: str | None = None)
     no effect.
     """
     order_id, version = order.head.order_id, order.head.version
-    operations = _end_or_begin(order_id, Action.CHANGE, demand, made_by)
+    operations = _build_operations(order_id, Action.CHANGE, demand, made_by)
     completed = _run_operations({key: replace(one, order_version=version) for key, one in operations.items()})
     return _list_short(completed, demand)
 
 
 def release(order_id: UUID, product_ids: Iterable[UUID], made_by: str | None = None) -> None:
     """Release an order's reservations, and make one impossible that is still on its way. Idempotent."""
-    _run_operations(_end_or_begin(order_id, Action.RELEASE, dict.fromkeys(product_ids, 0), made_by))
+    _run_operations(_build_operations(order_id, Action.RELEASE, dict.fromkeys(product_ids, 0), made_by))
 
 
 def fulfil(order_id: UUID, product_ids: Iterable[UUID], made_by: str | None = None) -> None:
     """Take an order's reserved units from the stock on hand. Idempotent."""
-    _run_operations(_end_or_begin(order_id, Action.FULFIL, dict.fromkeys(product_ids, 0), made_by))
+    _run_operations(_build_operations(order_id, Action.FULFIL, dict.fromkeys(product_ids, 0), made_by))
 
 
 def take_sold(order_id: UUID, demand: Mapping[UUID, int], made_by: str | None) -> None:
     """Do what `fulfil` does without reading first, for an order whose reservations have never changed."""
-    operations = _end_or_begin(order_id, Action.FULFIL, demand, made_by)
+    operations = _build_operations(order_id, Action.FULFIL, demand, made_by)
     _run_operations({key: replace(one, is_sale=True) for key, one in operations.items()})
 
 
@@ -181,7 +178,7 @@ def return_items(order_id: UUID, returned: Handover) -> None:
         operations = {
             product_id: operation
             for product_id, operation in operations.items()
-            if not _has_movement(product_id, operation.operation_id, since=returned.at - CLOCKS_DIFFER)
+            if not _has_movement(product_id, operation.operation_id, since=returned.at - clocks.WORST_SKEW)
         }
     _run_operations(operations)
 
@@ -192,7 +189,7 @@ def _has_movement(product_id: UUID, operation_id: UUID, *, since: datetime) -> b
     return any(movement.operation_id == operation_id for movement in movements)
 
 
-def _end_or_begin(
+def _build_operations(
     order_id: UUID, action: Action, quantities: Mapping[UUID, int], made_by: str | None
 ) -> dict[UUID, Operation]:
     """Return the operation by which an order's reservation of each product begins or ends."""

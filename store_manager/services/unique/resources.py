@@ -135,7 +135,7 @@ class UniqueResource(ABC, Generic[RowT]):
     rows: Rows[RowT]
     source: Source[RowT]
     unique: tuple[UniqueColumn, ...]
-    """In the order in which a draft claims them. Servers of the previous release know only the last one."""
+    """In the order in which a draft claims them. Servers of version 0.1.0 know only the last one."""
     changeable: UniqueColumn
     """The unique column that callers can change."""
     label: ClassVar[str] = ""

@@ -6,7 +6,7 @@ from store_manager.dao import facts
 from store_manager.errors import SettingError
 from store_manager.models.facts import CURRENCY
 from store_manager.services.catalogue import products
-from store_manager.services.orders import lifecycle
+from store_manager.services.orders import finding
 
 
 def require_unchanged(currency: str) -> None:
@@ -20,7 +20,7 @@ def require_unchanged(currency: str) -> None:
         return
     offered = products.find_page(limit=1, cursor=None).items
     used = recorded or (offered[0].currency if offered else None)
-    if used not in (None, currency) and (offered or lifecycle.find_page(limit=1, cursor=None).items):
+    if used not in (None, currency) and (offered or finding.find_page(limit=1, cursor=None).items):
         raise SettingError(
             f"STORE_CURRENCY is {currency}, but the prices of this store are in {used}: set it to {used}, or start a "
             "new store with another CASSANDRA_KEYSPACE",

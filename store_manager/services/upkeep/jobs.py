@@ -14,8 +14,9 @@ import structlog
 from store_manager.errors import StoreError
 from store_manager.services.access import callers
 from store_manager.services.indexes import former_words, sales_sums, tallies
-from store_manager.services.money import journal, shop
+from store_manager.services.money import journal
 from store_manager.services.orders import recovery
+from store_manager.services.shop import shop
 
 if TYPE_CHECKING:
     from collections.abc import Callable

@@ -20,11 +20,11 @@ from store_manager.money import round_amount
 from store_manager.services.catalogue import products
 from store_manager.services.common import clocks, parallel
 from store_manager.services.common.idempotency_keys import IdempotencyKey, derive_id
-from store_manager.services.money import presets, shop
 from store_manager.services.orders import sales
 from store_manager.services.orders.baskets import Basket, Item
 from store_manager.services.orders.entries import Tender
 from store_manager.services.orders.offline import OfflineSale
+from store_manager.services.shop import presets, shop
 from store_manager.services.upkeep import samples
 from store_manager.services.upkeep.sample_catalogue import CUSTOMERS, Article, list_articles
 

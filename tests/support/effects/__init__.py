@@ -1,4 +1,4 @@
-"""Cases which show that each request field has an effect. `tests/integration/test_field_effects.py` runs them.
+"""Cases which show that each request field has an effect. `tests/integration/http/test_field_effects.py` runs them.
 
 Each module of this package has the cases of one area. A case prepares a `Shop` and returns a `Call`, or a list of them.
 """

@@ -1,9 +1,9 @@
 // How people sign in on this browser: by PIN if it is enrolled.
 
 import { call, Refused } from "../ui/api.js";
-import { pageUrl } from "../ui/frame.js";
 import { loaded, useLoad } from "../ui/loading.js";
 import { h } from "../ui/preact.js";
+import { pageUrl } from "../ui/routes.js";
 import { loadSession } from "../ui/session.js";
 import { texts } from "../ui/texts.js";
 import { PinPrompt } from "./pins.js";

@@ -2,10 +2,11 @@
 
 import { call } from "../ui/api.js";
 import { Field, Form, useForm } from "../ui/form.js";
-import { pageUrl, start } from "../ui/frame.js";
+import { start } from "../ui/frame.js";
 import { Heading } from "../ui/heading.js";
 import { Action } from "../ui/notice.js";
 import { h, useEffect, useState } from "../ui/preact.js";
+import { pageUrl } from "../ui/routes.js";
 import { may, useSession } from "../ui/session.js";
 import { texts } from "../ui/texts.js";
 import { Entrance, noteSessionChange, signIn } from "./entrance.js";

@@ -1,7 +1,7 @@
 // The till's copy of the catalogue. It finds products by code and by words without the server.
 
-import { toDecimal } from "./amounts.js";
-import { identitiesOfScan, identityOfBarcode, identityOfSku, readScaleLabel, wordsOf } from "./codes.js";
+import { toDecimal } from "../shared/amounts.js";
+import { identitiesOfScan, identityOfBarcode, identityOfSku, readScaleLabel, wordsOf } from "./scan/codes.js";
 
 /**
  * @typedef {object} Product What the till keeps of a product. It keeps no cost.

@@ -7,14 +7,14 @@ import { quantity } from "../ui/formats.js";
 import { go } from "../ui/routes.js";
 import { loadShop, session } from "../ui/session.js";
 import { texts } from "../ui/texts.js";
+import { readBasketOfOrder } from "./basket/order-basket.js";
 import { nameOf } from "./catalogue.js";
-import { now } from "./connection.js";
-import { readBasketOfOrder } from "./order-basket.js";
+import { now } from "./offline/connection.js";
+import { orderRequestOf, saleRequestsOf, slipOf } from "./offline/slips.js";
 import { countSold } from "./picks.js";
-import { orderRequestOf, saleRequestsOf, slipOf } from "./slips.js";
 
 /**
- * @import {Sale} from "./outbox.js"
+ * @import {Sale} from "./offline/outbox.js"
  * @import {Till} from "./till.js"
  * @typedef {{product_id: string, requested: number, available: number}} Shortage
  */
@@ -163,7 +163,7 @@ async function submit(till, content, body) {
   throw refusal;
 }
 
-/** @param {Till} till @param {import("./tenders.js").Payment[]} payments @param {import("./tenders.js").Paid[]} paid */
+/** @param {Till} till @param {import("./basket/tenders.js").Payment[]} payments @param {import("./basket/tenders.js").Paid[]} paid */
 export function sell(till, payments, paid) {
   const { cart, places } = till;
   const at = now().toISOString();
@@ -183,7 +183,7 @@ export function keepForPickUp(till) {
 
 /**
  * Give the order the basket's items, unless somebody else has changed it.
- * @param {Till} till @param {import("./basket.js").ChangedOrder} order
+ * @param {Till} till @param {import("./basket/basket.js").ChangedOrder} order
  * @returns {Promise<void>}
  */
 export async function saveOrder(till, order, expected_total = till.cart.total) {
@@ -223,5 +223,5 @@ export async function saveOrder(till, order, expected_total = till.cart.total) {
   }
 }
 
-/** @param {import("./basket.js").ChangedOrder} order */
+/** @param {import("./basket/basket.js").ChangedOrder} order */
 const contentOf = ({ lines }) => lines.map((line) => [line.product.product_id, line.quantity, line.price]).join();

@@ -42,7 +42,7 @@ export function guardDoubleTaps() {
 /**
  * A scanner types wherever the focus is. Outside a field, its first character moves on to the scan field. In a dialog,
  * its Enter must not press the focused button, so the scan is reported as missed.
- * @param {import("./keystrokes.js").Keystrokes} keys @param {(text: string) => void} onMissed
+ * @param {import("../shared/keystrokes.js").Keystrokes} keys @param {(text: string) => void} onMissed
  */
 export function guardScans(keys, onMissed) {
   let stray = "";

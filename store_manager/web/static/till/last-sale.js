@@ -1,14 +1,14 @@
 // The slip of a sale that is made. Without the server, it is what the customer gets on paper.
 
+import { priceText } from "../shared/measures.js";
+import { printReceipt } from "../shared/orders/printing.js";
 import { dateTime, money, number, quantity as quantityText } from "../ui/formats.js";
 import { Action } from "../ui/notice.js";
 import { Fragment, h } from "../ui/preact.js";
 import { language, texts } from "../ui/texts.js";
 import { focusField } from "./input-guards.js";
-import { printReceipt } from "./orders/printing.js";
-import { priceText } from "./product-text.js";
 
-/** @import {Sale} from "./outbox.js" */
+/** @import {Sale} from "./offline/outbox.js" */
 
 const t = texts("counter");
 
@@ -16,7 +16,7 @@ const t = texts("counter");
 export const figure = (label, amount, control) =>
   h("p", { class: "figure" }, h("span", null, label), control, h("span", { class: "number" }, money(amount)));
 
-/** @param {import("./till.js").Till} till @param {import("./slips.js").Slip} slip */
+/** @param {import("./till.js").Till} till @param {import("./offline/slips.js").Slip} slip */
 export const taxFigures = (till, { taxes, pricesIncludeTax }) =>
   taxes.map(({ code, percent, amount }) => {
     const tax = till.shop.taxes.find((one) => one.code === code);

@@ -2,9 +2,9 @@
 
 import { confirm } from "../ui/dialog.js";
 import { dateTime, money } from "../ui/formats.js";
-import { pageUrl } from "../ui/frame.js";
 import { Action, Notice } from "../ui/notice.js";
 import { h } from "../ui/preact.js";
+import { pageUrl } from "../ui/routes.js";
 import { useSession } from "../ui/session.js";
 import { texts } from "../ui/texts.js";
 import { SlipLines } from "./last-sale.js";
@@ -37,7 +37,7 @@ export function Waiting({ till }) {
   );
 }
 
-/** @param {Props & {sale: import("./outbox.js").Sale}} props */
+/** @param {Props & {sale: import("./offline/outbox.js").Sale}} props */
 function Unsettled({ till, sale }) {
   const about = { time: dateTime(sale.at), total: money(sale.slip.total) };
   async function discard() {

@@ -1,5 +1,7 @@
 // The payment step: cash with change, a bank card, gift cards and store credit, alone or together.
 
+import { min, sum, toDecimal, toUnits } from "../shared/amounts.js";
+import { likeliest } from "../shared/keystrokes.js";
 import { call } from "../ui/api.js";
 import { confirm } from "../ui/dialog.js";
 import { explain, Mistake } from "../ui/errors.js";
@@ -7,19 +9,17 @@ import { money, parseMoney } from "../ui/formats.js";
 import { Notice } from "../ui/notice.js";
 import { h, useEffect, useLayoutEffect, useRef, useState } from "../ui/preact.js";
 import { texts } from "../ui/texts.js";
-import { min, sum, toDecimal, toUnits } from "./amounts.js";
-import { isGiftCardCode } from "./codes.js";
+import { roundCash } from "./basket/pricing.js";
+import { applyTenders, MAX_TENDERS, paymentOf, roundSums } from "./basket/tenders.js";
 import { iconButton } from "./icons.js";
 import { focusField } from "./input-guards.js";
-import { likeliest } from "./keystrokes.js";
-import { NumberInput } from "./number-input.js";
-import { roundCash } from "./pricing.js";
 import { GiftCardCode } from "./sale-dialogs.js";
-import { takeText } from "./scan-field.js";
-import { applyTenders, MAX_TENDERS, paymentOf, roundSums } from "./tenders.js";
+import { isGiftCardCode } from "./scan/codes.js";
+import { NumberInput } from "./scan/number-input.js";
+import { takeText } from "./scan/scan-field.js";
 
 /**
- * @import {Paid, Payment, Tender} from "./tenders.js"
+ * @import {Paid, Payment, Tender} from "./basket/tenders.js"
  * @typedef {object} Props
  * @property {import("./till.js").Till} till
  * @property {string} total What is due.

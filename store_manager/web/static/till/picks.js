@@ -1,9 +1,9 @@
 // Tiles for products without a barcode at hand: those sold most on this device, or those of a category.
 
 import { ROOT } from "../ui/api.js";
-import { pageUrl } from "../ui/frame.js";
 import { Empty } from "../ui/notice.js";
 import { h, useMemo, useState } from "../ui/preact.js";
+import { pageUrl } from "../ui/routes.js";
 import { language, texts } from "../ui/texts.js";
 import { nameOf } from "./catalogue.js";
 import { focusField } from "./input-guards.js";
@@ -25,7 +25,7 @@ const readCounts = () => new Map(JSON.parse(localStorage.getItem(PLACE) ?? "[]")
 /** Read once, so that the tiles keep their places while the page is open. */
 const countsAtStart = readCounts();
 
-/** @param {import("./basket.js").Basket} basket */
+/** @param {import("./basket/basket.js").Basket} basket */
 export function countSold({ lines }) {
   const counts = readCounts();
   for (const { product } of lines) {

@@ -1,5 +1,7 @@
 // The dialogs of a sale: customer and pick-up, discount, and gift cards.
 
+import { sum, toDecimal } from "../shared/amounts.js";
+import { likeliest } from "../shared/keystrokes.js";
 import { call } from "../ui/api.js";
 import { Dialog } from "../ui/dialog.js";
 import { Field, Form, SearchField, useForm } from "../ui/form.js";
@@ -8,12 +10,10 @@ import { loaded, useDebounced, useLoad } from "../ui/loading.js";
 import { Action } from "../ui/notice.js";
 import { h, useState } from "../ui/preact.js";
 import { texts } from "../ui/texts.js";
-import { sum, toDecimal } from "./amounts.js";
-import { priceBasket, setDiscount } from "./basket.js";
+import { priceBasket, setDiscount } from "./basket/basket.js";
 import { nameOf } from "./catalogue.js";
-import { now } from "./connection.js";
 import { iconButton } from "./icons.js";
-import { likeliest } from "./keystrokes.js";
+import { now } from "./offline/connection.js";
 
 /** @typedef {{till: import("./till.js").Till, onClose: () => void}} Props */
 
@@ -88,7 +88,7 @@ export function CustomerDialog({ till, onClose, onReserve }) {
   );
 }
 
-/** Without a line, the discount is on the whole basket. @param {Props & {line?: import("./basket.js").Line}} props */
+/** Without a line, the discount is on the whole basket. @param {Props & {line?: import("./basket/basket.js").Line}} props */
 export function DiscountDialog({ till, line, onClose }) {
   const { cart } = till;
   const present = cart.basket.discounts.find((one) => one.lineId === line?.id);

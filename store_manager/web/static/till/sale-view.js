@@ -5,22 +5,22 @@ import { money, number, time } from "../ui/formats.js";
 import { Action, Notice } from "../ui/notice.js";
 import { Fragment, h, useCallback, useLayoutEffect, useState } from "../ui/preact.js";
 import { texts } from "../ui/texts.js";
-import { setDiscount } from "./basket.js";
-import { CartLines } from "./cart-lines.js";
+import { setDiscount } from "./basket/basket.js";
+import { CartLines } from "./basket/cart-lines.js";
 import { nameOf } from "./catalogue.js";
 import { keepForPickUp, needsApproval, prepare, saveOrder, sell } from "./checkout.js";
 import { iconButton } from "./icons.js";
 import { focusField } from "./input-guards.js";
 import { figure, LastSale, taxFigures } from "./last-sale.js";
+import { slipOf } from "./offline/slips.js";
 import { PaymentStep } from "./payment-step.js";
 import { Picks } from "./picks.js";
 import { CustomerDialog, DiscountDialog, SellGiftCard } from "./sale-dialogs.js";
-import { useScanField } from "./scan-field.js";
-import { slipOf } from "./slips.js";
+import { useScanField } from "./scan/scan-field.js";
 
 /**
  * @import {Till} from "./till.js"
- * @typedef {{name: "customer" | "pickup" | "discount" | "gift-card", line?: import("./basket.js").Line}} OpenDialog
+ * @typedef {{name: "customer" | "pickup" | "discount" | "gift-card", line?: import("./basket/basket.js").Line}} OpenDialog
  */
 
 const t = texts("counter");

@@ -1,9 +1,8 @@
 // The counter's layout: the tabs, the single scan field, and the view that the address names.
 
-import { pageUrl } from "../ui/frame.js";
 import { Empty } from "../ui/notice.js";
 import { h, useLayoutEffect, useState } from "../ui/preact.js";
-import { href, useRoute } from "../ui/routes.js";
+import { href, pageUrl, useRoute } from "../ui/routes.js";
 import { loadShop, useSession } from "../ui/session.js";
 import { texts } from "../ui/texts.js";
 import { icon } from "./icons.js";
@@ -11,7 +10,7 @@ import { focusField } from "./input-guards.js";
 import { Notices } from "./notices.js";
 import { OrdersView } from "./orders/view.js";
 import { SaleView } from "./sale-view.js";
-import { ScanField } from "./scan-field.js";
+import { ScanField } from "./scan/scan-field.js";
 import { ShiftView } from "./shift/view.js";
 import { StockView } from "./stock-view.js";
 

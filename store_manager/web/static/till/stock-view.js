@@ -12,8 +12,8 @@ import { signedBy } from "../ui/shop-names.js";
 import { table } from "../ui/table.js";
 import { hasText, texts } from "../ui/texts.js";
 import { focusField } from "./input-guards.js";
-import { NumberInput } from "./number-input.js";
-import { useScanField } from "./scan-field.js";
+import { NumberInput } from "./scan/number-input.js";
+import { useScanField } from "./scan/scan-field.js";
 
 /**
  * @import {Schema} from "../ui/api.js"

@@ -1,27 +1,27 @@
 // The state of the counter page, and what keeps it in step with the server and with other tabs.
 
+import { beep } from "../shared/beep.js";
+import { Keystrokes } from "../shared/keystrokes.js";
 import { newKey, ROOT } from "../ui/api.js";
 import { Mistake } from "../ui/errors.js";
 import { money } from "../ui/formats.js";
 import { go } from "../ui/routes.js";
 import { loadShop, may, session, shop } from "../ui/session.js";
 import { texts } from "../ui/texts.js";
-import { EMPTY } from "./basket.js";
-import { beep } from "./beep.js";
-import { Cart } from "./cart.js";
-import { isOrderNumber } from "./codes.js";
-import { Connection } from "./connection.js";
-import { CatalogueCopy } from "./copy.js";
-import { adoptBasket, adoptSales } from "./former-page.js";
-import { Keystrokes } from "./keystrokes.js";
-import { readBasketOfOrder } from "./order-basket.js";
-import { Outbox } from "./outbox.js";
-import { Database } from "./storage.js";
+import { EMPTY } from "./basket/basket.js";
+import { Cart } from "./basket/cart.js";
+import { readBasketOfOrder } from "./basket/order-basket.js";
+import { Connection } from "./offline/connection.js";
+import { CatalogueCopy } from "./offline/copy.js";
+import { adoptBasket, adoptSales } from "./offline/former-page.js";
+import { Outbox } from "./offline/outbox.js";
+import { Database } from "./offline/storage.js";
+import { isOrderNumber } from "./scan/codes.js";
 
 /**
  * @import {Schema} from "../ui/api.js"
  * @import {Operation} from "../ui/schema.js"
- * @import {Basket} from "./basket.js"
+ * @import {Basket} from "./basket/basket.js"
  * @typedef {{id: string, at: string, basket: Basket, total: string}} Parked
  * @typedef {{label: string, cart?: Cart, onText?: (text: string) => void, onProduct?: (id: string) => void}} ScanTarget
  */
@@ -41,7 +41,7 @@ export class Till {
   /** @type {Set<() => void>} */
   listeners = new Set();
   #database = new Database(NAME);
-  /** @type {import("./storage.js").Table<Parked>} */
+  /** @type {import("./offline/storage.js").Table<Parked>} */
   #parkedTable = this.#database.table("parked");
   connection = new Connection(this.changed);
   copy = new CatalogueCopy(this.#database.table("copies"), this.connection, () => this.#reprice());

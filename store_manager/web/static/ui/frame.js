@@ -2,20 +2,18 @@
 
 import { Entrance } from "../session/entrance.js";
 import { Who } from "../session/who.js";
-import { abandonCalls, hooks, ROOT, url } from "./api.js";
+import { abandonCalls, hooks, ROOT } from "./api.js";
 import { confirm, Questions } from "./dialog.js";
 import { Empty, Messages } from "./notice.js";
 import { PAGES } from "./pages.js";
 import { Fragment, h, render } from "./preact.js";
+import { pageUrl } from "./routes.js";
 import { loadSession, loadShop, may, session, shop, useSession } from "./session.js";
 import { language, texts } from "./texts.js";
 
 /** @import { ComponentType } from "./preact.js" */
 
 const t = texts("ui");
-
-/** Return the address of another page, in the language that was chosen for this one. @param {string} path */
-export const pageUrl = (path) => url(path, { lang: new URLSearchParams(location.search).get("lang") });
 
 /** Draw a page. With a remembered session, it does not wait for the server. @param {string} page @param {ComponentType} App */
 export async function start(page, App) {

@@ -1,8 +1,12 @@
 // The address of a view, after the #: #/products/123?tab=stock.
 
+import { url } from "./api.js";
 import { useEffect, useState } from "./preact.js";
 
 /** @typedef {{ parts: string[], query: URLSearchParams }} Route */
+
+/** Return the address of another page, in the language that was chosen for this one. @param {string} path */
+export const pageUrl = (path) => url(path, { lang: new URLSearchParams(location.search).get("lang") });
 
 /** @param {...string} parts */
 export const href = (...parts) => `#/${parts.map(encodeURIComponent).join("/")}`;

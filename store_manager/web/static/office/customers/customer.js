@@ -1,6 +1,6 @@
 // One customer, with store credit and orders.
 
-import { OrderList } from "../../till/orders/list.js";
+import { OrderList } from "../../shared/orders/list.js";
 import { call, Refused, versionOf } from "../../ui/api.js";
 import { confirm } from "../../ui/dialog.js";
 import { date, money } from "../../ui/formats.js";

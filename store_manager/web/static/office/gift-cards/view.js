@@ -1,7 +1,7 @@
 // Gift cards and store credit: the balance, its history, and a payout. The store keeps no codes, so there is no list.
 
-import { decimalOf, methodName, methodOptions } from "../../till/orders/labels.js";
-import { printPayout } from "../../till/orders/printing.js";
+import { decimalOf, methodName, methodOptions } from "../../shared/orders/labels.js";
+import { printPayout } from "../../shared/orders/printing.js";
 import { call, callOnce } from "../../ui/api.js";
 import { Dialog } from "../../ui/dialog.js";
 import { Field, Form, useForm } from "../../ui/form.js";

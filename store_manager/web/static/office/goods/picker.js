@@ -1,7 +1,7 @@
 // A field for a scanner or a name. Scans queue up, and one that finds nothing stays visible.
 
-import { beep } from "../../till/beep.js";
-import { Keystrokes, likeliest } from "../../till/keystrokes.js";
+import { beep } from "../../shared/beep.js";
+import { Keystrokes, likeliest } from "../../shared/keystrokes.js";
 import { call, Refused } from "../../ui/api.js";
 import { explain } from "../../ui/errors.js";
 import { h, useId, useRef, useState } from "../../ui/preact.js";

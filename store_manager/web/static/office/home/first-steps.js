@@ -1,10 +1,9 @@
 // Leads the owner of an empty shop to the first sale. The shop's data tell which steps are done.
 
 import { call } from "../../ui/api.js";
-import { pageUrl } from "../../ui/frame.js";
 import { loaded, useLoad } from "../../ui/loading.js";
 import { h, useState } from "../../ui/preact.js";
-import { href } from "../../ui/routes.js";
+import { href, pageUrl } from "../../ui/routes.js";
 import { loadShop, useSession } from "../../ui/session.js";
 import { texts } from "../../ui/texts.js";
 import { Section } from "../section.js";

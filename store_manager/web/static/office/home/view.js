@@ -2,12 +2,11 @@
 
 import { call } from "../../ui/api.js";
 import { money, today } from "../../ui/formats.js";
-import { pageUrl } from "../../ui/frame.js";
 import { Heading } from "../../ui/heading.js";
 import { loaded, useLoad } from "../../ui/loading.js";
 import { Notice } from "../../ui/notice.js";
 import { h } from "../../ui/preact.js";
-import { href } from "../../ui/routes.js";
+import { href, pageUrl } from "../../ui/routes.js";
 import { may, session, shop } from "../../ui/session.js";
 import { texts } from "../../ui/texts.js";
 import { Section } from "../section.js";

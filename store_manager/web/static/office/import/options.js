@@ -1,6 +1,6 @@
 // What people say about a file: what is in it, which column is what, and how to read it.
 
-import { Choice } from "../../till/orders/period.js";
+import { Choice } from "../../shared/orders/period.js";
 import { Field } from "../../ui/form.js";
 import { h } from "../../ui/preact.js";
 import { may } from "../../ui/session.js";

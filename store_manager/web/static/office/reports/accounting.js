@@ -1,8 +1,8 @@
 // The reports on money: takings, taxes, the journal, and the closings of tills.
 
-import { taxName } from "../../till/orders/details.js";
-import { methodName } from "../../till/orders/labels.js";
-import { differenceMark, ShiftReport } from "../../till/shift/report.js";
+import { taxName } from "../../shared/orders/details.js";
+import { methodName } from "../../shared/orders/labels.js";
+import { differenceMark, ShiftReport } from "../../shared/shift-report.js";
 import { call } from "../../ui/api.js";
 import { date, dateTime, money, number } from "../../ui/formats.js";
 import { loaded, useLoad, usePages } from "../../ui/loading.js";

@@ -1,7 +1,7 @@
 // What the reports are made of.
 
-import { sum } from "../../till/amounts.js";
-import { decimalOf, unitsOf } from "../../till/orders/labels.js";
+import { sum } from "../../shared/amounts.js";
+import { decimalOf, unitsOf } from "../../shared/orders/labels.js";
 import { money } from "../../ui/formats.js";
 import { loaded, useLoad } from "../../ui/loading.js";
 import { Empty } from "../../ui/notice.js";

@@ -1,6 +1,6 @@
 // The reports: the choice of a report and its period, and its whole table as CSV.
 
-import { Choice, DayField, daysOf, PeriodFields, periodNamed } from "../../till/orders/period.js";
+import { Choice, DayField, daysOf, PeriodFields, periodNamed } from "../../shared/orders/period.js";
 import { download } from "../../ui/api.js";
 import { today } from "../../ui/formats.js";
 import { Heading } from "../../ui/heading.js";

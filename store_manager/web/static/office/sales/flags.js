@@ -13,7 +13,7 @@ import { signedBy } from "../../ui/shop-names.js";
 import { pagedTable } from "../../ui/table.js";
 import { texts } from "../../ui/texts.js";
 
-/** @import { Order } from "../../till/orders/refunds.js" */
+/** @import { Order } from "../../shared/orders/refunds.js" */
 /** @import { Schema } from "../../ui/api.js" */
 
 const t = texts("sales");

@@ -1,14 +1,13 @@
 // One sale. Money changes hands only at the counter, which knows its drawer.
 
-import { OrderDetails } from "../../till/orders/details.js";
-import { CustomerName, statusMark } from "../../till/orders/labels.js";
+import { OrderDetails } from "../../shared/orders/details.js";
+import { CustomerName, statusMark } from "../../shared/orders/labels.js";
 import { call } from "../../ui/api.js";
 import { dateTime } from "../../ui/formats.js";
-import { pageUrl } from "../../ui/frame.js";
 import { Heading } from "../../ui/heading.js";
 import { loaded, useLoad } from "../../ui/loading.js";
 import { h } from "../../ui/preact.js";
-import { href } from "../../ui/routes.js";
+import { href, pageUrl } from "../../ui/routes.js";
 import { may } from "../../ui/session.js";
 import { texts } from "../../ui/texts.js";
 import { Flags } from "./flags.js";

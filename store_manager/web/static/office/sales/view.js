@@ -1,7 +1,7 @@
 // The history of sales, and the offline sales that wait for a manager.
 
-import { OrderList } from "../../till/orders/list.js";
-import { Choice, daysOf, PeriodFields, periodNamed } from "../../till/orders/period.js";
+import { OrderList } from "../../shared/orders/list.js";
+import { Choice, daysOf, PeriodFields, periodNamed } from "../../shared/orders/period.js";
 import { call, download } from "../../ui/api.js";
 import { SearchField } from "../../ui/form.js";
 import { Heading } from "../../ui/heading.js";
@@ -14,8 +14,8 @@ import { texts } from "../../ui/texts.js";
 import { FlaggedSales } from "./flags.js";
 import { Sale } from "./sale.js";
 
-/** @import { OrderQuery } from "../../till/orders/list.js" */
-/** @import { Period } from "../../till/orders/period.js" */
+/** @import { OrderQuery } from "../../shared/orders/list.js" */
+/** @import { Period } from "../../shared/orders/period.js" */
 /** @import { Route } from "../../ui/routes.js" */
 /** @typedef {{ period: Period, status: string, search: string }} Filters */
 

@@ -1,9 +1,9 @@
 // Who has access: the staff, their devices, and the keys of programs.
 
-import { pageUrl } from "../../ui/frame.js";
 import { Heading } from "../../ui/heading.js";
 import { Empty } from "../../ui/notice.js";
 import { h } from "../../ui/preact.js";
+import { pageUrl } from "../../ui/routes.js";
 import { may, session } from "../../ui/session.js";
 import { texts } from "../../ui/texts.js";
 import { Devices } from "./devices.js";

@@ -1,5 +1,16 @@
 // The steps in which goods are scanned: an exchange, and a return without an order.
 
+import {
+  decimalOf,
+  figures,
+  methodName,
+  methodOptions,
+  moneyOf,
+  nameUnits,
+  places,
+  unitsOf,
+} from "../../shared/orders/labels.js";
+import { refundFor, unitsToReturn } from "../../shared/orders/refunds.js";
 import { call, callOnce, Refused, Unanswered, versionOf } from "../../ui/api.js";
 import { confirm } from "../../ui/dialog.js";
 import { Mistake } from "../../ui/errors.js";
@@ -9,22 +20,20 @@ import { Action, Notice } from "../../ui/notice.js";
 import { h, useEffect, useState } from "../../ui/preact.js";
 import { go, href } from "../../ui/routes.js";
 import { texts } from "../../ui/texts.js";
-import { CartLines, useCart } from "../cart-lines.js";
+import { CartLines, useCart } from "../basket/cart-lines.js";
 import { nameOf } from "../catalogue.js";
 import { PaymentStep } from "../payment-step.js";
-import { useScanField } from "../scan-field.js";
-import { decimalOf, figures, methodName, methodOptions, moneyOf, nameUnits, places, unitsOf } from "./labels.js";
+import { useScanField } from "../scan/scan-field.js";
 import { drawOutcome, moneyToGive, outcomeOf } from "./outcome.js";
-import { refundFor, unitsToReturn } from "./refunds.js";
 import { describeRefund, refundMethodField, refundNotice, summaryOf } from "./steps.js";
 import { chosenUnits, namedLine, unitFields } from "./units.js";
 
 /** @import { Values } from "../../ui/form.js" */
-/** @import { Cart } from "../cart.js" */
-/** @import { Payment } from "../tenders.js" */
+/** @import { Cart } from "../basket/cart.js" */
+/** @import { Payment } from "../basket/tenders.js" */
 /** @import { Till } from "../till.js" */
 /** @import { Outcome } from "./outcome.js" */
-/** @import { Order } from "./refunds.js" */
+/** @import { Order } from "../../shared/orders/refunds.js" */
 
 const t = texts("orders");
 

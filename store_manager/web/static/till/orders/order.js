@@ -1,5 +1,8 @@
 // One order at the counter, with the steps that its status allows.
 
+import { OrderDetails } from "../../shared/orders/details.js";
+import { CustomerName, places, statusMark } from "../../shared/orders/labels.js";
+import { refundable, unitsToReturn } from "../../shared/orders/refunds.js";
 import { call, callOnce, Refused } from "../../ui/api.js";
 import { Dialog } from "../../ui/dialog.js";
 import { explain } from "../../ui/errors.js";
@@ -12,18 +15,15 @@ import { may } from "../../ui/session.js";
 import { texts } from "../../ui/texts.js";
 import { focusField } from "../input-guards.js";
 import { PaymentStep } from "../payment-step.js";
-import { useScanField } from "../scan-field.js";
-import { OrderDetails } from "./details.js";
+import { useScanField } from "../scan/scan-field.js";
 import { Exchange } from "./goods.js";
-import { CustomerName, places, statusMark } from "./labels.js";
 import { drawOutcome, outcomeOf } from "./outcome.js";
-import { refundable, unitsToReturn } from "./refunds.js";
 import { Cancellation, Correction, correctablePayments, HandOver, Notes, Refund, Return, targetOf } from "./steps.js";
 
-/** @import { Payment } from "../tenders.js" */
+/** @import { Payment } from "../basket/tenders.js" */
 /** @import { Till } from "../till.js" */
 /** @import { Outcome } from "./outcome.js" */
-/** @import { Order } from "./refunds.js" */
+/** @import { Order } from "../../shared/orders/refunds.js" */
 
 const t = texts("orders");
 

@@ -1,15 +1,15 @@
 // Says what a step has booked, and what money to hand to the customer.
 
+import { collected } from "../../shared/orders/details.js";
+import { methodKey, methodName, moneyOf } from "../../shared/orders/labels.js";
+import { printReceipt } from "../../shared/orders/printing.js";
 import { money } from "../../ui/formats.js";
 import { Action, Notice } from "../../ui/notice.js";
 import { h } from "../../ui/preact.js";
 import { texts } from "../../ui/texts.js";
-import { collected } from "./details.js";
-import { methodKey, methodName, moneyOf } from "./labels.js";
-import { printReceipt } from "./printing.js";
 
 /** @import { Schema } from "../../ui/api.js" */
-/** @import { Order } from "./refunds.js" */
+/** @import { Order } from "../../shared/orders/refunds.js" */
 /**
  * @typedef {object} Outcome
  * @property {"good" | "warn" | "bad"} kind

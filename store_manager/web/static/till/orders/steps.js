@@ -1,5 +1,24 @@
 // The dialogs that change an order. Each sends the version that it shows, so nobody acts on an order they have not seen.
 
+import { sum } from "../../shared/amounts.js";
+import {
+  decimalOf,
+  methodKey,
+  methodName,
+  methodOptions,
+  moneyOf,
+  nameUnits,
+  places,
+  unitsOf,
+} from "../../shared/orders/labels.js";
+import {
+  paymentsOf,
+  refundable,
+  refundFor,
+  splitByMethod,
+  unitsToHandOver,
+  unitsToReturn,
+} from "../../shared/orders/refunds.js";
 import { call, callOnce, versionOf } from "../../ui/api.js";
 import { Mistake } from "../../ui/errors.js";
 import { Field, Form, useForm } from "../../ui/form.js";
@@ -7,12 +26,9 @@ import { fromShopClock, money, parseMoney, shopClock } from "../../ui/formats.js
 import { Notice } from "../../ui/notice.js";
 import { h } from "../../ui/preact.js";
 import { texts } from "../../ui/texts.js";
-import { sum } from "../amounts.js";
-import { decimalOf, methodKey, methodName, methodOptions, moneyOf, nameUnits, places, unitsOf } from "./labels.js";
-import { paymentsOf, refundable, refundFor, splitByMethod, unitsToHandOver, unitsToReturn } from "./refunds.js";
 import { chosenUnits, namedLine, typedUnits, unitFields } from "./units.js";
 
-/** @import { Order, Units } from "./refunds.js" */
+/** @import { Order, Units } from "../../shared/orders/refunds.js" */
 /** @import { Values } from "../../ui/form.js" */
 /**
  * @typedef {object} StepProps

@@ -6,7 +6,7 @@ import { h } from "../../ui/preact.js";
 import { texts } from "../../ui/texts.js";
 
 /** @import { FormState, Values } from "../../ui/form.js" */
-/** @import { Line, Order, Units } from "./refunds.js" */
+/** @import { Line, Order, Units } from "../../shared/orders/refunds.js" */
 /** @typedef {(line: Line) => number} Available */
 
 const t = texts("orders");

@@ -1,16 +1,16 @@
 // The counter's orders: what waits to be handed over or paid, and a search for any other order.
 
+import { OrderList } from "../../shared/orders/list.js";
+import { daysOf, PeriodFields, periodNamed } from "../../shared/orders/period.js";
 import { call, Refused } from "../../ui/api.js";
 import { loaded, useLoad } from "../../ui/loading.js";
 import { Empty } from "../../ui/notice.js";
 import { h, useState } from "../../ui/preact.js";
 import { go, href } from "../../ui/routes.js";
 import { texts } from "../../ui/texts.js";
-import { useScanField } from "../scan-field.js";
+import { useScanField } from "../scan/scan-field.js";
 import { UnlistedReturn } from "./goods.js";
-import { OrderList } from "./list.js";
 import { OrderPage } from "./order.js";
-import { daysOf, PeriodFields, periodNamed } from "./period.js";
 
 /** @import { Till } from "../till.js" */
 
@@ -35,7 +35,7 @@ export function OrdersView({ till, path: [first = ""] }) {
   );
 }
 
-/** @param {{ till: Till, text: string, period: import("./period.js").Period, setPeriod: (period: import("./period.js").Period) => void }} props */
+/** @param {{ till: Till, text: string, period: import("../../shared/orders/period.js").Period, setPeriod: (period: import("../../shared/orders/period.js").Period) => void }} props */
 function Lists({ till, text, period, setPeriod }) {
   useScanField(till, { label: t("find"), onText: (typed) => go("orders", typed) });
   /** @param {string} name @param {...string} parts */

@@ -1,5 +1,7 @@
 // The dialogs that record cash and close a shift.
 
+import { decimalOf, unitsOf } from "../../shared/orders/labels.js";
+import { describeDifference } from "../../shared/shift-report.js";
 import { call, callOnce, Refused, versionOf } from "../../ui/api.js";
 import { confirm, Dialog } from "../../ui/dialog.js";
 import { Mistake } from "../../ui/errors.js";
@@ -8,11 +10,9 @@ import { money } from "../../ui/formats.js";
 import { Notice, notify } from "../../ui/notice.js";
 import { h, useState } from "../../ui/preact.js";
 import { texts } from "../../ui/texts.js";
-import { decimalOf, unitsOf } from "../orders/labels.js";
-import { describeDifference } from "./report.js";
 
 /** @import { Values } from "../../ui/form.js" */
-/** @import { Shift } from "./report.js" */
+/** @import { Shift } from "../../shared/shift-report.js" */
 
 const t = texts("shift");
 

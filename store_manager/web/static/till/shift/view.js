@@ -1,24 +1,23 @@
 // The till's shift: the float, cash in and out, its receipts, and the closing.
 
+import { Choice } from "../../shared/orders/period.js";
+import { PaperChoice, printReceipt } from "../../shared/orders/printing.js";
+import { CashMovements, drawerFigures, ShiftReport } from "../../shared/shift-report.js";
 import { call } from "../../ui/api.js";
 import { dateTime, money, time } from "../../ui/formats.js";
-import { pageUrl } from "../../ui/frame.js";
 import { loaded, useLoad, usePages } from "../../ui/loading.js";
 import { Action, Empty, Notice } from "../../ui/notice.js";
 import { h, useEffect, useState } from "../../ui/preact.js";
-import { go, href } from "../../ui/routes.js";
+import { go, href, pageUrl } from "../../ui/routes.js";
 import { may } from "../../ui/session.js";
 import { signedBy, tillName } from "../../ui/shop-names.js";
 import { pagedTable } from "../../ui/table.js";
 import { texts } from "../../ui/texts.js";
-import { Choice } from "../orders/period.js";
-import { PaperChoice, printReceipt } from "../orders/printing.js";
 import { CashDialog, ClosingDialog } from "./dialogs.js";
-import { CashMovements, drawerFigures, ShiftReport } from "./report.js";
 
 /** @import { Schema } from "../../ui/api.js" */
 /** @import { Till } from "../till.js" */
-/** @import { Shift } from "./report.js" */
+/** @import { Shift } from "../../shared/shift-report.js" */
 
 const t = texts("shift");
 

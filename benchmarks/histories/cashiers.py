@@ -1,0 +1,143 @@
+"""The money of a history: cashiers who sell, refund and close shifts, and the books that they leave.
+
+All cashiers share two tills and two gift cards, so they compete for receipt numbers and balances. They have their own
+product, and only they name payment methods. So the other shoppers do not change their books.
+"""
+
+from __future__ import annotations
+
+from collections import defaultdict, deque
+from concurrent.futures import ThreadPoolExecutor
+from dataclasses import dataclass, field
+from datetime import UTC, datetime, timedelta
+from decimal import Decimal
+from http import HTTPStatus
+from itertools import cycle
+from typing import TYPE_CHECKING, Any
+from uuid import uuid4
+
+from benchmarks.histories.clients import get_until_answered, list_all, parse_sale, send_until_answered
+from benchmarks.histories.final_states import MAX_CONCURRENT_READS
+from benchmarks.histories.histories import Books, Outcome
+
+if TYPE_CHECKING:
+    from collections.abc import Iterable, Sequence
+    from random import Random
+
+    from benchmarks.histories.clients import Client, Server
+    from benchmarks.histories.histories import Attempt
+
+UNITS, PRICE = 100_000_000, "3.37"
+CARD_LOAD, CARD_PAYMENT = "5.00", "3.00"
+CASH, BANK_CARD = {"method": "CASH", "tendered": "20.00"}, {"method": "CARD"}
+
+ACTIONS = {"sell": 3, "sell by gift card": 6, "load": 2, "refund": 6, "close": 2}
+"""The weight of each action. The gift cards get less than customers try to spend."""
+
+WITHOUT_RETRY = 0.2
+"""The share of sales and refunds that are left to recovery if their outcome is unknown."""
+
+
+@dataclass
+class Checkout:
+    """What the cashiers share. `codes` has the code of each gift card by its id, and `shifts` the open shifts."""
+
+    product_id: str
+    codes: dict[str, str]
+    shifts: dict[str, int]
+    journal_path: str
+    accounts_before: dict[str, Decimal]
+    recent_sales: deque[str] = field(default_factory=lambda: deque(maxlen=3))
+
+    def act(self, client: Client, random: Random) -> Attempt:
+        """Do one random action."""
+        till, card_id = random.choice(list(self.shifts)), random.choice(list(self.codes))
+        [action], retry = random.choices(list(ACTIONS), list(ACTIONS.values())), random.random() > WITHOUT_RETRY
+        if action == "close":
+            return self.close(client, till, f"{random.randint(0, 200)}.00")
+        if action == "load":
+            return self.load(client, till, card_id, retry=retry)
+        if action == "refund" and self.recent_sales:
+            return client.refund(random.choice(self.recent_sales), self.product_id, till, retry=retry)
+        quantity, rest = random.randint(1, 3), random.choice([CASH, BANK_CARD])
+        return self.sell(client, till, quantity, rest, card_id=None if action == "sell" else card_id, retry=retry)
+
+    def sell(
+        self,
+        client: Client,
+        till: str,
+        quantity: int,
+        rest: dict[str, str],
+        *,
+        card_id: str | None = None,
+        retry: bool = True,
+    ) -> Attempt:
+        """Sell units. The gift card, if any, pays a part, and the payment `rest` covers the remainder."""
+        payments = [{"gift_card": self.codes[card_id], "amount": CARD_PAYMENT}, rest] if card_id else [rest]
+        items = [{"product_id": self.product_id, "quantity": quantity}]
+        sale = client.sell({"items": items, "payments": payments, "till": till}, card_id, retry=retry)
+        if sale.outcome is Outcome.OK:
+            self.recent_sales.append(sale.response["order_id"])
+        return sale
+
+    def load(self, client: Client, till: str, card_id: str, *, retry: bool = True) -> Attempt:
+        """Load a gift card for cash."""
+        loads = [{"code": self.codes[card_id], "amount": CARD_LOAD}]
+        return client.sell({"gift_cards": loads, "payments": [CASH], "till": till}, card_id, retry=retry)
+
+    def close(self, client: Client, till: str, counted: str) -> Attempt:
+        """Close the open shift of a till. Another cashier may be closing it too."""
+        shift = self.shifts[till]
+        closing = client.close_shift(till, shift, counted)
+        if closing.outcome is Outcome.OK or closing.code == "SHIFT_CLOSED":
+            self.shifts[till] = max(self.shifts[till], shift + 1)
+        return closing
+
+
+def create_checkout(server: Server) -> Checkout:
+    """Give the shop Quebec's taxes, new tills, empty gift cards and a product. Raises NoAnswerError."""
+    tag = uuid4().hex[:16]
+    tills = [f"front-{tag}", f"back-{tag}"]
+    kept = send_until_answered(server, "GET", "/shop").body["tills"]  # a till that holds cash can't be removed
+    listed = [*kept, *({"till": till} for till in tills)]
+    send_until_answered(server, "PATCH", "/shop", {"preset": "quebec", "tills": listed})
+    product = {"name": "Pencil", "sku": tag, "price": PRICE}
+    product_id = send_until_answered(server, "POST", "/products", product, key=uuid4().hex).body["product_id"]
+    send_until_answered(server, "POST", "/stocks", {"product_id": product_id, "quantity": UNITS}, key=uuid4().hex)
+    cards = [send_until_answered(server, "POST", "/gift-cards").body for _ in range(2)]
+    path = f"/orders/reports/journal?per=day&from={datetime.now(UTC).date() - timedelta(days=1)}"
+    codes = {card["card_id"]: card["code"] for card in cards}
+    return Checkout(product_id, codes, dict.fromkeys(tills, 1), path, _read_accounts(server, path))
+
+
+def read_books(servers: Sequence[Server], checkout: Checkout, sale_ids: Iterable[str]) -> Books:
+    """Read the sales, shifts, receipts, gift cards and accounts at the end of a history."""
+    server = servers[0]
+
+    def read_receipts(shift: dict[str, Any]) -> list[dict[str, Any]]:
+        return list(list_all(server, f"/tills/{shift['till']}/shifts/{shift['shift']}/receipts", "receipts"))
+
+    # The tills are read before the journal, because a read finishes a closing whose server died.
+    shifts = [shift for till in checkout.shifts for shift in list_all(server, f"/tills/{till}/shifts", "shifts")]
+    with ThreadPoolExecutor(MAX_CONCURRENT_READS) as pool:
+        receipts = [receipt for found in pool.map(read_receipts, shifts) for receipt in found]
+        replies = pool.map(get_until_answered, cycle(servers), [f"/orders/{order_id}" for order_id in sale_ids])
+        sales = {reply.body["order_id"]: parse_sale(reply) for reply in replies if reply.status == HTTPStatus.OK}
+    stock = get_until_answered(server, f"/stocks/{checkout.product_id}").body
+    before, after = checkout.accounts_before, _read_accounts(server, checkout.journal_path)
+    return Books(
+        sales=sales,
+        shifts=shifts,
+        receipts=receipts,
+        cards={key: get_until_answered(server, f"/gift-cards/{key}").body["balance"] for key in checkout.codes},
+        accounts={name: str(after.get(name, 0) - before.get(name, 0)) for name in before | after},
+        units_sold=UNITS - stock["quantity"],
+        units_reserved=stock["reserved"],
+    )
+
+
+def _read_accounts(server: Server, journal_path: str) -> dict[str, Decimal]:
+    debits = defaultdict[str, Decimal](Decimal)
+    for line in get_until_answered(server, journal_path).body["lines"]:
+        debits[line["account"]] += Decimal(line["debit"]) - Decimal(line["credit"])
+    return debits

@@ -1,0 +1,1 @@
+"""The endpoints for access keys, staff, devices and sessions."""

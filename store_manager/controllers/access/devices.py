@@ -1,0 +1,101 @@
+"""`/devices`: the browsers on which PINs work. The use cases are in `store_manager.services.access.devices`."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Any
+
+from flask_restx import Namespace
+
+from store_manager.controllers.access.keys import LINK, Link, store_url
+from store_manager.controllers.money.money_fields import collection_of
+from store_manager.errors import AccessKeyNotFound, Conflict
+from store_manager.http.contexts import store
+from store_manager.http.fields import FlagField, IdField, TextField, TimeField
+from store_manager.http.operations import Answer, Contract, StoreResource, answer, nothing, operation, path_id
+from store_manager.http.representations import Input, Representation, shown_fields
+from store_manager.models.access_keys import DEVICE, AccessKey
+from store_manager.services.access import callers, devices, staff
+from store_manager.services.common.pages import Page
+
+if TYPE_CHECKING:
+    from uuid import UUID
+
+    from flask import Response
+
+ns = Namespace("devices", description="The browsers on which the staff sign in by PIN")
+
+
+def device_name(description: str = "The device's name", *, required: bool = True) -> TextField:
+    """Return the field for the name of a device."""
+    limits = {"minLength": 1, "maxLength": 60, "format": "code"}
+    return TextField(description=description, required=required, example="Front till", limits=limits)
+
+
+DEVICE_SHOWN = Representation(
+    "Device",
+    {
+        "device_id": IdField(attribute="key_id", description="The device's id", required=True),
+        "name": device_name(),
+        "is_enrolled": FlagField(
+            attribute=lambda key: key.kind == DEVICE, description="False until its link is used", required=True
+        ),
+        "created_at": TimeField(description="When it was enrolled, or its link was made, UTC", required=True),
+        **shown_fields(AccessKey, only=("created_by",)),
+    },
+)
+DEVICES = collection_of("Devices", "devices", DEVICE_SHOWN, "All devices, newest first")
+DEVICE_LINK = Representation(
+    "DeviceLink",
+    {
+        "device_id": IdField(attribute="key.key_id", description="The device's id", required=True),
+        **{name: LINK.model[name] for name in ("ends_at", "url", "qr")},
+    },
+)
+DEVICE_NEW = Input("DeviceNew", {"name": device_name()})
+
+
+@ns.route("")
+class Devices(StoreResource):
+    """All devices."""
+
+    @operation(ns, Contract("list_devices", {200: Answer("The devices", DEVICES)}))
+    def get(self) -> Response:
+        """List the enrolled devices, and those whose link is not used yet."""
+        return answer(DEVICES, Page(devices.list_all(), None))
+
+    @operation(
+        ns,
+        Contract(
+            "create_device",
+            {201: Answer("The link that enrols the device", DEVICE_LINK)},
+            body=DEVICE_NEW,
+            refuses=(Conflict,),
+            writes=True,
+        ),
+    )
+    def post(self, body: dict[str, Any]) -> Response:
+        """Make a link that enrols one browser.
+
+        Open it there within 15 minutes, or scan its QR code. The first enrolled device closes a store without keys.
+        """
+        if callers.caller() is None and not staff.has_owner(staff.list_all()):
+            raise Conflict("A device would lock everybody out of this store. Make its first owner at /sign-in.")
+        new = devices.create_link(body["name"])
+        store().keys.read_if_possible()
+        return answer(DEVICE_LINK, Link(new.key, f"{store_url()}/sign-in#device={new.secret}"), status=201)
+
+
+@ns.route("/<device_id>")
+@ns.doc(params=path_id("device_id", "The device's id"))
+class OneDevice(StoreResource):
+    """One device."""
+
+    @operation(
+        ns,
+        Contract("revoke_device", {204: Answer("No PIN works on it")}, refuses=(AccessKeyNotFound,), writes=True),
+    )
+    def delete(self, device_id: UUID) -> Response:
+        """Revoke a device, and end its session within seconds."""
+        devices.revoke(device_id)
+        store().keys.read_if_possible()
+        return nothing()

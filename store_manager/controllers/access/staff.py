@@ -1,0 +1,192 @@
+"""`/staff`: the people who sign in by PIN. The use cases are in `store_manager.services.access.staff`."""
+
+from __future__ import annotations
+
+import re
+from typing import TYPE_CHECKING, Any
+
+from flask_restx import Namespace
+
+from store_manager.controllers.money.money_fields import collection_of
+from store_manager.errors import Conflict, LastOwner, NameTaken, StaffMemberNotFound
+from store_manager.http.access import require_grantable, require_revocable
+from store_manager.http.contexts import store
+from store_manager.http.fields import FlagField, TextField
+from store_manager.http.operations import Answer, Contract, StoreResource, answer, nothing, operation, path_id
+from store_manager.http.representations import Input, Representation, fields_on_create, given_field, shown_fields
+from store_manager.models import StaffMember
+from store_manager.services.access import callers, pins, staff
+from store_manager.services.common.pages import Page
+
+if TYPE_CHECKING:
+    from uuid import UUID
+
+    from flask import Response
+
+ns = Namespace("staff", description="The people who sign in by PIN")
+
+
+class PinField(TextField):
+    """A PIN. Spaces in it are left out."""
+
+    _FORM = f"[0-9]{{{pins.MIN_DIGITS},{pins.MAX_DIGITS}}}"
+
+    def __init__(self, description: str, *, required: bool = True) -> None:
+        limits = {"pattern": f"^{self._FORM}$"}
+        super().__init__(description=description, required=required, example="2580", limits=limits)
+
+    def convert(self, given: Any) -> str:
+        """Return the digits."""
+        pin = "".join(super().convert(given).split())
+        if not re.fullmatch(self._FORM, pin):
+            raise ValueError(f"must be {pins.MIN_DIGITS} to {pins.MAX_DIGITS} digits")
+        return pin
+
+
+STAFF_MEMBER = Representation(
+    "StaffMember",
+    {
+        **shown_fields(StaffMember),
+        "has_pin": FlagField(description="False after a restore or a leak, until an owner sets a PIN", required=True),
+        "is_locked": FlagField(description="Whether too many wrong PINs were tried", required=True),
+        "has_recovery_code": FlagField(description="Whether this owner has an unused recovery code", required=True),
+    },
+)
+STAFF = collection_of("Staff", "staff", STAFF_MEMBER, "Everybody, by name")
+RECOVERY_CODE = Representation(
+    "RecoveryCode",
+    {
+        **shown_fields(StaffMember, only=("staff_id", "name"), under="member"),
+        "recovery_code": TextField(
+            description="Lets this owner set a new PIN from any browser. It is shown only once, and is not stored",
+            required=True,
+            example="7KQ4-M2XD-90AB-CDEF-GH12-3456",
+        ),
+    },
+)
+NEW_PIN = "The new PIN. Runs such as 1111 and 1234 are refused"
+STAFF_MEMBER_NEW = Input("StaffMemberNew", {**fields_on_create(StaffMember), "pin": PinField(NEW_PIN)})
+STAFF_MEMBER_CHANGE = Input(
+    "StaffMemberChange",
+    {
+        **{name: given_field(StaffMember.column(name), required=False, nullable=False) for name in ("name", "role")},
+        "pin": PinField(NEW_PIN, required=False),
+    },
+    min_fields=1,
+)
+FIRST_OWNER = Input("FirstOwner", {"name": given_field(StaffMember.column("name")), "pin": PinField(NEW_PIN)})
+
+
+@ns.route("")
+class Staff(StoreResource):
+    """The whole staff."""
+
+    @operation(ns, Contract("list_staff", {200: Answer("The staff", STAFF)}))
+    def get(self) -> Response:
+        """List the people who sign in by PIN."""
+        return answer(STAFF, Page(staff.list_all(), None))
+
+    @operation(
+        ns,
+        Contract(
+            "create_staff_member",
+            {201: Answer("The new member of staff", STAFF_MEMBER)},
+            body=STAFF_MEMBER_NEW,
+            refuses=(NameTaken, Conflict),
+            writes=True,
+        ),
+    )
+    def post(self, body: dict[str, Any]) -> Response:
+        """Add a person, who can then sign in on every enrolled device.
+
+        Nobody can give a role that may do more than their own.
+        """
+        if callers.caller() is None:
+            raise Conflict("Nobody has to sign in to this store yet. Make its first owner at /sign-in.")
+        require_grantable(body["role"])
+        return answer(STAFF_MEMBER, staff.create(**body), status=201)
+
+
+@ns.route("/first-owner")
+class FirstOwner(StoreResource):
+    """The owner of a store that is still open."""
+
+    @operation(
+        ns,
+        Contract(
+            "create_first_owner",
+            {201: Answer("The owner, with a recovery code", RECOVERY_CODE)},
+            body=FIRST_OWNER,
+            refuses=(NameTaken, Conflict),
+            writes=True,
+        ),
+    )
+    def post(self, body: dict[str, Any]) -> Response:
+        """Make the owner of a store without access keys.
+
+        The store stays open until its first device is enrolled. Until then, a second call replaces this owner.
+        """
+        keys = store().keys
+        keys.read()  # another process may just have closed the store
+        if keys.are_needed:
+            raise Conflict("This store is not open any more. Sign in, and add people with POST /staff.")
+        return answer(RECOVERY_CODE, staff.create_first_owner(**body), status=201)
+
+
+@ns.route("/<staff_id>")
+@ns.doc(params=path_id("staff_id", "The person's id"))
+class OneStaffMember(StoreResource):
+    """One person."""
+
+    @operation(
+        ns,
+        Contract(
+            "change_staff_member",
+            {200: Answer("The changed member of staff", STAFF_MEMBER)},
+            body=STAFF_MEMBER_CHANGE,
+            refuses=(StaffMemberNotFound, NameTaken, LastOwner),
+            writes=True,
+        ),
+    )
+    def patch(self, staff_id: UUID, body: dict[str, Any]) -> Response:
+        """Change a person's name, role or PIN.
+
+        A new PIN unlocks the person, ends their sessions, and voids their recovery code.
+        """
+        if "role" in body:
+            require_grantable(body["role"])
+        member = staff.change(staff_id, body, require_revocable)
+        store().keys.read_if_possible()
+        return answer(STAFF_MEMBER, member)
+
+    @operation(
+        ns,
+        Contract(
+            "remove_staff_member",
+            {204: Answer("The person can't sign in any more")},
+            refuses=(StaffMemberNotFound, LastOwner),
+            writes=True,
+        ),
+    )
+    def delete(self, staff_id: UUID) -> Response:
+        """Remove a person, and end their sessions within seconds. What they did keeps their name."""
+        staff.remove(staff_id, require_revocable)
+        store().keys.read_if_possible()
+        return nothing()
+
+
+@ns.route("/<staff_id>/lock")
+@ns.doc(params=path_id("staff_id", "The person's id"))
+class PinLock(StoreResource):
+    """The lock that wrong PINs cause."""
+
+    @operation(
+        ns,
+        Contract(
+            "unlock_staff_member", {204: Answer("The PIN works again")}, refuses=(StaffMemberNotFound,), writes=True
+        ),
+    )
+    def delete(self, staff_id: UUID) -> Response:
+        """Let a person try their PIN again."""
+        staff.unlock(staff_id, require_revocable)
+        return nothing()

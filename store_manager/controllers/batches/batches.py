@@ -1,0 +1,466 @@
+"""`/batches`: many changes by one call. The use cases are in `store_manager.services.batches.runs`."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Any, ClassVar
+
+from flask_restx import Namespace
+from flask_restx import fields as restx
+
+from store_manager.controllers.catalogue.product_fields import DETAILS
+from store_manager.controllers.orders.order_inputs import items_field
+from store_manager.errors import BatchNotFound, FieldError, RequestInvalid
+from store_manager.http import problems
+from store_manager.http.access import require_exemption_allowed, require_operation
+from store_manager.http.contexts import store
+from store_manager.http.fields import (
+    Convert,
+    FlagField,
+    IdField,
+    ObjectField,
+    PercentField,
+    QuantityField,
+    TextField,
+    TimeField,
+    WholeField,
+)
+from store_manager.http.operations import (
+    READS_OTHER,
+    Answer,
+    Contract,
+    StoreResource,
+    answer,
+    operation,
+    path_id,
+)
+from store_manager.http.pagination import page_of, page_query
+from store_manager.http.representations import (
+    Fields,
+    Input,
+    Query,
+    Representation,
+    fields_on_change,
+    fields_on_create,
+    given_field,
+    shown_fields,
+)
+from store_manager.models import BatchLine, LedgerMovement, Product, User
+from store_manager.models.base import MAX_QUANTITY
+from store_manager.models.batches import (
+    ADJUSTMENTS,
+    CHANGED,
+    COUNTS,
+    CREATED,
+    CUSTOMERS,
+    HISTORY,
+    MAX_LINES,
+    PRICES,
+    PRODUCTS,
+    REFUSED,
+    UNCHANGED,
+    UNKNOWN,
+)
+from store_manager.services.access.roles import CLERK, MANAGER
+from store_manager.services.batches import runs
+
+if TYPE_CHECKING:
+    from uuid import UUID
+
+    from flask import Response
+
+    from store_manager.services.batches.runs import Problem
+    from store_manager.services.common.idempotency_keys import IdempotencyKey
+
+ns = Namespace("batches", description="Many changes in one request, such as a delivery")
+
+
+def _describe_problem(problem: Problem) -> dict[str, Any]:
+    return problems.describe(problem.code, problem.message, problem.details)
+
+
+class ProblemField(ObjectField):
+    """The problem that the single call would answer."""
+
+    answered_as: ClassVar[Convert | None] = _describe_problem
+
+
+def _outcome_field(description: str, *outcomes: str, **options: Any) -> TextField:
+    return TextField(description=description, limits={"enum": list(outcomes)}, required=True, **options)
+
+
+BATCH_LINE = Representation(
+    "BatchLine",
+    {
+        "line": WholeField(attribute="number", description="The number of the line, from 0", required=True, example=0),
+        "outcome": _outcome_field(
+            "The outcome. A `refused` line changed nothing; one that is `unknown` may not have run: send "
+            "the same request again",
+            *(CREATED, CHANGED, UNCHANGED, REFUSED, UNKNOWN),
+            example=CHANGED,
+        ),
+        **shown_fields(BatchLine, only=("product_id", "user_id")),
+        "from": ObjectField(
+            attribute="before",
+            description="The changed fields, as they were; null for what is new. For customers, a batch that is read "
+            "later has only the field names",
+            required=True,
+            nullable=True,
+            example={"quantity": 12},
+        ),
+        "to": ObjectField(
+            attribute="after",
+            description="The changed fields, as they are now",
+            required=True,
+            nullable=True,
+            example={"quantity": 42},
+        ),
+        "problem": ProblemField(
+            description="Why it was refused, or not undone: the `Problem` that a single request would return",
+            required=True,
+            nullable=True,
+        ),
+        "taken_back": _outcome_field(
+            "The outcome of undoing it; null if nobody has tried",
+            *(CHANGED, UNCHANGED, REFUSED, UNKNOWN),
+            nullable=True,
+            example=None,
+        ),
+    },
+)
+_HEAD = shown_fields(BatchLine, static=True)
+BATCH = Representation(
+    "Batch",
+    {
+        "batch_id": IdField(
+            attribute="head.batch_id", description="Its id; null in a preview", required=True, nullable=True
+        ),
+        **shown_fields(BatchLine, static=True, under="head"),
+        "lines": restx.List(restx.Nested(BATCH_LINE.model), required=True, description="Its lines, in their order"),
+        "next": TextField(
+            attribute="head.next_cursor",
+            description="With `category`: the `cursor` for the rest of it; null if there is none",
+            required=True,
+            nullable=True,
+        ),
+    },
+)
+BATCH_HEAD = Representation("BatchHead", {**shown_fields(BatchLine, only=("batch_id",)), **_HEAD})
+BATCH_PAGE = page_of("BatchPage", "batches", BATCH_HEAD)
+BATCH_QUERY = page_query(
+    "BatchQuery", {"reference": given_field(BatchLine.column("reference"), required=False, nullable=False)}
+)
+PREVIEW_QUERY = Query(
+    "PreviewQuery",
+    {"preview": FlagField(description="Change nothing, and return the expected outcome of each line", default=False)},
+)
+
+_PRODUCT_NAMES: Fields = {
+    "product_id": given_field(Product.column("product_id"), required=False),
+    "sku": given_field(Product.column("sku"), required=False, format=None, maxLength=100),
+    "barcode": given_field(Product.column("barcode"), required=False),
+}
+"""By one of these a line names its product."""
+
+_QUANTITY = WholeField(
+    description="Units on hand", limits={"minimum": 0, "maximum": MAX_QUANTITY}, required=True, example=42
+)
+_COUNTED_AT = TimeField(description="When `quantity` was counted: the movements since then are added. By default, now")
+_PRICE = given_field(Product.column("price"))
+
+
+def _input_of(name: str, line: Fields, *, example: dict[str, Any] | None = None, others: Fields | None = None) -> Input:
+    """Return the body of a batch, with `reference`, `note`, and lines that have these fields, such as the example."""
+    return Input(
+        f"{name}Batch",
+        {
+            "reference": given_field(BatchLine.column("reference"), required=False),
+            "note": given_field(BatchLine.column("note"), required=False),
+            "lines": restx.List(
+                restx.Nested(Input(f"{name}Line", line, example=example).model),
+                required=not others,
+                min_items=1,
+                max_items=MAX_LINES,
+                description="What to change",
+            ),
+            **(others or {}),
+        },
+        example={"lines": [example]} if others else None,
+    )
+
+
+PRODUCT_BATCH = _input_of(
+    "Product",
+    {
+        "sku": given_field(Product.column("sku")),
+        **fields_on_change(Product),
+        **DETAILS,
+        "initial_quantity": WholeField(
+            description="Units on hand, if the product has no stock yet; an existing count stays",
+            limits=_QUANTITY.limits,
+            example=42,
+        ),
+        "quantity": WholeField(
+            description="Units on hand; replaces an existing count", limits=_QUANTITY.limits, example=42
+        ),
+        "counted_at": _COUNTED_AT,
+    },
+    example={"sku": "MOUSE-7", "name": "Gamer mouse", "price": "29.99", "initial_quantity": 42},
+)
+PRICE_BATCH = _input_of(
+    "Price",
+    {**_PRODUCT_NAMES, "price": _PRICE},
+    example={"sku": "MOUSE-7", "price": "24.99"},
+    others={
+        "category": given_field(Product.column("category"), required=False),
+        "percent": PercentField(
+            description="By how much the prices of the category change",
+            limits={"minimum": -100, "maximum": 1000},
+            example=-20,
+        ),
+        "cursor": TextField(
+            description="The `next` value of the previous request for the same category",
+            limits={"minLength": 1, "maxLength": 500},
+        ),
+    },
+)
+ADJUSTMENT_BATCH = _input_of(
+    "Adjustment",
+    {**_PRODUCT_NAMES, **fields_on_create(LedgerMovement)},
+    example={"sku": "MOUSE-7", "delta": 30, "reason": "RECEIVED"},
+)
+COUNT_BATCH = _input_of(
+    "Count",
+    {
+        **_PRODUCT_NAMES,
+        "quantity": _QUANTITY,
+        "counted_at": _COUNTED_AT,
+        "note": given_field(LedgerMovement.column("note"), required=False),
+    },
+    example={"sku": "MOUSE-7", "quantity": 42},
+)
+CUSTOMER_BATCH = _input_of("Customer", fields_on_change(User))
+PAST_ITEM = Input(
+    "PastItem",
+    {
+        "sku": given_field(Product.column("sku")),
+        "name": given_field(Product.column("name"), required=False),
+        "quantity": QuantityField(
+            description="How many times `unit_price` was charged; negative for a credit",
+            limits={"minimum": -1_000_000, "maximum": 1_000_000},
+            required=True,
+            example=2,
+        ),
+        "unit_price": _PRICE,
+    },
+)
+HISTORY_BATCH = _input_of(
+    "History",
+    {
+        "number": TextField(
+            description="Its number in the former program",
+            limits={"minLength": 1, "maxLength": 64, "format": "code"},
+            required=True,
+            example="558077",
+        ),
+        "sold_at": TimeField(description="When it was sold", required=True, example="2024-06-26T10:59:00Z"),
+        "items": items_field(PAST_ITEM, "What was sold or credited; the store need not know the SKUs"),
+    },
+)
+
+
+def _contract(name: str, body: Input, needs: str) -> Contract:
+    return Contract(
+        name,
+        {200: Answer("A preview", BATCH), 207: Answer("The outcome of each line", BATCH, located=True)},
+        body=body,
+        query=PREVIEW_QUERY,
+        needs=needs,
+        writes=True,
+        keyed=True,
+    )
+
+
+def _run(
+    kind: str, body: dict[str, Any], query: dict[str, Any], key: IdempotencyKey | None, currency: str = ""
+) -> Response:
+    batch = runs.run(
+        kind,
+        body["lines"],
+        reference=body.get("reference"),
+        note=body.get("note"),
+        key=key,
+        preview=query["preview"],
+        currency=currency,
+    )
+    return _answer(batch)
+
+
+def _answer(batch: runs.Batch) -> Response:
+    if batch.head.batch_id is None:
+        return answer(BATCH, batch)
+    return answer(BATCH, batch, status=207, location=f"/batches/{batch.head.batch_id}")
+
+
+def _check_stock_fields(lines: list[dict[str, Any]]) -> None:
+    errors = []
+    for number, line in enumerate(lines):
+        if "quantity" in line or "initial_quantity" in line:
+            require_operation("batch_counts")
+        if "quantity" in line and "initial_quantity" in line:
+            errors.append(FieldError(f"lines[{number}].initial_quantity", "can't be combined with quantity"))
+        if "counted_at" in line and "quantity" not in line:
+            errors.append(FieldError(f"lines[{number}].counted_at", "needs a quantity"))
+    if errors:
+        raise RequestInvalid("The stock of a line is not clear.", errors)
+
+
+@ns.route("/products")
+class ProductBatches(StoreResource):
+    """Batches of products."""
+
+    @operation(ns, _contract("batch_products", PRODUCT_BATCH, MANAGER))
+    def post(self, body: dict[str, Any], query: dict[str, Any], key: IdempotencyKey | None) -> Response:
+        """Create or change up to 100 products.
+
+        A line whose `sku` exists changes the other fields that it names; any other line creates a product, which needs
+        a name and a price. To set the stock too, the caller's role needs `batch_counts`.
+        """
+        _check_stock_fields(body["lines"])
+        return _run(PRODUCTS, body, query, key, store().settings.store_currency)
+
+
+@ns.route("/prices")
+class PriceBatches(StoreResource):
+    """Batches of prices."""
+
+    @operation(ns, _contract("batch_prices", PRICE_BATCH, MANAGER))
+    def post(self, body: dict[str, Any], query: dict[str, Any], key: IdempotencyKey | None) -> Response:
+        """Set up to 100 prices, or change those of a category by a percentage.
+
+        Give either `lines`, each with a product's `product_id`, `sku` or `barcode`, or `category` and `percent`. A
+        category with more than 100 products takes several requests: `next` is the `cursor` of the next one.
+        """
+        if "lines" in body:
+            wrong = [name for name in ("category", "percent", "cursor") if body.get(name) is not None]
+            message = "can't be combined with lines"
+        else:
+            wrong = [name for name in ("category", "percent") if body.get(name) is None]
+            message = "is required without lines"
+        if wrong:
+            raise RequestInvalid("Give either lines, or a category.", [FieldError(name, message) for name in wrong])
+        if "lines" in body:
+            return _run(PRICES, body, query, key)
+        return _answer(runs.reprice(**{"key": key, **query, **body}))
+
+
+@ns.route("/adjustments")
+class AdjustmentBatches(StoreResource):
+    """Batches of adjustments."""
+
+    @operation(ns, _contract("batch_adjustments", ADJUSTMENT_BATCH, CLERK))
+    def post(self, body: dict[str, Any], query: dict[str, Any], key: IdempotencyKey | None) -> Response:
+        """Adjust up to 100 stocks, such as by a delivery.
+
+        Each line names its product by `product_id`, `sku` or `barcode`. The movements have the `reference` and `note`
+        of the batch, unless the line has a note of its own.
+        """
+        return _run(ADJUSTMENTS, body, query, key)
+
+
+@ns.route("/counts")
+class CountBatches(StoreResource):
+    """Batches of counts."""
+
+    @operation(ns, _contract("batch_counts", COUNT_BATCH, MANAGER))
+    def post(self, body: dict[str, Any], query: dict[str, Any], key: IdempotencyKey | None) -> Response:
+        """Set the units on hand of up to 100 products.
+
+        Each line names its product by `product_id`, `sku` or `barcode`.
+        """
+        return _run(COUNTS, body, query, key)
+
+
+@ns.route("/customers")
+class CustomerBatches(StoreResource):
+    """Batches of customers."""
+
+    @operation(ns, _contract("batch_customers", CUSTOMER_BATCH, CLERK))
+    def post(self, body: dict[str, Any], query: dict[str, Any], key: IdempotencyKey | None) -> Response:
+        """Create or change up to 100 customers.
+
+        A line whose `email` exists changes the other fields that it names; any other line creates a customer. A line
+        without `email` finds its customer by name and phone.
+        """
+        for line in body["lines"]:
+            require_exemption_allowed(line)
+        return _run(CUSTOMERS, body, query, key)
+
+
+@ns.route("/history")
+class HistoryBatches(StoreResource):
+    """Batches of past sales."""
+
+    @operation(ns, _contract("batch_history", HISTORY_BATCH, MANAGER))
+    def post(self, body: dict[str, Any], query: dict[str, Any], key: IdempotencyKey | None) -> Response:
+        """Import up to 100 sales from another program, with their own times and numbers.
+
+        They count in the sales reports, but not in stock, tills, takings or taxes. Each number is stored once.
+        """
+        return _run(HISTORY, body, query, key, store().settings.store_currency)
+
+
+@ns.route("")
+class Batches(StoreResource):
+    """The collection of batches."""
+
+    @operation(
+        ns,
+        Contract(
+            "list_batches",
+            {200: Answer("A page of batches", BATCH_PAGE)},
+            query=BATCH_QUERY,
+            needs=CLERK,
+            reads=READS_OTHER,
+        ),
+    )
+    def get(self, query: dict[str, Any]) -> Response:
+        """List batches without their lines, newest first: all, or those with a reference.
+
+        They are kept for 400 days.
+        """
+        return answer(BATCH_PAGE, runs.find_page(**query))
+
+
+@ns.route("/<batch_id>")
+@ns.doc(params=path_id("batch_id", "The batch's id"))
+class OneBatch(StoreResource):
+    """One batch."""
+
+    @operation(
+        ns,
+        Contract(
+            "get_batch", {200: Answer("The batch", BATCH)}, needs=CLERK, refuses=(BatchNotFound,), reads=READS_OTHER
+        ),
+    )
+    def get(self, batch_id: UUID) -> Response:
+        """Read a batch with its lines."""
+        return answer(BATCH, runs.get(batch_id))
+
+    @operation(
+        ns,
+        Contract(
+            "take_back_batch",
+            {207: Answer("The outcome of each line in `taken_back`", BATCH)},
+            needs=MANAGER,
+            refuses=(BatchNotFound,),
+            writes=True,
+        ),
+    )
+    def delete(self, batch_id: UUID) -> Response:
+        """Undo a batch.
+
+        Stock gets the opposite movement, unless it was counted later. A price or another value is restored if nobody
+        has changed it since. A new product is retired and a new customer deleted, unless others have changed or used
+        them. A repeated request finishes the rest.
+        """
+        return answer(BATCH, runs.undo(batch_id), status=207)

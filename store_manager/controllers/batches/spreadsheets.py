@@ -1,0 +1,259 @@
+"""`/spreadsheets` and the page `/import`: a file becomes lines, as the calls of `/batches` take them."""
+
+from __future__ import annotations
+
+import io
+from contextlib import suppress
+from types import SimpleNamespace
+from typing import TYPE_CHECKING, Any
+
+import orjson
+from flask import redirect, request, url_for
+from flask_restx import Namespace
+from flask_restx import fields as restx
+
+from store_manager.controllers.batches.line_checks import check_line, read_lines
+from store_manager.errors import FieldError, ReferenceTaken, RequestInvalid, SpreadsheetUnreadable
+from store_manager.http.access import require_operation
+from store_manager.http.contexts import store
+from store_manager.http.fields import FlagField, ObjectField, TextField, TimeField, WholeField
+from store_manager.http.operations import Answer, Contract, StoreResource, answer, operation
+from store_manager.http.representations import Query, Representation, given_field
+from store_manager.models import BatchLine
+from store_manager.models.batches import KINDS, MAX_LINES, PRODUCTS
+from store_manager.services.access.roles import CLERK
+from store_manager.services.batches import runs
+from store_manager.spreadsheets import corrections, imports, reading
+from store_manager.spreadsheets.faults import LANGUAGES
+from store_manager.spreadsheets.formats.encodings import ENCODINGS
+from store_manager.spreadsheets.layout import kinds
+from store_manager.spreadsheets.layout.names import NAMES
+from store_manager.spreadsheets.numbers import DECIMAL_SIGNS
+from store_manager.spreadsheets.options import Hints, Limits
+
+if TYPE_CHECKING:
+    from flask import Flask, Response
+    from werkzeug.wrappers import Response as BaseResponse
+
+    from store_manager.spreadsheets.imports import Plan
+    from store_manager.spreadsheets.sheets import Sheet
+
+ns = Namespace("spreadsheets", description="Files of products, prices, stock or customers")
+
+LIMITS = Limits(rows=5_000, file_bytes=2_000_000, unpacked_bytes=50_000_000, elements=400_000)
+"""How large a file one call reads; the command line reads larger ones."""
+
+
+def _named(description: str, example: str, *options: str, nullable: bool = False) -> TextField:
+    limits = {"enum": list(options)} if options else {}
+    return TextField(description=description, example=example, limits=limits, required=True, nullable=nullable)
+
+
+_COLUMN = Representation(
+    "SpreadsheetColumn",
+    {
+        "letter": _named("Where it is", "C"),
+        "header": _named("Its name in the file", "Prix de vente"),
+        "field": _named("The value of a line that it gives; null if it is not read", "price", nullable=True),
+        "read_as": _named("Its field, as the parameter `columns` names it", "price", nullable=True),
+    },
+)
+_ROW = Representation(
+    "SpreadsheetLine",
+    {
+        "row": WholeField(required=True, description="The row of the file", example=7),
+        "values": ObjectField(
+            required=True, description="A line for `/batches`", example={"sku": "MOUSE-7", "price": "29.99"}
+        ),
+    },
+)
+_WRONG_CELL = Representation(
+    "WrongCell",
+    {
+        "cell": _named("Its place", "C7"),
+        "reason": _named("What is wrong with it, for programs", "unclear_number"),
+        "message": _named("The same as a sentence", "“1,234” can mean 1234 or 1.2340"),
+        "refuses_row": FlagField(
+            required=True, description="False if its row is in `lines`, without this optional cell"
+        ),
+    },
+)
+_SKIPPED_ROW = Representation(
+    "SkippedRow",
+    {
+        "row": WholeField(required=True, description="The row of the file", example=9),
+        "reason": _named("Why it is skipped, for programs", "total"),
+        "message": _named("The same as a sentence", "a total"),
+    },
+)
+SPREADSHEET = Representation(
+    "Spreadsheet",
+    {
+        "kind": _named("What the file is", kinds.PRODUCTS, *kinds.KINDS),
+        "batch": _named("Which endpoint under `/batches` takes its lines", PRODUCTS, *KINDS),
+        "reference": _named("The reference to give to every batch", "catalogue.csv 3f2a9c1b"),
+        "key": _named(
+            f"Send lines 0 to {MAX_LINES - 1} under the idempotency key `KEY-0`, the next {MAX_LINES} under `KEY-1`, "
+            "and so on: then the file can be sent again",
+            "9f86d081884c7d659a2feaa0c55ad015a3bf4f1b",
+        ),
+        "begun": restx.List(
+            WholeField(example=0), required=True, description="The batches of a delivery or count that were sent before"
+        ),
+        "encoding": _named("The encoding of a CSV file", "utf-8", nullable=True),
+        "columns": restx.List(restx.Nested(_COLUMN.model), required=True, description="The columns with a name"),
+        "lines": restx.List(restx.Nested(_ROW.model), required=True, description="The rows to import"),
+        "wrong": restx.List(restx.Nested(_WRONG_CELL.model), required=True, description="Every wrong cell"),
+        "skipped": restx.List(
+            restx.Nested(_SKIPPED_ROW.model), required=True, description="The rows with nothing to import"
+        ),
+        "notes": restx.List(
+            TextField(example="A negative count is read as 0."),
+            required=True,
+            description="What was guessed or converted",
+        ),
+        "program": _named("The program that exported the file, if it is recognised", "Shopify", nullable=True),
+        "can_undo": FlagField(
+            required=True, description="Whether batches with this reference were sent and not undone"
+        ),
+        "corrections": _named("The rows to correct as CSV, if they were asked for", "SKU,Price,Problem", nullable=True),
+    },
+)
+_QUERY = Query(
+    "SpreadsheetQuery",
+    {
+        "kind": TextField(
+            description="The kind of file, if its columns do not show it", limits={"enum": list(kinds.KINDS)}
+        ),
+        "name": TextField(description="The name of the file, for its reference", limits={"maxLength": 255}),
+        "reference": given_field(BatchLine.column("reference"), required=False, nullable=False),
+        "decimal": TextField(
+            description="The decimal sign, if `1,234` is unclear", limits={"enum": list(DECIMAL_SIGNS)}
+        ),
+        "encoding": TextField(
+            description="The encoding of a CSV file, if it can't be detected", limits={"enum": list(ENCODINGS)}
+        ),
+        "sheet": TextField(
+            description="Which sheet of a workbook to read, if several have a table", limits={"maxLength": 100}
+        ),
+        "columns": TextField(
+            description='Fields by header or letter, as JSON: `{"Article": "sku", "@C": "price", "Stock": ""}`',
+            limits={"maxLength": 4000},
+        ),
+        "remember": FlagField(
+            description="Use `columns` for later files with these headers; needs `batch_products`", default=False
+        ),
+        "replace_stock": FlagField(
+            description="The stock in a file of products replaces existing counts", default=False
+        ),
+        "counted_at": TimeField(description="When the stock was counted: later sales stay. Implies `replace_stock`"),
+        "negative_as_zero": FlagField(description="Read negative counts as 0", default=False),
+        "corrections": FlagField(description="Compare with the store, and return the rows to correct", default=False),
+        "language": TextField(
+            description="The language of the messages", limits={"enum": list(LANGUAGES)}, default=LANGUAGES[0]
+        ),
+    },
+)
+
+
+def _show(sheet: Sheet, plan: Plan) -> dict[str, Any]:
+    in_lines: dict[str | None, str] = {"on_hand": "quantity", "received": "delta"}
+    return {
+        "kind": sheet.kind.name,
+        "batch": sheet.kind.batch_kind,
+        "reference": plan.reference,
+        "key": plan.key,
+        "begun": sorted(plan.begun),
+        "can_undo": plan.can_undo,
+        "encoding": sheet.encoding,
+        "program": sheet.layout.program.name or None,
+        "columns": [
+            SimpleNamespace(**one, field=in_lines.get(one["read_as"], one["read_as"]))
+            for one in sheet.layout.describe()
+        ],
+        "lines": [line for line in sheet.lines if not line.refused],
+        "wrong": [
+            SimpleNamespace(cell=one.place, reason=one.reason, message=one.message, refuses_row=line.refused)
+            for line in sheet.lines
+            for one in line.wrong
+        ],
+        "skipped": [SimpleNamespace(**one._asdict()) for one in sheet.skipped],
+        "notes": sheet.notes(),
+    }
+
+
+def _read_columns(query: dict[str, Any]) -> dict[str, str]:
+    with suppress(ValueError):
+        named = orjson.loads(query["columns"] or "{}")
+        if (
+            isinstance(named, dict)
+            and all(field in ("", *NAMES) for field in named.values())
+            and (named or not query["remember"])
+        ):
+            return named
+    message = f"must be a JSON object that gives headers one of these fields: {', '.join(NAMES)}"
+    raise RequestInvalid("The columns can't be assigned.", [FieldError("columns", message)])
+
+
+def _write_corrections(sheet: Sheet, plan: Plan) -> str:
+    kind, refusals, file = sheet.kind.batch_kind, dict[int, str](), io.StringIO()
+    require_operation(f"batch_{kind}")  # as for a preview
+    for piece, lines in imports.split(sheet):
+        if piece in plan.begun:
+            batch = runs.get(runs.key_of(kind, plan.key_of(piece)).resource_id)
+        else:
+            batch = runs.run(kind, read_lines(kind, [line.values for line in lines]), preview=True)
+        refusals |= {lines[done.number].row: done.problem.message for done in batch.lines if done.problem}
+    corrections.write(sheet, refusals, file)
+    return file.getvalue()
+
+
+@ns.route("")
+class Spreadsheets(StoreResource):
+    """Files that become lines."""
+
+    @operation(
+        ns,
+        Contract(
+            "read_spreadsheet",
+            {200: Answer("Its lines and wrong cells", SPREADSHEET)},
+            max_file_bytes=LIMITS.file_bytes,
+            query=_QUERY,
+            needs=CLERK,
+            refuses=(SpreadsheetUnreadable, ReferenceTaken),
+        ),
+    )
+    def post(self, file: bytes, query: dict[str, Any]) -> Response:
+        """Read a CSV file or a workbook, and import nothing.
+
+        A workbook may be `.xlsx`, `.xls` or `.ods`. The response has the lines that `POST /batches/...` takes, and
+        every wrong cell by its place. A file may have 5,000 rows. If its columns are not clear, the problem lists them
+        as `columns`.
+        """
+        if query["remember"]:
+            require_operation("batch_products")
+        hints = Hints(
+            decimal_sign=query["decimal"],
+            named=_read_columns(query),
+            **{
+                name: query[name]
+                for name in ("kind", "encoding", "sheet", "replace_stock", "counted_at", "negative_as_zero")
+            },
+        )
+        target = imports.target_of(store().settings, check_line)
+        with reading.read(io.BytesIO(file), target, hints=hints, limits=LIMITS, language=query["language"]) as sheet:
+            reference = query["reference"] or imports.reference_of(sheet, query["name"] or "", query["language"])
+            plan = imports.plan(sheet, reference)
+            if query["remember"]:
+                imports.remember_columns(sheet)
+            to_correct = _write_corrections(sheet, plan) if query["corrections"] else None
+            return answer(SPREADSHEET, SimpleNamespace(**_show(sheet, plan), corrections=to_correct))
+
+
+def _open_page() -> BaseResponse:
+    return redirect(url_for("office", lang=request.args.get("lang"), _anchor="/import"))
+
+
+def register(app: Flask) -> None:
+    """Register `/import`, which leads to the import in the back office."""
+    app.add_url_rule("/import", "import", _open_page, methods=["GET"])

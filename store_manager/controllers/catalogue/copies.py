@@ -1,0 +1,119 @@
+"""`/catalogue`: the products in bulk, for a till that keeps a copy. See `store_manager.services.catalogue.copies`."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Any
+
+from flask_restx import Namespace
+from flask_restx import fields as restx
+
+from store_manager.controllers.catalogue.products import PRODUCT
+from store_manager.http.fields import IdField, TextField, TimeField, WholeField
+from store_manager.http.operations import (
+    READS_CATALOGUE,
+    Answer,
+    Contract,
+    StoreResource,
+    answer,
+    operation,
+)
+from store_manager.http.pagination import MAX_ENTRIES, NEXT, page_query
+from store_manager.http.representations import Input, Representation
+from store_manager.services.access.roles import VIEWER
+from store_manager.services.catalogue import copies
+
+if TYPE_CHECKING:
+    from flask import Response
+
+MAX_PRODUCTS = 500
+
+ns = Namespace("catalogue", description="The products in bulk, for a till that keeps a copy")
+
+_PRODUCTS = {
+    "products": restx.List(restx.Nested(PRODUCT.model), required=True, description="The products that are on sale"),
+    "retired": restx.List(IdField(), required=True, description="The ids of the products that are not on sale"),
+}
+CATALOGUE_PAGE = Representation(
+    "CataloguePage",
+    {
+        **_PRODUCTS,
+        NEXT: TextField(description="The cursor of the next page; null on the last page", required=True, nullable=True),
+        "as_of": TimeField(description="Of the first page: the `since` of the next refresh", required=True),
+    },
+)
+CATALOGUE_QUERY = page_query(
+    "CatalogueQuery",
+    {
+        "limit": WholeField(
+            description="Maximum number of products on a page; a page can have fewer without being the last",
+            limits={"minimum": 1, "maximum": MAX_PRODUCTS},
+            default=MAX_PRODUCTS,
+            example=MAX_PRODUCTS,
+        ),
+        "since": TimeField(description="Only the products that were created, changed or retired since this time"),
+    },
+)
+AVAILABLE = Representation(
+    "AvailableUnits",
+    {
+        "product_id": IdField(description="The product", required=True),
+        "available": WholeField(description="The units that can be sold", required=True, example=12),
+    },
+)
+AVAILABILITY = Representation(
+    "Availability",
+    {
+        **_PRODUCTS,
+        "stocks": restx.List(restx.Nested(AVAILABLE.model), required=True, description="One for each tracked product"),
+    },
+)
+AVAILABILITY_LOOKUP = Input(
+    "AvailabilityLookup",
+    {
+        "product_ids": restx.List(
+            IdField(), required=True, min_items=1, max_items=MAX_ENTRIES, description="The products"
+        )
+    },
+    example={"product_ids": [IdField.__schema_example__]},
+)
+
+
+@ns.route("")
+class Catalogue(StoreResource):
+    """All products on sale."""
+
+    @operation(
+        ns,
+        Contract(
+            "read_catalogue",
+            {200: Answer("A page of the catalogue", CATALOGUE_PAGE)},
+            query=CATALOGUE_QUERY,
+            needs=VIEWER,
+            reads=READS_CATALOGUE,
+        ),
+    )
+    def get(self, query: dict[str, Any]) -> Response:
+        """Read all products in large pages, or those that have changed.
+
+        Keep `as_of` of the first page, and send it as `since` to refresh the copy. A crash can leave a change unlisted,
+        so also read all products once a day.
+        """
+        return answer(CATALOGUE_PAGE, copies.find_page(**query))
+
+
+@ns.route("/availability")
+class Availability(StoreResource):
+    """The present prices and stock of some products."""
+
+    @operation(
+        ns,
+        Contract(
+            "check_availability",
+            {200: Answer("The products and their stock", AVAILABILITY)},
+            body=AVAILABILITY_LOOKUP,
+            needs=VIEWER,
+        ),
+    )
+    def post(self, body: dict[str, Any]) -> Response:
+        """Read the products of a basket with their available units. Nothing is reserved."""
+        return answer(AVAILABILITY, copies.find_availability(body["product_ids"]))

@@ -1,0 +1,297 @@
+"""`/products`: the products of the store. The use cases are in `store_manager.services.catalogue.products`."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Any
+
+from flask import Response
+from flask_restx import Namespace
+from flask_restx import fields as restx
+
+from store_manager.controllers.catalogue.barcode_images import draw_for_label
+from store_manager.controllers.catalogue.product_fields import CHANGEABLE_DETAILS, DETAILS, shown_details
+from store_manager.errors import BarcodeTaken, Conflict, NotFound, ProductNotFound, SkuTaken
+from store_manager.http.contexts import store
+from store_manager.http.fields import MoneyField, TextField, WholeField
+from store_manager.http.operations import (
+    READS_CATALOGUE,
+    Answer,
+    Contract,
+    StoreResource,
+    answer,
+    nothing,
+    operation,
+    path_id,
+)
+from store_manager.http.pagination import page_of, page_query, search_field
+from store_manager.http.representations import (
+    Input,
+    Query,
+    Representation,
+    fields_on_change,
+    fields_on_create,
+    given_field,
+    shown_fields,
+)
+from store_manager.models import Product
+from store_manager.services.access.roles import MANAGER, VIEWER
+from store_manager.services.catalogue import photos, products, scans
+
+if TYPE_CHECKING:
+    from uuid import UUID
+
+    from store_manager.services.common.idempotency_keys import IdempotencyKey
+
+ns = Namespace("products", description="The products of the store")
+
+PRODUCT = Representation("Product", shown_fields(Product) | shown_details(), version="version")
+PRODUCT_PAGE = page_of("ProductPage", "products", PRODUCT)
+PRODUCT_NEW = Input("ProductNew", fields_on_create(Product) | DETAILS)
+PRODUCT_CHANGE = Input("ProductChange", fields_on_change(Product) | CHANGEABLE_DETAILS, min_fields=1)
+PRODUCT_QUERY = page_query(
+    "ProductQuery",
+    {
+        "search": search_field("name, SKU, barcode or category"),
+        # As it is typed: products of an older release may differ by a space alone.
+        "sku": given_field(Product.column("sku"), required=False, nullable=False, format=None, maxLength=100),
+        "barcode": given_field(Product.column("barcode"), required=False, nullable=False, format=None, maxLength=200),
+        "category": given_field(Product.column("category"), required=False, nullable=False),
+        "family": TextField(description="Only the variants of this family", limits={"minLength": 1, "maxLength": 200}),
+    },
+)
+SCAN = Representation(
+    "Scan",
+    {
+        "product": restx.Nested(PRODUCT.model, required=True, description="The product"),
+        "quantity": WholeField(
+            description="1, or the units on a scale label; null if the till has to ask", required=True, nullable=True
+        ),
+        "unit_price": MoneyField(description="The price on a scale label", required=True, nullable=True),
+    },
+)
+SCAN_QUERY = Query(
+    "ScanQuery",
+    {"code": TextField(description="What was scanned", limits={"minLength": 1, "maxLength": 200}, required=True)},
+)
+
+
+@ns.route("")
+class Products(StoreResource):
+    """The collection of products."""
+
+    @operation(
+        ns,
+        Contract(
+            "create_product",
+            {201: Answer("The new product", PRODUCT, located=True)},
+            body=PRODUCT_NEW,
+            needs=MANAGER,
+            refuses=(SkuTaken, BarcodeTaken, Conflict),
+            writes=True,
+            keyed=True,
+        ),
+    )
+    def post(self, body: dict[str, Any], key: IdempotencyKey | None) -> Response:
+        """Create a product.
+
+        No other product may have the SKU or the barcode; letter case and spaces make no difference. The price is a JSON
+        string or number.
+        """
+        product = products.create(body, store().settings.store_currency, key)
+        return answer(PRODUCT, product, status=201, location=f"/products/{product.product_id}")
+
+    @operation(
+        ns,
+        Contract(
+            "list_products",
+            {200: Answer("A page of products", PRODUCT_PAGE)},
+            query=PRODUCT_QUERY,
+            needs=VIEWER,
+            reads=READS_CATALOGUE,
+        ),
+    )
+    def get(self, query: dict[str, Any]) -> Response:
+        """List products, newest first.
+
+        Filter by `sku` or `barcode` alone, or by `category` and `search`, together or alone. Letter case and surplus
+        spaces make no difference.
+        """
+        return answer(PRODUCT_PAGE, products.find_page(**query))
+
+
+@ns.route("/<product_id>")
+@ns.doc(params=path_id("product_id", "The product's id"))
+class OneProduct(StoreResource):
+    """One product."""
+
+    @operation(
+        ns,
+        Contract(
+            "get_product",
+            {200: Answer("The product", PRODUCT)},
+            needs=VIEWER,
+            refuses=(ProductNotFound,),
+            reads=READS_CATALOGUE,
+        ),
+    )
+    def get(self, product_id: UUID) -> Response:
+        """Read a product."""
+        return answer(PRODUCT, products.get(product_id))
+
+    @operation(
+        ns,
+        Contract(
+            "change_product",
+            {200: Answer("The changed product", PRODUCT)},
+            body=PRODUCT_CHANGE,
+            if_match=True,
+            needs=MANAGER,
+            refuses=(ProductNotFound, BarcodeTaken, Conflict),
+            writes=True,
+        ),
+    )
+    def patch(self, product_id: UUID, body: dict[str, Any], version: int | None) -> Response:
+        """Change a product.
+
+        Fields that are left out do not change; null clears an optional field. Existing orders keep their prices.
+        """
+        return answer(PRODUCT, products.change(product_id, body, version))
+
+    @operation(
+        ns,
+        Contract(
+            "retire_product",
+            {204: Answer("The product is retired")},
+            if_match=True,
+            needs=MANAGER,
+            refuses=(ProductNotFound,),
+            writes=True,
+        ),
+    )
+    def delete(self, product_id: UUID, version: int | None) -> Response:
+        """Retire a product.
+
+        It is neither shown nor sold any more, and its SKU and barcode are free again. Existing orders can still be
+        completed.
+        """
+        products.retire(product_id, version)
+        return nothing()
+
+
+@ns.route("/scan")
+class ScannedProduct(StoreResource):
+    """The meaning of a scan."""
+
+    @operation(
+        ns,
+        Contract(
+            "scan_product",
+            {200: Answer("The product and its quantity", SCAN)},
+            query=SCAN_QUERY,
+            needs=VIEWER,
+            refuses=(ProductNotFound,),
+            reads=READS_CATALOGUE,
+        ),
+    )
+    def get(self, query: dict[str, Any]) -> Response:
+        """Find the product of a barcode, a SKU or a scale label."""
+        return answer(SCAN, scans.read(query["code"]))
+
+
+@ns.route("/<product_id>/restoration")
+@ns.doc(params=path_id("product_id", "The retired product"))
+class Restoration(StoreResource):
+    """The return of a retired product."""
+
+    @operation(
+        ns,
+        Contract(
+            "restore_product",
+            {200: Answer("The product", PRODUCT)},
+            needs=MANAGER,
+            refuses=(ProductNotFound, SkuTaken, BarcodeTaken, Conflict),
+            writes=True,
+        ),
+    )
+    def post(self, product_id: UUID) -> Response:
+        """Put a retired product on sale again, with its stock.
+
+        Its SKU and barcodes must still be free. `GET /changes` has the ids of retired products.
+        """
+        return answer(PRODUCT, products.restore(product_id))
+
+
+@ns.route("/<product_id>/photo")
+@ns.doc(params=path_id("product_id", "The product's id"))
+class Photo(StoreResource):
+    """The photo of a product."""
+
+    @operation(
+        ns,
+        Contract(
+            "get_photo",
+            {200: Answer("The photo")},
+            needs=VIEWER,
+            refuses=(ProductNotFound, NotFound),
+            reads=READS_CATALOGUE,
+            media_type="image/jpeg",
+        ),
+    )
+    def get(self, product_id: UUID) -> Response:
+        """Read the photo of a product."""
+        photo = photos.get(product_id)
+        return Response(photo.jpeg, content_type="image/jpeg", headers={"ETag": f'"{photo.photo_id}"'})
+
+    @operation(
+        ns,
+        Contract(
+            "set_photo",
+            {200: Answer("The product", PRODUCT)},
+            max_file_bytes=photos.MAX_BYTES,
+            needs=MANAGER,
+            refuses=(ProductNotFound,),
+            writes=True,
+        ),
+    )
+    def put(self, product_id: UUID, file: bytes) -> Response:
+        """Upload the photo of a product.
+
+        The body is a JPEG, PNG or WebP file. It is stored as a JPEG of at most 800 pixels a side, without metadata.
+        """
+        return answer(PRODUCT, photos.store(product_id, file))
+
+    @operation(
+        ns,
+        Contract(
+            "remove_photo", {204: Answer("It has no photo")}, needs=MANAGER, refuses=(ProductNotFound,), writes=True
+        ),
+    )
+    def delete(self, product_id: UUID) -> Response:
+        """Remove the photo of a product."""
+        photos.assign(product_id, None)
+        return nothing()
+
+
+@ns.route("/<product_id>/barcode.svg")
+@ns.doc(params=path_id("product_id", "The product's id"))
+class BarcodeImage(StoreResource):
+    """The barcode of a product, for its labels."""
+
+    @operation(
+        ns,
+        Contract(
+            "draw_barcode",
+            {200: Answer("The picture")},
+            needs=VIEWER,
+            refuses=(ProductNotFound,),
+            reads=READS_CATALOGUE,
+            media_type="image/svg+xml",
+        ),
+    )
+    def get(self, product_id: UUID) -> Response:
+        """Draw the barcode of a product, or its SKU if it has none.
+
+        A valid EAN or UPC-A is drawn as such. Other codes are Code 128, or a QR code if they are long or have accents.
+        """
+        product = products.get(product_id)
+        return Response(draw_for_label(product.barcode or product.sku), content_type="image/svg+xml")

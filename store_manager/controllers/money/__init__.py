@@ -1,0 +1,1 @@
+"""The endpoints for tills, receipts and gift cards."""

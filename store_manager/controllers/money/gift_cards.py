@@ -1,0 +1,229 @@
+"""`/gift-cards`: gift cards and store credit. The use cases are in `store_manager.services.money`."""
+
+from __future__ import annotations
+
+from functools import partial
+from typing import TYPE_CHECKING, Any, NamedTuple
+from uuid import UUID, uuid4
+
+from flask_restx import Namespace
+
+from store_manager.controllers.money.money_fields import PositiveAmountField, amount, list_of, text
+from store_manager.controllers.money.receipts import PAYOUT_RECEIPT, PRINT_OPTIONS, answer_page
+from store_manager.errors import (
+    Contended,
+    FieldError,
+    GiftCardNotFound,
+    InsufficientBalance,
+    NotFound,
+    OrderNotFound,
+    RequestInvalid,
+    UserNotFound,
+)
+from store_manager.http.contexts import store
+from store_manager.http.fields import IdField, TimeField, WholeField
+from store_manager.http.operations import READS_OTHER, Answer, Contract, StoreResource, answer, operation, path_id
+from store_manager.http.representations import Input, Query, Representation, shown_fields
+from store_manager.models.gift_cards import CardOperation, GiftCard
+from store_manager.services.access.roles import CLERK, MANAGER
+from store_manager.services.customers import users
+from store_manager.services.money import gift_cards, payouts, receipts
+from store_manager.services.orders import lifecycle
+
+if TYPE_CHECKING:
+    from flask import Response
+
+    from store_manager.services.common.idempotency_keys import IdempotencyKey
+
+ns = Namespace("gift-cards", path="/gift-cards", description="Gift cards and store credit")
+
+_CODE = "7KQ4-M2XD-9HTB-C3VW"
+
+CARD = Representation("GiftCard", shown_fields(GiftCard))
+ISSUED = Representation(
+    "IssuedGiftCard",
+    {**shown_fields(GiftCard, under="card"), "code": text("Its code, shown only now", _CODE, required=True)},
+)
+OPERATION = Representation(
+    "GiftCardOperation",
+    {
+        **shown_fields(CardOperation),
+        "payout_id": IdField(
+            attribute=lambda one: one.payout and UUID(one.operation),
+            description="The payout; null for an order",
+            required=True,
+            nullable=True,
+        ),
+    },
+)
+HISTORY = Representation(
+    "GiftCardHistory",
+    {
+        **shown_fields(GiftCard, under="card"),
+        "operations": list_of(OPERATION, "Its credits and debits, newest first"),
+    },
+)
+LOOKUP = Input(
+    "GiftCardLookup",
+    {
+        "code": text("The code of a gift card", _CODE, 64),
+        "user_id": IdField(description="A customer, for that customer's store credit"),
+        "order_id": IdField(description="An order, for the store credit to which its refunds go"),
+    },
+    min_fields=1,
+    example={"code": _CODE},
+)
+PAYOUT_NEW = Input(
+    "PayoutNew",
+    {
+        "method": text("How it is paid out", "CASH", 40, required=True),
+        "amount": PositiveAmountField(description="By default, the whole balance", example="4.00"),
+        "till": text("The till that pays it", "front", 32),
+    },
+)
+PAYOUT = Representation(
+    "Payout",
+    {
+        "payout_id": IdField(description="The id by which to ask for its receipt", required=True),
+        "at": TimeField(attribute="entry.at", description="When it was paid out, UTC", required=True),
+        "method": text("How it was paid out", "CASH", attribute="entry.method", required=True),
+        "amount": amount("What was taken off the card", attribute="entry.amount"),
+        "paid_out": amount("What the customer gets, after cash rounding", attribute=lambda one: -one.entry.collected),
+        "till": text("The till that paid it", "front", attribute="entry.till", required=True, nullable=True),
+        "receipt_number": WholeField(
+            attribute=lambda one: one.posting and one.posting.number,
+            description="Its number at the till",
+            example=42,
+            required=True,
+            nullable=True,
+        ),
+    },
+)
+
+
+class _Issued(NamedTuple):
+    card: GiftCard
+    code: str
+
+
+class _History(NamedTuple):
+    card: GiftCard
+    operations: list[CardOperation]
+
+
+@ns.route("")
+class GiftCards(StoreResource):
+    """All gift cards."""
+
+    @operation(
+        ns, Contract("issue_gift_card", {201: Answer("The empty card", ISSUED, located=True)}, needs=CLERK, writes=True)
+    )
+    def post(self) -> Response:
+        """Issue an empty gift card, which a sale then loads.
+
+        The store does not keep the code. If this response is lost, issue another card.
+        """
+        card, code = gift_cards.issue()
+        return answer(ISSUED, _Issued(card, code), status=201, location=f"/gift-cards/{card.card_id}")
+
+
+@ns.route("/lookup")
+class GiftCardLookup(StoreResource):
+    """Finds a balance."""
+
+    @operation(
+        ns,
+        Contract(
+            "find_gift_card",
+            {200: Answer("The card", CARD)},
+            body=LOOKUP,
+            needs=CLERK,
+            refuses=(GiftCardNotFound, UserNotFound, OrderNotFound),
+        ),
+    )
+    def post(self, body: dict[str, Any]) -> Response:
+        """Read the balance of a gift card or of store credit.
+
+        This changes nothing. It is a POST so that the code stays out of addresses and logs.
+        """
+        if len(body) > 1:
+            raise RequestInvalid("Name only one card.", [FieldError(name, "can't be combined") for name in body])
+        if "code" in body:
+            return answer(CARD, gift_cards.get_by_code(body["code"]))
+        owner = users.get(body["user_id"]) if "user_id" in body else lifecycle.get(body["order_id"]).head
+        return answer(CARD, gift_cards.get_credit(owner.user_id or body["order_id"]))
+
+
+@ns.route("/<card_id>")
+@ns.doc(params=path_id("card_id", "The card's id"))
+class OneGiftCard(StoreResource):
+    """One gift card, or one customer's store credit."""
+
+    @operation(
+        ns,
+        Contract(
+            "get_gift_card",
+            {200: Answer("The card", HISTORY)},
+            needs=CLERK,
+            refuses=(GiftCardNotFound, Contended),
+            reads=READS_OTHER,
+        ),
+    )
+    def get(self, card_id: UUID) -> Response:
+        """Read a card with its credits and debits."""
+        return answer(HISTORY, _History(*gift_cards.get_with_history(card_id)))
+
+
+@ns.route("/<card_id>/payouts")
+@ns.doc(params=path_id("card_id", "The card's id"))
+class Payouts(StoreResource):
+    """The payouts of a card."""
+
+    @operation(
+        ns,
+        Contract(
+            "pay_out_gift_card",
+            {201: Answer("The payout", PAYOUT)},
+            body=PAYOUT_NEW,
+            needs=MANAGER,
+            refuses=(GiftCardNotFound, InsufficientBalance),
+            writes=True,
+            keyed=True,
+        ),
+    )
+    def post(self, card_id: UUID, body: dict[str, Any], key: IdempotencyKey | None) -> Response:
+        """Pay out the balance of a card, or a part of it."""
+        payout = payouts.pay_out(card_id, key.resource_id if key else uuid4(), digest=key.digest if key else "", **body)
+        if key and payout.replayed:
+            key.mark_replayed()
+        return answer(PAYOUT, payout, status=201)
+
+
+PRINT_QUERY = Query("PayoutPrintQuery", {**PRINT_OPTIONS})
+_PAYOUT_PATH = path_id("card_id", "The card's id") | path_id("payout_id", "The payout's id")
+_receipt_contract = partial(Contract, needs=CLERK, refuses=(GiftCardNotFound, NotFound), reads=READS_OTHER)
+
+
+@ns.route("/<card_id>/payouts/<payout_id>/receipt")
+@ns.doc(params=_PAYOUT_PATH)
+class PayoutReceipt(StoreResource):
+    """The receipt of a payout as data."""
+
+    @operation(ns, _receipt_contract("get_payout_receipt", {200: Answer("The receipt", PAYOUT_RECEIPT)}))
+    def get(self, card_id: UUID, payout_id: UUID) -> Response:
+        """Read the receipt of a payout."""
+        return answer(PAYOUT_RECEIPT, receipts.build_for_payout(card_id, payout_id, store().settings.store_currency))
+
+
+@ns.route("/<card_id>/payouts/<payout_id>/receipt.html")
+@ns.doc(params=_PAYOUT_PATH)
+class PrintedPayoutReceipt(StoreResource):
+    """The receipt of a payout as a page."""
+
+    @operation(
+        ns,
+        _receipt_contract("print_payout_receipt", {200: Answer("The page")}, query=PRINT_QUERY, media_type="text/html"),
+    )
+    def get(self, card_id: UUID, payout_id: UUID, query: dict[str, Any]) -> Response:
+        """Show the receipt of a payout as a page to print."""
+        return answer_page(receipts.build_for_payout(card_id, payout_id, store().settings.store_currency), query)

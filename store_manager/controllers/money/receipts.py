@@ -1,0 +1,219 @@
+"""The receipts of an order, as JSON and as a page to print. `store_manager.services.money.receipts` builds them."""
+
+from __future__ import annotations
+
+import re
+from datetime import UTC
+from functools import partial
+from string import ascii_uppercase
+from typing import TYPE_CHECKING, Any, NamedTuple
+from urllib.parse import quote
+
+from flask import Response, render_template
+from flask_restx import Namespace
+from flask_restx import fields as restx
+
+from store_manager import money
+from store_manager.controllers.catalogue.barcode_images import draw_bars, encode_128
+from store_manager.controllers.catalogue.product_fields import shown_details
+from store_manager.controllers.money.money_fields import RateField, amount, list_of, text, write_rate
+from store_manager.controllers.shop.shop import letterhead_fields
+from store_manager.errors import NotFound, OrderNotFound, OrderStateConflict
+from store_manager.http.contexts import store
+from store_manager.http.fields import FlagField, TextField, TimeField, WholeField
+from store_manager.http.html import read_texts
+from store_manager.http.operations import READS_OTHER, Answer, Contract, StoreResource, answer, operation, path_id
+from store_manager.http.representations import Query, Representation, shown_fields
+from store_manager.models.order_money import read_pricing
+from store_manager.models.orders import OrderRow
+from store_manager.services.access.roles import CLERK
+from store_manager.services.money import methods, receipts
+from store_manager.services.orders import lifecycle
+
+if TYPE_CHECKING:
+    from decimal import Decimal
+    from uuid import UUID
+
+ns = Namespace("receipts", path="/orders", description="Receipts")
+
+TEXTS = read_texts("receipt")
+POLICY = "default-src 'none'; style-src 'self'; img-src data:; base-uri 'none'; frame-ancestors 'self'"
+"""The store's own pages may put a receipt into a frame, to print it."""
+
+_FRENCH_NUMBERS = str.maketrans({",": "\N{NO-BREAK SPACE}", ".": ","})
+_OR_NULL: dict[str, Any] = {"required": True, "nullable": True}
+_FITS_BARCODE = re.compile(r"[ -~]{1,10}")
+_BARCODE_MODULES = 176
+"""The width of a barcode with its quiet zones. The style sheet gives a module 2 or 3 dots of a 203 dpi printer."""
+
+
+class _Code(NamedTuple):
+    shape: str
+    image: str
+
+
+LINE = Representation(
+    "ReceiptLine",
+    {
+        **shown_fields(OrderRow, only=("sku", "name", "unit_price"), under="row"),
+        "quantity": WholeField(description="The units that were sold or refunded", example=1, required=True),
+        "amount": amount("Their price before discounts, or their refund; with tax only if prices include it"),
+        "taxes": restx.List(TextField(example="QST"), description="The codes of its taxes", required=True),
+        **shown_details("unit", "price_per", under="measure"),
+    },
+)
+DISCOUNT = Representation(
+    "ReceiptDiscount",
+    {
+        "reason": text("Why it was given", "Damaged box", required=True),
+        "percent": RateField(description="Its percent; null for a fixed amount", example="10", **_OR_NULL),
+        "amount": amount("What it took off", attribute="applied"),
+    },
+)
+TAX = Representation(
+    "ReceiptTax",
+    {
+        "code": text("The tax", "QST", attribute="tax.code", required=True),
+        "name": text("Its name", "QST", attribute="tax.name", **_OR_NULL),
+        "name_fr": text("Its name in French", "TVQ", attribute="tax.name_fr", **_OR_NULL),
+        "number": text(
+            "The shop's registration number for it", "1234567890 TQ0001", attribute="tax.number", **_OR_NULL
+        ),
+        "percent": RateField(description="Its rate", required=True),
+        "base": amount("The amount to which it applies, without tax"),
+        "amount": amount("The tax"),
+        "exempt": FlagField(description="Whether the customer is exempt from it", example=False, required=True),
+    },
+)
+PAYMENT = Representation(
+    "ReceiptPayment",
+    {
+        "method": text("How it was paid or paid back", "CASH", **_OR_NULL),
+        "amount": amount("The amount before cash rounding"),
+        "tendered": amount("The cash that the customer handed over", nullable=True),
+    },
+)
+RECEIPT = Representation(
+    "Receipt",
+    {
+        "kind": text("SALE, DEPOSIT, REFUND or CORRECTION", "SALE", required=True),
+        "shop": restx.Nested(
+            Representation("ReceiptShop", letterhead_fields(required=True)).model,
+            description="The shop as it was when the order was placed or the payout was made",
+            required=True,
+        ),
+        **shown_fields(OrderRow, only=("order_id", "currency"), under="order.head"),
+        "order_number": text("The order's number", "7KQ4-M2XD", attribute="order.number", required=True),
+        "entry": WholeField(description="The `entry` by which to ask for this receipt", example=1, required=True),
+        "at": TimeField(description="When the money changed hands, UTC", required=True),
+        "till": text("The till", "front", **_OR_NULL),
+        "number": WholeField(description="The receipt's number at the till", example=42, **_OR_NULL),
+        "prices_include_tax": FlagField(
+            attribute="order.terms.prices_include_tax",
+            description="Whether prices include taxes",
+            example=False,
+            required=True,
+        ),
+        "lines": list_of(LINE, "What was sold or refunded"),
+        "discounts": list_of(DISCOUNT, "The discounts of a sale"),
+        "exemption": text(
+            "Why the customer is exempt", "Certificate 1234", attribute="order.terms.exemption", **_OR_NULL
+        ),
+        "tax_taken_off": amount("The included tax that an exempt customer did not pay"),
+        "net": amount("The total without the taxes that are listed"),
+        "taxes": list_of(TAX, "Each tax"),
+        "total": amount("The total of the order or of the refund"),
+        "rounding": amount("What cash rounding added"),
+        "payments": list_of(PAYMENT, "The payments up to this receipt, or the refunds"),
+        "change": amount("The cash that the customer got back"),
+        "due": amount("What was still to pay after a deposit"),
+    },
+)
+PAYOUT_RECEIPT = Representation(
+    "PayoutReceipt",
+    {
+        "kind": text("Always PAYOUT", "PAYOUT", required=True),
+        "reference": text("The payout's number in the journal", "7KQ4-M2XD", required=True),
+        **shown_fields(OrderRow, only=("currency",)),
+        **{name: RECEIPT.model[name] for name in ("shop", "at", "till", "number", "total", "rounding", "payments")},
+    },
+)
+
+_ENTRY = {
+    "entry": WholeField(description="The number of a payment or refund; by default, the sale", limits={"minimum": 1})
+}
+RECEIPT_QUERY = Query("ReceiptQuery", _ENTRY)
+PRINT_OPTIONS = {
+    "paper": TextField(description="The paper", limits={"enum": ["58mm", "80mm", "a4"]}, default="80mm"),
+    "lang": TextField(description="The language; by default, the shop's", limits={"enum": list(TEXTS)}),
+}
+PRINT_QUERY = Query("ReceiptPrintQuery", {**_ENTRY, **PRINT_OPTIONS})
+_contract = partial(Contract, needs=CLERK, refuses=(OrderNotFound, NotFound, OrderStateConflict), reads=READS_OTHER)
+
+
+@ns.route("/<order_id>/receipt")
+@ns.doc(params=path_id("order_id", "The order's id"))
+class OrderReceipt(StoreResource):
+    """A receipt as data."""
+
+    @operation(ns, _contract("get_receipt", {200: Answer("The receipt", RECEIPT)}, query=RECEIPT_QUERY))
+    def get(self, order_id: UUID, query: dict[str, Any]) -> Response:
+        """Read the receipt of a sale, a deposit or a refund.
+
+        Later changes of the shop, the products or the order do not change it.
+        """
+        return answer(RECEIPT, receipts.build(lifecycle.get(order_id), query["entry"]))
+
+
+@ns.route("/<order_id>/receipt.html")
+@ns.doc(params=path_id("order_id", "The order's id"))
+class PrintedReceipt(StoreResource):
+    """A receipt as a page."""
+
+    @operation(ns, _contract("print_receipt", {200: Answer("The page")}, query=PRINT_QUERY, media_type="text/html"))
+    def get(self, order_id: UUID, query: dict[str, Any]) -> Response:
+        """Show a receipt as a page to print, with a barcode of the order number."""
+        return answer_page(receipts.build(lifecycle.get(order_id), query["entry"]), query)
+
+
+def answer_page(receipt: receipts.Receipt, query: dict[str, Any]) -> Response:
+    """Return a receipt as a page. `query` has the `PRINT_OPTIONS`."""
+    language = query["lang"] or receipt.shop.language
+    headers = {"Content-Language": language, "Content-Security-Policy": POLICY, "X-Frame-Options": "SAMEORIGIN"}
+    return Response(_render(receipt, language, query["paper"]), headers=headers, mimetype="text/html")
+
+
+def _draw_code(number: str) -> _Code:
+    """Return an order number as Code 128, which every scanner reads. An imported number may need a QR code."""
+    # A store that prints no receipts starts faster without this library.
+    if not _FITS_BARCODE.fullmatch(number):
+        import segno  # noqa: PLC0415
+
+        return _Code("square", segno.make_qr(number, error="q").svg_data_uri(scale=4, border=4, light="white"))
+    svg = draw_bars(encode_128(number).center(_BARCODE_MODULES, "0"))
+    return _Code("bars", f"data:image/svg+xml,{quote(svg)}")
+
+
+def _render(receipt: receipts.Receipt, language: str, paper: str) -> str:
+    texts, places = TEXTS[language], money.decimal_places(receipt.currency)
+    separators = _FRENCH_NUMBERS if language == "fr" else {}
+
+    def write_amount(value: Decimal) -> str:
+        return f"{value:,.{places}f}".translate(separators)
+
+    return render_template(
+        "receipt.html",
+        receipt=receipt,
+        language=language,
+        paper=paper,
+        texts=texts,
+        time=receipt.at.replace(tzinfo=UTC).astimezone(store().settings.timezone).strftime("%Y-%m-%d %H:%M"),
+        till_name=next((one.name for one in receipt.shop.tills if one.till == receipt.till), None) or receipt.till,
+        code=_draw_code(receipt.reference),
+        marks={one.tax.code: mark for one, mark in zip(receipt.taxes, ascii_uppercase, strict=False)},
+        money=write_amount,
+        percent=lambda rate: texts["percent"].format(rate=write_rate(rate).translate(separators)),
+        line_name=lambda row: texts["method_GIFT_CARD"] if read_pricing(row.pricing).card_id else row.name,
+        tax_name=lambda tax: (language == "fr" and tax.name_fr) or tax.name or tax.code,
+        method_name=lambda method: texts.get(f"method_{methods.key(method)}", method),
+    )

@@ -1,0 +1,228 @@
+"""`/tills`: shifts, cash movements and closings. The use cases are in `store_manager.services.money.shifts`."""
+
+from __future__ import annotations
+
+import re
+from typing import TYPE_CHECKING, Any
+
+from flask_restx import Namespace
+from flask_restx import fields as restx
+
+from store_manager.controllers.money.money_fields import (
+    METHOD_TAKINGS,
+    PositiveAmountField,
+    amount,
+    collection_of,
+    list_of,
+    summary_fields,
+    text,
+)
+from store_manager.controllers.shop.shop import TILL_CODE
+from store_manager.errors import FieldError, InsufficientBalance, RequestInvalid, ShiftClosed, ShiftNotFound
+from store_manager.http.fields import MoneyField, WholeField
+from store_manager.http.operations import READS_OTHER, Answer, Contract, StoreResource, answer, operation
+from store_manager.http.pagination import page_of, page_query
+from store_manager.http.representations import Input, Representation, shown_fields
+from store_manager.models.tills import Posting, Shift
+from store_manager.services.access.roles import CLERK, MANAGER
+from store_manager.services.common.pages import Page
+from store_manager.services.money import shifts
+from store_manager.services.reports import closings
+
+if TYPE_CHECKING:
+    from flask import Response
+
+    from store_manager.services.common.idempotency_keys import IdempotencyKey
+
+ns = Namespace("tills", path="/tills", description="Tills, their shifts and closings")
+
+SHIFT = Representation(
+    "Shift",
+    {
+        **shown_fields(Shift, under="row"),
+        "float_added": amount("The floats that were put in during the shift"),
+        "cash_taken": amount("Cash payments less cash refunds"),
+        "cash_in": amount("Other cash that was put in"),
+        "cash_out": amount("Other cash that was taken out"),
+        "expected": amount("The cash that should be in the drawer"),
+        "difference": amount("`counted` less `expected`; null without a count", nullable=True),
+        "late_cash": amount("The part of `cash_taken` that was taken before the shift began, such as offline sales"),
+        "late_cash_in_next_shift": amount("The next shift's `late_cash`, which may explain a surplus in this one"),
+        "receipts": WholeField(description="The number of receipts", example=3, required=True),
+        "first_receipt": WholeField(description="The first receipt number", example=40, required=True, nullable=True),
+        "last_receipt": WholeField(description="The last receipt number", example=42, required=True, nullable=True),
+        **summary_fields(),
+        "deposits": amount("Payments for orders that are not fully paid, less earlier ones that were used or refunded"),
+        "rounding": amount("What cash rounding gained or lost"),
+        "methods": list_of(METHOD_TAKINGS, "Each payment method, in alphabetical order"),
+    },
+    version="version",
+)
+TILL = Representation(
+    "Till",
+    {
+        "till": text("The till's code", "front", required=True),
+        "name": text("Its name for people", "Front counter", required=True),
+        "open_shift": restx.Nested(SHIFT.model, description="Its open shift", required=True),
+    },
+)
+TILLS = Representation("Tills", {"tills": list_of(TILL, "The tills of the shop's settings", attribute="items")})
+SHIFT_PAGE = page_of("ShiftPage", "shifts", SHIFT)
+RECEIPT_PAGE = page_of(
+    "TillReceiptPage", "receipts", Representation("TillReceipt", shown_fields(Posting, leave=("note",)))
+)
+MOVEMENT = Representation("CashMovement", shown_fields(Posting, leave=("number", "order_id", "entry")))
+MOVEMENTS = collection_of("CashMovements", "cash_movements", MOVEMENT, "The movements, oldest first")
+PAGE_QUERY = page_query("TillPageQuery")
+
+MOVEMENT_NEW = Input(
+    "CashMovementNew",
+    {
+        "kind": text(
+            "A float, or other cash in or out", "FLOAT", limits={"enum": list(shifts.MOVEMENTS)}, required=True
+        ),
+        "amount": PositiveAmountField(description="The amount, above zero", example="100.00", required=True),
+        "note": text("The reason", "From the safe", nullable=True),
+    },
+)
+CLOSING = Input(
+    "Closing",
+    {
+        "counted": amount("All cash in the drawer", example="329.85", limits={"minimum": 0}),
+        "left_in_drawer": MoneyField(
+            description="The float for the next shift; by default, all that was counted",
+            example="100.00",
+            limits={"minimum": 0},
+        ),
+        "note": text("A remark", "One roll of coins is unopened", 500, nullable=True),
+    },
+)
+
+_IN_PATH = {"in": "path", "required": True}
+_TILL_PATH = {"till": {**_IN_PATH, "type": "string", "description": "The till's code", "x-example": "front"}}
+_SHIFT_PATH = _TILL_PATH | {"shift": {**_IN_PATH, "type": "integer", "description": "Its shift", "x-example": 1}}
+
+
+def _read_till(till: str) -> str:
+    if not re.fullmatch(TILL_CODE, code := till.strip().lower()):
+        raise RequestInvalid("1 field is not valid", [FieldError("till", "must be a till's code, such as front")])
+    return code
+
+
+def _read_shift(till: str, shift: str) -> tuple[str, int]:
+    if not re.fullmatch("[0-9]{1,9}", shift):
+        raise RequestInvalid("1 field is not valid", [FieldError("shift", "must be a shift's number, such as 1")])
+    return _read_till(till), int(shift)
+
+
+def _reading(name: str, result: Answer, needs: str = CLERK, **options: Any) -> Contract:
+    return Contract(name, {200: result}, needs=needs, refuses=(ShiftNotFound,), reads=READS_OTHER, **options)
+
+
+@ns.route("")
+class Tills(StoreResource):
+    """All tills."""
+
+    @operation(ns, Contract("list_tills", {200: Answer("The tills", TILLS)}, needs=CLERK, reads=READS_OTHER))
+    def get(self) -> Response:
+        """List the tills with their open shifts.
+
+        `PATCH /shop` adds a till. A till always has an open shift.
+        """
+        return answer(TILLS, Page(closings.list_tills(), None))
+
+
+@ns.route("/<till>")
+@ns.doc(params=_TILL_PATH)
+class OneTill(StoreResource):
+    """One till."""
+
+    @operation(ns, _reading("get_till", Answer("The till", TILL)))
+    def get(self, till: str) -> Response:
+        """Read a till with its open shift."""
+        return answer(TILL, closings.get_till(_read_till(till)))
+
+
+@ns.route("/<till>/shifts")
+@ns.doc(params=_TILL_PATH)
+class Shifts(StoreResource):
+    """The shifts of a till."""
+
+    @operation(ns, _reading("list_shifts", Answer("A page of shifts", SHIFT_PAGE), MANAGER, query=PAGE_QUERY))
+    def get(self, till: str, query: dict[str, Any]) -> Response:
+        """List the shifts of a till with their closing reports, newest first."""
+        return answer(SHIFT_PAGE, closings.list_shifts(_read_till(till), **query))
+
+
+@ns.route("/<till>/shifts/<shift>")
+@ns.doc(params=_SHIFT_PATH)
+class OneShift(StoreResource):
+    """One shift."""
+
+    @operation(ns, _reading("get_shift", Answer("The shift", SHIFT)))
+    def get(self, till: str, shift: str) -> Response:
+        """Read the report of a shift: its cash, and its sums by payment method and tax."""
+        return answer(SHIFT, closings.report_on(shifts.get(*_read_shift(till, shift))))
+
+
+@ns.route("/<till>/shifts/<shift>/receipts")
+@ns.doc(params=_SHIFT_PATH)
+class ShiftReceipts(StoreResource):
+    """The receipts of a shift."""
+
+    @operation(ns, _reading("list_receipts", Answer("A page of receipts", RECEIPT_PAGE), query=PAGE_QUERY))
+    def get(self, till: str, shift: str, query: dict[str, Any]) -> Response:
+        """List the receipts of a shift, newest first."""
+        return answer(RECEIPT_PAGE, closings.list_receipts(shifts.get(*_read_shift(till, shift)), **query))
+
+
+@ns.route("/<till>/shifts/<shift>/cash-movements")
+@ns.doc(params=_SHIFT_PATH)
+class CashMovements(StoreResource):
+    """The cash that staff put into the drawer or took out."""
+
+    @operation(ns, _reading("list_cash_movements", Answer("The cash movements", MOVEMENTS)))
+    def get(self, till: str, shift: str) -> Response:
+        """List the cash movements of a shift."""
+        return answer(MOVEMENTS, Page(closings.list_cash_movements(shifts.get(*_read_shift(till, shift))), None))
+
+    @operation(
+        ns,
+        Contract(
+            "move_cash",
+            {201: Answer("The cash movement", MOVEMENT)},
+            body=MOVEMENT_NEW,
+            needs=CLERK,
+            refuses=(ShiftNotFound, ShiftClosed, InsufficientBalance),
+            writes=True,
+            keyed=True,
+        ),
+    )
+    def post(self, till: str, shift: str, body: dict[str, Any], key: IdempotencyKey | None) -> Response:
+        """Record a float, or other cash that was put into the drawer or taken out."""
+        return answer(MOVEMENT, shifts.move_cash(*_read_shift(till, shift), key, **body), status=201)
+
+
+@ns.route("/<till>/shifts/<shift>/closing")
+@ns.doc(params=_SHIFT_PATH)
+class ShiftClosing(StoreResource):
+    """The closing of a shift."""
+
+    @operation(
+        ns,
+        Contract(
+            "close_shift",
+            {200: Answer("The closing report", SHIFT)},
+            body=CLOSING,
+            needs=CLERK,
+            refuses=(ShiftNotFound, ShiftClosed),
+            if_match=True,
+            writes=True,
+        ),
+    )
+    def post(self, till: str, shift: str, body: dict[str, Any], version: int | None) -> Response:
+        """Close a shift with the counted cash, and open the next one.
+
+        Send the shift's `ETag` as `If-Match` to detect a sale during the count. The same closing may be sent again.
+        """
+        return answer(SHIFT, closings.ShiftReport(shifts.close(*_read_shift(till, shift), version, **body)))

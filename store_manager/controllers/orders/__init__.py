@@ -1,0 +1,1 @@
+"""The endpoints for orders, sales and returns."""

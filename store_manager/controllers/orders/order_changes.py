@@ -1,0 +1,173 @@
+"""Changes of an order's units, such as returns. They belong to the namespace of `orders`."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Any
+
+from store_manager.controllers.orders.order_inputs import (
+    BASKET_EXAMPLE,
+    PAYOUT,
+    PRICING,
+    RETURNED_ITEM,
+    SOLD_ITEM,
+    items_field,
+    may_choose_prices,
+    read_basket,
+    read_refund_methods,
+)
+from store_manager.controllers.orders.order_responses import ORDER
+from store_manager.controllers.orders.orders import ns
+from store_manager.errors import (
+    GiftCardNotFound,
+    OrderNotFound,
+    OrderStateConflict,
+    ReferenceInvalid,
+    StockShort,
+    TotalChanged,
+)
+from store_manager.http.fields import MoneyField, TextField
+from store_manager.http.operations import Answer, Contract, StoreResource, answer, operation, path_id
+from store_manager.http.representations import Input
+from store_manager.services.access.roles import CLERK, MANAGER
+from store_manager.services.orders import handovers
+from store_manager.services.orders import items as order_items
+from store_manager.services.orders.baskets import field_error
+from store_manager.services.orders.refunds import ReturnedItem
+
+if TYPE_CHECKING:
+    from uuid import UUID
+
+    from flask import Response
+
+    from store_manager.services.common.idempotency_keys import IdempotencyKey
+
+__all__ = ["ns"]  # the namespace of all calls on orders, these included
+
+ITEMS = Input("OrderItems", {"items": items_field(), **PRICING}, example=BASKET_EXAMPLE)
+CANCELLATION = Input(
+    "OrderCancellation",
+    {"items": items_field(SOLD_ITEM, "The units to cancel; by default, all that is left", required=False), **PAYOUT},
+    example=BASKET_EXAMPLE,
+)
+RETURN = Input(
+    "OrderReturnNew",
+    {
+        "items": items_field(RETURNED_ITEM, "The returned units; omitted for a refund without units", required=False),
+        "refund": MoneyField(
+            description="The refund; by default, and at most, the price of the units",
+            limits={"minimum": 0},
+            nullable=True,
+            example="29.99",
+        ),
+        "note": TextField(description="Any text", limits={"maxLength": 500}, nullable=True, example="Too small"),
+        **PAYOUT,
+    },
+    example={**BASKET_EXAMPLE, "note": "Too small"},
+)
+
+
+@ns.route("/<order_id>/items")
+@ns.doc(params=path_id("order_id", "The order to change"))
+class Items(StoreResource):
+    """The items of an order."""
+
+    @operation(
+        ns,
+        Contract(
+            "change_items",
+            {200: Answer("The order with these items", ORDER)},
+            body=ITEMS,
+            if_match=True,
+            needs=CLERK,
+            refuses=(OrderNotFound, OrderStateConflict, ReferenceInvalid, StockShort, TotalChanged),
+            writes=True,
+        ),
+    )
+    def put(self, order_id: UUID, body: dict[str, Any], version: int | None) -> Response:
+        """Give a confirmed order exactly these items.
+
+        Without a `unit_price`, units that it has keep their price and additional ones get the present price. The
+        discounts stay unless `discounts` replaces them. If there is not enough stock, the order stays as it was, and
+        the response names each short item.
+        """
+        basket = read_basket(body)
+        order = order_items.change(
+            order_id,
+            list(basket.items),
+            version,
+            discounts=basket.discounts if "discounts" in body else None,
+            expected_total=basket.expected_total,
+            may_discount=may_choose_prices(),
+            timezone=basket.timezone,
+        )
+        return answer(ORDER, order)
+
+
+@ns.route("/<order_id>/cancellations")
+@ns.doc(params=path_id("order_id", "The order whose units are cancelled"))
+class Cancellations(StoreResource):
+    """The units of an order that will never be handed over."""
+
+    @operation(
+        ns,
+        Contract(
+            "give_up_items",
+            {201: Answer("The order with the refund", ORDER, located=True)},
+            body=CANCELLATION,
+            body_is_optional=True,
+            if_match=True,
+            needs=MANAGER,
+            refuses=(OrderNotFound, OrderStateConflict, ReferenceInvalid, GiftCardNotFound),
+            writes=True,
+            keyed=True,
+        ),
+    )
+    def post(self, order_id: UUID, body: dict[str, Any], version: int | None, key: IdempotencyKey | None) -> Response:
+        """Release and refund units that were not handed over.
+
+        If no unit is left, the order is FULFILLED, or CANCELLED if none was handed over. The body is optional.
+        """
+        items = [ReturnedItem(**item) for item in body.get("items", ())]
+        order = handovers.give_up(
+            order_id, items, refund_methods=read_refund_methods(body), till=body.get("till"), version=version, key=key
+        )
+        return answer(ORDER, order, status=201, location=f"/orders/{order_id}")
+
+
+@ns.route("/<order_id>/returns")
+@ns.doc(params=path_id("order_id", "The order from which units come back"))
+class Returns(StoreResource):
+    """The returns of an order."""
+
+    @operation(
+        ns,
+        Contract(
+            "return_items",
+            {201: Answer("The order with the return", ORDER, located=True)},
+            body=RETURN,
+            if_match=True,
+            needs=MANAGER,
+            refuses=(OrderNotFound, OrderStateConflict, ReferenceInvalid, GiftCardNotFound),
+            writes=True,
+            keyed=True,
+        ),
+    )
+    def post(self, order_id: UUID, body: dict[str, Any], version: int | None, key: IdempotencyKey | None) -> Response:
+        """Return units that were handed over, or refund money without units.
+
+        Each unit can be returned only once. The store does not pay anybody: it records the refund.
+        Sales reports take both off the day of the order.
+        """
+        if "items" not in body and not body.get("refund"):
+            raise field_error("items", "is required, unless `refund` is more than 0")
+        order = handovers.return_items(
+            order_id,
+            [ReturnedItem(**item) for item in body.get("items", ())],
+            refund_methods=read_refund_methods(body),
+            till=body.get("till"),
+            refund=body.get("refund"),
+            note=body.get("note"),
+            version=version,
+            key=key,
+        )
+        return answer(ORDER, order, status=201, location=f"/orders/{order_id}")

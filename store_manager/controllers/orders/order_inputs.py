@@ -1,0 +1,219 @@
+"""The parts that requests for orders, sales and returns share, and how they become arguments of the services."""
+
+from __future__ import annotations
+
+from typing import Any
+
+from flask_restx import fields as restx
+
+from store_manager.controllers.catalogue.product_fields import DETAILS
+from store_manager.errors import GiftCardNotFound, InsufficientBalance
+from store_manager.http.access import CHANGES_PRICES, may, require_price_change
+from store_manager.http.contexts import store
+from store_manager.http.fields import FlagField, IdField, MoneyField, PercentField, TextField, WholeField
+from store_manager.http.representations import Input, given_field
+from store_manager.models import OrderRow, Product
+from store_manager.models.base import MAX_QUANTITY
+from store_manager.models.order_money import Discount
+from store_manager.services.access import callers
+from store_manager.services.money import methods
+from store_manager.services.orders.baskets import Basket, CardLoad, Item, field_error, have_open_prices
+from store_manager.services.orders.entries import MAX_PAYMENTS, Tender
+
+MAX_LINES = 1_500
+MAX_DISCOUNTS = 100
+MAX_GIFT_CARDS = 20
+
+CARD_ERRORS = (GiftCardNotFound, InsufficientBalance)
+
+ITEM_EXAMPLE = {"product_id": IdField.__schema_example__, "quantity": 2}
+BASKET_EXAMPLE = {"items": [ITEM_EXAMPLE]}
+
+
+def _amount_field(description: str, **options: Any) -> MoneyField:
+    return MoneyField(description=description, limits={"minimum": 0}, **options)
+
+
+def _code_field(description: str, **options: Any) -> TextField:
+    limits = {"minLength": 1, "maxLength": 64}
+    return TextField(description=description, limits=limits, example="7KQ4-M2XD-1Y7T-TPYS", **options)
+
+
+USER_ID = given_field(OrderRow.column("user_id"), required=False)
+METHOD = given_field(OrderRow.column("payment_method"), required=False, minLength=1, maxLength=64)
+TILL = TextField(
+    description="The till whose shift gets the money and numbers the receipt",
+    limits={"minLength": 1, "maxLength": 64, "format": "code"},
+    nullable=True,
+    example="front",
+)
+RESTOCK = FlagField(
+    description="True puts the units back into the stock, which is the default; false writes them off", example=True
+)
+
+ITEM = Input(
+    "OrderItem",
+    {
+        "product_id": given_field(OrderRow.column("product_id")),
+        "quantity": given_field(OrderRow.column("quantity"), minimum=1, maximum=MAX_QUANTITY),
+    },
+)
+NEW_ITEM = Input(
+    "NewOrderItem",
+    {**ITEM.model, "unit_price": given_field(Product.column("price"), required=False), "unit": DETAILS["unit"]},
+    example=ITEM_EXAMPLE,
+)
+SOLD_ITEM = Input(
+    "SoldItem",
+    {
+        **ITEM.model,
+        "line": WholeField(description="The line that gives the units, if the product has several", example=0),
+        "unit_price": _amount_field("The price at which the units were sold", attribute="price"),
+    },
+    example=ITEM_EXAMPLE,
+)
+RETURNED_ITEM = Input("OrderReturnItem", {**SOLD_ITEM.model, "restock": RESTOCK}, example=ITEM_EXAMPLE)
+DISCOUNT = Input(
+    "NewDiscount",
+    {
+        "percent": PercentField(
+            description="The percent to take off", limits={"minimum": 0, "maximum": 100}, example=10
+        ),
+        "amount": _amount_field("The amount to take off, instead of a percent"),
+        "line": WholeField(
+            description="The index in `items`, from 0; by default the whole order", limits={"minimum": 0}, example=0
+        ),
+        "reason": TextField(
+            description="Why it is given",
+            limits={"minLength": 1, "maxLength": 100},
+            required=True,
+            example="Damaged box",
+        ),
+    },
+    example={"percent": 10, "reason": "Damaged box"},
+)
+PRICING = {
+    "discounts": restx.List(
+        restx.Nested(DISCOUNT.model),
+        max_items=MAX_DISCOUNTS,
+        description="Each applies to what the earlier ones have left. They need a role with `batch_prices`",
+    ),
+    "expected_total": _amount_field("The total that the customer was told; another total is refused"),
+}
+CARD_LOAD = Input(
+    "GiftCardLoad",
+    {
+        "code": _code_field("The code from `POST /gift-cards`", required=True),
+        "amount": _amount_field("What to load onto it", required=True),
+    },
+)
+GIFT_CARDS = restx.List(
+    restx.Nested(CARD_LOAD.model), max_items=MAX_GIFT_CARDS, description="Gift cards to sell, without tax or discount"
+)
+SALE_ITEMS = restx.List(
+    restx.Nested(NEW_ITEM.model), max_items=MAX_LINES, description="The products; may be empty if gift cards are sold"
+)
+TENDER = Input(
+    "Tender",
+    {
+        "method": METHOD,
+        "reference": given_field(OrderRow.column("payment_reference"), required=False, minLength=1, maxLength=200),
+        "amount": _amount_field("The part of the total that this pays; by default, as much as possible"),
+        "tendered": _amount_field("The cash that the customer gave, for rounding and change"),
+        "gift_card": _code_field("The code of the gift card that pays"),
+        "store_credit": IdField(description="The customer, or the order without a customer, whose store credit pays"),
+    },
+    example={"method": "CARD"},
+)
+PAYMENTS = restx.List(
+    restx.Nested(TENDER.model), max_items=MAX_PAYMENTS, description="Together they pay all that is due"
+)
+PAYOUT = {
+    "method": TextField(
+        description="How the money is paid back, such as CASH or STORE_CREDIT; by default, the way it was paid",
+        limits={"minLength": 1, "maxLength": 64},
+        example="CASH",
+    ),
+    "gift_card": _code_field("The code of a gift card that gets the refund"),
+    "till": TILL,
+}
+
+
+def items_field(
+    item: Input = NEW_ITEM, description: str = "The products to order", *, required: bool = True
+) -> restx.List:
+    """Return the field for a list of items."""
+    return restx.List(
+        restx.Nested(item.model), required=required, min_items=1, max_items=MAX_LINES, description=description
+    )
+
+
+def may_choose_prices() -> bool:
+    """Tell whether the caller may name a `unit_price` and give discounts."""
+    return may(CHANGES_PRICES)
+
+
+def read_basket(body: dict[str, Any], *, is_offline: bool = False) -> Basket:
+    """Return the basket of a request. Raises `RequestInvalid`, and `OperationNotAllowed` unless the sale is offline."""
+    items = [Item(**item) for item in body.get("items", ())]
+    loads = [CardLoad(**load) for load in body.get("gift_cards", ())]
+    given = body.get("discounts", ())
+    priced = [item for item in items if item.price is not None]
+    if not is_offline and (given or (priced and not may_choose_prices() and not have_open_prices(priced))):
+        require_price_change()
+    if not items and not loads:
+        raise field_error("items", "is required, unless gift cards are sold")
+    for number, load in enumerate(loads):
+        if not load.amount:
+            raise field_error(f"gift_cards[{number}].amount", "must be more than 0")
+    for number, discount in enumerate(given):
+        if ("percent" in discount) == ("amount" in discount):
+            raise field_error(f"discounts[{number}]", "must have either `percent` or `amount`")
+        if discount.get("line", 0) >= len(items):
+            raise field_error(f"discounts[{number}].line", f"must be less than {len(items)}, the number of items")
+    settings = store().settings
+    return Basket(
+        items,
+        settings.store_currency,
+        settings.timezone,
+        discounts=[Discount(**discount, by=callers.caller_name()) for discount in given],
+        gift_cards=loads,
+        **{name: body.get(name) for name in ("user_id", "expected_total", "note", "pickup_at")},
+    )
+
+
+_METHOD_OF = {"tendered": methods.CASH, "gift_card": methods.GIFT_CARD, "store_credit": methods.STORE_CREDIT}
+
+
+def read_tender(given: dict[str, Any], place: str = "", *, is_offline: bool = False) -> Tender:
+    """Return a payment of a request. Raises `RequestInvalid` if its fields contradict each other."""
+    method, sources = given.get("payment_method"), {name: given[name] for name in _METHOD_OF if name in given}
+    if not sources and not is_offline:
+        require_plain_method(method, f"{place}method", "name the card in `gift_card` or `store_credit`")
+    for name in sources:
+        method = methods.card_method(method) or method or _METHOD_OF[name]
+        if methods.key(method) != _METHOD_OF[name]:
+            raise field_error(place + name, f"goes only with the method {_METHOD_OF[name]}")
+    return Tender(method, given.get("payment_reference"), given.get("amount"), **sources)
+
+
+def read_tenders(body: dict[str, Any]) -> list[Tender]:
+    """Return the `payments` of a request."""
+    return [
+        read_tender(given, f"payments[{number}].", is_offline="sold_at" in body)
+        for number, given in enumerate(body.get("payments", ()))
+    ]
+
+
+def require_plain_method(method: str | None, param: str, advice: str) -> None:
+    """Raise `RequestInvalid` for a method that would claim money of a card without debiting it."""
+    if card_method := methods.card_method(method):
+        raise field_error(param, f"can't be {card_method} here: {advice}")
+
+
+def read_refund_methods(body: dict[str, Any]) -> list[Tender]:
+    """Return the way in which a request wants a refund paid out, if it names one."""
+    method, code = methods.card_method(body.get("method")) or body.get("method"), body.get("gift_card")
+    if method and (methods.key(method) == methods.GIFT_CARD) != bool(code):
+        raise field_error("gift_card", f"goes with the method {methods.GIFT_CARD}, and only with it")
+    return [Tender(method, gift_card=code)] if method or code else []

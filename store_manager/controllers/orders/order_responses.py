@@ -1,0 +1,247 @@
+"""How orders are shown. A list has summaries; a single order also has its discounts, taxes, payments and refunds."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Any, NamedTuple
+
+from flask_restx import fields as restx
+
+from store_manager.controllers.catalogue.product_fields import shown_details
+from store_manager.controllers.orders.order_table import page_of_orders
+from store_manager.http.fields import (
+    CostField,
+    FlagField,
+    MoneyField,
+    PercentField,
+    StaffField,
+    TextField,
+    TimeField,
+    WholeField,
+)
+from store_manager.http.representations import Representation, shown_fields
+from store_manager.models import OrderRow
+from store_manager.models.handovers import GIVEN_UP, RETURNED
+from store_manager.models.order_money import CORRECTION, PAYMENT, REFUND
+from store_manager.models.orders import STATUSES
+from store_manager.services.orders.offline import Difference
+
+if TYPE_CHECKING:
+    from collections.abc import Mapping
+    from decimal import Decimal
+
+    from store_manager.models.orders import Order
+
+NUMBER = "1Y7T-TPYS"
+
+OPTIONAL: dict[str, Any] = {"required": True, "nullable": True}
+"""A field that every response has, and that may be null."""
+
+
+class _Tax(NamedTuple):
+    code: str
+    amount: Decimal
+    percent: Decimal | None = None
+
+
+def _list_taxes(amounts: Mapping[str, Decimal]) -> list[_Tax]:
+    return [_Tax(code, amount) for code, amount in amounts.items()]
+
+
+def _list_order_taxes(order: Order) -> list[_Tax]:
+    return [_Tax(code, amount, order.terms.rates[code]) for code, amount in order.taxes.items()]
+
+
+def _list_of(item: Representation, description: str, attribute: Any = None) -> restx.List:
+    return restx.List(restx.Nested(item.model), attribute=attribute, required=True, description=description)
+
+
+MEASURE = shown_details("unit", "price_per", under="pricing.measure")
+LINE_SUMMARY = Representation(
+    "OrderLineSummary",
+    {
+        **shown_fields(OrderRow, static=False, leave=("order_id",), under="row"),
+        "handed_over": WholeField(description="Units that were handed over", required=True, example=2),
+        "returned": WholeField(description="How many of these units were returned", required=True, example=0),
+        **MEASURE,
+    },
+)
+RETURNED_ITEM = Representation(
+    "ReturnedItem",
+    {
+        **shown_fields(OrderRow, only=("product_id", "quantity")),
+        "restock": FlagField(description="Whether they went back into the stock, or were written off", required=True),
+    },
+)
+RETURN_SUMMARY = Representation(
+    "OrderReturnSummary",
+    {
+        "at": TimeField(description="When the units came back, UTC", required=True),
+        "by": StaffField(description="Who booked it; null if unknown"),
+        "refund": MoneyField(description="What was paid back for them", required=True, example="29.99"),
+        "note": TextField(description="Any text", required=True, nullable=True, example="Too small"),
+        "items": restx.List(restx.Nested(RETURNED_ITEM.model), required=True, description="What came back"),
+    },
+)
+STATUS_CHANGE = Representation(
+    "StatusChange",
+    {
+        "status": TextField(description="The status", required=True, limits={"enum": list(STATUSES)}),
+        "at": TimeField(description="When the order reached it, UTC", required=True),
+        "by": StaffField(description="Who did it: `store-manager` for the service itself; null if unknown"),
+    },
+)
+ORDER_SUMMARY = Representation(
+    "OrderSummary",
+    {
+        **shown_fields(OrderRow, only=("order_id",), under="head"),
+        "number": TextField(
+            description="Its short number, for receipts and phone calls", required=True, example=NUMBER
+        ),
+        **shown_fields(OrderRow, static=True, under="head"),
+        "refunded": MoneyField(description="The sum of the refunds in `returns`", required=True, example="0.00"),
+        "lines": restx.List(
+            restx.Nested(LINE_SUMMARY.model),
+            attribute="present_lines",
+            required=True,
+            description="The ordered products",
+        ),
+        "returns": restx.List(
+            restx.Nested(RETURN_SUMMARY.model), required=True, description="The returns, oldest first"
+        ),
+        "history": restx.List(
+            restx.Nested(STATUS_CHANGE.model), required=True, description="Each status so far, oldest first"
+        ),
+    },
+)
+ORDER_PAGE = page_of_orders(ORDER_SUMMARY)
+
+
+TAX_AMOUNT = Representation(
+    "OrderTaxAmount",
+    {
+        "code": TextField(description="The code of the tax", required=True, example="GST"),
+        "amount": MoneyField(description="The amount of the tax", required=True, example="3.00"),
+    },
+)
+TAX = Representation(
+    "OrderTax", {**TAX_AMOUNT.model, "percent": PercentField(description="Its rate", required=True, example=5)}
+)
+DISCOUNT = Representation(
+    "OrderDiscount",
+    {
+        "percent": PercentField(description="The percent, if it is a discount by percent", example=10, **OPTIONAL),
+        "amount": MoneyField(description="The amount, if it is a discount by amount", **OPTIONAL),
+        "line": WholeField(description="Its line; null for the whole order", example=0, **OPTIONAL),
+        "applied": MoneyField(description="What it took off", required=True),
+        "reason": TextField(description="Why it was given", required=True, example="Damaged box"),
+        "by": StaffField(description="Who gave it; null if unknown"),
+    },
+)
+LINE_PRICES = {
+    "line": WholeField(attribute="row.line", description="The number of the line, from 0", required=True, example=0),
+    "discount": MoneyField(attribute="pricing.discount", description="Its share of the discounts", required=True),
+    "taxes": _list_of(TAX_AMOUNT, "Its share of each tax", lambda line: _list_taxes(line.pricing.taxes)),
+    "payable": MoneyField(description="What it costs, after discounts and with taxes", required=True),
+}
+PRICES = {
+    "discount": MoneyField(description="What the discounts took off", required=True, example="0.00"),
+    "discounts": _list_of(DISCOUNT, "The discounts, in the order in which they apply", "terms.discounts"),
+    "taxes": _list_of(TAX, "The taxes in the total", _list_order_taxes),
+    "prices_include_tax": FlagField(
+        attribute="terms.prices_include_tax", description="Whether the unit prices include the taxes", required=True
+    ),
+    "tax_exemption": TextField(attribute="terms.exemption", description="Why the customer is exempt", **OPTIONAL),
+}
+QUOTE_LINE = Representation(
+    "QuoteLine", {**shown_fields(OrderRow, static=False, leave=("order_id",), under="row"), **LINE_PRICES, **MEASURE}
+)
+QUOTE = Representation(
+    "Quote",
+    {
+        **shown_fields(OrderRow, only=("order_total", "currency"), under="head"),
+        **PRICES,
+        "lines": _list_of(QUOTE_LINE, "A line for each item, then one for each gift card", "present_lines"),
+    },
+)
+
+ORDER_LINE = Representation(
+    "OrderLine",
+    {
+        **LINE_SUMMARY.model,
+        **LINE_PRICES,
+        "given_up": WholeField(description="Units that were refunded before the hand-over", required=True, example=0),
+        "refunded": MoneyField(description="What was paid back for this line", required=True, example="0.00"),
+        "unit_cost": CostField(attribute="pricing.cost", description="Its `cost` when it was ordered", **OPTIONAL),
+    },
+)
+ORDER_RETURN = Representation(
+    "OrderReturn",
+    {
+        **RETURN_SUMMARY.model,
+        "kind": TextField(
+            description="GIVEN_UP if the units never left the shop",
+            required=True,
+            limits={"enum": [RETURNED, GIVEN_UP]},
+        ),
+    },
+)
+ENTRY = Representation(
+    "OrderEntry",
+    {
+        "number": WholeField(description="The number of the entry in its order, from 1", required=True, example=1),
+        "kind": TextField(description="What it is", required=True, limits={"enum": [PAYMENT, REFUND, CORRECTION]}),
+        "at": TimeField(description="When the money changed hands, UTC", required=True),
+        "by": StaffField(description="Who booked it; null if unknown"),
+        "method": TextField(description="How it was paid or paid back", example="CASH", **OPTIONAL),
+        "reference": TextField(description="Its reference; for store credit, the id that spends it", **OPTIONAL),
+        "amount": MoneyField(description="The amount that is applied to the order", required=True),
+        "rounding": MoneyField(
+            description="Cash rounding: the money that changed hands, minus `amount`", required=True, example="0.01"
+        ),
+        "tendered": MoneyField(description="The cash that the customer gave", example="40.00", **OPTIONAL),
+        "change": MoneyField(description="The cash that the customer got back", example="10.00", **OPTIONAL),
+        "taxes": _list_of(TAX_AMOUNT, "The taxes in a refund", lambda entry: _list_taxes(entry.taxes)),
+        "till": TextField(description="The till", example="front", **OPTIONAL),
+        "payment": WholeField(description="The entry that it refunds or corrects", example=1, **OPTIONAL),
+    },
+)
+FLAG = Representation(
+    "SaleFlag",
+    {
+        "kind": TextField(description="What differs", required=True, limits={"enum": list(map(str, Difference))}),
+        "line": WholeField(description="The line, if it is about one", example=0, **OPTIONAL),
+        "expected": TextField(description="The store's value", example="12.00", **OPTIONAL),
+        "actual": TextField(description="The till's value", example="10.00", **OPTIONAL),
+    },
+)
+REVIEW = Representation(
+    "SaleReview",
+    {
+        "at": TimeField(description="When the flags were cleared, UTC", required=True),
+        "by": StaffField(description="Who cleared them; null if unknown"),
+        "note": TextField(description="Any text", **OPTIONAL),
+    },
+)
+ORDER = Representation(
+    "Order",
+    {
+        **ORDER_SUMMARY.model,
+        "lines": _list_of(ORDER_LINE, "The ordered products", "present_lines"),
+        "returns": _list_of(ORDER_RETURN, "The returns and cancelled units, oldest first"),
+        **PRICES,
+        "paid": MoneyField(description="The sum of the payments", required=True),
+        "due": MoneyField(description="What is still to be paid", required=True, example="0.00"),
+        "paid_back": MoneyField(description="All refunds, also for a cancellation", required=True, example="0.00"),
+        "entries": _list_of(ENTRY, "The payments, refunds and corrections, in order"),
+        "received_at": TimeField(
+            attribute="terms.received_at", description="When an offline sale arrived, UTC", **OPTIONAL
+        ),
+        "flags": _list_of(FLAG, "What a manager should check in an offline sale", "terms.flags"),
+        "reviews": _list_of(
+            REVIEW,
+            "One entry once a manager has cleared the flags",
+            lambda order: [order.terms.review] if order.terms.review else [],
+        ),
+    },
+    version="head.version",
+)

@@ -1,0 +1,378 @@
+"""`/orders`: orders, their payment and fulfilment. The use cases are in `store_manager.services.orders.lifecycle`."""
+
+from __future__ import annotations
+
+from datetime import date, datetime
+from typing import TYPE_CHECKING, Any
+
+from flask_restx import Namespace
+from flask_restx import fields as restx
+
+from store_manager.controllers.orders.order_inputs import (
+    BASKET_EXAMPLE,
+    CARD_ERRORS,
+    GIFT_CARDS,
+    ITEM,
+    MAX_LINES,
+    PRICING,
+    SALE_ITEMS,
+    TENDER,
+    TILL,
+    USER_ID,
+    items_field,
+    read_basket,
+    read_tender,
+    require_plain_method,
+)
+from store_manager.controllers.orders.order_responses import NUMBER, ORDER, ORDER_PAGE, QUOTE
+from store_manager.errors import (
+    GiftCardNotFound,
+    OrderGivenUp,
+    OrderNotFound,
+    OrderStateConflict,
+    ReferenceInvalid,
+    StockShort,
+    TotalChanged,
+)
+from store_manager.http import requests
+from store_manager.http.contexts import store
+from store_manager.http.fields import (
+    DayField,
+    IdField,
+    TextField,
+    WholeField,
+)
+from store_manager.http.operations import (
+    READS_OTHER,
+    Answer,
+    Contract,
+    StoreResource,
+    answer,
+    operation,
+    path_id,
+)
+from store_manager.http.pagination import page_query
+from store_manager.http.representations import (
+    Input,
+    fields_on_change,
+    fields_on_create,
+    given_field,
+)
+from store_manager.models import OrderRow
+from store_manager.models.orders import CONFIRMED, STATUSES
+from store_manager.services.access.roles import CLERK, MANAGER
+from store_manager.services.common.clocks import bounds_of_day
+from store_manager.services.orders import baskets, corrections, finding, handovers, lifecycle, placing
+from store_manager.services.orders.placing import Item
+
+if TYPE_CHECKING:
+    from uuid import UUID
+
+    from flask import Response
+
+    from store_manager.services.common.idempotency_keys import IdempotencyKey
+
+NEWEST, OLDEST = "newest", "oldest"
+"""The orders that a list can begin with."""
+
+ns = Namespace("orders", description="Orders, from reservation to hand-over")
+
+ORDER_NEW = Input(
+    "OrderNew",
+    {"user_id": USER_ID, **fields_on_create(OrderRow), "items": items_field(), **PRICING},
+    example={"user_id": IdField.__schema_example__, "note": "Ring twice", **BASKET_EXAMPLE},
+)
+QUOTE_NEW = Input(
+    "QuoteNew",
+    {
+        "user_id": USER_ID,
+        "items": SALE_ITEMS,
+        "gift_cards": GIFT_CARDS,
+        "discounts": PRICING["discounts"],
+    },
+    example=BASKET_EXAMPLE,
+)
+ORDER_CHANGE = Input("OrderChange", fields_on_change(OrderRow), min_fields=1)
+PAYMENT = Input("Payment", {**TENDER.model, "till": TILL}, example={"method": "CARD"})
+CORRECTION = Input(
+    "PaymentCorrection",
+    {
+        "method": given_field(OrderRow.column("payment_method"), minLength=1, maxLength=64),
+        "entry": WholeField(description="The `number` of the payment, if the order has several", example=1),
+    },
+)
+HAND_OVER = Input(
+    "HandOver",
+    {
+        "items": restx.List(
+            restx.Nested(ITEM.model),
+            min_items=1,
+            max_items=MAX_LINES,
+            description="What is handed over now; by default, all that is left",
+        )
+    },
+)
+ORDER_QUERY = page_query(
+    "OrderQuery",
+    {
+        "search": TextField(
+            description="The number or id of an order, or beginnings of words in its buyer's name, e-mail address or "
+            "phone number",
+            limits={"minLength": 1, "maxLength": 100},
+            example=NUMBER,
+        ),
+        "user_id": given_field(OrderRow.column("user_id"), required=False, nullable=False),
+        "day": DayField(description="The day on which the orders were placed, in the store's time zone"),
+        "from": DayField(attribute="start", description="The first day on which they were placed"),
+        "to": DayField(attribute="end", description="The last day on which they were placed"),
+        "status": TextField(
+            description="The present status of the orders", limits={"enum": list(STATUSES)}, example=CONFIRMED
+        ),
+        "sort": TextField(
+            description="Which orders come first", limits={"enum": [NEWEST, OLDEST]}, default=NEWEST, example=OLDEST
+        ),
+    },
+)
+_STEP_REFUSES = (OrderNotFound, OrderStateConflict)
+
+
+def _read_period(day: date | None, start: date | None, end: date | None) -> tuple[datetime, datetime] | None:
+    """Return from when on and before when the listed orders were placed (naive UTC), or None for all times."""
+    if not (day or start or end):
+        return None
+    if day and (start or end):
+        raise baskets.field_error("day", "can't be combined with `from` or `to`")
+    first, last, timezone = day or start or date.min, day or end or date.max, store().settings.timezone
+    if last < first:
+        raise baskets.field_error("to", f"is before `from` ({first.isoformat()})")
+    return bounds_of_day(first, timezone)[0], bounds_of_day(last, timezone)[1]
+
+
+@ns.route("")
+class Orders(StoreResource):
+    """The collection of orders."""
+
+    @operation(
+        ns,
+        Contract(
+            "place_order",
+            {201: Answer("The confirmed order", ORDER, located=True)},
+            body=ORDER_NEW,
+            needs=CLERK,
+            refuses=(ReferenceInvalid, StockShort, TotalChanged, OrderGivenUp),
+            writes=True,
+            keyed=True,
+        ),
+    )
+    def post(self, body: dict[str, Any], key: IdempotencyKey | None) -> Response:
+        """Place an order: every product is reserved, or none is.
+
+        Without `user_id` it is a sale without a customer. Items without a `unit_price` get the present prices; only a
+        role with `batch_prices` may choose another one, or give discounts. If there is not enough stock, the response
+        names each short line.
+        """
+        details = vars(read_basket(body))
+        order = placing.place(details.pop("user_id"), details.pop("items"), key=key, **details)
+        return answer(ORDER, order, status=201, location=f"/orders/{order.head.order_id}")
+
+    @operation(
+        ns,
+        Contract(
+            "list_orders",
+            {200: Answer("A page of orders", ORDER_PAGE)},
+            query=ORDER_QUERY,
+            needs=CLERK,
+            reads=READS_OTHER,
+        ),
+    )
+    def get(self, query: dict[str, Any]) -> Response:
+        """List orders, newest first or oldest first.
+
+        Filter by `search`, `user_id`, `day`, `from`, `to` and `status`, alone or together.
+        """
+        placed, sort = _read_period(query.pop("day"), query.pop("start"), query.pop("end")), query.pop("sort")
+        return answer(ORDER_PAGE, finding.find_page(placed=placed, oldest_first=sort == OLDEST, **query))
+
+
+@ns.route("/quote")
+class Quote(StoreResource):
+    """The price of a basket."""
+
+    @operation(
+        ns,
+        Contract(
+            "quote_order",
+            {200: Answer("What an order or a sale of this basket would cost now", QUOTE)},
+            body=QUOTE_NEW,
+            needs=CLERK,
+            refuses=(ReferenceInvalid, GiftCardNotFound),
+        ),
+    )
+    def post(self, body: dict[str, Any]) -> Response:
+        """Price a basket, with its discounts and taxes.
+
+        This writes nothing and does not check the stock. Send the `total` as `expected_total` with the order or sale.
+        """
+        return answer(QUOTE, baskets.quote(read_basket(body)))
+
+
+@ns.route("/<order_id>")
+@ns.doc(params=path_id("order_id", "The order's id"))
+class OneOrder(StoreResource):
+    """One order."""
+
+    @operation(
+        ns,
+        Contract(
+            "get_order", {200: Answer("The order", ORDER)}, needs=CLERK, refuses=(OrderNotFound,), reads=READS_OTHER
+        ),
+    )
+    def get(self, order_id: UUID) -> Response:
+        """Read an order."""
+        return answer(ORDER, lifecycle.get(order_id))
+
+    @operation(
+        ns,
+        Contract(
+            "change_order",
+            {200: Answer("The changed order", ORDER)},
+            body=ORDER_CHANGE,
+            if_match=True,
+            needs=CLERK,
+            refuses=_STEP_REFUSES,
+            writes=True,
+        ),
+    )
+    def patch(self, order_id: UUID, body: dict[str, Any], version: int | None) -> Response:
+        """Change the note or the pick-up time of an order that is not handed over yet.
+
+        Fields that are left out do not change; null clears one. The note can be cleared in any status.
+        """
+        return answer(ORDER, lifecycle.change(order_id, body, version))
+
+    @operation(
+        ns,
+        Contract(
+            "cancel_order",
+            {200: Answer("The cancelled order", ORDER)},
+            if_match=True,
+            needs=MANAGER,
+            refuses=_STEP_REFUSES,
+            writes=True,
+        ),
+    )
+    def delete(self, order_id: UUID, version: int | None) -> Response:
+        """Cancel an order, release its stock, and refund its payments the way they were made.
+
+        An order that is already cancelled is returned as it is. A fulfilled order can't be cancelled.
+        """
+        return answer(ORDER, lifecycle.cancel(order_id, version))
+
+
+@ns.route("/<order_id>/repeat")
+@ns.doc(params=path_id("order_id", "The order to repeat"))
+class Repetition(StoreResource):
+    """Another order of the same."""
+
+    @operation(
+        ns,
+        Contract(
+            "repeat_order",
+            {201: Answer("The new order", ORDER, located=True)},
+            needs=CLERK,
+            refuses=(OrderNotFound, ReferenceInvalid, StockShort, OrderGivenUp),
+            writes=True,
+            keyed=True,
+        ),
+    )
+    def post(self, order_id: UUID, key: IdempotencyKey | None) -> Response:
+        """Place a new order of the same customer and products.
+
+        It gets the present prices, and neither the note nor the pick-up time.
+        """
+        order = placing.repeat(order_id, store().settings.store_currency, key, store().settings.timezone)
+        return answer(ORDER, order, status=201, location=f"/orders/{order.head.order_id}")
+
+
+@ns.route("/<order_id>/payment")
+@ns.doc(params=path_id("order_id", "The order to pay"))
+class Payment(StoreResource):
+    """The payment of an order."""
+
+    @operation(
+        ns,
+        Contract(
+            "pay_order",
+            {200: Answer("The order, PAID unless something is still due", ORDER)},
+            body=PAYMENT,
+            body_is_optional=True,
+            if_match=True,
+            needs=CLERK,
+            refuses=(*_STEP_REFUSES, *CARD_ERRORS),
+            writes=True,
+            keyed=True,
+        ),
+    )
+    def post(self, order_id: UUID, body: dict[str, Any], version: int | None, key: IdempotencyKey | None) -> Response:
+        """Record a payment of an order.
+
+        The store does not contact any bank. The body is optional. Without `amount` it pays what is due, as far as the
+        tendered cash or the balance of the card goes. Send partial payments with an `Idempotency-Key`.
+        """
+        if body.keys() <= {"payment_method", "payment_reference"}:  # any method is only a name, as it always was
+            method, reference = body.get("payment_method"), body.get("payment_reference")
+            return answer(ORDER, lifecycle.pay(order_id, method, reference, version, key))
+        tender = vars(read_tender(body))
+        return answer(ORDER, lifecycle.pay(order_id, version=version, key=key, till=body.get("till"), **tender))
+
+    @operation(
+        ns,
+        Contract(
+            "correct_payment",
+            {200: Answer("The order with the correction", ORDER)},
+            body=CORRECTION,
+            if_match=True,
+            needs=MANAGER,
+            refuses=_STEP_REFUSES,
+            writes=True,
+        ),
+    )
+    def patch(self, order_id: UUID, body: dict[str, Any], version: int | None) -> Response:
+        """Correct the method of a payment.
+
+        The payment's entry stays. Two new entries move its amount to the right method, in today's takings.
+        """
+        require_plain_method(body["payment_method"], "method", "a correction can't debit a card")
+        return answer(ORDER, corrections.correct_method(order_id, body["payment_method"], body.get("entry"), version))
+
+
+@ns.route("/<order_id>/fulfilment")
+@ns.doc(params=path_id("order_id", "The order to hand over"))
+class Fulfilment(StoreResource):
+    """The hand-over of an order."""
+
+    @operation(
+        ns,
+        Contract(
+            "fulfil_order",
+            {200: Answer("The order, FULFILLED unless something is left", ORDER)},
+            body=HAND_OVER,
+            body_is_optional=True,
+            if_match=True,
+            needs=CLERK,
+            refuses=(*_STEP_REFUSES, ReferenceInvalid),
+            writes=True,
+            keyed=True,
+        ),
+    )
+    def post(self, order_id: UUID, body: dict[str, Any], version: int | None, key: IdempotencyKey | None) -> Response:
+        """Hand over a paid order or some of its units, and take them from the stock.
+
+        The order stays PAID until nothing is left. The body is optional.
+        """
+        if "items" in body:
+            items = [Item(**item) for item in body["items"]]
+            return answer(ORDER, handovers.hand_over(order_id, items, version, key))
+        if key is not None:  # the first call may have been sent to an older version, which took no body
+            key.set_body_digest(requests.digest_of(None))
+        return answer(ORDER, lifecycle.fulfil(order_id, version, key))

@@ -1,0 +1,254 @@
+"""What a till sends: sales in one call, exchanges, returns without an order, and the flags of offline sales."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Any
+
+from flask_restx import Namespace
+from flask_restx import fields as restx
+
+from store_manager.controllers.orders import order_inputs as inputs
+from store_manager.controllers.orders.order_responses import OPTIONAL, ORDER
+from store_manager.errors import (
+    GiftCardNotFound,
+    OrderGivenUp,
+    OrderNotFound,
+    OrderStateConflict,
+    ReferenceInvalid,
+    StockShort,
+    TotalChanged,
+)
+from store_manager.http.fields import MoneyField, TextField, TimeField, WholeField
+from store_manager.http.operations import READS_OTHER, Answer, Contract, StoreResource, answer, operation, path_id
+from store_manager.http.pagination import page_of, page_query
+from store_manager.http.representations import Input, Representation, given_field
+from store_manager.models import OrderRow
+from store_manager.services.access import callers
+from store_manager.services.access.roles import CLERK, MANAGER
+from store_manager.services.orders import corrections, exchanges, sales
+from store_manager.services.orders.baskets import field_error
+from store_manager.services.orders.offline import OfflineSale
+from store_manager.services.orders.refunds import ReturnedItem
+
+if TYPE_CHECKING:
+    from uuid import UUID
+
+    from flask import Response
+
+    from store_manager.services.common.idempotency_keys import IdempotencyKey
+
+ns = Namespace("sales", path="/", description="Sales in one request, exchanges, and returns without an order")
+
+SALE = Representation(
+    "Sale",
+    {
+        **ORDER.model,
+        "change": MoneyField(description="The cash to give back to the customer", required=True, example="0.00"),
+        "receipt_number": WholeField(description="The till's number of the receipt", example=42, **OPTIONAL),
+    },
+    version="head.version",
+)
+EXCHANGE = Representation(
+    "Exchange",
+    {
+        "returned": restx.Nested(ORDER.model, required=True, description="The order from which units came back"),
+        "sale": restx.Nested(SALE.model, required=True, description="The sale of the new goods"),
+    },
+)
+FLAGGED_PAGE = page_of("FlaggedSalePage", "orders", ORDER)
+
+NOTE = given_field(OrderRow.column("note"), required=False)
+SALE_NEW = Input(
+    "SaleNew",
+    {
+        "items": inputs.SALE_ITEMS,
+        "gift_cards": inputs.GIFT_CARDS,
+        "payments": inputs.PAYMENTS,
+        **inputs.PRICING,
+        "user_id": inputs.USER_ID,
+        "till": inputs.TILL,
+        "note": NOTE,
+        "sold_at": TimeField(description="Only for an offline sale: when it happened"),
+        "sold_by": TextField(
+            description="Only with `sold_at`: who was signed in then. If that is not the caller, the sale names both",
+            limits={"minLength": 1, "maxLength": 60, "format": "code"},
+        ),
+    },
+    example={**inputs.BASKET_EXAMPLE, "payments": [{"method": "CARD"}]},
+)
+EXCHANGE_NEW = Input(
+    "ExchangeNew",
+    {
+        "returned": inputs.items_field(inputs.RETURNED_ITEM, "What comes back"),
+        "items": inputs.items_field(description="What the customer takes instead"),
+        "payments": inputs.PAYMENTS,
+        **inputs.PRICING,
+        **inputs.PAYOUT,
+    },
+    example={"returned": [inputs.ITEM_EXAMPLE], **inputs.BASKET_EXAMPLE},
+)
+UNSOLD_ITEM = Input("ReturnItem", {**inputs.NEW_ITEM.model, "restock": inputs.RESTOCK}, example=inputs.ITEM_EXAMPLE)
+RETURN_NEW = Input(
+    "ReturnNew",
+    {
+        "items": inputs.items_field(UNSOLD_ITEM, "What comes back"),
+        "expected_total": inputs.PRICING["expected_total"],
+        "user_id": inputs.USER_ID,
+        "note": NOTE,
+        **inputs.PAYOUT,
+    },
+    example={**inputs.BASKET_EXAMPLE, "method": "CASH"},
+)
+REVIEW_NEW = Input("SaleReviewNew", {"note": NOTE})
+
+_SALE_REFUSES = (ReferenceInvalid, StockShort, TotalChanged, *inputs.CARD_ERRORS, OrderGivenUp)
+
+
+@ns.route("/sales")
+class Sales(StoreResource):
+    """Sales in one call."""
+
+    @operation(
+        ns,
+        Contract(
+            "make_sale",
+            {201: Answer("The paid and fulfilled order", SALE, located=True)},
+            body=SALE_NEW,
+            needs=CLERK,
+            refuses=_SALE_REFUSES,
+            writes=True,
+            keyed=True,
+        ),
+    )
+    def post(self, body: dict[str, Any], key: IdempotencyKey | None) -> Response:
+        """Place, pay and hand over an order in one request: all of it happens, or nothing does.
+
+        With `sold_at` the sale has already happened at an offline till. It is booked on that day as it was charged,
+        and whatever would have refused it becomes a flag for a manager.
+        """
+        if "sold_by" in body and "sold_at" not in body:
+            raise field_error("sold_by", "is only for an offline sale, which has `sold_at`")
+        # The sender's role says nothing of what the seller may do, so a colleague's discounts are always flagged.
+        may_discount = inputs.may_choose_prices()
+        if "sold_by" in body and not callers.credit_seller(body["sold_by"]):
+            may_discount = False
+        basket = inputs.read_basket(body, is_offline="sold_at" in body)
+        tenders, till = inputs.read_tenders(body), body.get("till")
+        if "sold_at" in body:
+            reported = OfflineSale(basket, tenders, body["sold_at"], till, may_discount)
+            sale = sales.book_offline(reported, key)
+        else:
+            sale = sales.sell(basket, tenders, till, key)
+        return answer(SALE, sale, status=201, location=f"/orders/{sale.head.order_id}")
+
+
+@ns.route("/sales/flagged")
+class FlaggedSales(StoreResource):
+    """The offline sales that wait for a manager."""
+
+    @operation(
+        ns,
+        Contract(
+            "list_flagged_sales",
+            {200: Answer("A page of sales", FLAGGED_PAGE)},
+            query=page_query("FlaggedSaleQuery"),
+            needs=MANAGER,
+            reads=READS_OTHER,
+        ),
+    )
+    def get(self, query: dict[str, Any]) -> Response:
+        """List the offline sales whose flags are not cleared, oldest first."""
+        return answer(FLAGGED_PAGE, corrections.find_flagged(**query))
+
+
+@ns.route("/orders/<order_id>/review")
+@ns.doc(params=path_id("order_id", "The flagged sale"))
+class Review(StoreResource):
+    """A manager's review of an offline sale."""
+
+    @operation(
+        ns,
+        Contract(
+            "clear_flags",
+            {200: Answer("The order with the review", ORDER)},
+            body=REVIEW_NEW,
+            body_is_optional=True,
+            needs=MANAGER,
+            refuses=(OrderNotFound, OrderStateConflict),
+            writes=True,
+        ),
+    )
+    def post(self, order_id: UUID, body: dict[str, Any]) -> Response:
+        """Take a sale off the list of flagged sales.
+
+        The order keeps its flags, and shows who cleared them. The body is optional.
+        """
+        return answer(ORDER, corrections.clear_flags(order_id, body.get("note")))
+
+
+@ns.route("/orders/<order_id>/exchanges")
+@ns.doc(params=path_id("order_id", "The order from which units come back"))
+class Exchanges(StoreResource):
+    """The exchanges of an order."""
+
+    @operation(
+        ns,
+        Contract(
+            "exchange_items",
+            {201: Answer("Both orders; `Location` is the new one", EXCHANGE, located=True)},
+            body=EXCHANGE_NEW,
+            needs=MANAGER,
+            refuses=(OrderNotFound, OrderStateConflict, *_SALE_REFUSES),
+            writes=True,
+            keyed=True,
+        ),
+    )
+    def post(self, order_id: UUID, body: dict[str, Any], key: IdempotencyKey | None) -> Response:
+        """Take back units and sell others, so that only the difference is paid or paid back.
+
+        If the sale fails after the return, the customer keeps the value as store credit. The same request with the
+        same `Idempotency-Key` continues from there.
+        """
+        done = exchanges.exchange(
+            order_id,
+            [ReturnedItem(**item) for item in body["returned"]],
+            inputs.read_basket(body),
+            inputs.read_tenders(body),
+            refund_methods=inputs.read_refund_methods(body),
+            till=body.get("till"),
+            key=key,
+        )
+        return answer(EXCHANGE, done, status=201, location=f"/orders/{done.sale.head.order_id}")
+
+
+@ns.route("/returns")
+class ReturnsWithoutOrder(StoreResource):
+    """Returns of goods whose sale is not in the store."""
+
+    @operation(
+        ns,
+        Contract(
+            "return_without_order",
+            {201: Answer("A new order that has only this return", ORDER, located=True)},
+            body=RETURN_NEW,
+            needs=MANAGER,
+            refuses=(ReferenceInvalid, TotalChanged, GiftCardNotFound, OrderGivenUp),
+            writes=True,
+            keyed=True,
+        ),
+    )
+    def post(self, body: dict[str, Any], key: IdempotencyKey | None) -> Response:
+        """Take back goods without an order.
+
+        The refund is what they cost today, or their `unit_price`, with today's taxes. It needs `method` or `gift_card`.
+        """
+        restock, refund_methods = (
+            [item.pop("restock", True) for item in body["items"]],
+            inputs.read_refund_methods(body),
+        )
+        if not refund_methods:
+            raise field_error("method", "is required: there is no payment to go back to")
+        order = exchanges.return_without_order(
+            inputs.read_basket(body), restock, refund_methods[0], body.get("till"), key
+        )
+        return answer(ORDER, order, status=201, location=f"/orders/{order.head.order_id}")

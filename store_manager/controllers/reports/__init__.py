@@ -1,0 +1,1 @@
+"""The endpoints for reports, and for the list of changes."""

@@ -1,0 +1,317 @@
+"""`/orders/reports`: sales reports. The use cases are in `store_manager.services.reports.sales`."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from datetime import date, timedelta
+from typing import TYPE_CHECKING, Any
+
+from flask_restx import Namespace
+from flask_restx import fields as restx
+
+from store_manager.controllers.money.money_fields import METHOD_TAKINGS, amount, list_of, summary_fields, text
+from store_manager.errors import FieldError, ReportNotReady, RequestInvalid
+from store_manager.http.contexts import store
+from store_manager.http.fields import DayField, IdField, MoneyField, TextField, WholeField
+from store_manager.http.operations import READS_REPORT, Answer, Contract, StoreResource, answer, operation
+from store_manager.http.pagination import limit_field
+from store_manager.http.representations import Query, Representation
+from store_manager.services.access.roles import MANAGER
+from store_manager.services.common import clocks
+from store_manager.services.reports import accounting, sales
+from store_manager.services.reports.sales import DayRange
+
+if TYPE_CHECKING:
+    from flask import Response
+
+DEFAULT_DAYS = 30
+"""How many days a report covers by default, today included."""
+
+ns = Namespace("reports", path="/orders/reports", description="Sales reports")
+
+_DAYS = {
+    "from": DayField(attribute="start", description=f"First day; by default, the report covers {DEFAULT_DAYS} days"),
+    "to": DayField(attribute="end", description="Last day; by default, today"),
+}
+REPORT_QUERY = Query("ReportQuery", {**_DAYS, **limit_field("entries")})
+DAYS_QUERY = Query("DaysQuery", _DAYS)
+DAY_SALES = Representation(
+    "DaySales",
+    {
+        "day": DayField(description="The day on which the orders were placed", required=True),
+        "orders": WholeField(description="The number of orders", example=3, required=True),
+        "quantity": WholeField(description="Units sold", example=12, required=True),
+        "revenue": MoneyField(description="Total of the orders", example="359.88", required=True),
+    },
+)
+BEST_SELLER = Representation(
+    "BestSeller",
+    {
+        "product_id": IdField(description="The product", required=True),
+        "sku": TextField(description="Its SKU when it was ordered", example="MOUSE-7", required=True),
+        "name": TextField(description="Its name when it was ordered", example="Gamer mouse", required=True),
+        "quantity": WholeField(description="Units sold", example=12, required=True),
+        "revenue": MoneyField(description="Total of the sold units", example="359.88", required=True),
+        "unit": TextField(description="What `quantity` counts; null for pieces", required=True, nullable=True),
+    },
+)
+SPENDER = Representation(
+    "Spender",
+    {
+        "user_id": IdField(description="The user", required=True),
+        "name": TextField(
+            description="The user's name; null after the user was deleted",
+            example="Jane Doe",
+            required=True,
+            nullable=True,
+        ),
+        "orders": WholeField(description="The number of orders", example=3, required=True),
+        "total": MoneyField(description="Total of the orders", example="179.94", required=True),
+    },
+)
+
+TAKINGS = Representation(
+    "Takings",
+    {
+        "day": DayField(attribute="start", description="The day", required=True),
+        "currency": TextField(description="ISO 4217 code of all amounts", example="CAD", required=True),
+        "methods": restx.List(
+            restx.Nested(METHOD_TAKINGS.model),
+            attribute="entries",
+            required=True,
+            description="Each payment method, in alphabetical order",
+        ),
+    },
+    rows=("methods",),
+)
+TAKINGS_QUERY = Query("TakingsQuery", {"day": DayField(description="The day; by default, today")})
+
+
+@dataclass(frozen=True)
+class Report:
+    """The entries of a report, with the days that it covers."""
+
+    start: date
+    end: date
+    currency: str
+    entries: Any
+    next: str | None = None
+
+
+def report_of(name: str, collection: str, entry: Representation, order: str = "The highest first") -> Representation:
+    """Return the representation of a report on some days."""
+    entries = restx.List(restx.Nested(entry.model), attribute="entries", required=True, description=order)
+    return Representation(
+        name,
+        {
+            "from": DayField(attribute="start", description="First day", required=True),
+            "to": DayField(attribute="end", description="Last day", required=True),
+            "currency": TextField(description="ISO 4217 code of all amounts", example="CAD", required=True),
+            collection: entries,
+        },
+        rows=(collection,),
+    )
+
+
+BEST_SELLERS = report_of("BestSellers", "best_sellers", BEST_SELLER)
+SALES_BY_DAY = report_of("SalesByDay", "days", DAY_SALES, "Each day with sales, the first one first")
+HIGHEST_SPENDERS = report_of("HighestSpenders", "highest_spenders", SPENDER)
+TAXES = Representation(
+    "TaxReport",
+    {**{name: SALES_BY_DAY.model[name] for name in ("from", "to", "currency")}, **summary_fields("entries.")},
+    rows=("taxes",),
+)
+JOURNAL_LINE = Representation(
+    "JournalLine",
+    {
+        "date": DayField(attribute="day", description="The local day", required=True),
+        "document": text("An order's entry, a payout, a closing or a day", "order/7KQ4-M2XD/1", required=True),
+        "account": text("The account", "sales", required=True),
+        "account_number": text("Its number in the shop's settings", "4000", required=True, nullable=True),
+        "debit": amount("The debit", example="0.00"),
+        "credit": amount("The credit"),
+    },
+)
+JOURNAL = Representation(
+    "Journal",
+    {
+        "lines": list_of(JOURNAL_LINE, "Oldest first", attribute="entries"),
+        "currency": TAXES.model["currency"],
+        "next": text("The `cursor` of the next page; null at the end", "MjAyNi0xMi0yNQ", required=True, nullable=True),
+    },
+    rows=("lines",),
+)
+_PER = TextField(
+    description=f"Each document (at most {accounting.MAX_DOCUMENTS:,}), or each day (at most {accounting.MAX_DAYS})",
+    limits={"enum": ["document", "day"]},
+    default="document",
+)
+_CURSOR = TextField(
+    description=f"To read more documents in pages: `{accounting.FIRST_PAGE}`, then the `next` value of each page",
+    limits={"minLength": 1, "maxLength": 500},
+)
+JOURNAL_QUERY = Query("JournalQuery", {**_DAYS, "per": _PER, "cursor": _CURSOR})
+
+
+def days_of(query: dict[str, Any]) -> DayRange:
+    """Return the days that a query names, or the default ones."""
+    timezone = store().settings.timezone
+    last: date = query["end"] or clocks.day_of(clocks.now(), timezone)
+    first = query["start"] or last - min(timedelta(days=DEFAULT_DAYS - 1), last - date.min)
+    return DayRange(first, last, timezone)
+
+
+def answer_report(representation: Representation, days: DayRange, entries: Any, cursor: str | None = None) -> Response:
+    """Return the response with the entries of a report."""
+    return answer(representation, Report(days.start, days.end, store().settings.store_currency, entries, cursor))
+
+
+@ns.route("/sales-by-day")
+class SalesByDayReport(StoreResource):
+    """The sales of each day."""
+
+    @operation(
+        ns,
+        Contract(
+            "report_sales_by_day",
+            {200: Answer("The sales of each day", SALES_BY_DAY)},
+            query=DAYS_QUERY,
+            needs=MANAGER,
+            refuses=(ReportNotReady,),
+            reads=READS_REPORT,
+        ),
+    )
+    def get(self, query: dict[str, Any]) -> Response:
+        """Show the number of orders, the units and the revenue of each day, in the store's time zone.
+
+        Confirmed, paid and fulfilled orders count. Days without any are left out.
+        """
+        days = days_of(query)
+        return answer_report(SALES_BY_DAY, days, sales.sum_by_day(days))
+
+
+@ns.route("/best-sellers")
+class BestSellersReport(StoreResource):
+    """The best-selling products."""
+
+    @operation(
+        ns,
+        Contract(
+            "report_best_sellers",
+            {200: Answer("The best-selling products", BEST_SELLERS)},
+            query=REPORT_QUERY,
+            needs=MANAGER,
+            refuses=(ReportNotReady,),
+            reads=READS_REPORT,
+        ),
+    )
+    def get(self, query: dict[str, Any]) -> Response:
+        """Show the products with the most units sold.
+
+        Confirmed, paid and fulfilled orders count.
+        """
+        days = days_of(query)
+        return answer_report(BEST_SELLERS, days, sales.find_best_sellers(days, limit=query["limit"]))
+
+
+@ns.route("/highest-spenders")
+class HighestSpendersReport(StoreResource):
+    """The users who spent the most."""
+
+    @operation(
+        ns,
+        Contract(
+            "report_highest_spenders",
+            {200: Answer("The users who spent the most", HIGHEST_SPENDERS)},
+            query=REPORT_QUERY,
+            needs=MANAGER,
+            refuses=(ReportNotReady,),
+            reads=READS_REPORT,
+        ),
+    )
+    def get(self, query: dict[str, Any]) -> Response:
+        """Show the users who spent the most.
+
+        Confirmed, paid and fulfilled orders count.
+        """
+        days = days_of(query)
+        return answer_report(HIGHEST_SPENDERS, days, sales.find_highest_spenders(days, limit=query["limit"]))
+
+
+@ns.route("/takings")
+class TakingsReport(StoreResource):
+    """The takings of a day."""
+
+    @operation(
+        ns,
+        Contract(
+            "report_takings",
+            {200: Answer("The takings by payment method", TAKINGS)},
+            query=TAKINGS_QUERY,
+            needs=MANAGER,
+            refuses=(ReportNotReady,),
+            reads=READS_REPORT,
+        ),
+    )
+    def get(self, query: dict[str, Any]) -> Response:
+        """Show what was paid on a day by each method, such as cash, to compare it with the till.
+
+        Money counts on the day on which it was paid or paid back, also for orders of another day.
+        """
+        timezone = store().settings.timezone
+        day = query["day"] or clocks.day_of(clocks.now(), timezone)
+        days = DayRange(day, day, timezone)
+        return answer_report(TAKINGS, days, accounting.summarise(days).methods)
+
+
+@ns.route("/taxes")
+class TaxReport(StoreResource):
+    """The taxes of a period."""
+
+    @operation(
+        ns,
+        Contract(
+            "report_taxes",
+            {200: Answer("The taxes", TAXES)},
+            query=DAYS_QUERY,
+            needs=MANAGER,
+            refuses=(ReportNotReady,),
+            reads=READS_REPORT,
+        ),
+    )
+    def get(self, query: dict[str, Any]) -> Response:
+        """Show the taxes that were collected and paid back, by tax and rate.
+
+        A sale counts on the day on which it was fully paid, and a refund on its own day.
+        """
+        days = days_of(query)
+        return answer_report(TAXES, days, accounting.summarise(days))
+
+
+@ns.route("/journal")
+class JournalReport(StoreResource):
+    """The double-entry journal."""
+
+    @operation(
+        ns,
+        Contract(
+            "report_journal",
+            {200: Answer("The journal", JOURNAL)},
+            query=JOURNAL_QUERY,
+            needs=MANAGER,
+            refuses=(ReportNotReady,),
+            reads=READS_REPORT,
+        ),
+    )
+    def get(self, query: dict[str, Any]) -> Response:
+        """Show the debits and credits of sales, refunds, payouts and closings.
+
+        Each document balances. A journal is never truncated: one that is too long is refused, or read in pages.
+        """
+        days = days_of(query)
+        if query["per"] == "document":
+            page = accounting.journal_per_document(days, query["cursor"])
+            return answer_report(JOURNAL, days, page.items, page.next)
+        if query["cursor"]:
+            raise RequestInvalid("A journal of days has no pages.", [FieldError("cursor", "needs `per=document`")])
+        return answer_report(JOURNAL, days, accounting.journal_per_day(days))

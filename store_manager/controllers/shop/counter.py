@@ -1,0 +1,71 @@
+"""`/counter`: the till, and the service worker that lets it open without the server."""
+
+from __future__ import annotations
+
+import base64
+import hashlib
+import json
+import re
+from functools import lru_cache
+from pathlib import Path
+from typing import TYPE_CHECKING
+
+from flask import Response
+
+from store_manager.http.html import AppPage
+
+if TYPE_CHECKING:
+    from flask import Flask
+
+WEB = Path(__file__).resolve().parents[2] / "web"
+STATIC = WEB / "static"
+WORKER = STATIC / "till" / "worker.js"
+TEMPLATES = (WEB / "templates" / "app.html", WEB / "templates" / "counter.html")
+PAGE = AppPage("counter")
+
+_LINK = re.compile(r"filename='([^']+)'\)")
+_IMPORT = re.compile(r'^(?:import|export|\})(?: [^\n"]*from| from)? "(\.[^"]+)";', re.MULTILINE)
+
+
+def register(app: Flask) -> None:
+    """Register the page and its service worker on this application."""
+    app.add_url_rule("/counter", "counter", _send_page, methods=["GET"])
+    app.add_url_rule("/counter-worker.js", "counter_worker", _send_worker, methods=["GET"])
+
+
+def _send_page() -> Response:
+    page = PAGE.answer()
+    page.headers["X-Page-Release"] = describe_release()[0]
+    return page
+
+
+def _send_worker() -> Response:
+    name, files = describe_release()
+    pages = ["counter", *(f"counter?lang={language}" for language in PAGE.texts)]
+    script = f"self.RELEASE = {json.dumps({'name': name, 'pages': pages, 'files': files})};\n"
+    headers = {"Content-Security-Policy": "default-src 'none'; connect-src 'self'"}
+    return Response(script + WORKER.read_text("utf-8"), mimetype="text/javascript", headers=headers)
+
+
+def describe_release() -> tuple[str, dict[str, str]]:
+    """Return a name that changes with anything that the page consists of, and the hash of each file that it loads."""
+    linked = [STATIC / name for template in TEMPLATES for name in _LINK.findall(template.read_text("utf-8"))]
+    loaded = [*linked, *STATIC.glob("till/*.webmanifest")]
+    for module in loaded:  # the list grows by what each module imports
+        loaded += [path for path in _examine(module)[1] if path not in loaded and path.is_file()]
+    files = {path.relative_to(WEB).as_posix(): _examine(path)[0] for path in sorted(loaded)}
+    others = [_examine(path)[0] for path in (WORKER, *TEMPLATES)]
+    return hashlib.sha256(json.dumps([files, others, PAGE.texts]).encode()).hexdigest()[:16], files
+
+
+def _examine(path: Path) -> tuple[str, tuple[Path, ...]]:
+    """Return a file's hash for subresource integrity, and the modules that it imports."""
+    return _examine_version(path, path.stat().st_mtime_ns)
+
+
+@lru_cache(maxsize=1000)
+def _examine_version(path: Path, _modified_ns: int) -> tuple[str, tuple[Path, ...]]:
+    content = path.read_bytes()
+    names = dict.fromkeys(_IMPORT.findall(content.decode()) if path.suffix == ".js" else ())
+    digest = base64.b64encode(hashlib.sha256(content).digest()).decode()
+    return f"sha256-{digest}", tuple((path.parent / name).resolve() for name in names)

@@ -1,0 +1,240 @@
+"""`/shop`: the shop's settings. The use cases are in `store_manager.services.shop.shop`."""
+
+from __future__ import annotations
+
+import re
+from typing import TYPE_CHECKING, Any
+
+from flask_restx import Namespace
+from flask_restx import fields as restx
+
+from store_manager.controllers.money.money_fields import RateField, collection_of, list_of, text
+from store_manager.errors import NotFound
+from store_manager.http.contexts import store
+from store_manager.http.fields import (
+    DECIMAL_PLACES,
+    DayField,
+    FlagField,
+    MoneyField,
+    StaffField,
+    TextField,
+    TimeField,
+    WholeField,
+)
+from store_manager.http.operations import READS_OTHER, Answer, Contract, StoreResource, answer, operation
+from store_manager.http.representations import Fields, Input, Query, Representation
+from store_manager.services.access.roles import VIEWER
+from store_manager.services.common.pages import Page
+from store_manager.services.money import shifts
+from store_manager.services.reports.accounting import FIXED_ACCOUNTS
+from store_manager.services.shop import presets, shop
+
+if TYPE_CHECKING:
+    from flask import Response
+
+ns = Namespace("shop", path="/shop", description="The shop's name, taxes, cash rounding and tills")
+
+TILL_CODE = "[a-z0-9][a-z0-9_-]{0,31}"
+
+
+class _CodeField(TextField):
+    """A code of a fixed form, which its description and its error message explain in words."""
+
+    def __init__(self, form: str, example: str, pattern: str) -> None:
+        limits = {"minLength": 1, "maxLength": 200, "format": "code", "pattern": f"^({pattern})$"}
+        super().__init__(description=f"Must be {form}", example=example, required=True, limits=limits)
+        self._form = form
+
+    def convert(self, given: Any) -> str:
+        code = super().convert(given)
+        if not re.search(self.limits["pattern"], code):
+            raise ValueError(f"must be {self._form}, such as {self.example}")
+        return code
+
+
+_TAX_CODE = _CodeField("a tax code of up to 16 capitals, digits, dots and hyphens", "QST", "[A-Z][A-Z0-9._-]{0,15}")
+RATE = Input(
+    "ShopTaxRate",
+    {
+        "percent": RateField(description="The rate", required=True),
+        "from": DayField(attribute="first_day", description="Its first local day; null for always", nullable=True),
+    },
+)
+TAX = Input(
+    "ShopTax",
+    {
+        "code": _TAX_CODE,
+        "name": text("Its name on receipts; by default, the code", "QST", 40, nullable=True),
+        "name_fr": text("Its name on French receipts; by default, `name`", "TVQ", 40, nullable=True),
+        "number": text("The shop's registration number for it", "1234567890 TQ0001", 40, nullable=True),
+        "rates": list_of(RATE, "Its rates. It is not charged before the first one", min_items=1, max_items=20),
+    },
+)
+TAX_CLASS = Input(
+    "ShopTaxClass",
+    {
+        "name": text("The name that products give as `tax_class`", "standard", 64, required=True),
+        "taxes": restx.List(_TAX_CODE, description="Its taxes, all on the same base", required=True, max_items=5),
+    },
+)
+TILL = Input(
+    "ShopTill",
+    {
+        "till": _CodeField("a code of up to 32 lowercase letters, digits and hyphens", "front", TILL_CODE),
+        "name": text("Its name for people", "Front counter", 64, nullable=True),
+    },
+)
+ACCOUNT = Input(
+    "ShopAccount",
+    {
+        "account": _CodeField(
+            f"one of {', '.join(FIXED_ACCOUNTS)}, or `tax:` or `payments:` with a name in capitals",
+            "payments:CASH",
+            "|".join([*FIXED_ACCOUNTS, "(payments|tax):[^a-z]+"]),
+        ),
+        "number": text("Its number in the shop's books", "4000", 40, required=True),
+    },
+)
+
+
+def letterhead_fields(*, required: bool) -> Fields:
+    """Return the fields that receipts print of the shop."""
+    options: dict[str, Any] = {"required": required, "nullable": True}
+    return {
+        "name": text("The shop's name", "Librairie du Coin", **options),
+        "address": text("Its address, which may have several lines", "12, rue Principale, Montréal", 500, **options),
+        "phone": text("Its telephone number", "514 555-0199", 40, **options),
+        "business_number": text("Its business number, with its label", "NEQ 1234567890", **options),
+        "receipt_footer": text("The last lines of a receipt", "Returns within 30 days", 500, **options),
+        "language": text("The usual language of receipts", "fr", limits={"enum": ["en", "fr"]}, required=required),
+    }
+
+
+def _settings_fields(*, required: bool) -> Fields:
+    return {
+        **letterhead_fields(required=required),
+        "prices_include_tax": FlagField(description="Whether prices include taxes", example=False, required=required),
+        "cash_step": MoneyField(
+            description="The smallest coin, to which tendered cash is rounded; null for no rounding",
+            example="0.05",
+            limits={"minimum": 0, "maximum": 1000},
+            required=required,
+            nullable=True,
+        ),
+        "taxes": list_of(TAX, "The taxes", required=required, max_items=20),
+        "tax_classes": list_of(TAX_CLASS, "The tax classes", required=required, max_items=50),
+        "default_tax_class": text(
+            "The class of products that name none", "standard", 64, required=required, nullable=True
+        ),
+        "tills": list_of(TILL, "The tills", required=required, max_items=200),
+        "accounts": list_of(ACCOUNT, "Account numbers for the journal", required=required, max_items=100),
+    }
+
+
+SHOP = Representation(
+    "Shop",
+    {
+        "version": WholeField(description="The number of changes so far", example=1, required=True),
+        **_settings_fields(required=True),
+        "currency": text("`STORE_CURRENCY`", "CAD", attribute=lambda _: store().settings.store_currency, required=True),
+        "decimal_places": WholeField(
+            description="The decimal places of the currency",
+            example=2,
+            attribute=lambda _: DECIMAL_PLACES.get(),
+            required=True,
+        ),
+        "timezone": text(
+            "The time zone of the shop's days",
+            "America/Toronto",
+            attribute=lambda _: str(store().settings.timezone),
+            required=True,
+        ),
+        "updated_at": TimeField(description="When this version was made, UTC", required=True, nullable=True),
+        "updated_by": StaffField(description="Who made it; null if the request needed no key"),
+    },
+    version="version",
+)
+SHOP_CHANGE = Input(
+    "ShopChange",
+    {
+        "preset": text(
+            "Replace the taxes, classes, cash step and language by those of a preset",
+            "quebec",
+            limits={"enum": list(presets.PRESETS)},
+        ),
+        "percent": RateField(description="The rate for the preset `sales-tax`"),
+        **_settings_fields(required=False),
+    },
+    min_fields=1,
+    example={"name": "Librairie du Coin", "tills": [{"till": "front", "name": "Front counter"}]},
+)
+SHOP_QUERY = Query(
+    "ShopQuery", {"version": WholeField(description="An earlier version", limits={"minimum": 0, "maximum": 2**31 - 1})}
+)
+
+_PRESET_SETTINGS = Representation(
+    "PresetSettings",
+    {name: SHOP.model[name] for name in presets.PRESETS["quebec"].settings(None)},
+)
+PRESET = Representation(
+    "Preset",
+    {
+        "preset": text("What to send as `preset`", "quebec", required=True),
+        "name": text("Its name", "Quebec", required=True),
+        "name_fr": text("Its name in French", "Québec", required=True),
+        "needs_percent": FlagField(description="Whether `percent` has to be sent too", example=False, required=True),
+        "settings": restx.Nested(
+            _PRESET_SETTINGS.model,
+            attribute=lambda preset: shop.Shop.from_json(preset.settings(None)),
+            description="What it sets",
+            required=True,
+        ),
+    },
+)
+PRESETS = collection_of("Presets", "presets", PRESET, "All presets")
+
+
+@ns.route("")
+class ShopSettings(StoreResource):
+    """The shop's settings."""
+
+    @operation(
+        ns,
+        Contract(
+            "get_shop",
+            {200: Answer("The settings", SHOP)},
+            query=SHOP_QUERY,
+            needs=VIEWER,
+            refuses=(NotFound,),
+            reads=READS_OTHER,
+        ),
+    )
+    def get(self, query: dict[str, Any]) -> Response:
+        """Read the shop's settings."""
+        return answer(SHOP, shop.read() if query["version"] is None else shop.at_version(query["version"]))
+
+    @operation(
+        ns,
+        Contract("change_shop", {200: Answer("The new settings", SHOP)}, body=SHOP_CHANGE, if_match=True, writes=True),
+    )
+    def patch(self, body: dict[str, Any], version: int | None) -> Response:
+        """Change the shop's settings.
+
+        Fields that are left out do not change, and a list is replaced as a whole. Other servers follow within five
+        seconds. Existing orders and their receipts keep the settings that they used.
+        """
+        changes = presets.expand(body, store().settings.store_currency)
+        return answer(SHOP, shop.change(changes, version, shifts.require_removable))
+
+
+@ns.route("/presets")
+class ShopPresets(StoreResource):
+    """Tax settings to start from."""
+
+    @operation(ns, Contract("list_presets", {200: Answer("The presets", PRESETS)}, needs=VIEWER, asks_database=False))
+    def get(self) -> Response:
+        """List the presets for taxes and cash rounding.
+
+        The owner is responsible for checking the rates.
+        """
+        return answer(PRESETS, Page(list(presets.PRESETS.values()), None))

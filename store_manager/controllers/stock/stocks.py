@@ -1,0 +1,279 @@
+"""`/stocks`: the stock of each product. The use cases are in `store_manager.services.stock.balances`."""
+
+from __future__ import annotations
+
+from contextlib import contextmanager
+from typing import TYPE_CHECKING, Any
+
+from flask_restx import Namespace
+
+from store_manager.controllers.catalogue.product_fields import shown_details
+from store_manager.errors import (
+    CountBelowReserved,
+    ProductNotFound,
+    ReferenceInvalid,
+    StockFull,
+    StockNotFound,
+    StockShort,
+)
+from store_manager.http.fields import FlagField, WholeField
+from store_manager.http.operations import (
+    READS_STOCK,
+    Answer,
+    Contract,
+    StoreResource,
+    answer,
+    operation,
+    path_id,
+)
+from store_manager.http.pagination import page_of, page_query
+from store_manager.http.representations import (
+    Fields,
+    Input,
+    Representation,
+    fields_on_create,
+    given_field,
+    shown_fields,
+)
+from store_manager.models import LedgerMovement, Product, Stock
+from store_manager.models.base import MAX_QUANTITY
+from store_manager.services.access.roles import CLERK, MANAGER, VIEWER
+from store_manager.services.indexes.low_stock import DEFAULT_LOW
+from store_manager.services.stock import balances, stock_lists
+
+if TYPE_CHECKING:
+    from collections.abc import Iterator
+    from uuid import UUID
+
+    from flask import Response
+
+    from store_manager.services.common.idempotency_keys import IdempotencyKey
+
+ns = Namespace("stocks", description="Units on hand, reserved and available, and their movements")
+
+
+def _available(source: str) -> Fields:
+    description = "Units that can still be sold: `quantity` minus `reserved`"
+    return {"available": WholeField(attribute=source, description=description, required=True, example=54)}
+
+
+_COUNT = {"quantity": given_field(Stock.column("on_hand"), minimum=0, maximum=MAX_QUANTITY)}
+
+STOCK = Representation("Stock", {**shown_fields(Stock), **_available("available")}, version="version")
+STOCK_PAGE = page_of("StockPage", "stocks", STOCK)
+STOCK_LINE = Representation(
+    "StockLine",
+    {
+        **shown_fields(
+            Product, only=("product_id", "sku", "name", "price", "currency", "low_stock_at"), under="product"
+        ),
+        **shown_fields(Stock, only=("on_hand", "reserved"), under="stock"),
+        **_available("stock.available"),
+        "counted": FlagField(description="False if the product was never counted: then it has no units", required=True),
+        **shown_details("unit", "price_per", "tracked", under="product.details"),
+    },
+)
+STOCK_LINE_PAGE = page_of("StockLinePage", "stocks", STOCK_LINE)
+MOVEMENT = Representation("Movement", shown_fields(LedgerMovement))
+MOVEMENT_PAGE = page_of("MovementPage", "movements", MOVEMENT)
+
+STOCK_NEW = Input("StockNew", {"product_id": given_field(Stock.column("product_id")), **_COUNT})
+STOCK_COUNT = Input("StockCount", _COUNT)
+ADJUSTMENT = Input("Adjustment", fields_on_create(LedgerMovement))
+STOCK_QUERY = page_query("StockQuery")
+LOW_STOCK_QUERY = page_query(
+    "LowStockQuery",
+    {
+        "below": WholeField(
+            description="Only products with fewer available units; by default, fewer than their own `low_stock_at`, or "
+            f"than {DEFAULT_LOW} times their `price_per` where it is null",
+            limits={"minimum": 1, "maximum": MAX_QUANTITY},
+            example=DEFAULT_LOW,
+        )
+    },
+)
+
+
+@contextmanager
+def _product_of_the_path() -> Iterator[None]:
+    """Answer 404 instead of 422: here the path names the product."""
+    try:
+        yield
+    except ReferenceInvalid as error:
+        raise ProductNotFound(error.message) from error
+
+
+def _answer_count(stock: Stock, is_first: bool) -> Response:  # noqa: FBT001 - as `stocks.count` returns it
+    if is_first:
+        return answer(STOCK, stock, status=201, location=f"/stocks/{stock.product_id}")
+    return answer(STOCK, stock)
+
+
+@ns.route("")
+class Stocks(StoreResource):
+    """The collection of stocks."""
+
+    @operation(
+        ns,
+        Contract(
+            "set_stock",
+            {
+                200: Answer("The changed stock", STOCK),
+                201: Answer("The stock after its first count", STOCK, located=True),
+            },
+            body=STOCK_NEW,
+            if_match=True,
+            if_none_match=True,
+            needs=MANAGER,
+            refuses=(CountBelowReserved, ReferenceInvalid),
+            writes=True,
+            keyed=True,
+        ),
+    )
+    def post(self, body: dict[str, Any], version: int | None, key: IdempotencyKey | None) -> Response:
+        """Set the units on hand of a product.
+
+        The same as `PUT /stocks/{product_id}`, with the product in the body.
+        """
+        return _answer_count(*balances.count(body["product_id"], body["on_hand"], version, key))
+
+    @operation(
+        ns,
+        Contract(
+            "list_stocks",
+            {200: Answer("A page of stocks", STOCK_PAGE)},
+            query=STOCK_QUERY,
+            needs=VIEWER,
+            reads=READS_STOCK,
+        ),
+    )
+    def get(self, query: dict[str, Any]) -> Response:
+        """List the stocks, newest product first, without products that were never counted."""
+        return answer(STOCK_PAGE, stock_lists.find_page(**query))
+
+
+@ns.route("/<product_id>")
+@ns.doc(params=path_id("product_id", "The product"))
+class OneStock(StoreResource):
+    """The stock of one product."""
+
+    @operation(
+        ns,
+        Contract(
+            "get_stock", {200: Answer("The stock", STOCK)}, needs=VIEWER, refuses=(StockNotFound,), reads=READS_STOCK
+        ),
+    )
+    def get(self, product_id: UUID) -> Response:
+        """Read the stock of a product."""
+        return answer(STOCK, balances.get(product_id))
+
+    @operation(
+        ns,
+        Contract(
+            "count_stock",
+            {
+                200: Answer("The changed stock", STOCK),
+                201: Answer("The stock after its first count", STOCK, located=True),
+            },
+            body=STOCK_COUNT,
+            if_match=True,
+            if_none_match=True,
+            needs=MANAGER,
+            refuses=(ProductNotFound, CountBelowReserved),
+            writes=True,
+        ),
+    )
+    def put(self, product_id: UUID, body: dict[str, Any], version: int | None) -> Response:
+        """Set the units on hand.
+
+        They can't be fewer than open orders have reserved.
+        """
+        with _product_of_the_path():
+            return _answer_count(*balances.count(product_id, body["on_hand"], version))
+
+
+@ns.route("/<product_id>/adjustments")
+@ns.doc(params=path_id("product_id", "The product"))
+class Adjustments(StoreResource):
+    """The adjustments of a stock."""
+
+    @operation(
+        ns,
+        Contract(
+            "adjust_stock",
+            {201: Answer("The movement", MOVEMENT)},
+            body=ADJUSTMENT,
+            if_match=True,
+            needs=CLERK,
+            refuses=(ProductNotFound, StockFull, StockShort),
+            writes=True,
+            keyed=True,
+        ),
+    )
+    def post(self, product_id: UUID, body: dict[str, Any], version: int | None, key: IdempotencyKey | None) -> Response:
+        """Add units to the stock or remove some, for a reason.
+
+        An adjustment that would leave fewer units than open orders have reserved is refused.
+        """
+        with _product_of_the_path():
+            movement = balances.adjust(product_id, body, version, key)
+        return answer(MOVEMENT, movement, status=201)
+
+
+@ns.route("/<product_id>/movements")
+@ns.doc(params=path_id("product_id", "The product"))
+class Movements(StoreResource):
+    """The movements of a stock."""
+
+    @operation(
+        ns,
+        Contract(
+            "list_movements",
+            {200: Answer("A page of movements", MOVEMENT_PAGE)},
+            query=page_query("MovementQuery"),
+            needs=VIEWER,
+            refuses=(StockNotFound,),
+            reads=READS_STOCK,
+        ),
+    )
+    def get(self, product_id: UUID, query: dict[str, Any]) -> Response:
+        """List the movements of a stock, newest first; their sums are the units on hand and reserved."""
+        return answer(MOVEMENT_PAGE, stock_lists.find_movements(product_id, **query))
+
+
+@ns.route("/reports/overview-stocks")
+class StockOverview(StoreResource):
+    """Products with their stock."""
+
+    @operation(
+        ns,
+        Contract(
+            "report_stocks",
+            {200: Answer("Products with their stock", STOCK_LINE_PAGE)},
+            query=STOCK_QUERY,
+            needs=VIEWER,
+            reads=READS_STOCK,
+        ),
+    )
+    def get(self, query: dict[str, Any]) -> Response:
+        """Show products with their stock, newest first, including those that were never counted."""
+        return answer(STOCK_LINE_PAGE, stock_lists.overview(**query))
+
+
+@ns.route("/reports/low-stock")
+class LowStock(StoreResource):
+    """Products to reorder."""
+
+    @operation(
+        ns,
+        Contract(
+            "report_low_stock",
+            {200: Answer("Products with low stock", STOCK_LINE_PAGE)},
+            query=LOW_STOCK_QUERY,
+            needs=VIEWER,
+            reads=READS_STOCK,
+        ),
+    )
+    def get(self, query: dict[str, Any]) -> Response:
+        """Show the products with few available units, newest first, including those that were never counted."""
+        return answer(STOCK_LINE_PAGE, stock_lists.find_low(**query))

@@ -1,0 +1,1 @@
+"""The state of the service, and the explanations of its errors."""

@@ -1,0 +1,146 @@
+"""Documents: what one decision did with money. These functions read and write nothing.
+
+The entries that one write added to an order are one booking. It has one receipt, one row in the journal, and one
+posting if a till took the money. Entries never change, so every process derives the same booking at any time.
+"""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from datetime import datetime
+from itertools import groupby
+from operator import attrgetter
+from typing import TYPE_CHECKING, NamedTuple
+
+from store_manager.models.journal import Figure, Figures
+from store_manager.models.order_money import CORRECTION, PAYMENT, REFUND, Entry, sum_taxes
+from store_manager.money import ZERO
+
+if TYPE_CHECKING:
+    from collections.abc import Iterable
+    from decimal import Decimal
+    from uuid import UUID
+
+    from store_manager.models.orders import Order, OrderRow
+
+SALE, DEPOSIT, PAYOUT = "SALE", "DEPOSIT", "PAYOUT"
+"""The kinds of bookings, beside REFUND and CORRECTION. A deposit is a payment that leaves something due."""
+
+ORDER, CARD, TILL = "order", "card", "till"
+"""The sources of bookings."""
+
+
+class Position(NamedTuple):
+    """Identifies a booking. As text, positions sort by time. `part` is an entry, a card's operation or a shift."""
+
+    at: datetime
+    source: str
+    source_id: str
+    part: str
+
+    def __str__(self) -> str:
+        return f"{self.at.isoformat(timespec='milliseconds')}Z/{self.source}/{self.source_id}/{self.part}"
+
+    @classmethod
+    def parse(cls, text: str) -> Position:
+        """Return the position that was stored as this text."""
+        at, source, source_id, part = text.split("/")
+        return cls(datetime.fromisoformat(at.removesuffix("Z")), source, source_id, part)
+
+
+class Item(NamedTuple):
+    """Units of a line that were sold or refunded. `amount` includes `taxes`."""
+
+    row: OrderRow
+    quantity: int
+    amount: Decimal
+    taxes: dict[str, Decimal]
+
+
+@dataclass(frozen=True)
+class Booking:
+    """A sale, deposit, refund, correction or payout."""
+
+    position: Position
+    kind: str
+    entries: tuple[Entry, ...]
+    figures: Figures
+    order_id: UUID | None = None
+    items: tuple[Item, ...] = ()
+
+    @property
+    def first_shift(self) -> tuple[str, int] | None:
+        """The till, and the shift that was open before the decision. The posting is in that shift or a later one."""
+        return next(((entry.till, entry.shift or 1) for entry in self.entries if entry.till), None)
+
+
+def of_order(order: Order) -> list[Booking]:
+    """Return the bookings of an order, oldest first."""
+    return [_build(order, tuple(entries)) for _, entries in groupby(order.entries, key=attrgetter("version"))]
+
+
+def _build(order: Order, entries: tuple[Entry, ...]) -> Booking:
+    first, figures, items = entries[0], sum_entries(entries), list[Item]()
+    kind = DEPOSIT if first.kind == PAYMENT else first.kind
+    if any(entry.completes for entry in entries):
+        kind, total, lines = SALE, order.head.order_total, order.present_lines
+        items = [Item(line.row, line.row.quantity, line.payable, line.pricing.taxes) for line in lines]
+        figures.add(Figure.DEPOSITS, -total)
+        figures.add(Figure.SALES, total - sum(order.taxes.values()) - order.cards_sold)
+        figures.add(Figure.CARDS_SOLD, order.cards_sold)
+        figures.add(Figure.DISCOUNTS, sum(line.pricing.discount for line in lines))
+        _add_taxes(figures, order, Figure.TAX, order.taxes, items)
+    elif kind == REFUND and (first.transfer or any(entry.completes for entry in order.entries[: first.number])):
+        total, taxes = sum(entry.amount for entry in entries), sum_taxes(entry.taxes for entry in entries)
+        items = _list_refunded(order, first.transfer)
+        figures.add(Figure.DEPOSITS, total)
+        figures.add(Figure.RETURNS, total - sum(taxes.values()))
+        _add_taxes(figures, order, Figure.TAX_REFUNDED, taxes, items)
+    position = Position(first.at, ORDER, str(order.head.order_id), str(first.number))
+    return Booking(position, kind, entries, figures, order.head.order_id, tuple(items))
+
+
+def sum_entries(entries: tuple[Entry, ...]) -> Figures:
+    """Return the money that these entries moved. It counts as a deposit until a sale or a return uses it."""
+    figures = Figures()
+    for entry in entries:
+        method, sign = entry.method or "", -1 if entry.kind == REFUND else 1
+        if entry.kind == REFUND:
+            figures.add(Figure.REFUNDED, -entry.collected, method)
+        else:
+            figures.add(Figure.PAID, entry.collected, method)
+            is_taken_off = entry.kind == CORRECTION and entry is entries[0]
+            figures.add(Figure.PAYMENTS, -1 if is_taken_off else 1, method)
+        figures.add(Figure.DEPOSITS, sign * entry.amount)
+        figures.add(Figure.ROUNDING, sign * entry.rounding)
+    return figures
+
+
+def _list_refunded(order: Order, handover: int | None) -> list[Item]:
+    """Return the items of a return. Without one, the order was cancelled: return all that was not refunded before."""
+    if handover is not None:
+        rows = {row.line: row for row in order.lines}
+        returned = next(one for one in order.handovers if one.number == handover)
+        return [Item(rows[item.line], item.quantity, item.refund, item.taxes) for item in returned.items]
+    items = []
+    for line in order.present_lines:
+        before = sum_taxes(item.taxes for one in order.returns for item in one.items if item.line == line.row.line)
+        taxes = {code: tax - before.get(code, ZERO) for code, tax in line.pricing.taxes.items()}
+        items.append(
+            Item(line.row, line.row.quantity - line.returned - line.given_up, line.payable - line.refunded, taxes)
+        )
+    return items
+
+
+def tax_base(items: Iterable[Item], code: str) -> Decimal:
+    """Return the amount to which a tax applies, without any tax."""
+    return sum((item.amount - sum(item.taxes.values()) for item in items if code in item.taxes), ZERO)
+
+
+def _add_taxes(figures: Figures, order: Order, kind: Figure, taxes: dict[str, Decimal], items: list[Item]) -> None:
+    for code, percent in order.terms.rates.items():
+        name = f"{code} {percent.normalize():f}"
+        base = tax_base(items, code)
+        base_kind = Figure.EXEMPT if code in order.terms.exempt_from else Figure.TAXABLE
+        figures.add(kind, taxes.get(code, ZERO), name)
+        figures.add(base_kind, base if kind is Figure.TAX else -base, name)

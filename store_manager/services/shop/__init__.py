@@ -1,0 +1,1 @@
+"""The shop's settings, such as its taxes and tills."""

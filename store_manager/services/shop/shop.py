@@ -1,0 +1,275 @@
+"""The shop's settings. Each change stores a new version, and an order keeps the version that it used.
+
+Each process holds the newest version in memory and reads it again every `REFRESH_S`, so a sale costs no read.
+"""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, replace
+from datetime import date, datetime
+from decimal import Decimal
+from typing import TYPE_CHECKING, Any, ClassVar
+
+from store_manager.dao import conditional, scans, shop_versions
+from store_manager.dao.keyspaces import current_keyspace
+from store_manager.database import context
+from store_manager.errors import Contended, FieldError, NotFound, RequestInvalid
+from store_manager.models.claims import ACTIVE
+from store_manager.models.order_money import JsonValue
+from store_manager.services.access import callers
+from store_manager.services.common import clocks, texts, versions
+
+if TYPE_CHECKING:
+    from collections.abc import Callable, Collection, Iterable, Iterator
+
+    from store_manager.models import User
+
+REFRESH_S = 5.0
+
+
+def _each(kind: type[JsonValue]) -> Callable[[Any], Any]:
+    return lambda stored: tuple(map(kind.from_json, stored))
+
+
+@dataclass
+class Rate(JsonValue):
+    """The percent of a tax from a local day on, or from the beginning."""
+
+    percent: Decimal
+    first_day: date | None = None
+
+    readers: ClassVar = {"percent": Decimal, "first_day": lambda day: day and date.fromisoformat(str(day))}
+
+
+@dataclass
+class Tax(JsonValue):
+    """A tax, its names on receipts, and the shop's registration `number` for it."""
+
+    code: str
+    rates: tuple[Rate, ...]
+    name: str | None = None
+    name_fr: str | None = None
+    number: str | None = None
+
+    readers: ClassVar = {"rates": _each(Rate)}
+
+    def percent_on(self, day: date) -> Decimal | None:
+        """Return the percent on a local day, or None before the first rate."""
+        begun = {first: rate.percent for rate in self.rates if (first := rate.first_day or date.min) <= day}
+        return begun[max(begun)] if begun else None
+
+
+@dataclass
+class TaxClass(JsonValue):
+    """The codes of the taxes on a kind of product."""
+
+    name: str
+    taxes: tuple[str, ...] = ()
+
+    readers: ClassVar = {"taxes": tuple}
+
+
+@dataclass
+class Till(JsonValue):
+    """A till: the code by which requests name it, and a name for people."""
+
+    till: str
+    name: str | None = None
+
+
+@dataclass
+class Account(JsonValue):
+    """The number that an account of the journal has in the shop's own books."""
+
+    account: str
+    number: str
+
+
+@dataclass
+class Shop(JsonValue):
+    """One version of the settings. Version 0 is a shop that has configured nothing."""
+
+    version: int = 0
+    name: str | None = None
+    address: str | None = None
+    phone: str | None = None
+    business_number: str | None = None
+    receipt_footer: str | None = None
+    language: str = "en"
+    prices_include_tax: bool = False
+    cash_step: Decimal | None = None
+    taxes: tuple[Tax, ...] = ()
+    tax_classes: tuple[TaxClass, ...] = ()
+    default_tax_class: str | None = None
+    tills: tuple[Till, ...] = ()
+    accounts: tuple[Account, ...] = ()
+    updated_at: datetime | None = None
+    updated_by: str | None = None
+
+    readers: ClassVar = {
+        "cash_step": lambda step: None if step is None else Decimal(step),
+        "taxes": _each(Tax),
+        "tax_classes": _each(TaxClass),
+        "tills": _each(Till),
+        "accounts": _each(Account),
+        "updated_at": datetime.fromisoformat,
+    }
+
+    def find_class(self, name: str) -> TaxClass | None:
+        """Return the tax class with this name. Names are compared as categories are."""
+        exact = next((one for one in self.tax_classes if one.name == name), None)
+        same = texts.identity_of_category
+        return exact or next((one for one in self.tax_classes if same(one.name) == same(name)), None)
+
+    def rates(self, tax_class: str | None, day: date) -> dict[str, Decimal]:
+        """Return the percent of each tax of a class on a local day. Raises `RequestInvalid` for an unknown class."""
+        name = tax_class or self.default_tax_class
+        if name is None:
+            return {}
+        found = self.find_class(name)
+        if found is None:
+            raise RequestInvalid("The tax class is unknown.", list(self.unknown_names([name])))
+        percents = {tax.code: tax.percent_on(day) for tax in self.taxes if tax.code in found.taxes}
+        return {code: percent for code, percent in percents.items() if percent is not None}
+
+    def exemptions(self, user: User | None) -> tuple[str, ...]:
+        """Return the codes of the taxes that a customer does not pay."""
+        if user is None or not user.tax_exemption:
+            return ()
+        named = split_codes(user.exempt_from)
+        return tuple(tax.code for tax in self.taxes if not named or tax.code in named)
+
+    def unknown_names(
+        self, tax_classes: Iterable[str | None], till: str | None = None, taxes: Iterable[str] = ()
+    ) -> Iterator[FieldError]:
+        """Yield an error for each of these names that the settings lack."""
+        for name in tax_classes:
+            if name is not None and self.find_class(name) is None:
+                yield _unknown("tax_class", name, [one.name for one in self.tax_classes])
+        if till is not None and till not in (tills := [one.till for one in self.tills]):
+            yield _unknown("till", till, tills)
+        codes = [tax.code for tax in self.taxes]
+        yield from (_unknown("exempt_from", code, codes) for code in taxes if code not in codes)
+
+
+def _unknown(param: str, name: str, known: list[str]) -> FieldError:
+    return FieldError(param, f"names {name!r}, but the shop's settings have {', '.join(known) or 'none'}")
+
+
+def split_codes(text: str | None) -> list[str]:
+    """Return the tax codes in a text such as `gst, qst`."""
+    return texts.identity_of(text or "").replace(",", " ").replace(";", " ").split()
+
+
+_newest: dict[str, Shop] = {}
+"""The newest version that this process has seen, by keyspace."""
+
+
+def current(tax_classes: Iterable[str | None] = (), till: str | None = None, taxes: Collection[str] = ()) -> Shop:
+    """Return the settings from memory.
+
+    If they lack one of the given names, they are read again. Raises `RequestInvalid` if they still lack it.
+    """
+    shop, classes = _newest.get(current_keyspace()), dict.fromkeys(tax_classes)
+    if shop is None or any(shop.unknown_names(classes, till, taxes)):
+        with context.statements(stats=None):  # the read serves the process, so it is no cost of this request
+            shop = read()
+        if errors := list(shop.unknown_names(classes, till, taxes)):
+            raise RequestInvalid(f"`{errors[0].param}` {errors[0].message}.", errors)
+    return shop
+
+
+def require_known(values: dict[str, Any]) -> None:
+    """Raise `RequestInvalid` if the values of a product or customer name a class or tax that the shop lacks."""
+    if values.get("tax_class") or values.get("exempt_from"):
+        current([values.get("tax_class")], taxes=split_codes(values.get("exempt_from")))
+
+
+def read(*, serial: bool = False) -> Shop:
+    """Read the newest settings from the database."""
+    row = shop_versions.find_newest(serial=serial)
+    return _remember(Shop.decode(row.document) if row else Shop())
+
+
+def _remember(shop: Shop) -> Shop:
+    keyspace = current_keyspace()
+    if shop.version >= _newest.get(keyspace, shop).version:  # a slow read must not bring old rates back
+        _newest[keyspace] = shop
+    return shop
+
+
+def at_version(version: int) -> Shop:
+    """Return the settings as they were. Raises `NotFound`."""
+    if version == 0:
+        return Shop()
+    if (newest := current()).version == version:
+        return newest
+    row = shop_versions.find(version)
+    if row is None:
+        raise NotFound(f"The shop's settings have no version {version}.")
+    return Shop.decode(row.document)
+
+
+def change(
+    changes: dict[str, Any], version: int | None = None, require_removable: Callable[[str], None] = lambda _: None
+) -> Shop:
+    """Store a new version with these changes, if the newest one is `version`. None accepts any version.
+
+    `require_removable` gets each till that the change removes, and raises to keep it.
+    Raises `VersionStale`, and `RequestInvalid` if the settings would contradict each other or the products.
+    """
+    given = Shop.from_json(changes)
+    for _ in conditional.attempts():
+        before = read(serial=True)
+        versions.check_version(before.version, version)
+        after = replace(before, **{name: getattr(given, name) for name in changes})
+        if after == before:
+            return before
+        if errors := [*_find_repeats(after), *_find_contradictions(after)] or _find_classes_in_use(before, after):
+            raise RequestInvalid("These settings are not valid.", errors)
+        for till in sorted({one.till for one in before.tills} - {one.till for one in after.tills}):
+            require_removable(till)
+        after = replace(after, version=before.version + 1, updated_at=clocks.now(), updated_by=callers.caller_name())
+        if shop_versions.insert(after.version, after.encode() or "{}"):
+            return _remember(after)
+    raise Contended("Other requests kept changing the shop's settings.")
+
+
+def _find_repeats(shop: Shop) -> Iterator[FieldError]:
+    lists: dict[str, list[Any]] = {
+        "taxes[{}].code": [tax.code for tax in shop.taxes],
+        "tax_classes[{}].name": [texts.identity_of_category(one.name) for one in shop.tax_classes],
+        "tills[{}].till": [one.till for one in shop.tills],
+        "accounts[{}].account": [one.account for one in shop.accounts],
+    }
+    for index, tax in enumerate(shop.taxes):
+        lists[f"taxes[{index}].rates[{{}}].from"] = [rate.first_day for rate in tax.rates]
+    for index, one in enumerate(shop.tax_classes):
+        lists[f"tax_classes[{index}].taxes[{{}}]"] = list(one.taxes)
+    for param, values in lists.items():
+        for index, value in enumerate(values):
+            if value in values[:index]:
+                yield FieldError(param.format(index), "repeats an earlier one")
+
+
+def _find_contradictions(shop: Shop) -> Iterator[FieldError]:
+    for index, one in enumerate(shop.tax_classes):
+        for error in shop.unknown_names((), taxes=one.taxes):
+            yield replace(error, param=f"tax_classes[{index}].taxes")
+    for error in shop.unknown_names([shop.default_tax_class]):
+        yield replace(error, param="default_tax_class")
+    if shop.taxes and shop.default_tax_class is None:
+        yield FieldError("default_tax_class", "is required in a shop with taxes")
+    if shop.cash_step == 0:
+        yield FieldError("cash_step", "must be more than 0, or null for no rounding")
+
+
+def _find_classes_in_use(before: Shop, after: Shop) -> list[FieldError]:
+    """Return an error if a product has a class that is being removed. Only a removal reads the catalogue."""
+    if all(after.find_class(one.name) for one in before.tax_classes):
+        return []
+    for page in scans.scan_products():
+        for product in page.items:
+            if product.state == ACTIVE and product.tax_class and not after.find_class(product.tax_class):
+                return [FieldError("tax_classes", f"must keep {product.tax_class!r}: the product {product.sku} has it")]
+    return []

@@ -1,0 +1,1 @@
+"""File formats: CSV and workbooks become rows of cells."""

@@ -1,0 +1,38 @@
+"""Tables in `.xlsx`, `.xls` and `.ods`. Each library is imported only for its own files, because that takes a while."""
+
+from __future__ import annotations
+
+import zipfile
+from typing import TYPE_CHECKING, BinaryIO
+
+from store_manager.spreadsheets.faults import Fault
+from store_manager.spreadsheets.formats.workbooks.guards import check_size, refusing_damage
+
+if TYPE_CHECKING:
+    from collections.abc import Sequence
+
+    from store_manager.spreadsheets.layout.headers import Table
+    from store_manager.spreadsheets.options import Limits
+
+ZIP, XLS = b"PK\x03\x04", b"\xd0\xcf\x11\xe0"
+
+
+def find_tables(file: BinaryIO, limits: Limits) -> Sequence[Table]:
+    """Return the visible sheets of a workbook. Raises Fault; for a zipped one that is too large, before parsing it."""
+    file.seek(0)
+    if file.read(len(XLS)) == XLS:
+        from store_manager.spreadsheets.formats.workbooks import xls  # noqa: PLC0415
+
+        with refusing_damage("old_excel"):
+            return xls.find_tables(file)
+    with refusing_damage(), zipfile.ZipFile(file) as archive:
+        check_size(archive, limits)
+        if "[Content_Types].xml" in archive.namelist():
+            from store_manager.spreadsheets.formats.workbooks import xlsx  # noqa: PLC0415
+
+            return xlsx.find_tables(file)
+        if "content.xml" in archive.namelist():
+            from store_manager.spreadsheets.formats.workbooks import ods  # noqa: PLC0415
+
+            return ods.find_tables(archive.read("content.xml"), limits)
+    raise Fault("other_program")

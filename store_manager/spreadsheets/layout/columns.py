@@ -1,0 +1,278 @@
+"""Decides which column is which field.
+
+The user's choice comes first, then the declaration of a recognised program, then the usual names, then the values.
+Where two columns are equally likely, the file is refused with a question.
+"""
+
+from __future__ import annotations
+
+import re
+from functools import cached_property
+from itertools import filterfalse
+from typing import TYPE_CHECKING
+
+from store_manager.spreadsheets.faults import Fault
+from store_manager.spreadsheets.layout import guesses, kinds, programs
+from store_manager.spreadsheets.layout.headers import original_headers
+from store_manager.spreadsheets.layout.names import NAMES, PRICES, fold_name, letter_of, read_header
+
+if TYPE_CHECKING:
+    from store_manager.spreadsheets.layout.headers import HeaderRow
+    from store_manager.spreadsheets.options import Hints, Target
+
+_SEVERAL = ("barcode", "option", "phone")
+"""The fields of which every column is read."""
+
+_OWN_NAMES = frozenset(
+    {*map(fold_name, NAMES), "stock", "reference", "item number", "ean", "upc", "title", "retail price", "department"}
+    | {"minimum stock", "reorder point", "ugs", "code article", "code barres", "gencod", "nom", "designation", "prix"}
+    | {"prix de vente", "prix ttc", "categorie", "rayon", "stock minimum", "seuil d alerte", "descriptif"}
+    | {"in stock", "on hand", "en stock", "inventaire", "quantite", "purchase price", "cout", "prix d achat", "vendor"}
+    | {"fournisseur", "special price", "prix promo", "en promo", "sale start", "sale end", "debut promo", "fin promo"}
+    | {"classe de taxe", "unite", "sold by weight", "vendu au poids", "track stock", "suivi du stock", "status"}
+    | {"discontinued", "actif", "archive", "emplacement", "date du comptage", ""}
+) - {"id", "handle"}
+"""The names that the store writes, and those that the guide gives for a plain list of products."""
+
+_MODEL = re.compile("model(e|l|l?o)?")
+_PICTURE = re.compile(r"\b(image|immagin|img|photo|foto|picture|bild|gambar)")
+_PACK_SIZE = re.compile("^(net |pack )?(weight|size|volume|poids|contenance)")
+_NOT_KEPT = re.compile(r"\b(weight|grams|poids|images?|photos?|tax|vat|tva|discount(value)?)\b")
+
+
+class Layout:
+    """What a file is, and the columns of each field. Raises Fault if that is not clear.
+
+    `assigned` are the user's choices, now or earlier. `notes` say what was guessed.
+    """
+
+    def __init__(self, header: HeaderRow, hints: Hints, target: Target) -> None:
+        self.header, self._target = header, target
+        self._folded = [fold_name(name) for name in header.names]
+        self.program = programs.recognise(self._folded)
+        self.fields: dict[str, list[int]] = {}
+        self.notes: list[Fault] = []
+        try:
+            self.assigned = self._read_choices(hints)
+            self._match_declared()
+            self._declared = set(self.fields)
+            self._match_names()
+            self._find_price()
+            self._guess_from_values()
+            orders = {value for column in self.fields.get("order", ())[:1] for value in header.values_of(column)}
+            has_pictures = any(map(_PICTURE.search, self._folded))
+            self.kind = (
+                kinds.KINDS[hints.kind]
+                if hints.kind
+                else kinds.find_kind(self.fields.keys(), orders=len(orders), has_pictures=has_pictures)
+            )
+            self._fit_to_kind()
+            self._choose_among_rivals()
+            self._require_fields()
+        except Fault as fault:
+            fault.details["columns"] = self.describe()
+            raise
+        if (hints.replace_stock or hints.counted_at or hints.negative_as_zero) and "on_hand" not in self.fields:
+            raise Fault("no_counts")
+        lost = [one for one in self._unread() if _NOT_KEPT.search(self._folded[one]) and header.values_of(one)]
+        if lost and self.kind.name in (kinds.PRODUCTS, kinds.HISTORY):
+            self.notes.append(Fault("not_kept", columns=header.describe(*lost)))
+
+    @cached_property
+    def has_own_columns(self) -> bool:
+        """Whether the file has SKUs, and only the store's own names. In such a file, nothing is mended."""
+        names = original_headers(self.header.names)
+        return "low_stock_at" in names or ("sku" in self.fields and set(map(fold_name, names)) <= _OWN_NAMES)
+
+    @cached_property
+    def may_hide_price(self) -> bool:
+        """Whether no column is read as the price, though one with an unknown name has amounts."""
+        return "price" not in self.fields and any(
+            guesses.are_amounts(self.header.values_of(column))
+            for column in self._unread()
+            if not read_header(self.header.names[column]).field and "id" not in self._folded[column].split()
+        )
+
+    def describe(self) -> list[dict[str, str | None]]:
+        """Return the letter, header and field of each column that has a header or a field."""
+        fields = {column: field for field, columns in self.fields.items() for column in columns}
+        return [
+            {"letter": letter_of(column), "header": name, "read_as": fields.get(column)}
+            for column, name in enumerate(self.header.names)
+            if name or column in fields
+        ]
+
+    def _unread(self) -> list[int]:
+        taken = {*self.assigned, *(column for columns in self.fields.values() for column in columns)}
+        return [column for column, name in enumerate(self.header.names) if name and column not in taken]
+
+    def _read_choices(self, hints: Hints) -> dict[int, str]:
+        chosen: dict[int, str] = {}
+        for name, field in hints.named.items():
+            headers = list(enumerate(self.header.names))
+            columns = (
+                [column for column, text in headers if name in (text, f"@{letter_of(column)}")]
+                or [column for column, text in headers if fold_name(name) == fold_name(text)]
+                or [column for column, text in headers if fold_name(name) == fold_name(re.split(r"[(\[]", text)[0])]
+            )
+            if not columns:
+                raise Fault("no_such_column", name=name)
+            if len(columns) > 1 and field:
+                raise Fault("same_column", columns=self.header.describe(*columns), field=field)
+            chosen |= dict.fromkeys(columns, field)
+        recalled = {
+            column: field
+            for column, field in self._target.recall(self.header.names).items()
+            if column not in chosen and not (field and field in chosen.values())
+        }
+        if recalled:
+            self.notes.append(Fault("remembered", columns=self.header.describe(*recalled)))
+        return recalled | chosen
+
+    def _match_declared(self) -> None:
+        for column, field in sorted(self.assigned.items()):
+            if field:
+                self.fields.setdefault("price" if field in PRICES else field, []).append(column)
+        for field, patterns in self.program.columns.items():
+            unread = self._unread()
+            found = [
+                one for form in patterns.split(", ") for one in unread if form and re.fullmatch(form, self._folded[one])
+            ]
+            if found:
+                self.fields.setdefault(field, found)
+
+    def _match_names(self) -> None:
+        closed = self._declared | {field for field, patterns in self.program.columns.items() if not patterns}
+        for column in sorted(self._unread(), key=self._rank_of):
+            name = self.header.names[column]
+            if field := read_header(name).field:
+                field = guesses.correct(field, name, self.header.values_of(column))
+            if field and field not in closed:
+                self.fields.setdefault(field, []).append(column)
+
+    def _rank_of(self, column: int) -> int:
+        return read_header(self.header.names[column]).rank
+
+    def _find_price(self) -> None:
+        """Find the columns that may be the price, if no column has one of its usual names."""
+        if {"order", "price", "unit_price"} <= self.fields.keys() and "price" not in self._declared:
+            self.fields["price"] += self.fields.pop("unit_price")  # in a sale, `Price` may be the total of the row
+        if "price" in self.fields:
+            return
+        unknown = [one for one in self._unread() if read_header(self.header.names[one]).may_be_price]
+        unknown = [one for one in unknown if not guesses.are_flags(self.header.values_of(one))]
+        found = self.fields.pop("unit_price", [])
+        if not (found or unknown) and "name" in self.fields:
+            found = self.fields.pop("sale_price", [])
+        if found := [*(found or self.fields.pop("advised_price", [])), *unknown]:
+            self.fields["price"] = found
+        if found and found == unknown:
+            self.notes.append(Fault("guessed", columns=self.header.describe(*found), field="price"))
+
+    def _guess_from_values(self) -> None:
+        found: dict[str, list[int]] = {}
+        for column in filterfalse(self._is_general_price, self._unread()):
+            is_model = "description" not in self.fields and _MODEL.fullmatch(self._folded[column])
+            is_name = is_model or re.search(r"(name|title)\b|^(nom|nombre|libelle) ", self._folded[column])
+            found.setdefault(guesses.guess(self.header.values_of(column)) or ("name" if is_name else ""), []).append(
+                column
+            )
+        has_code = bool(self.fields.keys() & {"sku", "barcode"})  # such a file may be meant to change only some fields
+        for field, columns in found.items():
+            if field and field not in self.fields and len(columns) == 1 and (field == "goods_type" or not has_code):
+                self.fields[field] = columns
+                self.notes.append(Fault("guessed", columns=self.header.describe(*columns), field=field))
+
+    def _fit_to_kind(self) -> None:
+        """Give general fields the meaning that they have in this kind of file, and drop those that it does not read."""
+        fields, kind = self.fields, self.kind
+        if kind.name == kinds.CUSTOMERS:
+            if "full_name" in fields:
+                fields.pop("first_name", None)
+            if name := fields.get("full_name") or fields.get("last_name"):
+                fields["name"] = name
+        elif "name" not in fields and {"description", "price"} <= fields.keys() and "description" not in self._declared:
+            fields["name"] = fields.pop("description")
+        if "quantity" in fields:
+            fields.setdefault("received" if kind.name == kinds.DELIVERY else "on_hand", fields["quantity"])
+        self._drop_misleading()
+        self.fields = {field: columns for field, columns in fields.items() if field in kind.fields}
+
+    def _drop_misleading(self) -> None:
+        """Leave out the columns that have their usual meaning only beside certain others."""
+        fields = self.fields
+        if "option" not in self._declared and not self._needs_options():
+            fields.pop("option", None)
+        if "unit" in fields.keys() - self._declared and _PACK_SIZE.search(self._folded[fields["unit"][0] - 1]):
+            del fields["unit"]  # `5, kg` describes a bag, and its price is not per kilogram
+        if not {"family", "options"} <= fields.keys() or not all(
+            str(one).startswith("{") for one in self.header.values_of(fields["options"][0])
+        ):
+            fields.pop("family", None)
+            fields.pop("options", None)
+        for field, needed in (("location", "on_hand"), ("on_sale", "sale_price")):
+            if needed not in fields:
+                fields.pop(field, None)
+
+    def _needs_options(self) -> bool:
+        """Tell whether only columns such as size and colour can tell products apart."""
+        names = self.header.values_of(self.fields["name"][0]) if "name" in self.fields else []
+        return len(set(names)) < len(names) or not self.fields.keys() & {"sku", "barcode", "id"}
+
+    def _choose_among_rivals(self) -> None:
+        for field, columns in self.fields.items():
+            filled = [column for column in columns if self.header.values_of(column)] or columns
+            if field == "price":
+                self.fields[field] = self._choose_price(filled)
+            elif field not in self._declared and field not in _SEVERAL:
+                best = [column for column in filled if self._rank_of(column) == self._rank_of(filled[0])]
+                if field in ("sku", "name", "on_hand", "received", "email"):
+                    self._require_one(field, best)
+                self.fields[field] = best[:1]
+        if len(self.fields.get("on_hand", ())) > 1:
+            self.notes.append(Fault("columns_added", columns=self.header.describe(*self.fields["on_hand"])))
+
+    def _choose_price(self, columns: list[int]) -> list[int]:
+        """Return the price that treats tax as the store does. A store without taxes takes what the customer pays."""
+        said, wanted = {one: read_header(self.header.names[one]) for one in columns}, self._target.prices_include_tax
+        is_history = self.kind.name == kinds.HISTORY
+        if is_history and wanted:  # revenue excludes tax, also where prices include it
+            wanted = False
+        best = [one for one in columns if said[one].includes_tax in (None, wanted is not False)] or columns
+        best = [one for one in best if said[one].currency in (None, self._target.currency)] or best
+        if not self.program.name or best[0] in self.assigned:
+            self._require_one("price", best)
+            best = best[:1]
+        includes_tax, column = said[best[0]].includes_tax, self.header.describe(best[0])
+        if includes_tax is not None:
+            if wanted not in (None, includes_tax) and best[0] not in self.assigned:
+                del self.fields["price"]  # the user has to assign it
+                raise Fault("other_tax", sentence="history_with_tax" if is_history else "", columns=column)
+            self.notes.append(Fault("with_tax" if includes_tax else "without_tax", columns=column))
+        elif is_history and self._target.prices_include_tax:
+            self.notes.append(Fault("history_may_have_tax", columns=column))
+        if said[best[0]].is_cents:
+            self.notes.append(Fault("cents", columns=column))
+        return best + list(filter(self._is_general_price, self._unread()))
+
+    def _is_general_price(self, column: int) -> bool:
+        pattern = self.program.general_price
+        return bool(pattern and re.fullmatch(pattern, self._folded[column]))
+
+    def _require_one(self, field: str, columns: list[int]) -> None:
+        if len(columns) > 1:
+            is_same = len({self._folded[column] for column in columns}) == 1
+            raise Fault(
+                "same_column" if is_same else "unclear_column", columns=self.header.describe(*columns), field=field
+            )
+
+    def _require_fields(self) -> None:
+        found = self.header.describe(*(column for column, name in enumerate(self.header.names) if name))
+        needs = self.kind.needs
+        if len(self.fields) <= 1 and not self.header.score[0]:
+            raise Fault("no_header", sentence="unknown_columns", columns=found)
+        if self.kind.name == kinds.PRODUCTS and not self.fields.keys() & {"sku", "handle"} and self.may_hide_price:
+            needs = (*needs, ("price",))
+        for group in needs:
+            if not self.fields.keys() & set(group):
+                raise Fault("column_missing", kind=self.kind.name, names=" / ".join(group[:2]), columns=found)

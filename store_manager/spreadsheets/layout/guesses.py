@@ -1,0 +1,73 @@
+"""What the values of a column say about its field."""
+
+from __future__ import annotations
+
+import re
+
+from store_manager.spreadsheets.formats.cells import NO, YES, Cell
+from store_manager.spreadsheets.layout.names import PRICES, fold_name
+
+PARENT_TYPES = frozenset({"variable", "configurable", "grouped", "bundle"})
+UNTRACKED_TYPES = frozenset({"service", "virtual", "downloadable", "booking"})
+_GOODS_TYPES = PARENT_TYPES | {"simple", "variation", "virtual", "downloadable", "external", "booking"}
+
+_FORMS = {
+    "email": re.compile(r"[^@\s]+@[^@\s]+\.\w+"),
+    "price": re.compile(r"[$€£] ?\d[\d.,\s]*|\d[\d.,\s]*[$€£]"),
+}
+_FLAG_WORDS = frozenset({"true", "false", "yes", "no", "y", "n", "oui", "non", "si", "sim", "ja", "nein"})
+_AMOUNT = re.compile(r"\D{0,5}\d[\d.,'\s]*(?:[^\d.,'\s]\D{0,8})?")
+
+
+def correct(field: str, header: str, values: list[Cell]) -> str:
+    """Return the field of a column with a known name: another one, or none, if its values contradict the name."""
+    words = {fold_name(str(value)[:50]) for value in values}
+    if not words:
+        return field
+    has_digits = any(word[:1].isdigit() for word in words)
+    if (
+        field == "category"
+        and "type" in header.lower()
+        and all(word.partition(" ")[0] in _GOODS_TYPES for word in words)
+    ):
+        return "goods_type"
+    if field == "quantity" and fold_name(header).startswith("nombre") and not all(word[:1].isdigit() for word in words):
+        return "name"  # Spanish, not French
+    if field == "name" and fold_name(header) in ("item", "article") and all(_is_code(str(one)) for one in values):
+        return "sku"
+    is_no_count = field in ("on_hand", "quantity") and not has_digits
+    is_no_flag = field in ("active", "archived", "on_sale") and not words & (YES | NO)
+    is_no_price = field in (*PRICES, "sale_price", "cost") and are_flags(values)
+    return "" if is_no_count or is_no_flag or is_no_price else field
+
+
+def guess(values: list[Cell]) -> str:
+    """Return the field that all these values of an unknown column look like, or an empty text."""
+    texts = [str(value).strip()[:200] for value in values]
+    if not texts:
+        return ""
+    if all(text.partition(",")[0] in _GOODS_TYPES for text in texts):  # web shops translate only the header
+        return "goods_type"
+    if len(set(texts)) == len(texts) and all(map(_is_gtin, texts)):
+        return "barcode"
+    return next((field for field, form in _FORMS.items() if all(map(form.fullmatch, texts))), "")
+
+
+def are_flags(values: list[Cell]) -> bool:
+    """Tell whether a column has only words for yes and no, as `Price includes tax` has."""
+    return bool(values) and all(str(value).strip().lower() in _FLAG_WORDS for value in values)
+
+
+def are_amounts(values: list[Cell]) -> bool:
+    """Tell whether most of these values could be prices."""
+    return 2 * sum(bool(_AMOUNT.fullmatch(str(value).strip()[:200])) for value in values) > len(values)
+
+
+def _is_code(text: str) -> bool:
+    return " " not in text.strip() and any(map(str.isdigit, text))
+
+
+def _is_gtin(text: str) -> bool:
+    if not re.fullmatch("[0-9]{12,14}", text):
+        return False
+    return sum(int(digit) * (3 if place % 2 else 1) for place, digit in enumerate(text[::-1])) % 10 == 0

@@ -1,0 +1,1 @@
+"""Rows become lines for `/batches`."""

@@ -1,0 +1,266 @@
+"""Turns the rows of prices, counts, deliveries and customers into lines. Products are in `product_reader`."""
+
+from __future__ import annotations
+
+import hashlib
+from abc import ABC, abstractmethod
+from decimal import Decimal
+from typing import TYPE_CHECKING
+
+from store_manager.models.exposure import exposure_of
+from store_manager.models.products import Product
+from store_manager.services.common import texts
+from store_manager.spreadsheets import numbers
+from store_manager.spreadsheets.faults import Fault
+from store_manager.spreadsheets.formats.cells import read_number
+from store_manager.spreadsheets.layout.names import fold_name
+from store_manager.spreadsheets.readers.rows import Row, Skip
+
+if TYPE_CHECKING:
+    from collections.abc import Iterator
+
+    from store_manager.spreadsheets.layout.columns import Layout
+    from store_manager.spreadsheets.options import Hints, Target
+    from store_manager.spreadsheets.sheets import Line, Sheet
+
+NO_OPTION = frozenset({"default title", "default"})
+"""What programs call the only variant of a product."""
+
+MEASURES = {"kg": "g", "l": "ml", "litre": "ml", "liter": "ml", "m": "mm", "metre": "mm", "meter": "mm"}
+"""The store counts each of these units in thousandths."""
+
+OTHER_MEASURES = frozenset({"g", "ml", "mm", "cl", "cm", "lb", "lbs", "oz"})
+"""The units that are never converted."""
+
+MAX_SKU = exposure_of(Product.column("sku")).limits["maxLength"]
+MAX_SKU_STEM = 24
+
+_NO_STOCK = frozenset({"not stocked", "OutOfStock", "OUT_OF_STOCK"})
+_IDENTITIES = {"barcode": texts.identity_of_barcode, "email": texts.identity_of_email}
+
+
+class LineReader(ABC):
+    """Reads the rows of one file in their order."""
+
+    def __init__(self, layout: Layout, hints: Hints, target: Target) -> None:
+        self.layout, self.hints, self.target = layout, hints, target
+        self._first_rows: dict[str, int] = {}
+
+    def survey(self, row: Row) -> None:  # noqa: B027 - most rows stand alone
+        """Note what other rows need of this one. Called before `read`, if rows can depend on each other."""
+
+    @abstractmethod
+    def read(self, row: Row) -> None:
+        """Fill the line of a row. Raises Skip."""
+
+    def combine(self, rows: Iterator[Row], _sheet: Sheet, /) -> Iterator[Line]:
+        """Yield the lines of the rows that were read, by default one a row."""
+        return (row.line for row in rows)
+
+    def first_row_of(self, row: Row, name: str, text: str) -> int:
+        """Return the first row that has this value, which may be this row."""
+        return self._first_rows.setdefault(f"{name} {_IDENTITIES.get(name, texts.identity_of)(text)}", row.number)
+
+    def report_repeat(self, row: Row, name: str) -> None:
+        """Report a value that an earlier row has."""
+        if name in row.values and (first := self.first_row_of(row, name, row.values[name])) != row.number:
+            row.report(name, Fault("repeated", text=row.values[name], row=first))
+
+
+class CustomerReader(LineReader):
+    """Customers, known by their e-mail address or else their phone."""
+
+    def read(self, row: Row) -> None:
+        """Read a customer; first and last name become one name."""
+        row.put("name", " ".join(filter(None, (row.get("first_name"), row.get("name")))) or None)
+        row.copy("email", "phone", "tax_exemption", "exempt_from")
+        row.require("email", "phone")
+        row.require("name", "first_name")
+        self.report_repeat(row, "email")
+
+
+class GoodsReader(LineReader):
+    """What the readers of rows about products share."""
+
+    def __init__(self, layout: Layout, hints: Hints, target: Target) -> None:
+        super().__init__(layout, hints, target)
+        self._locations: dict[str, dict[str, tuple[int, Decimal | None]]] = {}
+        """By product and location: the row and its count, which is None if it is wrong."""
+        self._variants: dict[str, tuple[int, str]] = {}
+        """By SKU: its first row, and the options of that row."""
+        self._shared_skus: dict[str, tuple[int, int]] = {}
+        """The SKUs that several variants have, each with two of its rows."""
+        self._categories: dict[str, tuple[int, str]] = {}
+        """By the name of a product without any code: its first row, and the category of that row."""
+        self._shared_names: dict[str, tuple[int, int]] = {}
+        """The names that such products have in several categories, each with two of its rows."""
+
+    def read_sku(self, row: Row, *, handle: str = "", name: str = "") -> str | None:
+        """Return the SKU of a row. Without one, make it of what is least likely to change, the same at each import."""
+        code = "sku" if "sku" in self.layout.fields else "id"
+        sharing = self._shared_skus.get(row.raw("sku"))
+        is_long = len(row.raw(code)) > MAX_SKU and bool(self.layout.program.name)
+        if code in row.filled and not sharing and not is_long:
+            sku: str | None = row.get(code)
+            return sku
+        options = options_in(row)
+        handle = handle or row.raw("handle")
+        if sharing:
+            parts = [row.get("sku") or "", *options, row.raw("handle")]
+            row.line.depends_on += sharing
+        elif is_long:
+            parts = [row.raw(code)]
+        elif "id" in row.filled:
+            parts = [row.get("id") or ""]
+        elif not handle and name and (barcode := row.get("barcode")):
+            parts = [texts.identity_of_barcode(barcode).lstrip("0")]
+        elif handle or name:
+            parts = [handle or name, *options]
+            if self._shared_names and (namesakes := self._shared_names.get(self._key_of(row))):
+                parts.append(row.raw("category"))
+                row.line.depends_on += namesakes
+                row.notes.append(Fault("name_shared"))
+        else:
+            return None
+        row.notes.append(Fault("sku_shared" if sharing else "sku_long" if is_long else "sku_made"))
+        return make_sku(parts)
+
+    def name_product(self, row: Row, needed: str) -> str:
+        """Give the line a SKU or else a barcode, and return which. Raises Skip if the row lacks the needed field."""
+        if needed not in row.filled:
+            raise Skip("no_value")
+        row.require("sku", "barcode", "handle", "id")
+        barcode = row.get("barcode")
+        key = "barcode" if barcode and "sku" not in row.filled else "sku"
+        row.put(key, barcode if key == "barcode" else self.read_sku(row))
+        return key
+
+    def put_units(self, row: Row, name: str, count: Decimal | None) -> None:
+        """Give a line that names its product a count, converted from the unit of the row to that of the product."""
+        measure = row.word("unit")
+        if count is not None and (measure in MEASURES or measure in OTHER_MEASURES):
+            unit = self.target.find_unit({key: row.values[key] for key in ("sku", "barcode") if key in row.values})
+            if unit is None:
+                row.notes.append(Fault("by_piece", unit=measure))
+            elif unit == MEASURES.get(measure):
+                count *= 1000
+            elif unit != measure:
+                row.report("unit", Fault("other_unit", text=row.raw("unit"), unit=unit))
+        row.put(name, count)
+
+    def read_price(self, row: Row) -> None:
+        """Give the line its price, unless the column of the currency names another one."""
+        row.copy("price")
+        if "price" in row.values and self._has_other_price(row):
+            row.notes.append(Fault("first_price", columns=self.layout.header.describe(row.filled["price"][0])))
+        if "price" in row.values and (code := row.raw("currency")):
+            try:
+                numbers.check_unit(code.upper(), code, self.target.currency)
+            except Fault:
+                row.report("price", Fault("other_currency", text=code, currency=self.target.currency))
+
+    def _has_other_price(self, row: Row) -> bool:
+        """Tell whether the columns of a program, such as those of its locations, leave a choice of prices."""
+        if len(columns := row.filled["price"]) == 1 or columns[0] in self.layout.assigned:
+            return False
+        try:
+            prices = [read_number(row.cells[column], self.target.currency) for column in columns]
+        except Fault:  # such as `variable`
+            return True
+        return len({one.value if isinstance(one, numbers.Number) else one for one in prices}) > 1
+
+    def survey(self, row: Row) -> None:
+        """Note the count of each location, the SKUs that variants share, and the names that categories share."""
+        if row.filled.keys().isdisjoint(("sku", "id", "handle", "barcode")):
+            key, category = self._key_of(row), texts.identity_of(row.raw("category"))
+            first_row, first_category = self._categories.setdefault(key, (row.number, category))
+            if category != first_category:
+                self._shared_names.setdefault(key, (first_row, row.number))
+        if (sku := row.raw("sku")) and (options := "\n".join([row.raw("handle"), *options_in(row)])):
+            first_row, first_options = self._variants.setdefault(sku, (row.number, options))
+            if options != first_options:
+                self._shared_skus.setdefault(sku, (first_row, row.number))
+        if {"location", "on_hand"} <= row.filled.keys():
+            self._locations.setdefault(self._key_of(row), {}).setdefault(
+                row.word("location"), (row.number, _count_in(row))
+            )
+
+    def _key_of(self, row: Row) -> str:
+        code = next(filter(None, map(row.raw, ("sku", "id", "handle", "barcode", "name"))), "")
+        return texts.identity_of(" ".join([code, row.raw("handle"), *options_in(row)]))
+
+    def read_count(self, row: Row, *, negative_as_zero: bool) -> Decimal | None:
+        """Return the units at all locations. Raises Skip for a row whose units are added to an earlier row."""
+        count = _count_in(row)
+        if {"location", "on_hand"} <= row.filled.keys():
+            counts = dict(self._locations[self._key_of(row)].values())
+            row.line.depends_on += tuple(counts)
+            if count is None:
+                return None
+            if row.number != min(counts) and row.number in counts:
+                raise Skip("other_location")
+            if None in counts.values():
+                row.report("on_hand", Fault("location_wrong"))
+                return None
+            count = sum(filter(None, counts.values()), Decimal(0))
+        if count is None or count >= 0:
+            return count
+        if negative_as_zero:
+            row.notes.append(Fault("negative_as_zero"))
+            return Decimal(0)
+        row.report("on_hand", Fault("invalid", sentence="negative", text=count))
+        return None
+
+    def read_count_time(self, row: Row) -> None:
+        """Give a count its time, from the row or from the user."""
+        if self.hints.counted_at:
+            row.put("counted_at", f"{self.hints.counted_at.isoformat()}Z")
+        row.copy("counted_at")
+        row.line.refused |= "counted_at" in row.filled and "counted_at" not in row.values
+
+
+def make_sku(parts: list[str]) -> str:
+    """Return a readable SKU that only these texts give."""
+    digest = hashlib.sha256("\n".join(map(texts.identity_of, parts)).encode()).hexdigest()[:8]
+    return "-".join([*fold_name(" ".join(parts))[:MAX_SKU_STEM].split(), digest]).upper()
+
+
+def options_in(row: Row) -> list[str]:
+    """Return the values that tell a variant from the others."""
+    return [one for one in row.get_all("option") if one and fold_name(one) not in NO_OPTION]
+
+
+def _count_in(row: Row) -> Decimal | None:
+    counts = [Decimal(0)] if row.raw("on_hand") in _NO_STOCK else row.get_all("on_hand")
+    return sum(counts, Decimal(0)) if counts and None not in counts else None
+
+
+class PriceReader(GoodsReader):
+    """New prices."""
+
+    def read(self, row: Row) -> None:
+        """Read a product and its price."""
+        key = self.name_product(row, "price")
+        self.read_price(row)
+        self.report_repeat(row, key)
+
+
+class CountReader(GoodsReader):
+    """Counted stock."""
+
+    def read(self, row: Row) -> None:
+        """Read a product and its units on hand."""
+        key = self.name_product(row, "on_hand")
+        self.put_units(row, "quantity", self.read_count(row, negative_as_zero=self.hints.negative_as_zero))
+        self.read_count_time(row)
+        self.report_repeat(row, key)
+
+
+class DeliveryReader(GoodsReader):
+    """A delivery, in which a product may have several rows."""
+
+    def read(self, row: Row) -> None:
+        """Read a product and the units that arrived."""
+        self.name_product(row, "received")
+        self.put_units(row, "delta", row.get("received"))
+        row.put("reason", "RECEIVED")

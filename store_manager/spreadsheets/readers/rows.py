@@ -1,0 +1,102 @@
+"""One row while it is read: its values by field, and what is wrong with its cells."""
+
+from __future__ import annotations
+
+from decimal import Decimal
+from typing import Any
+
+from store_manager.spreadsheets.faults import Fault
+from store_manager.spreadsheets.formats.cells import MAX_WORD, Cell, is_empty
+from store_manager.spreadsheets.layout import kinds
+from store_manager.spreadsheets.layout.names import fold_name, letter_of
+from store_manager.spreadsheets.readers.values import AMOUNTS, COUNTS, FLAGS, TIMES, ValueReader
+from store_manager.spreadsheets.sheets import SOURCES, Line, Sheet, WrongCell
+
+_ESSENTIAL = frozenset(
+    {"", "sku", "id", "handle", "name", "price", "currency", "option", "unit", "price_per", "by_weight", "open_price"}
+    | {"surcharge"}
+)
+"""The fields whose wrong cell costs the whole product. Without any other field, a product can still be sold."""
+
+NO_VALUE = frozenset({"NULL", "null", "\\N", "N/A", "n/a", "NA", "NaN", "nan", "None", "-"})
+_NEVER_TEXT = frozenset({*AMOUNTS, *COUNTS, *FLAGS, *TIMES, "barcode", "option", "parent"}) - {"price", "received"}
+"""In these fields, what programs write for a missing value counts as an empty cell."""
+
+
+class Skip(Fault):
+    """A row has nothing to import."""
+
+
+class Row:
+    """A row of cells, and the line that it becomes."""
+
+    def __init__(self, sheet: Sheet, reader: ValueReader, number: int, cells: list[Cell]) -> None:
+        self._sheet, self._reader, self.number, self.cells = sheet, reader, number, cells
+        self.line = Line(number)
+        self.values = self.line.values
+        self.notes: list[Fault] = []
+        self.filled: dict[str, list[int]] = {}
+        """The filled columns of each field that has any."""
+        for field, columns in sheet.layout.fields.items():
+            for column in columns:
+                cell = cells[column] if column < len(cells) else None
+                if not is_empty(cell) and not (field in _NEVER_TEXT and str(cell).strip(" '") in NO_VALUE):
+                    self.filled.setdefault(field, []).append(column)
+
+    def raw(self, field: str) -> str:
+        """Return the text of a field, unchecked; empty if it has none."""
+        return str(self.cells[self.filled[field][0]]).strip() if field in self.filled else ""
+
+    def word(self, field: str) -> str:
+        """Return the text of a field, folded for a comparison."""
+        return fold_name(self.raw(field)[:MAX_WORD])
+
+    def get(self, field: str, column: int | None = None) -> Any:
+        """Return the value of a field, by default from its first filled column; None if it is empty or wrong."""
+        if field not in self.filled:
+            return None
+        column = self.filled[field][0] if column is None else column
+        try:
+            return self._reader.read(field, column, self.cells[column], self.notes)
+        except Fault as fault:
+            self.report(field, fault, column)
+            return None
+
+    def get_all(self, field: str) -> list[Any]:
+        """Return the values of all filled columns of a field."""
+        return [self.get(field, column) for column in self.filled.get(field, ())]
+
+    def put(self, name: str, value: Any) -> None:
+        """Give the line a value, unless it is None. A Decimal is a count, which must be whole."""
+        if isinstance(value, Decimal) and value != value.to_integral_value():
+            self.report(name, Fault("not_whole", text=f"{value:f}"))
+        elif value is not None:
+            self.values[name] = int(value) if isinstance(value, Decimal) else value
+
+    def copy(self, *fields: str) -> None:
+        """Give the line the values of these fields."""
+        for field in fields:
+            if field in self.filled:
+                self.put(field, self.get(field))
+
+    def require(self, *fields: str) -> None:
+        """Refuse the row unless one of these fields is filled."""
+        if self.filled.keys().isdisjoint(fields):
+            layout = self._sheet.layout
+            field = next(field for field in fields if field in layout.fields)
+            self.report(field, Fault("missing", name=layout.header.names[layout.fields[field][0]]))
+            self.line.refused = True
+
+    def report(self, name: str, fault: Fault, column: int | None = None) -> None:
+        """Note what is wrong with a value, and drop it."""
+        if column is None:
+            self.values.pop(name, None)
+            column = next(
+                iter(self.filled.get(SOURCES.get(name, name), self.filled.get("name", ()) if name == "sku" else ())),
+                None,
+            )
+        place = self._sheet.place_of(self.number, name) if column is None else f"{letter_of(column)}{self.number}"
+        wrong = WrongCell(place, fault.reason, fault.say(self._sheet.language))
+        if wrong not in self.line.wrong:
+            self.line.wrong.append(wrong)
+        self.line.refused |= self._sheet.kind.name != kinds.PRODUCTS or name in _ESSENTIAL

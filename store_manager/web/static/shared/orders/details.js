@@ -1,0 +1,145 @@
+// An order with its lines, its money and its history, at the counter and in the back office.
+
+import { dateTime, money, number, quantity } from "../../ui/formats.js";
+import { Action, Notice } from "../../ui/notice.js";
+import { h } from "../../ui/preact.js";
+import { may, shop } from "../../ui/session.js";
+import { signedBy, tillName } from "../../ui/shop-names.js";
+import { table } from "../../ui/table.js";
+import { language, texts } from "../../ui/texts.js";
+import { priceText } from "../measures.js";
+import { decimalOf, figures, methodName, nameUnits, unitsOf } from "./labels.js";
+import { PaperChoice, printReceipt } from "./printing.js";
+
+/** @import { Schema } from "../../ui/api.js" */
+/** @import { Line, Order } from "./refunds.js" */
+
+const t = texts("orders");
+
+/** Return the name of a tax with its rate. @param {{ code: string, percent: string | number }} tax */
+export function taxName({ code, percent }) {
+  const known = shop()?.taxes.find((tax) => tax.code === code);
+  return t("tax", { name: (language === "fr" && known?.name_fr) || known?.name || code, percent: number(percent, 4) });
+}
+
+/** Return the money that changed hands, with cash rounding. A refund is negative. @param {Schema<"OrderEntry">} entry */
+export const collected = ({ kind, amount, rounding }) =>
+  (unitsOf(amount) + unitsOf(rounding)) * (kind === "REFUND" ? -1n : 1n);
+
+/** @param {{ order: Order }} props */
+export function OrderDetails({ order }) {
+  return [
+    (order.pickup_at || order.note) &&
+      h(
+        Notice,
+        null,
+        order.pickup_at && h("p", null, t("pickup_at", { time: dateTime(order.pickup_at) })),
+        order.note && h("p", null, order.note),
+      ),
+    order.lines.length > 0 && h("div", { class: "card stack" }, drawLines(order), drawTotals(order)),
+    order.entries.length > 0 && drawEntries(order),
+    drawHistory(order),
+  ];
+}
+
+/** @param {Order} order */
+function drawLines({ lines, currency, status }) {
+  /** @param {Line} line */
+  function describe(line) {
+    const price = priceText(line.unit_price, line.unit ?? undefined, line.price_per ?? 1, currency);
+    /** @param {string} name @param {number} units */
+    const mark = (name, units) =>
+      units > 0 && [" ", h("span", { class: "mark" }, t(name, { units: quantity(units, line.unit) }))];
+    return h(
+      "div",
+      { class: "order-summary" },
+      nameUnits(line, line.quantity),
+      h(
+        "span",
+        { class: "soft small" },
+        line.unit ? price : t("each", { price }),
+        status === "PAID" && mark("units_handed_over", line.handed_over),
+        mark("units_returned", line.returned),
+        mark("units_given_up", line.given_up),
+      ),
+    );
+  }
+  return table({
+    label: t("items"),
+    rows: lines,
+    columns: [
+      { title: t("item"), cell: describe },
+      { title: t("amount"), isNumber: true, cell: (line) => money(line.total, currency) },
+    ],
+  });
+}
+
+/** @param {Order} order */
+function drawTotals(order) {
+  /** @param {string} name @param {string} amount @returns {[string, string]} */
+  const row = (name, amount) => [name, money(amount, order.currency)];
+  const taxes = order.taxes.map((tax) =>
+    row(order.prices_include_tax ? t("included", { tax: taxName(tax) }) : taxName(tax), tax.amount),
+  );
+  return figures([
+    ...order.discounts.map(({ reason, applied }) => row(t("discount", { reason }), `-${applied}`)),
+    ...taxes,
+    order.tax_exemption !== null && [t("exemption"), order.tax_exemption],
+    [t("total"), money(order.total, order.currency), true],
+    Number(order.paid_back) > 0 && row(t("paid_back"), order.paid_back),
+    order.status === "CONFIRMED" && Number(order.paid) > 0 && [t("due"), money(order.due, order.currency), true],
+  ]);
+}
+
+/** @param {Order} order */
+function drawEntries({ order_id, entries, currency }) {
+  /** @param {Schema<"OrderEntry">} entry */
+  const describe = (entry) =>
+    h(
+      "div",
+      { class: "order-summary" },
+      `${t(`entry_${entry.kind}`)} · ${methodName(entry.method)}`,
+      h(
+        "span",
+        { class: "soft small" },
+        [dateTime(entry.at), signedBy(entry.by), entry.till && tillName(entry.till)].filter(Boolean).join(" · "),
+      ),
+    );
+  /** @param {Schema<"OrderEntry">} entry */
+  const printButton = ({ number }) =>
+    h(
+      Action,
+      { class: "bare", run: () => printReceipt(order_id, number), "aria-label": t("print_entry", { number }) },
+      t("print"),
+    );
+  return h(
+    "div",
+    { class: "card stack" },
+    h("h2", null, t("money")),
+    table({
+      label: t("money"),
+      rows: entries,
+      columns: [
+        { title: t("entry"), cell: describe },
+        { title: t("amount"), isNumber: true, cell: (entry) => money(decimalOf(collected(entry)), currency) },
+        may("print_receipt") && { title: t("receipt"), isNumber: true, cell: printButton },
+      ],
+    }),
+    may("print_receipt") && h(PaperChoice, null),
+  );
+}
+
+/** @param {Order} order */
+function drawHistory({ history, returns, reviews }) {
+  const events = [
+    ...history
+      .filter((one) => one.status !== "PENDING")
+      .map((one) => ({ ...one, text: t(`became_${one.status}`), note: null })),
+    ...returns.map((one) => ({ ...one, text: t(`return_${one.kind}`, { refund: money(one.refund) }) })),
+    ...reviews.map((one) => ({ ...one, text: t("reviewed") })),
+  ].sort((one, other) => one.at.localeCompare(other.at));
+  const items = events.map(({ at, text, by, note }) =>
+    h("li", null, [dateTime(at), text, signedBy(by), note].filter(Boolean).join(" · ")),
+  );
+  return h("details", { class: "order-history" }, h("summary", null, t("history")), h("ol", null, items));
+}

@@ -1,0 +1,118 @@
+// The report of a shift, on the screen and on paper.
+
+import { call } from "../ui/api.js";
+import { dateTime, money, number, time } from "../ui/formats.js";
+import { loaded, useLoad } from "../ui/loading.js";
+import { h } from "../ui/preact.js";
+import { shop } from "../ui/session.js";
+import { signedBy, tillName } from "../ui/shop-names.js";
+import { texts } from "../ui/texts.js";
+import { taxName } from "./orders/details.js";
+import { figures, methodName } from "./orders/labels.js";
+import { paper } from "./orders/printing.js";
+
+/** @import { Schema } from "../ui/api.js" */
+/** @typedef {Schema<"Shift">} Shift */
+
+const t = texts("shift");
+
+/** Say whether the drawer was over or short. @param {string} difference */
+export function describeDifference(difference) {
+  const amount = money(difference.replace("-", ""));
+  return Number(difference) === 0 ? t("exact") : t(Number(difference) > 0 ? "over" : "short", { amount });
+}
+
+/** @param {Shift} shift */
+export const differenceMark = ({ difference }) =>
+  difference !== null &&
+  h("span", { class: Number(difference) ? "mark warn" : "mark good" }, describeDifference(difference));
+
+/** Return a row of a report, unless its amount is zero. @param {string} name @param {string} amount @returns {false | [string, string]} */
+const rowUnlessZero = (name, amount) => Number(amount) !== 0 && [t(name), money(amount)];
+
+/** How the expected cash comes about. @param {Shift} shift */
+export const drawerFigures = (shift) =>
+  figures([
+    [t("opening_cash"), money(shift.opening_cash)],
+    rowUnlessZero("float_added", shift.float_added),
+    [t("cash_taken"), money(shift.cash_taken)],
+    rowUnlessZero("cash_in", shift.cash_in),
+    rowUnlessZero("cash_out", `-${shift.cash_out}`),
+    [t("expected"), money(shift.expected), true],
+  ]);
+
+/** @param {{ shift: Shift }} props */
+export function CashMovements({ shift: { till, shift, expected } }) {
+  const load = useLoad(
+    () => call("GET", "/tills/{till}/shifts/{shift}/cash-movements", { path: { till, shift } }),
+    [till, shift, expected],
+  );
+  /** @param {Schema<"CashMovement">} one @returns {[string, string]} */
+  const row = (one) => [
+    [time(one.at), t(`movement_${one.kind}`), one.note, signedBy(one.made_by)].filter(Boolean).join(" · "),
+    money(one.amount),
+  ];
+  return loaded(
+    load,
+    ({ cash_movements }) =>
+      cash_movements.length > 0 && [h("h3", null, t("movements")), figures(cash_movements.map(row))],
+  );
+}
+
+/** @param {{ shift: Shift }} props */
+export function ShiftReport({ shift }) {
+  const { counted, difference, left_in_drawer: left } = shift;
+  const times = [
+    t("opened_at", { time: dateTime(shift.opened_at) }),
+    shift.closed_at
+      ? [t("closed_at", { time: dateTime(shift.closed_at) }), signedBy(shift.closed_by)].filter(Boolean).join(" · ")
+      : t("still_open"),
+    shift.receipts > 0 &&
+      t("receipt_range", { count: shift.receipts, first: shift.first_receipt, last: shift.last_receipt }),
+  ];
+  return [
+    h("div", { class: "buttons" }, h("button", { type: "button", class: "quiet", onClick: () => print() }, t("print"))),
+    h(
+      "article",
+      { class: `card stack shift-report paper-${paper()}` },
+      h(
+        "h2",
+        null,
+        [shop()?.name, tillName(shift.till), t("shift_number", { shift: shift.shift })].filter(Boolean).join(" · "),
+      ),
+      h(
+        "div",
+        null,
+        times.map((text) => text && h("div", null, text)),
+      ),
+      h("h3", null, t("drawer")),
+      drawerFigures(shift),
+      counted !== null &&
+        figures([
+          [t("counted"), money(counted)],
+          [t("difference"), describeDifference(difference ?? "0"), true],
+          [t("left_in_drawer"), money(left ?? 0)],
+          [t("taken_out"), money(Number(counted) - Number(left))],
+        ]),
+      Number(shift.late_cash) !== 0 && h("p", null, t("late_cash", { amount: money(shift.late_cash) })),
+      Number(shift.late_cash_in_next_shift) !== 0 &&
+        h("p", null, t("late_cash_next", { amount: money(shift.late_cash_in_next_shift) })),
+      shift.note && h("p", null, shift.note),
+      h(CashMovements, { shift }),
+      h("h3", null, t("sales")),
+      figures([
+        [t("net_sales"), money(shift.sales)],
+        rowUnlessZero("returns", `-${shift.returns}`),
+        ...shift.taxes.map((tax) => /** @type {[string, string]} */ ([taxName(tax), money(tax.total)])),
+        rowUnlessZero("gift_cards_sold", shift.gift_cards_sold),
+        rowUnlessZero("deposits", shift.deposits),
+        rowUnlessZero("rounding", shift.rounding),
+        rowUnlessZero("discounts", shift.discounts),
+      ]),
+      shift.methods.length > 0 && [
+        h("h3", null, t("methods")),
+        figures(shift.methods.map((one) => [`${methodName(one.method)} (${number(one.payments)})`, money(one.total)])),
+      ],
+    ),
+  ];
+}

@@ -1,0 +1,272 @@
+// A basket is plain data. Each function here returns a new one, or something that follows from one.
+
+import { toDecimal, toUnits } from "../../shared/amounts.js";
+import { priceAt } from "../catalogue.js";
+import { identityOfSku, wordsOf } from "../scan/codes.js";
+import { price } from "./pricing.js";
+
+/**
+ * @import {Picked, Product} from "../catalogue.js"
+ *
+ * @typedef {object} Line
+ * @property {number} id
+ * @property {Product} product
+ * @property {number} quantity
+ * @property {string} price
+ * @property {string} [priceBefore] The price that the line showed before it changed.
+ * @property {string[]} [orderTaxes] Only for a line of an order that is being changed, which keeps its price and taxes.
+ *
+ * @typedef {{percent?: string, amount?: string, lineId?: number, reason: string}} Discount
+ * @typedef {{user_id: string, name: string, tax_exemption?: string | null, exempt_from?: string | null}} Customer
+ * @typedef {{code: string, amount: string}} CardLoad
+ *
+ * @typedef {object} ChangedOrder The order that a basket changes, with the lines and terms that it has now.
+ * @property {string} order_id
+ * @property {string} number
+ * @property {string | undefined} version
+ * @property {Line[]} lines
+ * @property {Record<string, string>} rates
+ * @property {boolean} pricesIncludeTax
+ * @property {string[]} exemptFrom
+ *
+ * @typedef {object} Basket
+ * @property {string} [id] A cart gives it with the first line. The sale that the basket becomes names it.
+ * @property {Line[]} lines
+ * @property {CardLoad[]} cards
+ * @property {Discount[]} discounts
+ * @property {Customer | null} customer
+ * @property {string} note
+ * @property {string} pickupAt
+ * @property {ChangedOrder | null} order
+ *
+ * @typedef {object} Shop The settings that prices depend on.
+ * @property {number} decimal_places
+ * @property {string} timezone
+ * @property {boolean} prices_include_tax
+ * @property {{code: string, rates: {percent: string | number, from?: string | null}[]}[]} taxes
+ * @property {{name: string, taxes: string[]}[]} tax_classes
+ * @property {string | null} default_tax_class
+ */
+
+export const MAX_QUANTITY = 1_000_000_000;
+
+/** @type {Basket} */
+export const EMPTY = { lines: [], cards: [], discounts: [], customer: null, note: "", pickupAt: "", order: null };
+
+/** @param {Basket} basket */
+export const isEmpty = (basket) => basket.lines.length + basket.cards.length === 0;
+
+/** @param {Basket} basket */
+const nextId = (basket) =>
+  1 + Math.max(-1, ...[...basket.lines, ...(basket.order?.lines ?? [])].map((line) => line.id));
+
+/**
+ * Add a product. Pieces at the same price share a line, unless it has a discount. Each weighing has its own.
+ * @param {Basket} basket
+ * @param {Picked} pick
+ * @param {Date} at
+ * @returns {Basket}
+ */
+export function add(basket, { product, quantity = 1, price: chosen }, at) {
+  const unitPrice = (product.open_price && chosen) || priceAt(product, at);
+  const same = basket.lines.find(
+    (line) =>
+      line.product.product_id === product.product_id &&
+      line.price === unitPrice &&
+      (basket.order || !(product.unit || basket.discounts.some((discount) => discount.lineId === line.id))),
+  );
+  const lines = same
+    ? basket.lines.map((line) => (line === same ? { ...line, quantity: line.quantity + quantity } : line))
+    : [...basket.lines, { id: nextId(basket), product, quantity, price: unitPrice }];
+  return asOrderKeeps({ ...basket, lines }, product, at);
+}
+
+/**
+ * Set the quantity of a line. 0 removes it with its discount.
+ * @param {Basket} basket
+ * @param {number} id
+ * @param {number} quantity
+ * @param {Date} at
+ * @returns {Basket}
+ */
+export function setQuantity(basket, id, quantity, at) {
+  const changed = basket.lines.find((line) => line.id === id);
+  const lines = basket.lines
+    .map((line) => (line === changed ? { ...line, quantity } : line))
+    .filter((line) => line.quantity);
+  const discounts = basket.discounts.filter((discount) => basket.order || quantity || discount.lineId !== id);
+  return changed ? asOrderKeeps({ ...basket, lines, discounts }, changed.product, at) : basket;
+}
+
+/**
+ * Spread the units of a product as a change of an order does: first over the order's lines, the rest at today's price.
+ * @param {Basket} basket
+ * @param {Product} product
+ * @param {Date} at
+ * @returns {Basket}
+ */
+function asOrderKeeps(basket, product, at) {
+  if (!basket.order || product.open_price) {
+    return basket;
+  }
+  const isOfProduct = (/** @type {Line} */ line) => line.product.product_id === product.product_id;
+  const present = basket.lines.filter(isOfProduct);
+  let left = present.reduce((units, line) => units + line.quantity, 0);
+  const kept = basket.order.lines.filter(isOfProduct).flatMap((line) => {
+    const quantity = Math.min(left, line.quantity);
+    left -= quantity;
+    return quantity ? [{ ...line, product, quantity }] : [];
+  });
+  const today = priceAt(product, at);
+  const same = kept.find((line) => line.price === today);
+  if (same) {
+    same.quantity += left;
+  } else if (left) {
+    kept.push({
+      id: present.find((line) => !line.orderTaxes)?.id ?? nextId(basket),
+      product,
+      quantity: left,
+      price: today,
+    });
+  }
+  const lines = [...basket.lines.filter((line) => !isOfProduct(line)), ...kept];
+  return { ...basket, lines: lines.sort((one, other) => one.id - other.id) };
+}
+
+/**
+ * Give a line, or without `lineId` the whole basket, this discount or none. Those of lines apply first.
+ * @param {Basket} basket
+ * @param {number | undefined} lineId
+ * @param {Discount | null} discount
+ * @returns {Basket}
+ */
+export function setDiscount(basket, lineId, discount) {
+  const others = basket.discounts.filter((one) => one.lineId !== lineId);
+  if (!discount) {
+    return { ...basket, discounts: others };
+  }
+  return { ...basket, discounts: lineId === undefined ? [...others, discount] : [{ ...discount, lineId }, ...others] };
+}
+
+/**
+ * Bring the lines up to the catalogue. A line whose price changes remembers the one that it showed.
+ * An unchanged line stays the same object, so it is not drawn again.
+ * @param {Basket} basket
+ * @param {(id: string) => Product | undefined} find
+ * @param {Date} at
+ * @returns {Basket}
+ */
+export function reprice(basket, find, at) {
+  const lines = basket.lines.map((line) => {
+    const product = find(line.product.product_id) ?? line.product;
+    const now = product.open_price || line.orderTaxes ? line.price : priceAt(product, at);
+    if (now !== line.price) {
+      return { ...line, product, price: now, priceBefore: line.price };
+    }
+    return product === line.product ? line : { ...line, product };
+  });
+  return lines.reduce((result, line) => asOrderKeeps(result, line.product, at), { ...basket, lines });
+}
+
+/** @type {Map<string, Intl.DateTimeFormat>} */
+const dayFormats = new Map();
+
+/**
+ * Return the percent of each of the shop's taxes on the shop's day at this time.
+ * @param {{taxes: Shop["taxes"], timezone: string}} shop
+ * @param {Date} at
+ * @returns {Record<string, string>}
+ */
+export function ratesAt({ taxes, timezone }, at) {
+  const format = dayFormats.get(timezone) ?? new Intl.DateTimeFormat("sv", { timeZone: timezone, dateStyle: "short" });
+  dayFormats.set(timezone, format);
+  const day = format.format(at);
+  return Object.fromEntries(
+    taxes.flatMap(({ code, rates }) => {
+      const begun = rates.filter((rate) => (rate.from ?? "") <= day);
+      const newest = begun.sort((one, other) => (one.from ?? "").localeCompare(other.from ?? "")).at(-1);
+      return newest ? [[code, String(newest.percent)]] : [];
+    }),
+  );
+}
+
+/**
+ * @param {Shop} shop
+ * @param {Product} product
+ */
+function taxCodesOf({ tax_classes, default_tax_class }, product) {
+  const name = product.tax_class ?? default_tax_class ?? "";
+  const loose = (/** @type {string} */ text) => wordsOf(text).join(" ");
+  const found =
+    tax_classes.find((one) => one.name === name) ?? tax_classes.find((one) => loose(one.name) === loose(name));
+  return found?.taxes ?? [];
+}
+
+/**
+ * @param {Shop} shop
+ * @param {Customer | null} customer
+ */
+function exemptionsOf(shop, customer) {
+  const named = identityOfSku(customer?.exempt_from ?? "").match(/[^\s,;]+/g);
+  return customer?.tax_exemption
+    ? shop.taxes.map((tax) => tax.code).filter((code) => named?.includes(code) ?? true)
+    : [];
+}
+
+/**
+ * Price a basket. The priced lines are its lines and then its gift cards, and the discounts are in its order.
+ * @param {Basket} basket
+ * @param {Shop} shop
+ * @param {Date} at
+ */
+export function priceBasket({ lines, cards, discounts, customer, order }, shop, at) {
+  const places = shop.decimal_places;
+  const rates = { ...ratesAt(shop, at), ...order?.rates };
+  const goods = lines.map(({ product, quantity, price: unitPrice, orderTaxes }) => {
+    const codes = orderTaxes ?? taxCodesOf(shop, product);
+    const taxes = Object.fromEntries(Object.entries(rates).filter(([code]) => codes.includes(code)));
+    return { quantity, unitPrice: toUnits(unitPrice, places), pricePer: product.price_per ?? 1, taxes };
+  });
+  const loads = cards.map(({ amount }) => ({
+    quantity: 1,
+    unitPrice: toUnits(amount, places),
+    taxes: {},
+    isDiscountable: false,
+  }));
+  const given = discounts.map(({ percent, amount, lineId }) => ({
+    percent,
+    amount: amount === undefined ? undefined : toUnits(amount, places),
+    line: lineId === undefined ? undefined : lines.findIndex((line) => line.id === lineId),
+  }));
+  const terms = order ?? { pricesIncludeTax: shop.prices_include_tax, exemptFrom: exemptionsOf(shop, customer) };
+  return { ...price([...goods, ...loads], given, terms), rates, pricesIncludeTax: terms.pricesIncludeTax };
+}
+
+/**
+ * Return the fields that every request for a basket has. Only open prices are named, unless `withPrices`.
+ * @param {Basket} basket
+ * @param {import("./pricing.js").Priced} priced
+ * @param {number} places
+ * @param {boolean} [withPrices]
+ */
+export function requestOf({ lines, discounts, order }, priced, places, withPrices = false) {
+  const items = lines.map(({ product, quantity, price: unitPrice }) => ({
+    product_id: product.product_id,
+    quantity,
+    ...(product.unit && { unit: product.unit }),
+    ...((withPrices || product.open_price) && { unit_price: unitPrice }),
+  }));
+  const given = discounts.flatMap(({ percent, lineId, reason }, index) => {
+    const applied = priced.discounts[index];
+    const line = lineId === undefined ? {} : { line: lines.findIndex(({ id }) => id === lineId) };
+    // The server refuses an amount above what is left, so the request names what the basket shows.
+    return applied
+      ? [{ ...(percent ? { percent: Number(percent) } : { amount: toDecimal(applied, places) }), ...line, reason }]
+      : [];
+  });
+  return {
+    items,
+    ...(given.length && !order ? { discounts: given } : {}),
+    expected_total: toDecimal(priced.total, places),
+  };
+}

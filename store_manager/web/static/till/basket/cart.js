@@ -1,0 +1,206 @@
+// A basket that is being filled: its scan queue, its prices, and what the stock says about it.
+
+import { toDecimal } from "../../shared/amounts.js";
+import { newKey } from "../../ui/api.js";
+import { quantity as quantityText } from "../../ui/formats.js";
+import { texts } from "../../ui/texts.js";
+import { nameOf } from "../catalogue.js";
+import { now } from "../offline/connection.js";
+import { interpret, meaningOfPick, ScanQueue } from "../scan/scans.js";
+import { add, EMPTY, isEmpty, priceBasket, reprice, requestOf } from "./basket.js";
+
+/**
+ * @import {Basket, Customer} from "./basket.js"
+ * @import {Picked} from "../catalogue.js"
+ * @import {Entry, Meaning} from "../scan/scans.js"
+ * @import {Till} from "../till.js"
+ */
+
+const t = texts("counter");
+
+/** Scans within this time share one request for prices and stock. */
+const CHECK_DELAY_MS = 150;
+
+export class Cart {
+  basket = EMPTY;
+  scans = new ScanQueue((entry) => this.#onSettled(entry));
+  /** While the customer pays, the prices stay as they are shown. */
+  isPaying = false;
+  /** What the customer has put down so far. @type {import("./tenders.js").Tender[]} */
+  tenders = [];
+  /** The line that the last scan went to. @type {number | undefined} */
+  newestLineId;
+  /** @type {Promise<unknown> | undefined} */
+  #held;
+  /** @type {Set<string>} */
+  #unchecked = new Set();
+  #till;
+  #onChange;
+  /** @type {import("../offline/slips.js").Priced | undefined} */
+  #priced;
+
+  /** @param {Till} till @param {(basket: Basket) => void} [onChange] */
+  constructor(till, onChange = () => {}) {
+    this.#till = till;
+    this.#onChange = onChange;
+  }
+
+  get isEmpty() {
+    return isEmpty(this.basket);
+  }
+
+  /** Whether a scan is on its way into the basket, or waits for a weight, a price or a choice. */
+  get isBusy() {
+    return this.scans.entries.some((entry) => entry.state !== "unknown" && entry.state !== "unreachable");
+  }
+
+  get isHeld() {
+    return this.#held !== undefined;
+  }
+
+  get priced() {
+    this.#priced ??= priceBasket(this.basket, this.#till.shop, now());
+    return this.#priced;
+  }
+
+  get total() {
+    return toDecimal(this.priced.total, this.#till.places);
+  }
+
+  /** The products of which the basket has more than the stock, as far as that is known. */
+  get shortages() {
+    /** @type {Map<string, number>} */
+    const wanted = new Map();
+    for (const { product, quantity } of this.basket.order ? [] : this.basket.lines) {
+      if (product.tracked !== false) {
+        wanted.set(product.product_id, (wanted.get(product.product_id) ?? 0) + quantity);
+      }
+    }
+    return [...wanted].flatMap(([product_id, requested]) => {
+      const available = this.#till.isOnline ? this.#till.copy.available.get(product_id) : undefined;
+      return available !== undefined && available < requested ? [{ product_id, requested, available }] : [];
+    });
+  }
+
+  request() {
+    return requestOf(this.basket, this.priced, this.#till.places);
+  }
+
+  /** @param {Basket} basket */
+  set(basket) {
+    this.basket = { ...basket, id: isEmpty(basket) ? undefined : (basket.id ?? newKey()) };
+    this.#priced = undefined;
+    this.isPaying &&= !this.isEmpty || this.tenders.length > 0;
+    this.#onChange(this.basket);
+    this.#till.changed();
+  }
+
+  /** @param {Customer | null} customer */
+  setCustomer(customer) {
+    this.set({ ...this.basket, customer });
+  }
+
+  /** Empty the basket. Scans that are not in it yet stay. */
+  clear() {
+    this.isPaying = false;
+    this.tenders = [];
+    this.set(EMPTY);
+  }
+
+  /** @param {boolean} isPaying @param {import("./tenders.js").Tender[]} tenders */
+  setPaying(isPaying, tenders = []) {
+    this.isPaying = isPaying;
+    this.tenders = tenders;
+    this.#onChange(this.basket);
+    this.#till.changed();
+  }
+
+  /** Take over the catalogue's present prices and the shop's present taxes. */
+  reprice() {
+    this.set(reprice(this.basket, (id) => this.#till.copy.catalogue.get(id), now()));
+  }
+
+  /** Ask the server for the prices and the stock of all lines. */
+  check() {
+    return this.#till.copy.check([...new Set(this.basket.lines.map((line) => line.product.product_id))]);
+  }
+
+  /**
+   * Run an action that hands the basket over. Scans meanwhile wait for its end, so they are not cleared with the basket.
+   * @template T
+   * @param {() => Promise<T>} action
+   */
+  async hold(action) {
+    const running = action();
+    this.#held = running.catch(() => {});
+    this.#till.changed();
+    try {
+      return await running;
+    } finally {
+      this.#held = undefined;
+      this.#till.changed();
+    }
+  }
+
+  /** @param {string} text @param {() => Meaning | Promise<Meaning>} findMeaning */
+  #push(text, findMeaning) {
+    this.scans.push(text, this.#held ? this.#held.then(findMeaning) : findMeaning());
+  }
+
+  /** @param {string[]} readings */
+  scan(readings) {
+    this.#push(readings[0], () => interpret(this.#till.copy, readings));
+  }
+
+  /** @param {Picked} pick @param {number} [count] */
+  pick(pick, count) {
+    this.#push(nameOf(pick.product), () => meaningOfPick(pick, count));
+  }
+
+  /** Let the clerk choose one of these. @param {string} text @param {Picked["product"][]} products */
+  offer(text, products) {
+    this.#push(text, () => ({ state: "several", products }));
+  }
+
+  /** @param {number} id */
+  dismiss(id) {
+    this.scans.dismiss(id);
+    this.#till.changed();
+  }
+
+  /** @param {Entry} entry */
+  #onSettled(entry) {
+    if (entry.state === "found" && this.#held) {
+      this.pick(entry.pick);
+    } else if (entry.state === "found") {
+      this.#add(entry.pick);
+    } else if (entry.state === "unknown" || entry.state === "unreachable") {
+      this.#till.onUnknownScan(this, entry.id, entry.code);
+    } else if (entry.state === "looking") {
+      this.#till.changed();
+    } else {
+      this.#till.say(t(entry.state === "several" ? "choose" : "needs_input", { text: entry.text }), "ask");
+    }
+  }
+
+  /** @param {Picked} pick */
+  #add(pick) {
+    const { product } = pick;
+    const before = new Set(this.basket.lines);
+    if (!this.basket.lines.some((line) => line.product.product_id === product.product_id)) {
+      this.#till.copy.available.delete(product.product_id);
+    }
+    this.set(add(this.basket, pick, now()));
+    const line = this.basket.lines.findLast((one) => !before.has(one));
+    this.newestLineId = line?.id;
+    this.#till.say(t("added", { name: nameOf(product), quantity: quantityText(line?.quantity ?? 0, product.unit) }));
+    if (this.#unchecked.size === 0) {
+      setTimeout(() => {
+        const ids = [...this.#unchecked];
+        this.#unchecked.clear();
+        this.#till.copy.check(ids);
+      }, CHECK_DELAY_MS);
+    }
+    this.#unchecked.add(product.product_id);
+  }
+}

@@ -1,0 +1,55 @@
+// An open order as a basket, to change its items.
+
+import { call, versionOf } from "../../ui/api.js";
+import { EMPTY } from "./basket.js";
+
+/**
+ * @typedef {import("../../ui/api.js").Schema<"OrderLine">
+ *   & {product_id: string, sku: string, name: string, quantity: number, unit_price: string}} OrderLine
+ */
+
+/**
+ * @param {string} order_id
+ * @param {import("../catalogue.js").Catalogue} catalogue
+ * @returns {Promise<import("./basket.js").Basket>}
+ */
+export async function readBasketOfOrder(order_id, catalogue) {
+  const order = await call("GET", "/orders/{order_id}", { path: { order_id } });
+  const lines = /** @type {OrderLine[]} */ (order.lines)
+    .filter((line) => line.quantity > 0)
+    .map(({ line, product_id, sku, name, quantity, unit_price, unit, price_per, taxes }) => ({
+      id: line,
+      product: catalogue.get(product_id) ?? {
+        product_id,
+        sku,
+        name,
+        price: unit_price,
+        unit: unit ?? undefined,
+        price_per,
+      },
+      quantity,
+      price: unit_price,
+      orderTaxes: taxes.map((tax) => tax.code),
+    }));
+  const discounts = order.discounts.map(({ percent, amount, line, reason }) => ({
+    percent: percent === null ? undefined : String(percent),
+    amount: amount ?? undefined,
+    lineId: line ?? undefined,
+    reason,
+  }));
+  const untaxed = order.taxes.filter((tax) => Number(tax.amount) === 0).map((tax) => tax.code);
+  return {
+    ...EMPTY,
+    lines,
+    discounts,
+    order: {
+      order_id: order.order_id,
+      number: order.number,
+      version: versionOf(order),
+      lines,
+      rates: Object.fromEntries(order.taxes.map((tax) => [tax.code, String(tax.percent)])),
+      pricesIncludeTax: order.prices_include_tax,
+      exemptFrom: order.tax_exemption ? untaxed : [],
+    },
+  };
+}

@@ -1,0 +1,68 @@
+// The payments of the payment step, and what they leave to pay.
+
+import { min, toDecimal } from "../../shared/amounts.js";
+import { payCash, roundCash } from "./pricing.js";
+
+/**
+ * @typedef {object} Tender What the customer has put down. `offered` is the cash, or the most that a card may pay.
+ * @property {"CASH" | "CARD" | "GIFT_CARD" | "STORE_CREDIT"} method
+ * @property {bigint} offered
+ * @property {string} [source] The code of the gift card, or the owner of the store credit.
+ * @property {string} [cardId]
+ *
+ * @typedef {Tender & {amount: bigint, rounding: bigint, change: bigint}} Paid
+ * @typedef {{method: string, amount: string, tendered?: string, gift_card?: string, store_credit?: string}} Payment
+ */
+
+export const MAX_TENDERS = 20;
+
+/**
+ * Apply tenders to a total. Those after the one that clears it are left out, and so is cash that no coins can make.
+ * @param {bigint} total
+ * @param {Tender[]} tenders
+ * @param {bigint} step The smallest coin, or 0.
+ */
+export function applyTenders(total, tenders, step) {
+  /** @type {Paid[]} */
+  const paid = [];
+  let due = total;
+  for (const tender of tenders) {
+    const part =
+      tender.method === "CASH"
+        ? payCash(due, tender.offered, step)
+        : { amount: min(due, tender.offered), rounding: 0n, change: 0n };
+    if (part?.amount) {
+      paid.push({ ...tender, ...part });
+      due -= part.amount;
+    }
+  }
+  return { paid, due, change: paid.at(-1)?.change ?? 0n };
+}
+
+/**
+ * Return a payment as the API takes it.
+ * @param {Paid} paid
+ * @param {number} places
+ * @returns {Payment}
+ */
+export const paymentOf = ({ method, amount, offered, source = "" }, places) => ({
+  method,
+  amount: toDecimal(amount, places),
+  ...(method === "CASH" && { tendered: toDecimal(offered, places) }),
+  ...(method === "GIFT_CARD" && { gift_card: source }),
+  ...(method === "STORE_CREDIT" && { store_credit: source }),
+});
+
+/**
+ * Return three round sums that people hand over for an amount.
+ * @param {bigint} due
+ * @param {bigint} step
+ * @param {number} places
+ */
+export function roundSums(due, step, places) {
+  const cash = roundCash(due, step);
+  const notes = [5n, 10n, 20n, 50n, 100n].map((note) => note * (places ? 10n ** BigInt(places) : 100n));
+  return [...new Set(notes.map((note) => (cash / note + 1n) * note))]
+    .sort((one, other) => Number(one - other))
+    .slice(0, 3);
+}

@@ -1,0 +1,178 @@
+// Keeps the catalogue on disk and up to date. The products and the time of their last refresh are stored by one write.
+
+import { call } from "../../ui/api.js";
+import { shop } from "../../ui/session.js";
+import { Catalogue, compact } from "../catalogue.js";
+
+const DAY_MS = 24 * 3600 * 1000;
+const MAX_CHECKED = 100;
+const MAX_LOOK_UPS = 4;
+
+export class CatalogueCopy {
+  catalogue = new Catalogue();
+  /** The units that could be sold when the server was last asked, by product. @type {Map<string, number>} */
+  available = new Map();
+  /** @type {Set<string>} */
+  retired = new Set();
+  /** True if the disk has refused the last copy. */
+  isUnsaved = false;
+  #asOf = "";
+  #readAllAt = 0;
+  #savedRevision = 0;
+  /** @type {Promise<void> | undefined} */
+  #refreshing;
+  /** The look-ups that run or wait, by text. @type {Map<string, Promise<boolean>>} */
+  #lookUps = new Map();
+  #table;
+  #connection;
+  #onChange;
+
+  /**
+   * @param {import("./storage.js").Table<string>} table
+   * @param {import("./connection.js").Connection} connection
+   * @param {() => void} onChange
+   */
+  constructor(table, connection, onChange) {
+    this.#table = table;
+    this.#connection = connection;
+    this.#onChange = onChange;
+  }
+
+  get hasAllProducts() {
+    return this.#asOf !== "";
+  }
+
+  get places() {
+    return shop()?.decimal_places ?? 2;
+  }
+
+  /** Read the copy from disk. One JSON text is read much faster than a record for each product. */
+  async open() {
+    const stored = await this.#table.get("catalogue");
+    if (stored) {
+      const { products, asOf, readAllAt } = JSON.parse(stored);
+      this.catalogue.update(products);
+      [this.#asOf, this.#readAllAt, this.#savedRevision] = [asOf, readAllAt, this.catalogue.revision];
+    }
+  }
+
+  /** Read what has changed, and once a day everything. */
+  refresh() {
+    this.#refreshing ??= this.#read().finally(() => {
+      this.#refreshing = undefined;
+    });
+    return this.#refreshing;
+  }
+
+  async #read() {
+    const readsAll = Math.abs(Date.now() - this.#readAllAt) > DAY_MS;
+    const unseen = new Set(readsAll ? this.catalogue.products.map((product) => product.product_id) : []);
+    /** @type {{cursor?: string, since?: string}} */
+    const query = readsAll ? {} : { since: this.#asOf };
+    let asOf = "";
+    do {
+      const { result: page } = await this.#connection.attempt(call("GET", "/catalogue", { query, quiet: true }));
+      if (!page) {
+        return;
+      }
+      this.take(page.products, page.retired);
+      for (const product of page.products) {
+        unseen.delete(product.product_id);
+      }
+      asOf ||= page.as_of;
+      query.cursor = page.next ?? undefined;
+    } while (query.cursor);
+    this.#asOf = asOf;
+    this.#readAllAt = readsAll ? Date.now() : this.#readAllAt;
+    this.take([], [...unseen]);
+    if (readsAll || this.#savedRevision !== this.catalogue.revision) {
+      await this.#save();
+    }
+  }
+
+  /** Store what was learnt between two refreshes, so that a reload without the server has it. No sale waits for this. */
+  #saveChanges() {
+    if (this.hasAllProducts && this.#savedRevision !== this.catalogue.revision) {
+      this.#save();
+    }
+  }
+
+  async #save() {
+    const { products, revision } = this.catalogue;
+    const stored = JSON.stringify({ products, asOf: this.#asOf, readAllAt: this.#readAllAt });
+    try {
+      await this.#table.update("catalogue", () => stored);
+      [this.#savedRevision, this.isUnsaved] = [revision, false];
+    } catch {
+      this.isUnsaved = true;
+    }
+    this.#onChange();
+  }
+
+  /**
+   * Note what the server has said about products.
+   * @param {{product_id: string}[]} products
+   * @param {string[]} [retired]
+   */
+  take(products, retired = []) {
+    this.catalogue.update(products.map(compact), retired);
+    for (const { product_id } of products) {
+      this.retired.delete(product_id);
+    }
+    for (const id of retired) {
+      this.retired.add(id);
+    }
+    this.#onChange();
+  }
+
+  /** Add the server's products for a scanned or typed text, and tell whether it responded. @param {string} text */
+  fetchProducts(text) {
+    let lookUp = this.#lookUps.get(text);
+    if (!lookUp) {
+      // A browser queues requests too, but their timeouts would run meanwhile.
+      const earlier = [...this.#lookUps.values()].at(-MAX_LOOK_UPS);
+      lookUp = Promise.allSettled([earlier])
+        .then(() => this.#lookUp(text))
+        .finally(() => this.#lookUps.delete(text));
+      this.#lookUps.set(text, lookUp);
+    }
+    return lookUp;
+  }
+
+  /** @param {string} text */
+  async #lookUp(text) {
+    if (!this.#connection.isOnline) {
+      return false;
+    }
+    const scan = await this.#connection.read((options) =>
+      call("GET", "/products/scan", { query: { code: text }, ...options }),
+    );
+    if (scan.result) {
+      this.take([scan.result.product]);
+      this.#saveChanges();
+      return true;
+    }
+    if (scan.refusal && !this.hasAllProducts) {
+      const found = await this.#connection.read((options) =>
+        call("GET", "/products", { query: { search: text }, ...options }),
+      );
+      this.take(found.result?.products ?? []);
+    }
+    return [400, 404].includes(scan.refusal?.status ?? 0);
+  }
+
+  /** Read the present prices and stock of these products, if the server responds. @param {string[]} ids */
+  async check(ids) {
+    for (let start = 0; start < ids.length && this.#connection.isOnline; start += MAX_CHECKED) {
+      const body = { product_ids: ids.slice(start, start + MAX_CHECKED) };
+      const { result } = await this.#connection.read((options) =>
+        call("POST", "/catalogue/availability", { body, ...options }),
+      );
+      for (const { product_id, available } of result?.stocks ?? []) {
+        this.available.set(product_id, available);
+      }
+      this.take(result?.products ?? [], result?.retired);
+    }
+    this.#saveChanges();
+  }
+}

@@ -1,0 +1,206 @@
+// Keeps each sale on disk until the server has booked it.
+//
+// Invariant: a sale leaves the disk unbooked only if its first request was refused while the clerk waited, or if a
+// person discards it. Every request for a sale has the same idempotency key, so it is booked once, whichever tab sends it.
+
+import { sendFormer } from "./former-page.js";
+
+/**
+ * @typedef {import("../../ui/api.js").Refused} Refusal
+ * @typedef {{order_id: string, number: string, total: string}} Booked
+ * @typedef {{order?: Booked, refusal?: Refusal, hasFailed?: boolean}} Outcome
+ *   Neither an order nor a refusal means that the outcome is unknown. `hasFailed` is an internal error of the server,
+ *   which may concern this request alone.
+ * @typedef {(path: string, body: object | undefined, key: string, headers?: Record<string, string>) => Promise<Outcome>} Post
+ *
+ * @typedef {object} Sale A sale, or an order for pick-up.
+ * @property {string} id
+ * @property {string} key
+ * @property {string} [basketId]
+ * @property {string} at
+ * @property {"trying" | "waiting" | "refused" | "booked"} state `trying` while the clerk waits for the first response.
+ * @property {"/sales" | "/orders"} path
+ * @property {object} body What is sent once the clerk has stopped waiting: for a sale, the prices and the time.
+ * @property {import("./slips.js").Slip} slip
+ * @property {number} [notBefore] Until this time, another page may be sending it.
+ * @property {import("./former-page.js").FormerSale} [former]
+ * @property {string} [problem]
+ * @property {Booked} [order]
+ */
+
+/** Longer than a first request may take. */
+export const LEASE_MS = 20_000;
+const BOOKED_KEPT = 20;
+
+export class Outbox {
+  /** @type {Sale[]} The oldest first. */
+  sales = [];
+  /** @type {"unreachable" | "locked" | null} Why sales wait. */
+  obstacle = null;
+  #table;
+  #post;
+  #onChange;
+  /** @type {Set<string>} */
+  #trying = new Set();
+  #sending = Promise.resolve();
+
+  /**
+   * @param {import("./storage.js").Table<Sale>} table
+   * @param {Post} post
+   * @param {() => void} onChange
+   */
+  constructor(table, post, onChange) {
+    this.#table = table;
+    this.#post = post;
+    this.#onChange = onChange;
+  }
+
+  get waiting() {
+    return this.sales.filter(({ id, state }) => state === "waiting" || (state === "trying" && !this.#trying.has(id)));
+  }
+
+  get refused() {
+    return this.sales.filter((sale) => sale.state === "refused");
+  }
+
+  /** The sales that the former page had already ordered at another total than it showed. */
+  get differing() {
+    return this.sales.filter(
+      ({ former, order, slip }) => former && order && Number(order.total) !== Number(slip.total),
+    );
+  }
+
+  /** Read the disk, to which other tabs write too. */
+  async read() {
+    this.sales = (await this.#table.all()).sort((one, other) => one.at.localeCompare(other.at));
+  }
+
+  /**
+   * @param {string} id
+   * @param {(sale: Sale | undefined) => Sale | undefined} change
+   */
+  async #update(id, change) {
+    const sale = await this.#table.update(id, change);
+    const others = this.sales.filter((one) => one.id !== id);
+    this.sales = (sale ? [...others, sale] : others).sort((one, other) => one.at.localeCompare(other.at));
+    this.#onChange();
+    return sale;
+  }
+
+  /**
+   * Change a sale, unless another tab has booked or discarded it.
+   * @param {string} id
+   * @param {Partial<Sale>} values
+   */
+  #advance(id, values) {
+    return this.#update(id, (sale) => (!sale || sale.state === "booked" ? sale : { ...sale, ...values }));
+  }
+
+  /**
+   * Store a sale to send later. Idempotent. Throws if the disk refuses it.
+   * @param {Sale} sale
+   */
+  async keep(sale) {
+    await this.#update(sale.id, (stored) => stored ?? sale);
+  }
+
+  /**
+   * Store a sale and send it while the clerk waits. Return the refusal if nothing was sold; otherwise the sale is booked
+   * or waits on disk. Throws, with nothing sent, if the disk refuses it.
+   * @param {Sale} sale
+   * @param {object} body The online request, which the server may refuse.
+   * @param {Record<string, string>} [headers]
+   * @returns {Promise<Refusal | undefined>}
+   */
+  async submit(sale, body, headers) {
+    this.#trying.add(sale.id);
+    try {
+      await this.keep({ ...sale, state: "trying", notBefore: Date.now() + LEASE_MS });
+      const { order, refusal } = await this.#post(sale.path, body, sale.key, headers);
+      if (refusal && refusal.status !== 401) {
+        // A tab that has taken the sale over will book it, so the clerk must not sell it again.
+        const left = await this.#update(sale.id, (stored) => (stored?.state === "trying" ? undefined : stored));
+        return left ? undefined : refusal;
+      }
+      this.obstacle = order ? null : refusal ? "locked" : "unreachable";
+      // If this write fails, the sale stays on disk as it is, and is sent again after the lease.
+      await this.#advance(sale.id, order ? booked(order) : { state: "waiting", notBefore: 0 }).catch(() => {});
+      return undefined;
+    } finally {
+      this.#trying.delete(sale.id);
+    }
+  }
+
+  /**
+   * Send the waiting sales in their order, until one meets an obstacle.
+   * @param {{isForced?: boolean}} [options] `isForced` does not wait for other pages.
+   */
+  send({ isForced = false } = {}) {
+    const send = () => this.#sendWaiting(isForced);
+    this.#sending = this.#sending.then(send, send);
+    return this.#sending;
+  }
+
+  /** @param {boolean} isForced */
+  async #sendWaiting(isForced) {
+    await this.read();
+    for (const { id } of this.waiting.filter((sale) => isForced || (sale.notBefore ?? 0) <= Date.now())) {
+      const sale = await this.#update(id, (one) => (one?.state === "trying" ? { ...one, state: "waiting" } : one));
+      if (sale?.state === "waiting" && !(await this.#sendOne(sale))) {
+        break;
+      }
+    }
+    const done = this.sales.filter((sale) => sale.state === "booked" && !this.differing.includes(sale));
+    for (const { id } of done.slice(0, -BOOKED_KEPT)) {
+      await this.#update(id, () => undefined);
+    }
+  }
+
+  /**
+   * Return whether to go on with the next sale.
+   * @param {Sale} sale
+   */
+  async #sendOne(sale) {
+    const { order, refusal, hasFailed } = await (sale.former
+      ? sendFormer(sale.former, sale.body, this.#post)
+      : this.#post(sale.path, sale.body, sale.key));
+    const isLocked = refusal?.status === 401 || (refusal?.status === 403 && sale.path === "/sales");
+    this.obstacle = isLocked ? "locked" : order || refusal ? null : "unreachable";
+    if (order) {
+      await this.#advance(sale.id, booked(order));
+    } else if (refusal?.code === "IDEMPOTENCY_KEY_SPENT") {
+      // The server gave the order up. Every tab derives the same next key.
+      const former = sale.former && { former: { ...sale.former, key: `${sale.former.key}+` } };
+      await this.#advance(sale.id, { key: `${sale.key}+`, ...former });
+    } else if (refusal && !isLocked) {
+      await this.#advance(sale.id, { state: "refused", problem: refusal.message });
+    } else {
+      this.#onChange();
+    }
+    return this.obstacle === null || hasFailed === true;
+  }
+
+  /**
+   * Send a refused sale again.
+   * @param {string} id
+   */
+  async retry(id) {
+    await this.#advance(id, { state: "waiting", notBefore: 0 });
+    await this.send();
+  }
+
+  /**
+   * Remove a refused or booked sale for good.
+   * @param {string} id
+   */
+  async discard(id) {
+    await this.#update(id, (sale) => (sale?.state === "refused" || sale?.state === "booked" ? undefined : sale));
+  }
+}
+
+/**
+ * A booked sale keeps only its slip: its request may contain the code of a gift card that paid.
+ * @param {Booked} order
+ * @returns {Partial<Sale>}
+ */
+const booked = ({ order_id, number, total }) => ({ state: "booked", body: {}, order: { order_id, number, total } });

@@ -1,0 +1,90 @@
+// Turns a basket into the sale that the outbox keeps: its requests, and the slip that the customer can get.
+
+import { sum, toDecimal } from "../../shared/amounts.js";
+import { requestOf } from "../basket/basket.js";
+import { nameOf } from "../catalogue.js";
+
+/**
+ * @import {Basket, CardLoad, priceBasket} from "../basket/basket.js"
+ * @import {Payment} from "../basket/tenders.js"
+ * @typedef {ReturnType<typeof priceBasket>} Priced
+ *
+ * @typedef {object} Slip
+ * @property {{name: string, quantity: number, price: string, total: string, unit?: string | undefined, pricePer?: number | undefined}[]} lines
+ * @property {{reason: string, amount: string}[]} discounts
+ * @property {{code: string, percent: string, amount: string}[]} taxes
+ * @property {CardLoad[]} cards
+ * @property {{method: string, amount: string}[]} payments What the customer gave.
+ * @property {string} total
+ * @property {boolean} [pricesIncludeTax]
+ * @property {string | undefined} [change]
+ * @property {string | undefined} [rounding]
+ */
+
+/**
+ * @param {Basket} basket
+ * @param {Priced} priced
+ * @param {import("../basket/tenders.js").Paid[]} paid
+ * @param {number} places
+ * @returns {Slip}
+ */
+export function slipOf(basket, priced, paid, places) {
+  const amount = (/** @type {bigint | undefined} */ units) => toDecimal(units ?? 0n, places);
+  const rounding = sum(paid.map((one) => one.rounding));
+  return {
+    lines: basket.lines.map(({ product, quantity, price }, index) => ({
+      name: nameOf(product),
+      quantity,
+      price,
+      unit: product.unit,
+      pricePer: product.price_per,
+      total: amount(priced.lines[index]?.total),
+    })),
+    discounts: basket.discounts.map(({ reason }, index) => ({ reason, amount: amount(priced.discounts[index]) })),
+    taxes: Object.entries(priced.taxes).map(([code, tax]) => ({
+      code,
+      percent: priced.rates[code] ?? "0",
+      amount: amount(tax),
+    })),
+    cards: basket.cards,
+    payments: paid.map((one) => ({ method: one.method, amount: amount(one.amount + one.rounding + one.change) })),
+    total: amount(priced.total),
+    pricesIncludeTax: priced.pricesIncludeTax,
+    change: paid.some((one) => one.method === "CASH") ? amount(paid.at(-1)?.change) : undefined,
+    rounding: rounding ? amount(rounding) : undefined,
+  };
+}
+
+/**
+ * Return the two requests of a sale. The online one names no prices, so the server checks them. The offline one names
+ * every price and the time, so the server books what was paid and flags what differs.
+ * @param {Basket} basket
+ * @param {Priced} priced
+ * @param {{payments: Payment[], places: number, at: string, till?: string | undefined, seller?: string | undefined}} sale
+ */
+export function saleRequestsOf(basket, priced, { payments, places, at, till, seller }) {
+  const shared = {
+    payments,
+    till,
+    gift_cards: basket.cards.length ? basket.cards : undefined,
+    user_id: basket.customer?.user_id,
+    note: basket.note || undefined,
+  };
+  return {
+    online: { ...requestOf(basket, priced, places), ...shared },
+    offline: { ...requestOf(basket, priced, places, true), ...shared, sold_at: at, sold_by: seller },
+  };
+}
+
+/**
+ * Return the request that reserves a basket for pick-up.
+ * @param {Basket} basket
+ * @param {Priced} priced
+ * @param {number} places
+ */
+export const orderRequestOf = (basket, priced, places) => ({
+  ...requestOf(basket, priced, places),
+  user_id: basket.customer?.user_id,
+  note: basket.note || undefined,
+  pickup_at: basket.pickupAt || undefined,
+});

@@ -1,0 +1,180 @@
+// A scan that is not in the basket yet: it needs a weight, a price or a choice, or no product has its code.
+// These are lines and not dialogs, so that the clerk can go on scanning.
+
+import { toUnits } from "../../shared/amounts.js";
+import { LARGE_UNITS } from "../../shared/measures.js";
+import { callOnce } from "../../ui/api.js";
+import { Dialog } from "../../ui/dialog.js";
+import { Field, Form, useForm } from "../../ui/form.js";
+import { parseDecimal, parseMoney } from "../../ui/formats.js";
+import { Fragment, h, useId, useLayoutEffect, useState } from "../../ui/preact.js";
+import { taxClassName } from "../../ui/shop-names.js";
+import { texts } from "../../ui/texts.js";
+import { MAX_QUANTITY } from "../basket/basket.js";
+import { compact, nameOf } from "../catalogue.js";
+import { iconButton } from "../icons.js";
+import { focusField } from "../input-guards.js";
+import { productButton, shelfPrice } from "../product-text.js";
+import { NumberInput } from "./number-input.js";
+import { interpret, meaningOfPick } from "./scans.js";
+
+/**
+ * @import {Picked} from "../catalogue.js"
+ * @import {Entry, Meaning} from "./scans.js"
+ * @import {Till} from "../till.js"
+ * @typedef {(meaning: Meaning | Promise<Meaning>) => void} Settle
+ */
+
+const t = texts("counter");
+
+/** @param {{till: Till, cart: import("../basket/cart.js").Cart, entry: Entry}} props */
+export function OpenScan({ till, cart, entry }) {
+  /** @type {Settle} */
+  function settle(meaning) {
+    focusField();
+    cart.scans.settle(entry.id, meaning);
+  }
+  function dismiss() {
+    cart.dismiss(entry.id);
+    till.say("");
+    focusField();
+  }
+  /** @param {string} kind @param {string} title @param {import("../../ui/preact.js").ComponentChildren} [content] */
+  const row = (kind, title, content) =>
+    h(
+      "li",
+      { class: `open-scan ${kind}` },
+      h("span", { class: "name" }, title),
+      iconButton("close", t("remove", { name: entry.text }), dismiss),
+      content,
+    );
+  switch (entry.state) {
+    case "incomplete": {
+      const { pick } = entry;
+      const title = pick.product.open_price
+        ? nameOf(pick.product)
+        : `${nameOf(pick.product)} · ${shelfPrice(pick.product)}`;
+      return row("ask", title, h(MissingNumber, { key: pick.quantity, till, pick, settle }));
+    }
+    case "several": {
+      const choices = entry.products.map((product) =>
+        h(
+          "li",
+          null,
+          productButton(product, () => settle(meaningOfPick({ product }, entry.count))),
+        ),
+      );
+      return row("ask", t("choose", { text: entry.text }), h("ul", { class: "products" }, choices));
+    }
+    case "unknown":
+    case "unreachable": {
+      const title = t(entry.state === "unknown" ? "unknown_code" : "unreachable_code", { text: entry.code });
+      return row(
+        "failed",
+        title,
+        h(Remedies, { till, code: entry.code, count: entry.count, mayRetry: entry.state === "unreachable", settle }),
+      );
+    }
+    default:
+      return row("", t("looking", { text: entry.text }));
+  }
+}
+
+/** Asks for the weight or length, and then for an open price. @param {{till: Till, pick: Picked, settle: Settle}} props */
+function MissingNumber({ till, pick, settle }) {
+  const id = useId();
+  const [text, setText] = useState("");
+  const [isRefused, setRefused] = useState(false);
+  const unit = pick.quantity === undefined ? pick.product.unit : undefined;
+  useLayoutEffect(() => {
+    // The next scan may have begun, and must arrive in one piece.
+    const { activeElement } = document;
+    if (!(activeElement instanceof HTMLInputElement && activeElement.value)) {
+      document.getElementById(id)?.focus();
+    }
+  }, []);
+
+  /** @param {string} typed */
+  function accept(typed) {
+    const decimal = unit ? parseDecimal(typed, 3) : parseMoney(typed);
+    const value = unit && decimal ? Number(toUnits(decimal, 3)) : Number(decimal);
+    if (decimal === null || value <= 0 || value > MAX_QUANTITY) {
+      setRefused(true);
+    } else {
+      settle(meaningOfPick(unit ? { ...pick, quantity: value } : { ...pick, price: decimal }));
+    }
+  }
+  const label = unit ? t(`measure_${unit}`, { unit: LARGE_UNITS[unit] }) : t("price");
+  return h(
+    "div",
+    { class: "missing" },
+    h("label", { for: id }, label),
+    h(NumberInput, { id, till, value: text, onValue: setText, onEnter: accept, "aria-invalid": isRefused }),
+    h("button", { type: "button", onClick: () => accept(text) }, t("add")),
+    isRefused && h("span", { class: "failure", role: "alert" }, t(unit ? "not_a_measure" : "not_a_price")),
+  );
+}
+
+/** @param {{till: Till, code: string, count: number | undefined, mayRetry: boolean, settle: Settle}} props */
+function Remedies({ till, code, count, mayRetry, settle }) {
+  const [isCreating, setCreating] = useState(false);
+  const open = till.copy.catalogue.products.filter((product) => product.open_price && !product.scale_code);
+  const mayCreate = till.isOnline && till.mayAsk("create_product");
+  const sellOpen = () =>
+    settle(
+      open.length === 1 ? meaningOfPick({ product: open[0] }, count) : { state: "several", products: open, count },
+    );
+  /** @param {string} label @param {() => void} onClick */
+  const button = (label, onClick) => h("button", { type: "button", class: "quiet", onClick }, label);
+  const again = () => settle(interpret(till.copy, [count ? `${count}*${code}` : code]));
+  return h(
+    Fragment,
+    null,
+    h(
+      "div",
+      { class: "buttons" },
+      open.length > 0 && button(t("sell_open"), sellOpen),
+      mayCreate && button(t("create_product"), () => setCreating(true)),
+      mayRetry && button(t("look_again"), again),
+    ),
+    open.length === 0 && !mayCreate && h("span", { class: "small" }, t("no_remedy")),
+    isCreating &&
+      h(NewProduct, {
+        till,
+        code,
+        onClose: () => setCreating(false),
+        onCreated: (product) => settle(meaningOfPick({ product }, count)),
+      }),
+  );
+}
+
+/** @param {{till: Till, code: string, onClose: () => void, onCreated: (product: Picked["product"]) => void}} props */
+function NewProduct({ till, code, onClose, onCreated }) {
+  const { tax_classes, default_tax_class } = till.shop;
+  const isCode = /^\S*\d\S*$/.test(code);
+  const form = useForm({ name: isCode ? "" : code, price: "", sku: code, tax_class: default_tax_class ?? "" });
+  /** @param {Record<string, any>} values */
+  async function onSubmit({ name, price, sku, tax_class }) {
+    const barcode = /^\d{7,14}$/.test(code) ? code : undefined;
+    const body = { name, price, sku, barcode, tax_class: (tax_class !== default_tax_class && tax_class) || undefined };
+    const product = await callOnce("POST", "/products", { body, summary: [name, till.money(price)] });
+    till.copy.take([product]);
+    onCreated(compact(product));
+  }
+  const classes = [
+    ...(default_tax_class ? [] : [["", t("no_tax")]]),
+    ...tax_classes.map((one) => [one.name, taxClassName(one)]),
+  ];
+  return h(
+    Dialog,
+    { title: t("new_product"), onClose },
+    h(
+      Form,
+      { form, submit: t("create_and_add"), onSubmit, onCancel: onClose },
+      h(Field, { name: "name", label: t("name"), required: true, maxLength: 200 }),
+      h(Field, { name: "price", label: t("price"), required: true, kind: "money", max: 9_999_999 }),
+      h(Field, { name: "sku", label: t("sku"), required: true, maxLength: 64 }),
+      classes.length > 1 && h(Field, { name: "tax_class", label: t("tax_class"), kind: "select", options: classes }),
+    ),
+  );
+}

@@ -1,0 +1,181 @@
+// The single field. A scanner types a code and Enter or Tab, a hand types words, and a phone's camera reads a barcode.
+
+import { likeliest } from "../../shared/keystrokes.js";
+import { h, useEffect, useLayoutEffect, useRef, useState } from "../../ui/preact.js";
+import { texts } from "../../ui/texts.js";
+import { icon } from "../icons.js";
+import { focusField } from "../input-guards.js";
+import { productButton } from "../product-text.js";
+import { Camera, hasCamera } from "./camera.js";
+import { readCount } from "./codes.js";
+import { interpret } from "./scans.js";
+
+/** @import {ScanTarget, Till} from "../till.js" */
+
+const t = texts("counter");
+
+const PAUSE_MS = 180; // a scanner is done by then
+const MAX_SUGGESTIONS = 12;
+const MESSAGE_MS = 8000;
+
+/** Send the field's text to a view while it is drawn. @param {Till} till @param {ScanTarget} target */
+export function useScanField(till, target) {
+  const own = useRef(target).current;
+  Object.assign(own, { cart: undefined, onText: undefined, onProduct: undefined }, target);
+  useLayoutEffect(() => {
+    till.scanTargets = [...till.scanTargets, own];
+    till.changed();
+    return () => {
+      till.scanTargets = till.scanTargets.filter((one) => one !== own);
+      till.changed();
+    };
+  }, [target.label]);
+}
+
+/** Return where scans go. A view that takes none leads back to the sale. @param {Till} till */
+function cartOf(till) {
+  if (till.scanTargets.length === 0) {
+    location.hash = "#/sale";
+  }
+  return till.scanTargets.at(-1)?.cart ?? till.cart;
+}
+
+/** Take what was scanned or typed, in this field or in another one. @param {Till} till @param {string} typed */
+export async function takeText(till, typed) {
+  const readings = till.keys.readings(typed).map((reading) => reading.trim());
+  const { onText, onProduct } = till.scanTargets.at(-1) ?? {};
+  if (onText) {
+    onText(likeliest(readings));
+  } else if (onProduct) {
+    const meaning = await interpret(till.copy, readings);
+    if ("pick" in meaning) {
+      onProduct(meaning.pick.product.product_id);
+    } else {
+      const problem = { several: "be_precise", unknown: "unknown_code", unreachable: "unreachable_code" }[
+        meaning.state
+      ];
+      till.say(t(problem, { text: likeliest(readings) }), "bad");
+    }
+  } else {
+    cartOf(till).scan(readings);
+  }
+}
+
+/** @param {{till: Till}} props */
+export function ScanField({ till }) {
+  const input = useRef(/** @type {HTMLInputElement | null} */ (null));
+  const timer = useRef(0);
+  const [words, setWords] = useState("");
+  const [isCameraOn, setCameraOn] = useState(false);
+  const target = till.scanTargets.at(-1);
+  const label = target?.label ?? t("scan");
+
+  /** Empty the field, and return what it had. */
+  function takeOut() {
+    const field = /** @type {HTMLInputElement} */ (input.current);
+    const { value } = field;
+    field.value = "";
+    clearTimeout(timer.current);
+    setWords("");
+    return value;
+  }
+
+  /** @param {Event} event */
+  function onSubmit(event) {
+    event.preventDefault();
+    const text = takeOut();
+    if (text.trim()) {
+      takeText(till, text);
+    } else {
+      document.getElementById("pay")?.click();
+    }
+  }
+
+  /** @param {KeyboardEvent & {currentTarget: HTMLFormElement}} event */
+  function onKeyDown(event) {
+    const step = { ArrowDown: 1, ArrowUp: -1 }[event.key];
+    /** @type {HTMLElement[]} */
+    const stops = [...event.currentTarget.querySelectorAll(/** @type {"input"} */ ("#code, .suggestions button"))];
+    if (step) {
+      event.preventDefault();
+      stops.at((stops.indexOf(/** @type {HTMLElement} */ (event.target)) + step) % stops.length)?.focus();
+    } else if (event.key === "Enter" && !event.isComposing && event.target === input.current) {
+      onSubmit(event); // earlier and cheaper than the submit event, which remains for phones
+    } else if (event.key === "Escape") {
+      takeOut();
+      input.current?.focus();
+    } else if (event.key === "Tab" && !event.shiftKey && event.target === input.current) {
+      const readings = till.keys.readings(input.current?.value ?? "");
+      if (readings.some((text) => /^\S*\d\S*$/.test(text) || till.copy.catalogue.identify(text, till.places))) {
+        onSubmit(event);
+      }
+    }
+  }
+
+  function onInput() {
+    clearTimeout(timer.current);
+    timer.current = setTimeout(() => setWords(input.current?.value.trim() ?? ""), PAUSE_MS);
+  }
+
+  const counted = words.includes("*") ? readCount(words) : null;
+  const wanted = counted?.rest ?? words;
+  const suggestions = wanted.length < 2 || target?.onText ? [] : till.copy.catalogue.search(wanted, MAX_SUGGESTIONS);
+  /** @param {import("../catalogue.js").Product} product */
+  function choose(product) {
+    takeOut();
+    focusField();
+    return target?.onProduct ? target.onProduct(product.product_id) : cartOf(till).pick({ product }, counted?.count);
+  }
+
+  return h(
+    "div",
+    { class: "entry" },
+    h(Message, { till }),
+    isCameraOn && h(Camera, { till, onCode: (code) => takeText(till, code), onClose: () => setCameraOn(false) }),
+    h(
+      "form",
+      { id: "scan", role: "search", onSubmit, onKeyDown },
+      h("input", {
+        id: "code",
+        ref: input,
+        type: "search",
+        placeholder: label,
+        "aria-label": label,
+        maxLength: 200,
+        autocomplete: "off",
+        autocapitalize: "off",
+        spellcheck: false,
+        enterkeyhint: "go",
+        onInput,
+      }),
+      suggestions.length > 0 &&
+        h(
+          "ul",
+          { class: "suggestions products", "aria-label": t("suggestions") },
+          suggestions.map((product) =>
+            h(
+              "li",
+              { key: product.product_id },
+              productButton(product, () => choose(product)),
+            ),
+          ),
+        ),
+      hasCamera() &&
+        h(
+          "button",
+          { type: "button", class: "quiet step", "aria-label": t("camera"), onClick: () => setCameraOn(!isCameraOn) },
+          icon("camera"),
+        ),
+    ),
+  );
+}
+
+/** @param {{till: Till}} props */
+function Message({ till }) {
+  const { message } = till;
+  useEffect(() => {
+    const timer = message.text && message.kind === "good" ? setTimeout(() => till.say(""), MESSAGE_MS) : undefined;
+    return () => clearTimeout(timer);
+  }, [message]);
+  return h("p", { id: "said", class: `said ${message.kind}`, role: "status" }, message.text);
+}

@@ -1,0 +1,151 @@
+"""The first steps, the shop's settings and the state of the system, in a browser."""
+
+from dataclasses import replace
+from datetime import timedelta
+from decimal import Decimal
+
+import pytest
+
+from store_manager.services.catalogue import products
+from store_manager.services.common.pages import Page
+from store_manager.services.orders import finding, lifecycle
+from store_manager.services.upkeep import backup_records
+from tests.support.sites import unique_word
+from tests.support.tills import configured_shop
+
+
+@pytest.fixture(autouse=True)
+def _settings_as_they_were(database):  # noqa: ARG001 - connects the DAOs
+    with configured_shop(preset=None, tills=[]):
+        yield
+
+
+def test_an_empty_shop_leads_its_owner_to_the_first_sale(page, site, monkeypatch):
+    with monkeypatch.context() as empty:  # other tests have filled this keyspace
+        for listing in (products, lifecycle):
+            empty.setattr(listing, "find_page", lambda *_, **__: Page([], None))
+        page.open("/office", language="fr", width=390, dark=True)
+        page.see("Premiers pas", "Importer un fichier", "Configurer la connexion")
+        page.check("home-empty-phone")
+        page.open("/office")
+        page.see("First steps", "Set up signing in")
+        page.check("home-empty")
+        page.click("Enter the name")
+        page.fill("Name of the shop", "Librairie du Coin")
+        page.click("Save")
+        page.click("Choose taxes")
+        page.click("Quebec")
+        page.see("GST 5%, QST 9.975%", "Cash is rounded to $0.05")
+        page.check("preset")
+        page.click("Save")
+        page.click("Add a till")
+        page.fill("Name of the till", "Entrée 2")
+        page.click("Save")
+        page.see_no("Add a till")
+        assert page.text().count("Done") == 3
+        links = [page.find("a", name).get_attribute("href") for name in ("Import a file", "Open the counter")]
+        assert [link.rpartition("/")[2] for link in links] == ["import", "counter?lang=en"]
+    assert site.get("/shop")["tills"] == [{"till": "entree-2", "name": "Entrée 2"}]
+    items = [{"product_id": site.product(price="100")["product_id"], "quantity": 1}]
+    with monkeypatch.context() as unsold:
+        unsold.setattr(finding, "find_page", lambda *_, **__: Page([], None))
+        page.open("/office")
+        page.wait(lambda: page.text().count("Done") == 4, "the step of the products to be done")
+    assert page.find("a", "Import a file")
+    page.click("Add a product")
+    page.see("standard (GST 5% + QST 9.975%) reduced (GST 5%) zero (No tax)")
+    sale = site.post("/sales", {"items": items, "payments": [{"method": "CARD"}], "till": "entree-2"})
+    assert sale["total"] == "114.98"
+    page.open(f"/orders/{sale['order_id']}/receipt.html")
+    page.see("Till Entrée 2")
+    page.open("/office")
+    page.see("Librairie du Coin", "Set up signing in", " sale")
+    page.see_no("Loading")
+    assert "First steps" not in page.text()
+    page.check("home")
+
+
+def test_an_owner_sets_up_a_tax_a_later_rate_a_class_and_cash_rounding(page, site):
+    page.open("/office#/settings", language="fr", width=390)
+    page.see("Aucune taxe")
+    page.check("settings-empty-phone")
+    page.click("Ajouter une taxe")
+    page.fill("Nom sur les reçus", "TVP")
+    page.fill("Taux en", "7,5")
+    page.click("Prévoir un nouveau taux")
+    page.fill("Taux suivant", "8")
+    page.click("Enregistrer")
+    page.see("son propre premier jour")
+    page.fill("Premier jour de ce taux", "2099-01-01")
+    page.check("tax-phone")
+    page.click("Enregistrer")
+    page.see("taux normal", "taux zéro")
+    page.click("Ajouter une classe")
+    page.fill("Nom de la classe", "livres")
+    page.click("TVP")
+    page.click("Enregistrer")
+    page.click("Modifier Prix et espèces")
+    page.fill("Plus petite pièce", "0,05")
+    page.click("Enregistrer")
+    page.see("Les espèces sont arrondies à 0,05")
+    page.check("settings-phone")
+    shop = site.get("/shop")
+    assert [(Decimal(rate["percent"]), rate["from"]) for rate in shop["taxes"][0]["rates"]] == [
+        (Decimal("7.5"), None),
+        (8, "2099-01-01"),
+    ]
+    assert {one["name"]: one["taxes"] for one in shop["tax_classes"]} == {
+        "standard": ["TVP"],
+        "zero": [],
+        "livres": ["TVP"],
+    }
+    page.open("/office#/settings", dark=True)
+    page.see("7.5%")
+    page.check("settings")
+    page.click("Edit TVP")
+    page.click("Remove")
+    page.see("Remove TVP?")
+    page.click("Remove")
+    page.see("No tax is charged")
+    assert site.get("/shop")["taxes"] == []
+
+
+def test_a_colleagues_change_of_the_settings_is_kept_or_shown_before_it_is_replaced(page, site):
+    page.open("/office#/settings")
+    page.click("Add a till")
+    page.fill("Name of the till", "Front")
+    site.patch("/shop", {"tills": [{"till": "back", "name": "Back"}]})
+    page.click("Save")
+    page.see("The settings are saved")
+    assert [one["name"] for one in site.get("/shop")["tills"]] == ["Back", "Front"]
+
+    page.click("Edit Shop and receipts")
+    page.fill("Name of the shop", "Mine")
+    theirs = unique_word()
+    site.patch("/shop", {"name": theirs, "phone": "555-0100"})
+    page.click("Save")
+    page.see(f"changed this while you were editing. It is now: {theirs}.")
+    page.check("settings-conflict")
+    assert site.get("/shop")["name"] == theirs
+    page.click("Save")
+    page.see("Phone 555-0100", "Name of the shop Mine")
+
+
+def test_the_state_of_nodes_and_backup_is_told_in_plain_words(page, site, database, monkeypatch):
+    monkeypatch.setattr(backup_records, "find_age_s", lambda: timedelta(hours=3, minutes=5).total_seconds())
+    page.open("/office#/state")
+    page.see("The store works", "The last backup is 3 hours old")
+    page.check("state")
+
+    health = database.health()
+    dead = replace(health.nodes[0], address="127.0.0.9", up=False, clock_skew_s=None, schema_version=None)
+    monkeypatch.setattr(database, "health", lambda: replace(health, nodes=(health.nodes[0], dead)))
+    monkeypatch.setattr(backup_records, "find_age_s", lambda: timedelta(days=3, hours=1).total_seconds())
+    page.resize(390, dark=True)
+    page.click("Check again")
+    page.see("1 of 2 computers does not answer", "more than 3 days old", "For your technician")
+    assert "Does not answer" in page.row("127.0.0.9 Does")
+    page.check("state-phone")
+    site.line.is_cut = True
+    page.click("Check again")
+    page.see("Check that its computers are on")

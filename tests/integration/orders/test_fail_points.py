@@ -1,0 +1,284 @@
+"""A server that dies between any two writes of what it does to an order: a recovery makes good for it.
+
+Those processes are played. Where an order is cancelled they are real ones, killed by SIGKILL, and end in the same way;
+`make drill DRILLS=crashes` places orders in such processes, too.
+"""
+
+from __future__ import annotations
+
+import random
+from contextlib import suppress
+from datetime import timedelta
+from functools import partial
+from typing import TYPE_CHECKING
+from uuid import UUID, uuid4
+
+import pytest
+
+from store_manager.audit import runs as audit
+from store_manager.audit.findings import Finding, GracePeriod
+from store_manager.dao import orders as order_rows
+from store_manager.errors import BarcodeTaken, StoreError
+from store_manager.services.catalogue import products
+from store_manager.services.common import clocks, parallel
+from store_manager.services.common.idempotency_keys import IdempotencyKey
+from store_manager.services.orders import handovers, lifecycle, recovery
+from store_manager.services.orders import items as order_items
+from store_manager.services.orders.handovers import ReturnedItem
+from store_manager.services.orders.placing import Item
+from store_manager.services.stock import balances, drains, reservations
+from tests.support import crashes, shops
+from tests.support.dying_servers import AT_ONCE, Shop, place_in_dying_servers
+from tests.support.keyspaces import clear, own_keyspace, used
+
+if TYPE_CHECKING:
+    from collections.abc import Callable, Iterator
+
+    from store_manager.database.connections import Database
+    from store_manager.models.orders import Order
+    from store_manager.models.products import Product
+    from store_manager.settings import Settings
+    from tests.support.places import Place
+
+
+class CrashError(Exception):
+    """The work stops here."""
+
+
+@pytest.fixture(scope="module")
+def keyspace(database: Database, settings: Settings, cassandra: Place) -> Iterator[Settings]:
+    with own_keyspace(database, settings, kept=cassandra.temporary) as own:
+        yield own
+
+
+@pytest.fixture
+def shop(keyspace: Settings, database: Database) -> Iterator[Shop]:
+    clear(database, keyspace.cassandra_keyspace)
+    with used(keyspace):
+        yield Shop(keyspace, database)
+
+
+def test_placing_an_order(shop: Shop) -> None:
+    place_in_dying_servers(shop, shop.crash_at_each_write)
+
+
+def test_placing_an_order_that_is_short(shop: Shop) -> None:
+    none = shops.new_product(0).product_id
+    shop.crash_at_each_write(shop.placing(shop.mouse, none) for _ in range(40))
+    ends = shop.recover()
+    assert ends["REJECTED"] >= 4
+    assert set(ends) <= {None, "VOID", "REJECTED"}
+
+
+def test_paying_an_order(shop: Shop) -> None:
+    shop.crash_at_each_write(partial(lifecycle.pay, shop.place(), "CARD", None) for _ in range(16))
+    list(recovery.recover(recovery.Limits(pending=AT_ONCE, unpaid=None)))
+    shop.remove_dead_rows()
+    assert set(shop.recover()) == {"CONFIRMED", "PAID"}
+
+
+def test_cancelling_an_order(shop: Shop) -> None:
+    shop.kill_at_each_statement(partial(lifecycle.cancel, shop.place()) for _ in range(20))
+    ends = shop.recover()
+    assert ends["CANCELLED"] >= 4  # from the decision on: two releases, and the note that they were made
+    assert set(ends) == {"CONFIRMED", "CANCELLED"}
+
+
+def test_fulfilling_an_order(shop: Shop, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(parallel, "run_in_background", lambda what: what())  # a payment ends before the process dies
+
+    def fulfilling() -> Iterator[Callable[[], object]]:
+        for _ in range(20):
+            order_id = shop.place()
+            lifecycle.pay(order_id, None, None)
+            yield partial(lifecycle.fulfil, order_id)
+
+    shop.crash_at_each_write(fulfilling())
+    ends = shop.recover()
+    assert ends["FULFILLED"] >= 4
+    assert set(ends) == {"PAID", "FULFILLED"}
+
+
+@pytest.mark.parametrize(
+    ("act", "item", "products_moved"), [(handovers.return_items, ReturnedItem, 2), (handovers.hand_over, Item, 1)]
+)
+def test_taking_units_back_or_handing_over_some(
+    shop: Shop, monkeypatch: pytest.MonkeyPatch, act: Callable[..., Order], item: type, products_moved: int
+) -> None:
+    monkeypatch.setattr(parallel, "run_in_background", lambda what: what())  # all ends before the process dies
+    acts: list[Callable[[], object]] = []
+
+    def transferring() -> Iterator[Callable[[], object]]:
+        for _ in range(20):
+            order_id = shop.place()
+            lifecycle.pay(order_id, None, None)
+            if act is handovers.return_items:
+                lifecycle.fulfil(order_id)
+            items = [item(shop.mouse, 2), item(shop.keys, 1)][:products_moved]
+            acts.append(partial(act, order_id, items, key=IdempotencyKey(uuid4(), "digest", lease=timedelta(0))))
+            yield acts[-1]
+
+    killed = shop.crash_at_each_write(transferring())
+    shop.recover()
+    assert products_moved + 2 <= shop.count_handovers() <= killed  # from the decision on
+    for again in acts[:killed]:  # sent again, it is done now, and nothing is done twice
+        again()
+    shop.recover()
+    assert shop.count_handovers() == killed + 1
+
+
+def test_changing_the_items_of_an_order(shop: Shop, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(parallel, "run_in_background", lambda what: what())
+    monkeypatch.setattr(order_items, "CONCURRENT_CHANGE_WAIT", timedelta(0))
+    wanted = {shop.mouse: 1, shop.keys: 3}
+    acts = [partial(change_items, shop, wanted) for _ in range(30)]
+    killed = shop.crash_at_each_write(act() for act in acts)
+    assert set(shop.recover()) == {"CONFIRMED"}
+    found = [{key: units for key, units in order.demand.items() if units} for order in shop.orders()]
+    assert all(demand in ({shop.mouse: 2}, wanted) for demand in found)
+    assert 4 <= found.count(wanted) < killed  # from the change of the lines on
+    for order in shop.orders():  # sent again, it is done now
+        order_items.change(order.head.order_id, [Item(key, units) for key, units in wanted.items()])
+    shop.recover()
+    assert all(order.demand == wanted for order in shop.orders())
+
+
+def change_items(shop: Shop, wanted: dict[UUID, int]) -> Callable[[], object]:
+    """Place an order of two mice; return what changes its items."""
+    shop.placing(shop.mouse, shop.mouse)()
+    return partial(order_items.change, shop.last, [Item(key, units) for key, units in wanted.items()])
+
+
+def test_paying_an_order_whose_items_were_being_changed(shop: Shop, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(parallel, "run_in_background", lambda what: what())
+    reserve = reservations.change
+
+    def reserve_and_crash(*args: object) -> None:
+        reserve(*args)  # type: ignore[arg-type]
+        raise CrashError
+
+    def paying() -> Iterator[Callable[[], object]]:
+        for _ in range(30):
+            change = change_items(shop, {shop.mouse: 1, shop.keys: 3})
+            with monkeypatch.context() as planted:
+                planted.setattr(reservations, "change", reserve_and_crash)
+                with pytest.raises(CrashError):
+                    change()
+            yield partial(lifecycle.pay, shop.last, None, None)
+
+    shop.crash_at_each_write(paying())
+    assert all(one.finished for one in recovery.recover(recovery.Limits(pending=AT_ONCE, unpaid=None)))
+    shop.remove_dead_rows()
+    assert set(shop.recover()) == {"CONFIRMED", "PAID"}
+    assert all(order.demand[shop.mouse] == 2 for order in shop.orders())
+
+
+def test_whatever_becomes_of_orders_in_processes_that_die(shop: Shop, monkeypatch: pytest.MonkeyPatch) -> None:
+    """The same is played much more often in memory, in tests/unit/orders/test_order_changes.py."""
+    monkeypatch.setattr(parallel, "run_in_background", lambda what: what())
+    monkeypatch.setattr(order_items, "CONCURRENT_CHANGE_WAIT", timedelta(0))
+    dice = random.Random(4)
+    order_ids = [shop.place() for _ in range(3)]
+    for _ in range(24):
+        order_id, product_id = dice.choice(order_ids), dice.choice([shop.mouse, shop.keys])
+        item, units = Item(product_id, 1), dice.randint(1, 4)
+        acts: list[Callable[[], object]] = [
+            partial(order_items.change, order_id, [Item(product_id, units)]),
+            partial(lifecycle.pay, order_id, None, None),
+            *[partial(handovers.hand_over, order_id, [item])] * 2,
+            *[partial(handovers.return_items, order_id, [ReturnedItem(product_id, 1)])] * 2,
+        ]
+        with crashes.running(shop.database, dice.randint(3, 15)), suppress(crashes.CrashError, StoreError):
+            dice.choice(acts)()
+    assert all(one.finished for one in recovery.recover(recovery.Limits(pending=AT_ONCE, unpaid=None)))
+    list(audit.run(audit.plan(GracePeriod(AT_ONCE)), repair=True))  # a crash may leave a row too many in a list
+    shop.recover()
+    assert any(order.handovers for order in shop.orders())
+
+
+@pytest.mark.parametrize(("where", "name"), [(order_rows, "insert"), (order_rows, "change_status")])
+def test_recovering_an_order(shop: Shop, monkeypatch: pytest.MonkeyPatch, where: object, name: str) -> None:
+    def crash(*_: object, **__: object) -> None:
+        raise CrashError
+
+    def recovering() -> Iterator[Callable[[], object]]:
+        for _ in range(20):
+            placing = shop.placing()
+            with monkeypatch.context() as planted:
+                planted.setattr(where, name, crash)
+                with pytest.raises(CrashError):
+                    placing()
+            yield partial(recovery.finish_placing, shop.last, pending_before=clocks.now() + timedelta(hours=1))
+
+    shop.crash_at_each_write(recovering())
+    assert set(shop.recover()) == {"VOID" if name == "insert" else "REJECTED"}
+
+
+def test_creating_a_product_with_a_barcode(shop: Shop) -> None:
+    wanted = [(shops.new_key(), str(uuid4().int)[:13]) for _ in range(40)]
+    creations = (partial(shops.new_product, sku=sku, barcode=barcode) for sku, barcode in wanted)
+    killed = shop.crash_at_each_write(creations)
+    assert killed >= 8  # from the draft on: three claims, its listings and words, and that it is active
+    for sku, barcode in wanted[:killed:2]:  # another product wants one of the values, before an audit has looked
+        with suppress(BarcodeTaken):
+            products.retire(shops.new_product(barcode=barcode).product_id, None)
+        assert len(find_by(sku=sku)) == len(find_by(barcode=barcode))
+    repair_all()
+    for sku, barcode in wanted[: killed + 1]:
+        [product] = find_by(sku=sku) or [shops.new_product(sku=sku, barcode=barcode)]
+        assert [found.product_id for found in find_by(barcode=barcode)] == [product.product_id]
+
+
+def test_changing_a_barcode(shop: Shop) -> None:
+    barcodes = [(str(uuid4().int)[:13], str(uuid4().int)[:13]) for _ in range(30)]
+    made = [shops.new_product(barcode=old) for old, _ in barcodes]
+    changes = (
+        partial(products.change, product.product_id, {"barcode": new, "name": "New"}, None)
+        for product, (_, new) in zip(made, barcodes, strict=True)
+    )
+    killed = shop.crash_at_each_write(changes)
+    assert killed >= 5
+    repair_all()
+    for product, pair in zip(made[: killed + 1], barcodes, strict=False):
+        has = products.get(product.product_id).barcode
+        [free] = {*pair} - {has}
+        assert find_by(barcode=free) == []
+        assert shops.new_product(barcode=free).barcode == free
+
+
+def find_by(**unique: str) -> list[Product]:
+    return products.find_page(limit=5, cursor=None, **unique).items
+
+
+def repair_all() -> None:
+    """Repair what crashes have left: there is nothing that only people could decide."""
+    for repair in (True, False):
+        found = audit.run(audit.plan(GracePeriod(AT_ONCE)), repair=repair)
+        assert [one for one in found if isinstance(one, Finding) and not one.repaired] == []
+
+
+def test_moving_old_movements_to_the_ledger(shop: Shop) -> None:
+    def draining() -> Iterator[Callable[[], object]]:
+        for _ in range(20):
+            product_id = shops.new_product(5).product_id
+            reservations.release(uuid4(), [product_id])  # its operation leaves with the movements
+            for quantity in (6, 7):
+                balances.count(product_id, quantity, None)
+            drained.append(product_id)
+            yield partial(adjust_and_drain, product_id)
+
+    drained: list[UUID] = []
+    killed = shop.crash_at_each_write(draining())
+    shop.recover()
+    # The last statement lists the change, after the movements have left.
+    assert [balances.get(product_id).drained for product_id in drained[: killed + 1]] == [0] * (killed - 1) + [3, 3]
+
+
+def adjust_and_drain(product_id: UUID) -> None:
+    """Change a stock, so that its movements are copied to the ledger, and once more, so that they leave."""
+    with pytest.MonkeyPatch.context() as planted:  # no sooner: the movements of the preparation must stay
+        for name, value in (("MIN_MOVEMENTS", 3), ("DRAIN_SIZE", 3), ("MIN_AGE", timedelta(0))):
+            planted.setattr(drains, name, value)
+        balances.adjust(product_id, {"delta": 1, "reason": "FOUND"})
+        balances.WRITERS._drains._pool.shutdown()  # which waits for the copies
+        balances.adjust(product_id, {"delta": 1, "reason": "FOUND"})

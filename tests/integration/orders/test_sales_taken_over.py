@@ -1,0 +1,61 @@
+"""A repeated sale takes over from a first call that is only slow. Both finish, and the sale is booked once."""
+
+from decimal import Decimal
+from functools import partial
+
+import pytest
+
+from store_manager.dao import orders as order_rows
+from store_manager.services.common import clocks
+from store_manager.services.orders import entries, sales
+from store_manager.services.orders.entries import Tender
+from store_manager.services.orders.offline import OfflineSale
+from store_manager.services.stock import reservations
+from tests.integration.money.test_money_crashes import CASH, TOTAL, Shop, new_key
+from tests.support.tills import configured_shop
+
+
+@pytest.fixture
+def shop(database):
+    with configured_shop() as till:
+        yield Shop(database, till)
+
+
+def overtake(monkeypatch, module, step, request):
+    """Send a request, and send it again just before it takes a step. Return both receipt numbers."""
+    real, orders = getattr(module, step), []
+
+    def delayed(*args, **options):
+        monkeypatch.setattr(module, step, real)
+        orders.append(request())
+        return real(*args, **options)
+
+    monkeypatch.setattr(module, step, delayed)
+    orders.append(request())
+    return [order.receipt_number for order in orders]
+
+
+@pytest.mark.parametrize(
+    ("module", "step"),
+    [
+        (reservations, "reserve"),
+        (entries, "debit"),
+        (order_rows, "complete_sale"),
+        (reservations, "take_sold"),
+        (entries, "apply"),
+    ],
+)
+def test_a_sale_takes_units_and_money_once(shop, monkeypatch, module, step):
+    tenders = [Tender(gift_card=shop.code, amount=Decimal("1.50")), CASH]
+    assert overtake(monkeypatch, module, step, partial(sales.sell, shop.basket, tenders, shop.till, new_key())) == [
+        1,
+        1,
+    ]
+    assert shop.state() == (1, 0, Decimal("1.50"), 10, 1)
+
+
+@pytest.mark.parametrize(("module", "step"), [(reservations, "reserve_sold"), (order_rows, "complete_sale")])
+def test_an_offline_sale_is_booked_once(shop, monkeypatch, module, step):
+    sale = OfflineSale(shop.basket, [CASH], clocks.now(), shop.till)
+    assert overtake(monkeypatch, module, step, partial(sales.book_offline, sale, new_key())) == [1, 1]
+    assert shop.state() == (1, 0, 0, TOTAL, 1)

@@ -1,0 +1,83 @@
+"""The till prices a sale without the server, so both must agree to the cent."""
+
+import json
+import random
+import shutil
+import subprocess
+from decimal import Decimal
+from pathlib import Path
+
+import pytest
+
+from store_manager.errors import RequestInvalid
+from store_manager.services.money import pricing
+
+NODE = shutil.which("node")
+SCRIPT = Path(__file__).parents[2] / "support/till_pricing.js"
+TAXES = [{}, {"A": "5"}, {"A": "5", "B": "9.975"}, {"B": "9.975", "C": "27"}, {"D": "0"}]
+
+
+def draw_sale(rng):
+    def cents():
+        return rng.randrange(rng.choice([4, 300, 10**7]))
+
+    lines = [
+        {
+            "quantity": rng.randint(1, rng.choice([3, 999])),
+            "unitPrice": cents(),
+            "taxes": rng.choice(TAXES),
+            "pricePer": rng.choice([1, 1, 100, 1000]),
+            "isDiscountable": rng.random() < 0.9,
+        }
+        for _ in range(rng.randint(1, 6))
+    ]
+    discounts = [
+        rng.choice([{"amount": cents()}, {"percent": str(rng.randint(0, 1000) / 10)}])
+        | rng.choice([{}, {"line": rng.randrange(len(lines))}])
+        for _ in range(rng.randint(0, 3))
+    ]
+    terms = {"pricesIncludeTax": rng.random() < 0.5, "exemptFrom": rng.sample("ABC", rng.randint(0, 2))}
+    return {"lines": lines, "discounts": discounts, "tendered": cents(), "step": rng.choice([0, 5, 100]), **terms}
+
+
+def price_on_server(sale):
+    def amount(cents):
+        return Decimal(cents).scaleb(-2)
+
+    priced = pricing.price(
+        [
+            pricing.Line(
+                line["quantity"],
+                amount(line["unitPrice"]),
+                {code: Decimal(percent) for code, percent in line["taxes"].items()},
+                line["pricePer"],
+                line["isDiscountable"],
+            )
+            for line in sale["lines"]
+        ],
+        [
+            pricing.Discount(Decimal(one.get("percent", 0)), amount(one.get("amount", 0)), one.get("line"))
+            for one in sale["discounts"]
+        ],
+        currency="CAD",
+        prices_include_tax=sale["pricesIncludeTax"],
+        exempt_from=sale["exemptFrom"],
+    )
+    try:
+        cash = pricing.pay_cash(priced.total, amount(sale["tendered"]), amount(sale["step"]))._asdict()
+    except RequestInvalid:
+        cash = None
+    result = priced._asdict() | {
+        "lines": [line._asdict() for line in priced.lines],
+        "total": priced.total,
+        "cash": cash,
+    }
+    return json.loads(json.dumps(result, default=lambda value: int(value * 100)))
+
+
+@pytest.mark.skipif(NODE is None, reason="needs Node.js")
+def test_the_till_and_the_server_agree_on_random_sales():
+    sales = [draw_sale(random.Random(seed)) for seed in range(1000)]
+    done = subprocess.run([NODE, SCRIPT], input=json.dumps(sales), capture_output=True, text=True, check=True)
+    for seed, (sale, at_till) in enumerate(zip(sales, json.loads(done.stdout), strict=True)):
+        assert at_till == price_on_server(sale), seed

@@ -1,0 +1,59 @@
+"""The texts and imports of the pages that Preact draws, and the list of errands."""
+
+import re
+from pathlib import Path
+
+import pytest
+
+from store_manager.http.html import TEXTS, read_areas
+
+ROOT = Path(__file__).parents[3]
+SCRIPTS = {path: path.read_text("utf-8") for path in sorted((TEXTS.parent / "static").rglob("*.js"))}
+AREAS = read_areas()
+GAP = re.compile(r"\{(\w+)\}")
+
+
+@pytest.mark.parametrize("area", sorted(AREAS["en"] | AREAS["fr"]))
+def test_both_languages_have_the_same_sentences_with_the_same_gaps(area):
+    def gaps(language):
+        sentences = AREAS[language][area].items()
+        return {
+            name: set(GAP.findall(text)) - ({"count"} if name.endswith("_one") else set()) for name, text in sentences
+        }
+
+    assert gaps("en") == gaps("fr")
+
+
+def test_every_sentence_that_a_script_names_exists():
+    missing = [
+        f"{path.name}: {area}.{name}"
+        for path, code in SCRIPTS.items()
+        for function, area in re.findall(r'^const (\w+) = texts\("([\w-]+)"\);', code, re.MULTILINE)
+        for name in re.findall(rf'(?<![\w.]){function}\(\s*"([\w.-]+)"', code)
+        if not {name, f"{name}_other"} & set(AREAS["en"][area])
+    ]
+    assert missing == []
+
+
+def test_the_api_still_has_each_message_about_a_field_that_the_pages_translate():
+    source = "".join(path.read_text("utf-8") for path in (ROOT / "store_manager").rglob("*.py"))
+    parts = [part for message in AREAS["en"]["fields"] for part in GAP.split(message.removeprefix("must be "))[::2]]
+    assert [part for part in parts if part not in source] == []
+
+
+def test_scripts_import_only_files_of_the_store():
+    for path, code in SCRIPTS.items():
+        for name in re.findall(r'^(?:import|export|\}) [^;"]*?\bfrom "([^"]+)";', code, re.MULTILINE):
+            assert (path.parent / name).is_file(), f"{path.name} imports {name}"
+
+
+def test_the_list_of_errands_counts_only_what_a_browser_test_proves():
+    page = (ROOT / "docs/reference/errands.md").read_text("utf-8")
+    rows = re.findall(r"^\| (\d+) \| [^|]+ \| ([^|]+) \|$", page, re.MULTILINE)
+    counted = {int(number) for number, where in rows if not where.startswith("**")}
+    tests = "".join(path.read_text("utf-8") for path in (ROOT / "tests/browser").glob("test_*.py"))
+    proven = {int(number) for number in re.findall(r"^def test_errand_(\d\d)_", tests, re.MULTILINE)}
+
+    assert [int(number) for number, _ in rows] == list(range(1, 51))
+    assert counted - proven == set()
+    assert f"{len(counted)} of 50 errands" in page

@@ -1,0 +1,69 @@
+"""The lists of low stock without a database: sales while nodes are silent, and products that have ended."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Any
+from uuid import UUID
+
+import pytest
+from cassandra import ConsistencyLevel
+
+from store_manager.dao import indexes, products, stocks
+from store_manager.dao import low_stock as rows
+from store_manager.dao.listings import Entry, Walk
+from store_manager.errors import DatabaseUnavailable, OutcomeUnknown
+from store_manager.models.claims import ACTIVE, DRAFT
+from store_manager.models.products import RETIRED, Product
+from store_manager.services.common import clocks, parallel
+from store_manager.services.indexes import low_stock
+from store_manager.services.stock import stock_lists
+from tests.support.statements import counted
+
+if TYPE_CHECKING:
+    from collections.abc import Iterable
+
+
+def make_product(number: int, state: str) -> Product:
+    return Product(product_id=UUID(int=number), state=state, created_at=clocks.now())
+
+
+@pytest.mark.parametrize("error", [DatabaseUnavailable, OutcomeUnknown])
+def test_a_sale_goes_on_where_only_one_replica_of_a_list_answers(
+    monkeypatch: pytest.MonkeyPatch, error: type[DatabaseUnavailable | OutcomeUnknown]
+) -> None:
+    written: list[tuple[str, int]] = []
+
+    def fail(_: Any) -> None:
+        raise error("too few replicas")
+
+    monkeypatch.setattr(indexes, "run_batch", fail)
+    monkeypatch.setattr(rows.TABLE.add, "run", lambda scope, level, **_: written.append((scope, level)))
+    product = make_product(1, ACTIVE)
+    low_stock.add_before_fall(product.product_id, product, 12, 9)
+    assert written == [("own", ConsistencyLevel.LOCAL_ONE), ("10", ConsistencyLevel.LOCAL_ONE)]
+
+
+def test_the_stock_of_a_product_without_its_time_changes_as_any_other() -> None:
+    product = Product(product_id=UUID(int=1), state=ACTIVE)
+    low_stock.add_before_fall(product.product_id, product, 12, 9)
+    low_stock.remove_after_rise(product, 9, 12, clocks.now())
+    with counted():
+        low_stock.remove_outdated([product], low_stock.OWN, clocks.now())
+
+
+def test_the_report_removes_a_retired_product_but_none_that_is_being_created(monkeypatch: pytest.MonkeyPatch) -> None:
+    found = {one.product_id: one for one in map(make_product, (3, 2, 1), (ACTIVE, DRAFT, RETIRED))}
+    removed: list[UUID] = []
+
+    def remove(entries: Iterable[Any], *_: Any, **__: Any) -> None:
+        removed.extend(entry.key for entry in entries)
+
+    monkeypatch.setattr(rows, "walk", lambda *_, **__: Walk([Entry(str(key), key) for key in found], None))
+    monkeypatch.setattr(rows, "remove", remove)
+    monkeypatch.setattr(products, "find_many", lambda _: found)
+    monkeypatch.setattr(stocks, "find_many", lambda _: {})
+    monkeypatch.setattr(parallel, "run_in_background", lambda what: what())
+    with counted():
+        page = stock_lists.find_low(below=None, limit=10, cursor=None)
+    assert [line.product.state for line in page.items] == [ACTIVE]
+    assert [found[key].state for key in removed] == [RETIRED]
