@@ -28,6 +28,7 @@ from store_manager.http.operations import NEEDS
 from store_manager.ring import cluster_api, page
 from store_manager.services.access import roles
 from store_manager.services.access.callers import AccessKeys
+from store_manager.services.common import upgrades
 from store_manager.services.indexes import former_words
 from store_manager.services.upkeep import backup_records, currency_check, jobs
 
@@ -111,6 +112,7 @@ def _check_data(settings: Settings, keys: AccessKeys) -> None:
     backup_records.require_finished_restore()
     currency_check.require_unchanged(settings.store_currency)
     former_words.read_state()
+    upgrades.read()
     keys.read()
 
 

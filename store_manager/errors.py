@@ -10,7 +10,7 @@ StoreError
 │             BatchNotFound, GiftCardNotFound, ShiftNotFound, StaffMemberNotFound
 ├── Conflict: SkuTaken, BarcodeTaken, EmailTaken, StockShort, StockFull, CountBelowReserved, OrderStateConflict,
 │             KeyInUse, KeySpent, AccessKeyLimit, ReferenceTaken, TotalChanged, InsufficientBalance, ShiftClosed,
-│             NameTaken, LastOwner
+│             NameTaken, LastOwner, UpgradeUnfinished
 ├── DatabaseUnavailable (nothing was changed): Contended, OrderGivenUp
 └── OutcomeUnknown (a change may have been made)
 ```
@@ -288,6 +288,12 @@ class LastOwner(Conflict):
     """The change would leave the staff without an owner."""
 
     code = "LAST_OWNER"
+
+
+class UpgradeUnfinished(Conflict):
+    """Servers of the previous version may still run, and would misread or erase what the request stores."""
+
+    code = "UPGRADE_UNFINISHED"
 
 
 class ReferenceTaken(Conflict):

@@ -26,7 +26,7 @@ from store_manager.database.failures import DRIVER_ERRORS
 from store_manager.schema import migrations, syncs
 from store_manager.schema.runner import SyncOptions
 from store_manager.services.access import callers, keys, staff
-from store_manager.services.common import clocks
+from store_manager.services.common import clocks, upgrades
 from store_manager.services.indexes import former_words
 from store_manager.services.upkeep import backup_records
 from store_manager.services.upkeep.backup_records import RESTORING
@@ -82,6 +82,7 @@ class Restore:
         on_progress("migrations", 0)
         syncs.sync(self._database, self._settings, options=options)
         former_words.read_state()
+        upgrades.read()
         on_progress("recent changes", 0)
         with callers.as_service():
             rolling_forward.roll_forward(map(UUID, self.manifest.recent_orders))

@@ -124,6 +124,9 @@ PROBLEM_TYPES: dict[str, ProblemType] = {
     ),
     "NAME_TAKEN": ProblemType(409, "Another member of staff has this name", "Add an initial or a family name."),
     "LAST_OWNER": ProblemType(409, "The shop would have no owner", "Make somebody else an owner first."),
+    "UPGRADE_UNFINISHED": ProblemType(
+        409, "The upgrade is not finished", "Stop all old servers, then run `store-manager audit --finish-upgrade`."
+    ),
     "REFERENCE_TAKEN": ProblemType(
         409, "Another delivery has this reference", "Choose another, or undo that delivery."
     ),
