@@ -34,6 +34,7 @@ pytest_plugins = (
     "tests.support.pages",
     "tests.support.races",
     "tests.support.skips",
+    "tests.support.upgrades",
     "tests.support.without_database",
 )
 

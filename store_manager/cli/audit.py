@@ -20,6 +20,7 @@ from store_manager.audit import runs as audits
 from store_manager.audit.findings import Finding, GracePeriod, Severity
 from store_manager.cli import checking
 from store_manager.database import connections
+from store_manager.services.common import upgrades
 from store_manager.services.indexes import former_words
 from store_manager.settings import load
 
@@ -88,7 +89,7 @@ def _state(finding: Finding) -> str:
 @click.command()
 @click.option("--repair", is_flag=True, help="Repair each finding that has only one correct fix, as recovery would.")
 @click.option(
-    "--finish-upgrade", is_flag=True, help="After the last old server has stopped: repair, and empty the old index."
+    "--finish-upgrade", is_flag=True, help="After the last old server has stopped: repair, and allow the new features."
 )
 @click.option("--json", "as_json", is_flag=True, help="Print the result as one JSON object.")
 def audit(*, repair: bool, finish_upgrade: bool, as_json: bool) -> None:
@@ -113,6 +114,7 @@ def audit(*, repair: bool, finish_upgrade: bool, as_json: bool) -> None:
                     bars.update(event)
         if finish_upgrade:
             former_words.finish()
+            upgrades.finish()
     if as_json:
         click.echo(json.dumps(summary.to_json(settings.cassandra_keyspace), indent=2))
     else:

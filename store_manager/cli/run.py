@@ -24,6 +24,7 @@ from store_manager.lab.errors import LabError
 from store_manager.lab.nodes import CQL_PORT, DATA_CENTER, MAX_NODES
 from store_manager.schema.syncs import describe_progress, sync
 from store_manager.server import main as server
+from store_manager.services.common import upgrades
 from store_manager.services.indexes import former_words
 from store_manager.services.upkeep import samples
 from store_manager.settings import Settings, load
@@ -135,6 +136,8 @@ def _prepare(settings: Settings) -> None:
             if _uses_own_nodes() and former_words.read_state():  # these nodes have no other server, so no old one
                 former_words.catch_up()
                 former_words.finish()
+            if _uses_own_nodes() and not upgrades.read():
+                upgrades.finish()
             return
         if not _uses_own_nodes():
             console.print("The store is empty. `store-manager sample` loads sample data.")

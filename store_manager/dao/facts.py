@@ -2,7 +2,10 @@
 
 from __future__ import annotations
 
+from cassandra.cqlengine.connection import get_session
+
 from store_manager.database.queries import param, prepare
+from store_manager.database.statements import Statement
 from store_manager.models.facts import StoreFact
 
 UPGRADE_BEGUN, UPGRADE_FINISHED = "words_copied_until", "words_finished"
@@ -10,6 +13,7 @@ UPGRADE_BEGUN, UPGRADE_FINISHED = "words_copied_until", "words_finished"
 
 _FIND = prepare(StoreFact.objects.filter(name=param()))
 _RECORD = prepare(StoreFact.objects.insert("name", "value"))
+_FIND_MIGRATION = Statement("SELECT outcome FROM {keyspace}.schema_migrations WHERE book = 'store' AND name = ?")
 
 
 def find(name: str) -> str | None:
@@ -27,3 +31,12 @@ def record(name: str, value: str) -> None:
     Consistency: the write level. Idempotent. Partition: (name).
     """
     _RECORD.run(name=name, value=value)
+
+
+def was_created_after(migration: str) -> bool:
+    """Tell whether the store was created by a version that had this migration, and so did not need it.
+
+    Consistency: the read level. Idempotent. Partition: (book) of `schema_migrations`, one row of it.
+    """
+    row = get_session().execute(_FIND_MIGRATION, [migration]).one()
+    return row is not None and row["outcome"] == "not needed"

@@ -12,4 +12,5 @@ PACKAGED: tuple[str, ...] = (
     "0006_spread_the_search_index",
     "0007_write_the_journal",
     "0008_find_low_stock_by_weight",
+    "0009_give_product_details_columns",
 )

@@ -15,6 +15,7 @@ from store_manager.lab import lifecycle
 from store_manager.lab.clusters import Cluster
 from store_manager.models import MODELS
 from store_manager.schema import syncs
+from store_manager.services.common import upgrades
 from store_manager.settings import Settings
 from tests.support import java_options
 from tests.support.waiting import PATIENCE_S
@@ -97,6 +98,7 @@ def store_keyspace(settings: Settings, *, kept: bool = False) -> Iterator[Databa
     try:
         sync_new_keyspace(database, settings)
         database.prepare()
+        upgrades.read()
         yield database
     finally:
         if not kept:

@@ -13,6 +13,7 @@ import structlog
 
 from store_manager.errors import StoreError
 from store_manager.services.access import callers
+from store_manager.services.common import upgrades
 from store_manager.services.indexes import former_words, sales_sums, tallies
 from store_manager.services.money import journal
 from store_manager.services.orders import recovery
@@ -54,6 +55,7 @@ def list_jobs(settings: Settings, keys: callers.AccessKeys) -> list[Job]:
             "journal-sums", journal.BackgroundSums().catch_up, interval_s, "journal_sums_put_off", "journal_sums_failed"
         ),
         Job("shop-settings", shop.read, shop.REFRESH_S, "shop_settings_not_read", "shop_settings_not_read", jitter=0),
+        Job("upgrade", upgrades.read, upgrades.REFRESH_S, "upgrade_not_read", "upgrade_not_read", jitter=0),
     ]
 
 
