@@ -11,7 +11,7 @@ from collections import defaultdict
 from decimal import Decimal
 from itertools import dropwhile, islice
 from typing import TYPE_CHECKING, NamedTuple
-from uuid import UUID
+from uuid import UUID, uuid5
 
 from store_manager.errors import FieldError, RequestInvalid
 from store_manager.models.journal import Figure, Figures
@@ -45,7 +45,15 @@ _CREDITED = {
     Figure.ROUNDING: "cash_rounding",
     Figure.DIFFERENCE: "cash_differences",
 }
-FIXED_ACCOUNTS = (*_CREDITED.values(), "store_credit", "returns", "cash_transfers", "payments")
+_CARD_ACCOUNTS = {Figure.BALANCES_OPENED: "opening_balances", Figure.BALANCES_VOIDED: "voided_balances"}
+FIXED_ACCOUNTS = (
+    *_CREDITED.values(),
+    *_CARD_ACCOUNTS.values(),
+    "store_credit",
+    "returns",
+    "cash_transfers",
+    "payments",
+)
 """The accounts beside `payments:<METHOD>` and `tax:<CODE>`."""
 
 
@@ -109,6 +117,10 @@ def debits_of(figures: Figures) -> dict[str, Decimal]:
     debits["returns"] += figures.of(Figure.RETURNS)
     for kind, account in _CREDITED.items():
         debits[account] -= figures.of(kind)
+    for kind, account in _CARD_ACCOUNTS.items():
+        for card_kind in figures.names(kind):
+            debits[account] += figures.of(kind, card_kind)
+            debits[_LIABILITIES[card_kind]] -= figures.of(kind, card_kind)
     for tax in summaries.by_tax(figures):
         debits[f"tax:{tax.code}"] -= tax.total
     return {account: amount for account, amount in debits.items() if amount}
@@ -126,6 +138,8 @@ def _list_lines(named: Iterable[tuple[date, str, Figures]]) -> list[JournalLine]
 def _name(position: bookings.Position) -> str:
     if position.source == bookings.ORDER:
         return f"order/{number_of(UUID(position.source_id))}/{position.part}"
+    if position.source == bookings.CARD and " " in position.part:  # such as `opening 1`
+        return f"{position.part.split()[0]}/{number_of(uuid5(UUID(position.source_id), position.part))}"
     if position.source == bookings.CARD:
         return f"payout/{number_of(UUID(position.part))}"
     return f"closing/{position.source_id}/{position.part}"
