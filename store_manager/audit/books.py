@@ -15,7 +15,7 @@ from store_manager.models import JournalDocument, JournalSum, OrderRow
 from store_manager.models.journal import Figures
 from store_manager.services.indexes import periods
 from store_manager.services.indexes.periods import Length, Period
-from store_manager.services.money import bookings, gift_cards, journal, payouts, shifts
+from store_manager.services.money import bookings, card_bookings, gift_cards, journal, shifts
 from store_manager.services.money.bookings import CARD, ORDER, TILL, Booking, Position
 
 if TYPE_CHECKING:
@@ -65,7 +65,7 @@ def find_bookings(positions: list[Position]) -> dict[Position, Booking]:
     order_ids, card_ids = ({UUID(one.source_id) for one in positions if one.source == kind} for kind in (ORDER, CARD))
     found = [one for order in orders.find_many(order_ids).values() for one in _list_bookings(order)]
     for card in filter(None, map(card_rows.find, card_ids)):
-        found += payouts.list_bookings(card)
+        found += card_bookings.list_bookings(card)
     return {one.position: one for one in found}
 
 

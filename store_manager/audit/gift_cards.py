@@ -12,7 +12,7 @@ from store_manager.audit.findings import Check, Code, Finding, inspect_unchanged
 from store_manager.dao import gift_cards as card_rows
 from store_manager.dao import orders, scans
 from store_manager.models import GiftCard
-from store_manager.services.money import gift_cards, payouts
+from store_manager.services.money import card_bookings, gift_cards
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
@@ -48,12 +48,16 @@ class CardCheck(Check[GiftCard, UUID]):
         total = sum(one.amount for one in operations)
         if card.balance != total or total < 0:
             yield Finding(Code.CARD_BALANCE_WRONG, f"It holds {card.balance}; its operations add up to {total}", where)
+        if (held := sum(one.held or 0 for one in operations)) != (card.held or 0):
+            yield Finding(Code.CARD_BALANCE_WRONG, f"{card.held} is held; its operations add up to {held}", where)
         found = orders.find_many({one.order_id for one in operations if one.order_id})
         for one in operations:
             order, key = found.get(one.order_id), (card.card_id, one.operation)
-            if one.payout:
+            if booking := card_bookings.booking_of(card, one):
                 severity = self.grace.with_recovery().judge_severity(one.at)
-                for finding in books.judge_booking([payouts.booking_of(card, one)]):
+                for finding in books.judge_booking([booking]):
                     yield replace(finding, severity=severity)
-            elif order is None or (order.head.settled and key not in books.card_operations_of(order)):
+            elif not one.kind and (
+                order is None or (order.head.settled and key not in books.card_operations_of(order))
+            ):
                 yield Finding(Code.CARD_OPERATION_WRONG, f"No order accounts for {one.amount}", f"{where}, {key[1]}")

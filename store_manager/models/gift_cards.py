@@ -2,13 +2,25 @@
 
 from __future__ import annotations
 
+from typing import TYPE_CHECKING
+
 from cassandra.cqlengine import columns
 
 from store_manager.models.base import StoreModel
 from store_manager.models.exposure import hidden, shown, staff_name
+from store_manager.money import ZERO
+
+if TYPE_CHECKING:
+    from decimal import Decimal
 
 HEAD = ""
 """The `operation` of the row that has the balance."""
+
+GIFT_CARD, STORE_CREDIT = "GIFT_CARD", "STORE_CREDIT"
+"""The kinds of cards."""
+
+OPENING, VOID, NEW_CODE = "OPENING", "VOID", "NEW_CODE"
+"""The kinds of operations that neither an order nor a payout makes."""
 
 
 class GiftCard(StoreModel):
@@ -23,8 +35,37 @@ class GiftCard(StoreModel):
     card_id = shown(columns.UUID(partition_key=True), "The card's id")
     operation = hidden(columns.Text(primary_key=True))
     balance = shown(columns.Decimal(), "What is left to spend", example="25.00")
-    last4 = shown(columns.Text(), "The end of the card's code; null for store credit", example="M2XD")
+    last4 = shown(columns.Text(), "The end of the card's code; null for store credit and a short code", example="M2XD")
     version = hidden(columns.BigInt())
+    held = hidden(columns.Decimal())
+    """What offline sales have loaded without payment. It is not in `balance`, and waits for a manager."""
+    code_id = hidden(columns.UUID())
+    """The digest of the card's code, once that was replaced. Until then, the digest is `card_id`."""
+    leads_to = hidden(columns.UUID())
+    """Set if this row is no card, but only leads from a new code to the card that got it."""
+    imported_code_id = hidden(columns.UUID())
+    """The digest of the code with which the card was imported, in which O and 0 still differ."""
+
+    @property
+    def is_gift_card(self) -> bool:
+        """Whether the card has a code. Store credit has none."""
+        return bool(self.last4 or self.imported_code_id)
+
+    @property
+    def kind(self) -> str:
+        """GIFT_CARD or STORE_CREDIT."""
+        return GIFT_CARD if self.is_gift_card else STORE_CREDIT
+
+    @property
+    def needs_new_code(self) -> bool:
+        """Whether the card was imported with a code that can be guessed, and still has that code."""
+        return self.is_gift_card and not self.last4
+
+    @property
+    def owed(self) -> Decimal:
+        """What the journal owes for this card."""
+        owed: Decimal = self.balance + (self.held or ZERO)
+        return owed
 
 
 class CardOperation(StoreModel):
@@ -37,9 +78,21 @@ class CardOperation(StoreModel):
     operation = hidden(columns.Text(primary_key=True))
     at = shown(columns.DateTime(), "When it happened, UTC")
     amount = shown(columns.Decimal(), "What was added to the balance; negative for a debit", example="-5.00")
-    order_id = shown(columns.UUID(), "The order; null for a payout")
+    order_id = shown(columns.UUID(), "The order, if one has caused it")
     made_by = staff_name(columns.Text(), "Who did it; null if the request needed no key")
     undone = hidden(columns.Boolean())
     """True for a debit that does not count. It was reversed, or this row keeps it from being applied late."""
     payout = hidden(columns.Text())
     """For a payout, the refund to book, as JSON (`store_manager.models.order_money.Entry`)."""
+    kind = hidden(columns.Text())
+    held = hidden(columns.Decimal())
+    """What was added to the card's `held`; negative when a review or a void ended the hold."""
+    note = shown(columns.Text(), "Why the money was voided", example="Sold by mistake")
+    import_id = hidden(columns.UUID())
+    """The import that brought in an opening balance, or whose undo took it off."""
+
+    @property
+    def owed(self) -> Decimal:
+        """What the operation added to the money that the journal owes."""
+        owed: Decimal = self.amount + (self.held or ZERO)
+        return owed

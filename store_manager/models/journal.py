@@ -40,6 +40,9 @@ class Figure(StrEnum):
     CASH_OUT = auto()
     LATE_CASH = auto()
     DIFFERENCE = auto()
+    # By kind of card: what was added to the balances without an order or a payout. A void is negative.
+    BALANCES_OPENED = auto()
+    BALANCES_VOIDED = auto()
 
 
 class Figures(dict[str, Decimal]):

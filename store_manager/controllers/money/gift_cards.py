@@ -18,16 +18,18 @@ from store_manager.errors import (
     NotFound,
     OrderNotFound,
     RequestInvalid,
+    UpgradeUnfinished,
     UserNotFound,
 )
 from store_manager.http.contexts import store
-from store_manager.http.fields import IdField, TimeField, WholeField
+from store_manager.http.fields import FlagField, IdField, TextField, TimeField, WholeField
 from store_manager.http.operations import READS_OTHER, Answer, Contract, StoreResource, answer, operation, path_id
-from store_manager.http.representations import Input, Query, Representation, shown_fields
-from store_manager.models.gift_cards import CardOperation, GiftCard
+from store_manager.http.representations import Fields, Input, Query, Representation, shown_fields
+from store_manager.models.gift_cards import GIFT_CARD, NEW_CODE, OPENING, STORE_CREDIT, VOID, CardOperation, GiftCard
+from store_manager.money import ZERO
 from store_manager.services.access.roles import CLERK, MANAGER
 from store_manager.services.customers import users
-from store_manager.services.money import gift_cards, payouts, receipts
+from store_manager.services.money import gift_cards, payouts, receipts, voids
 from store_manager.services.orders import lifecycle
 
 if TYPE_CHECKING:
@@ -39,18 +41,53 @@ ns = Namespace("gift-cards", path="/gift-cards", description="Gift cards and sto
 
 _CODE = "7KQ4-M2XD-9HTB-C3VW"
 
-CARD = Representation("GiftCard", shown_fields(GiftCard))
+
+def _card_fields(*, is_nested: bool = False) -> Fields:
+    """Return the fields of a card; a nested one is the attribute `card`."""
+
+    def card_of(one: Any) -> Any:
+        return one.card if is_nested else one
+
+    return {
+        **shown_fields(GiftCard, under="card" if is_nested else ""),
+        "kind": TextField(
+            attribute=lambda one: card_of(one).kind,
+            description="What it is",
+            required=True,
+            limits={"enum": [GIFT_CARD, STORE_CREDIT]},
+        ),
+        "held": amount(
+            "What offline sales have loaded without payment. It waits for a review, and is not in `balance`",
+            attribute=lambda one: card_of(one).held or ZERO,
+            example="0.00",
+        ),
+        "needs_new_code": FlagField(
+            attribute=lambda one: card_of(one).needs_new_code,
+            description="Whether its imported code is too short to be used, so that a manager has to replace it",
+            required=True,
+        ),
+    }
+
+
+CARD = Representation("GiftCard", _card_fields())
 ISSUED = Representation(
     "IssuedGiftCard",
-    {**shown_fields(GiftCard, under="card"), "code": text("Its code, shown only now", _CODE, required=True)},
+    {**_card_fields(is_nested=True), "code": text("Its code, shown only now", _CODE, required=True)},
 )
 OPERATION = Representation(
     "GiftCardOperation",
     {
         **shown_fields(CardOperation),
+        "kind": TextField(
+            attribute=lambda one: one.kind or ("PAYOUT" if one.payout else "ORDER"),
+            description="What has caused it. An import makes an OPENING, and its undo a negative one",
+            required=True,
+            limits={"enum": ["ORDER", "PAYOUT", OPENING, VOID, NEW_CODE]},
+        ),
+        "held": amount("What was added to the card's `held`", attribute=lambda one: one.held or ZERO, example="0.00"),
         "payout_id": IdField(
             attribute=lambda one: one.payout and UUID(one.operation),
-            description="The payout; null for an order",
+            description="The payout, if it is one",
             required=True,
             nullable=True,
         ),
@@ -59,7 +96,7 @@ OPERATION = Representation(
 HISTORY = Representation(
     "GiftCardHistory",
     {
-        **shown_fields(GiftCard, under="card"),
+        **_card_fields(is_nested=True),
         "operations": list_of(OPERATION, "Its credits and debits, newest first"),
     },
 )
@@ -72,6 +109,14 @@ LOOKUP = Input(
     },
     min_fields=1,
     example={"code": _CODE},
+)
+VOID_NEW = Input(
+    "GiftCardVoidNew",
+    {
+        "order_id": IdField(description="An offline sale, to void only what it has loaded without payment"),
+        "note": text("Why the money is voided", "Sold by mistake", 500),
+    },
+    example={"note": "Sold by mistake"},
 )
 PAYOUT_NEW = Input(
     "PayoutNew",
@@ -149,7 +194,7 @@ class GiftCardLookup(StoreResource):
         if len(body) > 1:
             raise RequestInvalid("Name only one card.", [FieldError(name, "can't be combined") for name in body])
         if "code" in body:
-            return answer(CARD, gift_cards.get_by_code(body["code"]))
+            return answer(CARD, gift_cards.look_up(body["code"]))
         owner = users.get(body["user_id"]) if "user_id" in body else lifecycle.get(body["order_id"]).head
         return answer(CARD, gift_cards.get_credit(owner.user_id or body["order_id"]))
 
@@ -172,6 +217,58 @@ class OneGiftCard(StoreResource):
     def get(self, card_id: UUID) -> Response:
         """Read a card with its credits and debits."""
         return answer(HISTORY, _History(*gift_cards.get_with_history(card_id)))
+
+
+@ns.route("/<card_id>/code")
+@ns.doc(params=path_id("card_id", "The card's id"))
+class GiftCardCode(StoreResource):
+    """The code of a gift card."""
+
+    @operation(
+        ns,
+        Contract(
+            "replace_gift_card_code",
+            {200: Answer("The card with its new code", ISSUED)},
+            needs=MANAGER,
+            refuses=(GiftCardNotFound, UpgradeUnfinished),
+            writes=True,
+        ),
+    )
+    def post(self, card_id: UUID) -> Response:
+        """Replace the code of a gift card.
+
+        The card keeps its id and its balance, and its earlier codes stop working. The order that sold the card has the
+        `card_id` in its line. If this response is lost, replace the code again.
+        """
+        return answer(ISSUED, _Issued(*gift_cards.replace_code(card_id)))
+
+
+@ns.route("/<card_id>/voids")
+@ns.doc(params=path_id("card_id", "The card's id"))
+class Voids(StoreResource):
+    """The voids of a card."""
+
+    @operation(
+        ns,
+        Contract(
+            "void_gift_card",
+            {200: Answer("The card", CARD)},
+            body=VOID_NEW,
+            body_is_optional=True,
+            needs=MANAGER,
+            refuses=(GiftCardNotFound, InsufficientBalance, UpgradeUnfinished),
+            writes=True,
+            keyed=True,
+        ),
+    )
+    def post(self, card_id: UUID, body: dict[str, Any], key: IdempotencyKey | None) -> Response:
+        """Void the money of a card.
+
+        The card is then empty, and the journal no longer owes the money. Nothing is paid out. The body is optional.
+        """
+        if "order_id" in body:
+            return answer(CARD, voids.void_unpaid(card_id, **body))
+        return answer(CARD, voids.void(card_id, key.resource_id if key else uuid4(), **body))
 
 
 @ns.route("/<card_id>/payouts")

@@ -11,6 +11,7 @@ from store_manager.controllers.orders.order_table import page_of_orders
 from store_manager.http.fields import (
     CostField,
     FlagField,
+    IdField,
     MoneyField,
     PercentField,
     StaffField,
@@ -171,6 +172,7 @@ ORDER_LINE = Representation(
         **LINE_PRICES,
         "given_up": WholeField(description="Units that were refunded before the hand-over", required=True, example=0),
         "refunded": MoneyField(description="What was paid back for this line", required=True, example="0.00"),
+        "card_id": IdField(attribute="pricing.card_id", description="The gift card that the line loads", **OPTIONAL),
         "unit_cost": CostField(attribute="pricing.cost", description="Its `cost` when it was ordered", **OPTIONAL),
     },
 )

@@ -3,7 +3,8 @@
 Invariant: a balance is the sum of the card's operations that were not undone, and is never negative. One conditional
 batch on the card's version writes both. Every operation has a permanent row, so a repeat after a crash changes nothing.
 
-The store does not keep a card's code. The card's id is a digest of it.
+The store does not keep a card's code. The card's id is a digest of its first code. A later code has a row of its
+own that leads to the card, and the card names the one code that counts. So a new code moves no money.
 """
 
 from __future__ import annotations
@@ -14,15 +15,15 @@ import textwrap
 import time
 from operator import attrgetter
 from typing import TYPE_CHECKING
-from uuid import UUID, uuid5
+from uuid import UUID, uuid4, uuid5
 
 from store_manager.dao import conditional, gift_cards
 from store_manager.errors import Contended, GiftCardNotFound, InsufficientBalance
-from store_manager.models.gift_cards import HEAD, CardOperation, GiftCard
+from store_manager.models.gift_cards import HEAD, NEW_CODE, CardOperation, GiftCard
 from store_manager.models.orders import NUMBER_DIGITS
 from store_manager.money import ZERO
 from store_manager.services.access import callers
-from store_manager.services.common import clocks, texts
+from store_manager.services.common import clocks, outcomes, texts, upgrades
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -31,15 +32,38 @@ if TYPE_CHECKING:
 CODE_LENGTH = 16
 """The characters of a code, which make 80 random bits."""
 
-_AS_MEANT = str.maketrans("OIL", "011", " -")
+MIN_SAFE_LENGTH, MIN_SAFE_DIGITS = 12, 16
+"""An imported code can be guessed if it has fewer characters, or is a number with fewer digits."""
+
+_AS_MEANT = str.maketrans("OIL", "011")
 
 
 def issue() -> tuple[GiftCard, str]:
     """Create an empty card, and return it with its code. A sale loads it, so a lost response loses no money."""
-    code = "".join(secrets.choice(NUMBER_DIGITS) for _ in range(CODE_LENGTH))
+    code = _make_code()
     card = empty_card(id_of(code), code[-4:])
     gift_cards.create(card)
-    return card, "-".join(textwrap.wrap(code, 4))
+    return card, code
+
+
+def replace_code(card_id: UUID) -> tuple[GiftCard, str]:
+    """Give a gift card a new code, and return both. Its earlier codes stop working.
+
+    Raises `GiftCardNotFound`, also for store credit, and `UpgradeUnfinished`.
+    """
+    upgrades.require_finished("Replacing the code of a gift card")
+    if not get(card_id).is_gift_card:
+        raise GiftCardNotFound("This is store credit, which has no code.")
+    code = _make_code()
+    with outcomes.nothing_follows():
+        gift_cards.create(empty_card(id_of(code)).replace(leads_to=card_id))
+    noted = CardOperation(kind=NEW_CODE, amount=ZERO)
+    apply_once(card_id, f"code {uuid4()}", lambda _: noted, code_id=id_of(code), last4=code[-4:])
+    return get(card_id), code
+
+
+def _make_code() -> str:
+    return "-".join(textwrap.wrap("".join(secrets.choice(NUMBER_DIGITS) for _ in range(CODE_LENGTH)), 4))
 
 
 def empty_card(card_id: UUID, last4: str | None = None) -> GiftCard:
@@ -49,7 +73,27 @@ def empty_card(card_id: UUID, last4: str | None = None) -> GiftCard:
 
 def id_of(code: str) -> UUID:
     """Return the id for a code. Case, spaces, hyphens, and letters that look like 0 or 1 make no difference."""
-    return UUID(bytes=hashlib.sha256(texts.identity_of(code).translate(_AS_MEANT).encode()).digest()[:16])
+    return _digest(characters_of(code).translate(_AS_MEANT))
+
+
+def exact_id_of(code: str) -> UUID:
+    """Return an id that tells two codes apart if only letters that look like 0 or 1 make them differ."""
+    return _digest(characters_of(code))
+
+
+def _digest(characters: str) -> UUID:
+    return UUID(bytes=hashlib.sha256(characters.encode()).digest()[:16])
+
+
+def characters_of(code: str) -> str:
+    """Return a code in capitals, without spaces and hyphens."""
+    return texts.identity_of(code).replace(" ", "").replace("-", "")
+
+
+def is_guessable(code: str) -> bool:
+    """Tell whether a code of another program is too short to protect a balance."""
+    characters = characters_of(code)
+    return len(characters) < (MIN_SAFE_DIGITS if characters.isdecimal() else MIN_SAFE_LENGTH)
 
 
 def credit_id(owner_id: UUID) -> UUID:
@@ -60,14 +104,29 @@ def credit_id(owner_id: UUID) -> UUID:
 def get(card_id: UUID) -> GiftCard:
     """Return a card. Raises `GiftCardNotFound`."""
     card = gift_cards.find(card_id)
-    if card is None:
+    if card is None or card.leads_to:
+        raise GiftCardNotFound("There is no such gift card.")
+    return card
+
+
+def look_up(code: str) -> GiftCard:
+    """Return the card that has this code now. Raises `GiftCardNotFound`."""
+    code_id = id_of(code)
+    card = gift_cards.find(code_id)
+    if card is not None and card.leads_to:
+        card = gift_cards.find(card.leads_to)
+    if card is None or (card.code_id or card.card_id) != code_id:
         raise GiftCardNotFound("There is no such gift card.")
     return card
 
 
 def get_by_code(code: str) -> GiftCard:
-    """Return the card with this code. Raises `GiftCardNotFound`."""
-    return get(id_of(code))
+    """Return the card that this code may spend or load. Raises `GiftCardNotFound`, also for a guessable code."""
+    card = look_up(code)
+    if card.needs_new_code:
+        advice = "A manager has to replace it first, with POST /gift-cards/{card_id}/code."
+        raise GiftCardNotFound(f"This code is too short to be used. {advice}")
+    return card
 
 
 def get_credit(owner_id: UUID) -> GiftCard:
@@ -101,6 +160,11 @@ def get_with_history(card_id: UUID) -> tuple[GiftCard, list[CardOperation]]:
 def operation_key(order_id: UUID, operation: str) -> str:
     """Return the key that an operation of an order has on the card."""
     return f"{order_id}/{operation}"
+
+
+def end_of_hold_key(load_key: str) -> str:
+    """Return the key of the operation that ends the hold of a load. Release and void share it, so only one happens."""
+    return f"unpaid {load_key.replace('/', ' ')}"
 
 
 def credit(card_id: UUID, operation: str, amount: Decimal, order_id: UUID) -> None:
@@ -138,8 +202,11 @@ def undo_debit(card_id: UUID, operation: str, order_id: UUID) -> None:
     raise Contended("Other requests kept changing the gift card.")
 
 
-def apply_once(card_id: UUID, key: str, build: Callable[[GiftCard], CardOperation]) -> CardOperation:
-    """Return the operation with this key. If the card has none, build and apply it. Raises `InsufficientBalance`."""
+def apply_once(card_id: UUID, key: str, build: Callable[[GiftCard], CardOperation], **changes: object) -> CardOperation:
+    """Return the operation with this key. If the card has none, build and apply it. Raises `InsufficientBalance`.
+
+    `changes` are columns of the card that change with the operation.
+    """
     for pause_s in conditional.attempts():
         card, found = _read(card_id, key)
         if found is not None:
@@ -148,7 +215,8 @@ def apply_once(card_id: UUID, key: str, build: Callable[[GiftCard], CardOperatio
         if card.balance + new.amount < 0:
             raise InsufficientBalance(f"The card has only {card.balance} left.", balance=str(card.balance))
         new.card_id, new.operation, new.at, new.made_by = card_id, key, clocks.now(), callers.caller_name()
-        if gift_cards.commit(card, card.balance + new.amount, new):
+        held = (card.held or ZERO) + new.held if new.held else card.held
+        if gift_cards.commit(card.replace(held=held, **changes), card.balance + new.amount, new):
             return new
         time.sleep(pause_s)
     raise Contended("Other requests kept changing the gift card.")

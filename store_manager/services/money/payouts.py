@@ -10,7 +10,6 @@ from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING, NamedTuple
 from uuid import UUID, uuid4
 
-from store_manager.dao import gift_cards as card_rows
 from store_manager.dao import intents as intent_rows
 from store_manager.errors import FieldError, InsufficientBalance, KeyReused, RequestInvalid
 from store_manager.models.gift_cards import CardOperation, GiftCard
@@ -27,7 +26,7 @@ if TYPE_CHECKING:
     from store_manager.models.tills import Posting
 
 PAYING_OUT = "paying out"
-"""The scope of the intents of payouts. Their keys are the ids of cards."""
+"""The scope of the intents of payouts, voids and opening balances. Their keys are the ids of cards."""
 
 
 @dataclass
@@ -103,24 +102,6 @@ def pay_out(
 def booking_of(card: GiftCard, debit: CardOperation) -> bookings.Booking:
     """Return the booking of a payout: the card pays, and the same amount is refunded by another method."""
     refund = Entry.decode(debit.payout)
-    method = methods.GIFT_CARD if card.last4 else methods.STORE_CREDIT
-    figures = bookings.sum_entries((replace(refund, kind=PAYMENT, method=method, rounding=ZERO), refund))
+    figures = bookings.sum_entries((replace(refund, kind=PAYMENT, method=card.kind, rounding=ZERO), refund))
     position = bookings.Position(refund.at, bookings.CARD, str(card.card_id), debit.operation)
     return bookings.Booking(position, bookings.PAYOUT, (refund,), figures)
-
-
-def list_bookings(card: GiftCard) -> list[bookings.Booking]:
-    """Return the bookings of all payouts of a card."""
-    return [booking_of(card, one) for one in card_rows.list_operations(card.card_id) if one.payout]
-
-
-def finish(card_id: UUID) -> bool:
-    """Book every payout of a card, for recovery. Returns false if it has to be tried again."""
-    card = card_rows.find(card_id, serial=True)
-    if card is None:
-        return True
-    if not card_rows.fence(card):  # after the fence, a debit that is still on its way fails
-        return False
-    for booking in list_bookings(card):
-        books.record_booking(booking)
-    return True

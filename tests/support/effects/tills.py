@@ -1,7 +1,7 @@
 """The shop's settings, taxes, tills, gift cards, receipts and the reports for the accountant."""
 
 from store_manager.services.common.pages import encode_cursor
-from tests.support.effects import LONG_AGO, Call, case
+from tests.support.effects import LONG_AGO, Call, Refused, case
 from tests.support.effects.orders import one_unit
 from tests.support.effects.reports import day
 from tests.support.tills import configured_shop
@@ -161,6 +161,13 @@ def pay_out(shop):
         Call(url, {"method": "CARD"}, {"till": shop.word}, read=shift),
         Call(url, {"method": "CARD", "till": shop.word}, {"method": "CHEQUE", "amount": 2}, read=shift),
     ]
+
+
+@case("void_gift_card")
+def void_gift_card(shop):
+    url = f"/gift-cards/{gift_card(shop, 9)['card_id']}"
+    vary = {"note": "Stolen", "order_id": Refused(sell(shop), "INSUFFICIENT_BALANCE")}
+    return Call(f"{url}/voids", {}, vary, read=url)
 
 
 def refunded_sale(shop):

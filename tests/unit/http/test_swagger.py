@@ -80,6 +80,7 @@ def test_every_call_of_the_table_is_documented(operations: dict[str, Any]) -> No
         *("GET /tills", "GET /tills/{till}", "GET /tills/{till}/shifts", f"GET {SHIFT}", f"GET {SHIFT}/receipts"),
         *(f"GET {SHIFT}/cash-movements", f"POST {SHIFT}/cash-movements", f"POST {SHIFT}/closing"),
         *("POST /gift-cards", "POST /gift-cards/lookup"),
+        *("POST /gift-cards/{card_id}/code", "POST /gift-cards/{card_id}/voids"),
         *("GET /gift-cards/{card_id}", "POST /gift-cards/{card_id}/payouts", PAYOUT_RECEIPT, f"{PAYOUT_RECEIPT}.html"),
         *("POST /orders/quote", "POST /sales", "GET /sales/flagged", "POST /returns"),
         *(f"POST /orders/{{order_id}}/{step}" for step in ("cancellations", "exchanges", "review")),
@@ -145,14 +146,14 @@ def test_every_operation_with_a_body_documents_it_and_what_is_refused_of_it(oper
     for name, operation in operations.items():
         bodies = [one for one in operation["all_parameters"] if one["in"] == "body"]
         expected = name.split()[0] in ("POST", "PUT", "PATCH") and not name.endswith(
-            ("/repeat", "/restoration", "/gift-cards")
+            ("/repeat", "/restoration", "/gift-cards", "/code")
         )
         assert len(bodies) == expected, name
         if bodies:
             assert {"413", "415"} <= set(operation["responses"]), name
             if not name.endswith(("/spreadsheets", "/photo")):  # they take a file
                 assert bodies[0]["schema"]["$ref"].startswith("#/definitions/"), name
-            is_optional = re.fullmatch("POST .*/(payment|fulfilment|cancellations|review)", name)
+            is_optional = re.fullmatch("POST .*/(payment|fulfilment|cancellations|review|voids)", name)
             assert bodies[0]["required"] == (not is_optional), name
 
 
@@ -246,6 +247,8 @@ def test_every_post_takes_an_idempotency_key_unless_its_answer_has_a_secret_that
         if name in ("POST /staff", "POST /staff/first-owner"):  # a name exists once
             continue
         if name.endswith(("/gift-cards", "/lookup", "/closing", "/quote", "/restoration", "/review")):  # safe to repeat
+            continue
+        if name == "POST /gift-cards/{card_id}/code":  # a repeat gives another code, and moves no money
             continue
         if name == "POST /catalogue/availability":  # only reads
             continue

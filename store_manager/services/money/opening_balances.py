@@ -1,0 +1,141 @@
+"""Brings in the gift cards and the store credit that a shop owes from its former program.
+
+Invariant: a card has at most one opening balance that is not undone. Openings and their undos are numbered, and the
+number is the key of the operation. So of two imports that run at the same time, only one adds the money.
+"""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from typing import TYPE_CHECKING
+
+from store_manager.dao import gift_cards as card_rows
+from store_manager.errors import FieldError, InsufficientBalance, RequestInvalid
+from store_manager.models.gift_cards import OPENING, CardOperation, GiftCard
+from store_manager.services.common import upgrades
+from store_manager.services.money import card_bookings, gift_cards
+
+if TYPE_CHECKING:
+    from decimal import Decimal
+    from uuid import UUID
+
+MAX_CODE_LENGTH = 64
+
+
+@dataclass(frozen=True)
+class Opening:
+    """What the shop owes on the gift card with this `code`, or as store credit to this customer."""
+
+    amount: Decimal
+    code: str | None = None
+    user_id: UUID | None = None
+
+    @property
+    def card_id(self) -> UUID:
+        """The card that gets the money. Codes that collide have the same one."""
+        return gift_cards.credit_id(self.user_id) if self.user_id else gift_cards.id_of(self.code or "")
+
+
+def is_new(opening: Opening) -> bool:
+    """Tell whether a balance has yet to come in. Writes nothing. Raises as `bring_in`."""
+    _require_valid(opening)
+    card = card_rows.find(opening.card_id)
+    if card is None:
+        return True
+    _require_same_card(card, opening)
+    earlier = _list_openings(card.card_id)
+    if _is_standing(earlier):
+        _require_same_amount(earlier[-1], opening)
+    return not _is_standing(earlier)
+
+
+def bring_in(opening: Opening, import_id: UUID) -> bool:
+    """Add a balance to its card and to the journal, once. Return false if another import has done that.
+
+    Raises `UpgradeUnfinished`, and `RequestInvalid` for a code that collides or a balance that differs from the first.
+    """
+    _require_valid(opening)
+    card_rows.create(_build_card(opening))
+    card = card_rows.find(opening.card_id, serial=True) or _build_card(opening)
+    _require_same_card(card, opening)
+    earlier = _list_openings(card.card_id)
+    number = len(earlier) if _is_standing(earlier) else len(earlier) + 1
+    new = CardOperation(kind=OPENING, amount=opening.amount, import_id=import_id)
+    done = card_bookings.apply_and_book(card, _key_of(number), lambda _: new)
+    _require_same_amount(done, opening)
+    return bool(done.import_id == import_id)
+
+
+def undo(card_id: UUID, import_id: UUID) -> bool:
+    """Take off what an import has brought in, and reverse it in the journal. Idempotent.
+
+    Returns false, and changes nothing, if the card was used or got a new code since.
+    """
+    card, earlier = card_rows.find(card_id, serial=True), _list_openings(card_id)
+    own = [number for number, one in enumerate(earlier, 1) if one.import_id == import_id and one.amount > 0]
+    if card is None or not own:
+        return True
+    first = earlier[own[-1] - 1]
+
+    def build(present: GiftCard) -> CardOperation:
+        later = (one for one in gift_cards.history(card_id) if one.at >= first.at and one.kind != OPENING)
+        # A customer's credit may have grown by a refund, which stays.
+        if any(present.is_gift_card or one.amount < 0 for one in later):
+            raise InsufficientBalance("The card was used.")
+        return CardOperation(kind=OPENING, amount=-first.amount, import_id=import_id)
+
+    try:
+        card_bookings.apply_and_book(card, _key_of(own[-1] + 1), build)
+    except InsufficientBalance:
+        return False
+    return True
+
+
+def _build_card(opening: Opening) -> GiftCard:
+    card = gift_cards.empty_card(opening.card_id)
+    if opening.code is not None:
+        card.imported_code_id = gift_cards.exact_id_of(opening.code)
+        card.last4 = None if gift_cards.is_guessable(opening.code) else gift_cards.characters_of(opening.code)[-4:]
+    return card
+
+
+def _key_of(number: int) -> str:
+    return f"opening {number}"
+
+
+def _list_openings(card_id: UUID) -> list[CardOperation]:
+    """Return the openings of a card and their undos, which alternate, oldest first."""
+    found: list[CardOperation] = []
+    while one := card_rows.find_operation(card_id, _key_of(len(found) + 1)):
+        found.append(one)
+    return found
+
+
+def _is_standing(openings: list[CardOperation]) -> bool:
+    return bool(openings and openings[-1].amount > 0)
+
+
+def _require_valid(opening: Opening) -> None:
+    upgrades.require_finished("An opening balance")
+    if (opening.code is None) == (opening.user_id is None):
+        raise _line_error("code", "is required for a gift card, and must be left out for store credit")
+    if opening.code is not None and not (
+        gift_cards.characters_of(opening.code) and len(opening.code) <= MAX_CODE_LENGTH
+    ):
+        raise _line_error("code", f"must have 1 to {MAX_CODE_LENGTH} characters")
+    if opening.amount <= 0:
+        raise _line_error("balance", "must be more than 0")
+
+
+def _require_same_card(card: GiftCard, opening: Opening) -> None:
+    if card.imported_code_id != _build_card(opening).imported_code_id:
+        raise _line_error("code", "collides with the code of another card; O counts as 0, and I and L count as 1")
+
+
+def _require_same_amount(first: CardOperation, opening: Opening) -> None:
+    if first.amount != opening.amount:
+        raise _line_error("balance", f"came in before as {first.amount}; a balance comes in only once")
+
+
+def _line_error(param: str, message: str) -> RequestInvalid:
+    return RequestInvalid("1 field is not valid", [FieldError(param, message)])

@@ -1,0 +1,58 @@
+"""Voids the money of a card: the shop no longer owes it, and pays nothing out."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from store_manager.errors import InsufficientBalance, KeyReused
+from store_manager.models.gift_cards import VOID, CardOperation, GiftCard
+from store_manager.money import ZERO
+from store_manager.services.common import upgrades
+from store_manager.services.money import card_bookings, gift_cards
+
+if TYPE_CHECKING:
+    from uuid import UUID
+
+
+def void(card_id: UUID, key: UUID, note: str | None = None) -> GiftCard:
+    """Void all that a card has, including what is held, once for each key. Return the card.
+
+    Raises `GiftCardNotFound`, `InsufficientBalance`, `KeyReused`, `UpgradeUnfinished`.
+    """
+    upgrades.require_finished("Voiding a card")
+    card = gift_cards.get(card_id)
+
+    def build(present: GiftCard) -> CardOperation:
+        if not present.owed:
+            raise InsufficientBalance("There is nothing to void.", balance=str(present.balance))
+        return CardOperation(kind=VOID, amount=-present.balance, note=note)
+
+    done = card_bookings.apply_and_book(card, f"void {key}", build)
+    if done.note != note:
+        raise KeyReused("This idempotency key was used for another void; use a new key.")
+    for load in _list_held_loads(card_id):
+        if load.at <= done.at:  # a repeated request leaves later loads alone
+            _void_held(card, load, note)
+    return gift_cards.get(card_id)
+
+
+def void_unpaid(card_id: UUID, order_id: UUID, note: str | None = None) -> GiftCard:
+    """Void only what an offline sale has loaded without payment. Return the card. Idempotent.
+
+    Raises `GiftCardNotFound`, and `InsufficientBalance` if there is no such money, or a review has released it.
+    """
+    card = gift_cards.get(card_id)
+    ends = [_void_held(card, load, note) for load in _list_held_loads(card_id) if load.order_id == order_id]
+    if not any(one.kind == VOID for one in ends):
+        raise InsufficientBalance("The card holds no unpaid money of this sale.", balance=str(card.balance))
+    return gift_cards.get(card_id)
+
+
+def _list_held_loads(card_id: UUID) -> list[CardOperation]:
+    return [one for one in gift_cards.history(card_id) if (one.held or ZERO) > 0]
+
+
+def _void_held(card: GiftCard, load: CardOperation, note: str | None) -> CardOperation:
+    """Return what has ended the hold of a load: this void, an earlier one, or the review of the sale."""
+    end = CardOperation(kind=VOID, amount=ZERO, held=-load.held, order_id=load.order_id, note=note)
+    return card_bookings.apply_and_book(card, gift_cards.end_of_hold_key(load.operation), lambda _: end)
