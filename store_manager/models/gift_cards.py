@@ -80,6 +80,8 @@ class CardOperation(StoreModel):
     amount = shown(columns.Decimal(), "What was added to the balance; negative for a debit", example="-5.00")
     order_id = shown(columns.UUID(), "The order, if one has caused it")
     made_by = staff_name(columns.Text(), "Who did it; null if the request needed no key")
+    balance_after = hidden(columns.Decimal())
+    """The balance that the operation left, for its receipt."""
     undone = hidden(columns.Boolean())
     """True for a debit that does not count. It was reversed, or this row keeps it from being applied late."""
     payout = hidden(columns.Text())

@@ -11,7 +11,6 @@ from store_manager.controllers.orders.order_inputs import (
     RETURNED_ITEM,
     SOLD_ITEM,
     items_field,
-    may_choose_prices,
     read_basket,
     read_refund_methods,
 )
@@ -25,6 +24,7 @@ from store_manager.errors import (
     StockShort,
     TotalChanged,
 )
+from store_manager.http.access import require_price_change
 from store_manager.http.fields import MoneyField, TextField
 from store_manager.http.operations import Answer, Contract, StoreResource, answer, operation, path_id
 from store_manager.http.representations import Input
@@ -97,7 +97,7 @@ class Items(StoreResource):
             version,
             discounts=basket.discounts if "discounts" in body else None,
             expected_total=basket.expected_total,
-            may_discount=may_choose_prices(),
+            require_price_change=require_price_change,
             timezone=basket.timezone,
         )
         return answer(ORDER, order)

@@ -216,7 +216,8 @@ def apply_once(card_id: UUID, key: str, build: Callable[[GiftCard], CardOperatio
             raise InsufficientBalance(f"The card has only {card.balance} left.", balance=str(card.balance))
         new.card_id, new.operation, new.at, new.made_by = card_id, key, clocks.now(), callers.caller_name()
         held = (card.held or ZERO) + new.held if new.held else card.held
-        if gift_cards.commit(card.replace(held=held, **changes), card.balance + new.amount, new):
+        new.balance_after = card.balance + new.amount
+        if gift_cards.commit(card.replace(held=held, **changes), new.balance_after, new):
             return new
         time.sleep(pause_s)
     raise Contended("Other requests kept changing the gift card.")

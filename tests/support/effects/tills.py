@@ -183,7 +183,9 @@ def get_receipt(shop):
 
 @case("print_receipt")
 def print_receipt(shop):
-    return Call(f"{refunded_sale(shop)}/receipt.html", vary={"?entry": 2, "?lang": "fr", "?paper": "a4"})
+    return Call(
+        f"{refunded_sale(shop)}/receipt.html", vary={"?entry": 2, "?lang": "fr", "?paper": "a4", "?buyer": "Roy"}
+    )
 
 
 @case("print_payout_receipt")

@@ -1,5 +1,6 @@
 // What becomes of the basket: a sale, an order for pick-up, or a changed order. What these functions throw is shown.
 
+import { nameUnits } from "../shared/orders/labels.js";
 import { call, hooks, newKey, Refused, url } from "../ui/api.js";
 import { confirm } from "../ui/dialog.js";
 import { Mistake } from "../ui/errors.js";
@@ -191,7 +192,12 @@ export async function saveOrder(till, order, expected_total = till.cart.total) {
   const path = { order_id: order.order_id };
   try {
     const body = { ...cart.request(), expected_total };
-    await call("PUT", "/orders/{order_id}/items", { path, body, version: order.version });
+    const slip = slipOf(cart.basket, cart.priced, [], till.places);
+    const goods = cart.basket.lines.map((line) =>
+      nameUnits({ name: nameOf(line.product), unit: line.product.unit ?? null }, line.quantity),
+    );
+    const summary = [goods.join(", "), ...summaryOf(till, slip)];
+    await call("PUT", "/orders/{order_id}/items", { path, body, version: order.version, summary });
     till.endSale();
     till.say(t("order_changed", { number: order.number, total: till.money(expected_total) }));
     go("orders", order.number);

@@ -2,7 +2,7 @@
 
 import { dateTime, money, number, quantity } from "../../ui/formats.js";
 import { Action, Notice } from "../../ui/notice.js";
-import { h } from "../../ui/preact.js";
+import { h, useId, useState } from "../../ui/preact.js";
 import { may, shop } from "../../ui/session.js";
 import { signedBy, tillName } from "../../ui/shop-names.js";
 import { table } from "../../ui/table.js";
@@ -37,7 +37,7 @@ export function OrderDetails({ order }) {
         order.note && h("p", null, order.note),
       ),
     order.lines.length > 0 && h("div", { class: "card stack" }, drawLines(order), drawTotals(order)),
-    order.entries.length > 0 && drawEntries(order),
+    order.entries.length > 0 && h(Entries, { key: order.order_id, order }),
     drawHistory(order),
   ];
 }
@@ -91,8 +91,12 @@ function drawTotals(order) {
   ]);
 }
 
-/** @param {Order} order */
-function drawEntries({ order_id, entries, currency }) {
+/** @param {{ order: Order }} props */
+function Entries({ order: { order_id, entries, currency } }) {
+  const [buyer, setBuyer] = useState("");
+  const id = useId();
+  /** @param {Event} event */
+  const onInput = (event) => setBuyer(/** @type {HTMLInputElement} */ (event.target).value);
   /** @param {Schema<"OrderEntry">} entry */
   const describe = (entry) =>
     h(
@@ -109,7 +113,11 @@ function drawEntries({ order_id, entries, currency }) {
   const printButton = ({ number }) =>
     h(
       Action,
-      { class: "bare", run: () => printReceipt(order_id, number), "aria-label": t("print_entry", { number }) },
+      {
+        class: "bare",
+        run: () => printReceipt(order_id, number, buyer.trim()),
+        "aria-label": t("print_entry", { number }),
+      },
       t("print"),
     );
   return h(
@@ -125,7 +133,15 @@ function drawEntries({ order_id, entries, currency }) {
         may("print_receipt") && { title: t("receipt"), isNumber: true, cell: printButton },
       ],
     }),
-    may("print_receipt") && h(PaperChoice, null),
+    may("print_receipt") && [
+      h(
+        "div",
+        { class: "field" },
+        h("label", { for: id }, t("buyer_line")),
+        h("input", { id, value: buyer, onInput, maxLength: 200, autocomplete: "off" }),
+      ),
+      h(PaperChoice, null),
+    ],
   );
 }
 

@@ -11,12 +11,12 @@ const PAPERS = ["80mm", "58mm", "a4"];
 
 export const paper = () => PAPERS.find((one) => one === localStorage.getItem(PAPER_KEY)) ?? PAPERS[0];
 
-/** Print a page of the API. Throws `Unanswered` if it is no receipt. @param {string} path @param {number} [entry] */
-async function print(path, entry) {
+/** Print a page of the API. Throws `Unanswered` if it is no receipt. @param {string} path @param {object} [query] */
+async function print(path, query) {
   document.getElementById("receipt")?.remove();
   const frame = Object.assign(document.createElement("iframe"), { id: "receipt", className: "unseen", tabIndex: -1 });
   frame.setAttribute("aria-hidden", "true");
-  frame.src = url(path, { entry, paper: paper() });
+  frame.src = url(path, { ...query, paper: paper() });
   await new Promise((resolve) => {
     frame.addEventListener("load", resolve);
     document.body.append(frame);
@@ -31,12 +31,12 @@ async function print(path, entry) {
 
 /**
  * Print the receipt of a sale, or that of one of its payments or refunds. Throws `Refused` or `Unanswered`.
- * @param {string} order_id @param {number} [entry]
+ * @param {string} order_id @param {number} [entry] @param {string} [buyer] The name for the buyer line.
  */
-export async function printReceipt(order_id, entry) {
+export async function printReceipt(order_id, entry, buyer) {
   // A frame can't tell why it failed, and can't ask for a sign-in.
   await call("GET", "/orders/{order_id}/receipt", { path: { order_id }, query: { entry } });
-  await print(`/orders/${order_id}/receipt.html`, entry);
+  await print(`/orders/${order_id}/receipt.html`, { entry, buyer });
 }
 
 /** @param {string} card_id @param {string} payout_id */

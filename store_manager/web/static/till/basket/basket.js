@@ -28,6 +28,7 @@ import { price } from "./pricing.js";
  * @property {Record<string, string>} rates
  * @property {boolean} pricesIncludeTax
  * @property {string[]} exemptFrom
+ * @property {Shop | null} [shop] Tells the taxes of additional units.
  *
  * @typedef {object} Basket
  * @property {string} [id] A cart gives it with the first line. The sale that the basket becomes names it.
@@ -78,7 +79,7 @@ export function add(basket, { product, quantity = 1, price: chosen }, at) {
   const lines = same
     ? basket.lines.map((line) => (line === same ? { ...line, quantity: line.quantity + quantity } : line))
     : [...basket.lines, { id: nextId(basket), product, quantity, price: unitPrice }];
-  return asOrderKeeps({ ...basket, lines }, product, at);
+  return asOrderKeeps({ ...basket, lines }, { product, price: unitPrice }, at);
 }
 
 /**
@@ -95,21 +96,22 @@ export function setQuantity(basket, id, quantity, at) {
     .map((line) => (line === changed ? { ...line, quantity } : line))
     .filter((line) => line.quantity);
   const discounts = basket.discounts.filter((discount) => basket.order || quantity || discount.lineId !== id);
-  return changed ? asOrderKeeps({ ...basket, lines, discounts }, changed.product, at) : basket;
+  return changed ? asOrderKeeps({ ...basket, lines, discounts }, changed, at) : basket;
 }
 
 /**
- * Spread the units of a product as a change of an order does: first over the order's lines, the rest at today's price.
+ * Spread the units of a product as a change of an order does: first over the order's lines, the rest on today's terms.
  * @param {Basket} basket
- * @param {Product} product
+ * @param {Pick<Line, "product" | "price">} changed
  * @param {Date} at
  * @returns {Basket}
  */
-function asOrderKeeps(basket, product, at) {
-  if (!basket.order || product.open_price) {
+function asOrderKeeps(basket, { product, price: chosen }, at) {
+  if (!basket.order) {
     return basket;
   }
-  const isOfProduct = (/** @type {Line} */ line) => line.product.product_id === product.product_id;
+  const isOfProduct = (/** @type {Line} */ line) =>
+    line.product.product_id === product.product_id && (!product.open_price || line.price === chosen);
   const present = basket.lines.filter(isOfProduct);
   let left = present.reduce((units, line) => units + line.quantity, 0);
   const kept = basket.order.lines.filter(isOfProduct).flatMap((line) => {
@@ -117,8 +119,12 @@ function asOrderKeeps(basket, product, at) {
     left -= quantity;
     return quantity ? [{ ...line, product, quantity }] : [];
   });
-  const today = priceAt(product, at);
-  const same = kept.find((line) => line.price === today);
+  const today = product.open_price ? chosen : priceAt(product, at);
+  const { shop } = basket.order;
+  const taxes = shop && taxCodesOf(shop, product).filter((code) => code in ratesAt(shop, at));
+  const isTaxedAlike = (/** @type {Line} */ { orderTaxes = [] }) =>
+    !taxes || (taxes.length === orderTaxes.length && taxes.every((code) => orderTaxes.includes(code)));
+  const same = kept.find((line) => line.price === today && isTaxedAlike(line));
   if (same) {
     same.quantity += left;
   } else if (left) {
@@ -165,7 +171,7 @@ export function reprice(basket, find, at) {
     }
     return product === line.product ? line : { ...line, product };
   });
-  return lines.reduce((result, line) => asOrderKeeps(result, line.product, at), { ...basket, lines });
+  return lines.reduce((result, line) => asOrderKeeps(result, line, at), { ...basket, lines });
 }
 
 /** @type {Map<string, Intl.DateTimeFormat>} */

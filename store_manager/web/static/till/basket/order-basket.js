@@ -1,6 +1,7 @@
 // An open order as a basket, to change its items.
 
 import { call, versionOf } from "../../ui/api.js";
+import { shop } from "../../ui/session.js";
 import { EMPTY } from "./basket.js";
 
 /**
@@ -50,6 +51,7 @@ export async function readBasketOfOrder(order_id, catalogue) {
       rates: Object.fromEntries(order.taxes.map((tax) => [tax.code, String(tax.percent)])),
       pricesIncludeTax: order.prices_include_tax,
       exemptFrom: order.tax_exemption ? untaxed : [],
+      shop: /** @type {import("./basket.js").Shop | null} */ (shop()),
     },
   };
 }
