@@ -88,9 +88,10 @@ TAX = Representation(
 PAYMENT = Representation(
     "ReceiptPayment",
     {
-        "method": text("How it was paid or paid back", "CASH", **_OR_NULL),
-        "amount": amount("The amount before cash rounding"),
-        "tendered": amount("The cash that the customer handed over", nullable=True),
+        "method": text("How it was paid or paid back", "CASH", attribute="entry.method", **_OR_NULL),
+        "amount": amount("The amount before cash rounding", attribute="entry.amount"),
+        "tendered": amount("The cash that the customer handed over", attribute="entry.tendered", nullable=True),
+        "balance": amount("What this left on its gift card", nullable=True),
     },
 )
 RECEIPT = Representation(
@@ -147,7 +148,8 @@ PRINT_OPTIONS = {
     "paper": TextField(description="The paper", limits={"enum": ["58mm", "80mm", "a4"]}, default="80mm"),
     "lang": TextField(description="The language; by default, the shop's", limits={"enum": list(TEXTS)}),
 }
-PRINT_QUERY = Query("ReceiptPrintQuery", {**_ENTRY, **PRINT_OPTIONS})
+_BUYER = text("The buyer to name on this print, such as a business. It is not stored", "Garage Roy inc.")
+PRINT_QUERY = Query("ReceiptPrintQuery", {**_ENTRY, **PRINT_OPTIONS, "buyer": _BUYER})
 _contract = partial(Contract, needs=CLERK, refuses=(OrderNotFound, NotFound, OrderStateConflict), reads=READS_OTHER)
 
 
@@ -180,7 +182,8 @@ def answer_page(receipt: receipts.Receipt, query: dict[str, Any]) -> Response:
     """Return a receipt as a page. `query` has the `PRINT_OPTIONS`."""
     language = query["lang"] or receipt.shop.language
     headers = {"Content-Language": language, "Content-Security-Policy": POLICY, "X-Frame-Options": "SAMEORIGIN"}
-    return Response(_render(receipt, language, query["paper"]), headers=headers, mimetype="text/html")
+    page = _render(receipt, language, query["paper"], query.get("buyer"))
+    return Response(page, headers=headers, mimetype="text/html")
 
 
 def _draw_code(number: str) -> _Code:
@@ -194,7 +197,7 @@ def _draw_code(number: str) -> _Code:
     return _Code("bars", f"data:image/svg+xml,{quote(svg)}")
 
 
-def _render(receipt: receipts.Receipt, language: str, paper: str) -> str:
+def _render(receipt: receipts.Receipt, language: str, paper: str, buyer: str | None) -> str:
     texts, places = TEXTS[language], money.decimal_places(receipt.currency)
     separators = _FRENCH_NUMBERS if language == "fr" else {}
 
@@ -206,6 +209,7 @@ def _render(receipt: receipts.Receipt, language: str, paper: str) -> str:
         receipt=receipt,
         language=language,
         paper=paper,
+        buyer=buyer,
         texts=texts,
         time=receipt.at.replace(tzinfo=UTC).astimezone(store().settings.timezone).strftime("%Y-%m-%d %H:%M"),
         till_name=next((one.name for one in receipt.shop.tills if one.till == receipt.till), None) or receipt.till,

@@ -10,7 +10,7 @@ from store_manager.errors import NotFound, OrderStateConflict
 from store_manager.models.order_money import REFUND, Discount, Entry, LinePricing, Terms, read_pricing, sum_taxes
 from store_manager.models.orders import number_of
 from store_manager.money import ZERO
-from store_manager.services.money import bookings, gift_cards, payouts, shifts
+from store_manager.services.money import bookings, gift_cards, methods, payouts, shifts
 from store_manager.services.money.bookings import DEPOSIT, SALE
 from store_manager.services.shop import shop
 
@@ -42,6 +42,13 @@ class ReceiptTax(NamedTuple):
     exempt: bool
 
 
+class ReceiptPayment(NamedTuple):
+    """A payment or refund, and the balance that it left on its gift card."""
+
+    entry: Entry
+    balance: Decimal | None
+
+
 @dataclass(frozen=True)
 class Receipt:
     """What a receipt shows. `payments` of a sale include its earlier deposits.
@@ -63,7 +70,7 @@ class Receipt:
     discounts: tuple[Discount, ...]
     taxes: list[ReceiptTax]
     total: Decimal
-    payments: list[Entry]
+    payments: list[ReceiptPayment]
     due: Decimal
 
     @property
@@ -81,12 +88,12 @@ class Receipt:
     @property
     def rounding(self) -> Decimal:
         """What cash rounding added to the total."""
-        return sum((entry.rounding for entry in self.payments), ZERO)
+        return sum((entry.rounding for entry, _ in self.payments), ZERO)
 
     @property
     def change(self) -> Decimal:
         """The cash that the customer got back."""
-        return sum((entry.change or ZERO for entry in self.payments), ZERO)
+        return sum((entry.change or ZERO for entry, _ in self.payments), ZERO)
 
 
 def build(order: Order, entry: int | None = None) -> Receipt:
@@ -117,7 +124,7 @@ def build(order: Order, entry: int | None = None) -> Receipt:
         discounts=order.terms.discounts if booking.kind == SALE else (),
         taxes=_list_taxes(order, settings, booking.items),
         total=total,
-        payments=payments,
+        payments=[ReceiptPayment(one, _find_balance_after(order, one)) for one in payments],
         due=total - paid,
     )
 
@@ -144,7 +151,7 @@ def build_for_payout(card_id: UUID, payout_id: UUID, currency: str) -> Receipt:
         discounts=(),
         taxes=[],
         total=refund.amount,
-        payments=[refund],
+        payments=[ReceiptPayment(refund, debit.balance_after if card.is_gift_card else None)],
         due=ZERO,
     )
 
@@ -158,6 +165,14 @@ def _choose(order: Order, entry: int | None) -> bookings.Booking:
     if entry > len(order.entries):
         raise NotFound(f"Order {order.number} has no entry {entry}.")
     return next(one for one in found if entry <= one.entries[-1].number)
+
+
+def _find_balance_after(order: Order, entry: Entry) -> Decimal | None:
+    """Return what an entry left on its gift card. Servers of version 1.0.0 did not record that."""
+    if not (entry.card_id and entry.operation and entry.method == methods.GIFT_CARD):
+        return None
+    done = card_rows.find_operation(entry.card_id, gift_cards.operation_key(order.head.order_id, entry.operation))
+    return done.balance_after if done else None
 
 
 def _build_line(order: Order, kind: str, item: bookings.Item) -> ReceiptLine:

@@ -6,6 +6,7 @@ both.
 
 from __future__ import annotations
 
+import re
 from dataclasses import dataclass, replace
 from datetime import UTC
 from functools import partial
@@ -22,7 +23,7 @@ from store_manager.models.products import RETIRED
 from store_manager.money import ZERO, line_total
 from store_manager.services.access import callers
 from store_manager.services.catalogue.products import is_on_sale
-from store_manager.services.common import clocks, parallel
+from store_manager.services.common import clocks, parallel, texts
 from store_manager.services.money import gift_cards, pricing
 from store_manager.services.shop import shop
 
@@ -40,6 +41,9 @@ FIRST_VERSION = 1
 
 NO_PRODUCT = UUID(int=0)
 """The `product_id` of a line that loads a gift card."""
+
+_WORD = re.compile(r"\w+(?:['\N{RIGHT SINGLE QUOTATION MARK}.-]\w+)*")
+"""An apostrophe or a hyphen does not end a word, so `Men's T-shirt` names neither the size S nor T."""
 
 
 @dataclass(frozen=True)
@@ -206,7 +210,7 @@ def build_line(
         line=number,
         product_id=product.product_id,
         sku=product.sku,
-        name=product.name,
+        name=name_with_options(product),
         quantity=item.quantity,
         unit_price=product.price_at(at) if item.price is None else item.price,
         pricing=LinePricing(
@@ -218,6 +222,18 @@ def build_line(
             cost=product.cost,
         ).encode(),
     )
+
+
+def name_with_options(product: Product) -> str:
+    """Return a product's name with those options of a variant that it lacks, such as `T-shirt · XL`."""
+    name: str = product.name
+    missing = [value for value in (product.options or {}).values() if not _has_words(name, value)]
+    return " · ".join([name, *missing]) if missing else name
+
+
+def _has_words(name: str, value: str) -> bool:
+    in_name, in_value = (" ".join(_WORD.findall(texts.fold(text))) for text in (name, value))
+    return f" {in_value} " in f" {in_name} "
 
 
 def _build_card_line(order_id: UUID, number: int, load: CardLoad) -> OrderRow:

@@ -23,26 +23,25 @@ from store_manager.dao import orders as order_rows
 from store_manager.errors import (
     Contended,
     FieldError,
-    OperationNotAllowed,
     OrderStateConflict,
     ReferenceInvalid,
     StockShort,
 )
 from store_manager.models.order_money import read_pricing
 from store_manager.models.orders import CONFIRMED, MAX_ROWS, Order, OrderRow
-from store_manager.money import ZERO
+from store_manager.money import ZERO, round_amount
 from store_manager.services.access import callers
 from store_manager.services.catalogue.products import is_on_sale
 from store_manager.services.common import clocks, outcomes, parallel
 from store_manager.services.common.versions import check_version
 from store_manager.services.indexes import changes, sales_sums
-from store_manager.services.orders import baskets, lifecycle, settling
+from store_manager.services.orders import baskets, concessions, lifecycle, settling
 from store_manager.services.orders.intents import CHANGING, Intent
 from store_manager.services.orders.lifecycle import CONCURRENT_CHANGE_WAIT
 from store_manager.services.stock import reservations
 
 if TYPE_CHECKING:
-    from collections.abc import Sequence
+    from collections.abc import Callable, Sequence
     from datetime import tzinfo
     from decimal import Decimal
     from uuid import UUID
@@ -59,14 +58,15 @@ def change(
     *,
     discounts: Sequence[Discount] | None = None,
     expected_total: Decimal | None = None,
-    may_discount: bool = True,
+    require_price_change: Callable[[str], None] = lambda _: None,
     timezone: tzinfo = UTC,
 ) -> Order:
     """Give a confirmed order exactly these items, and return it. Additional units without a price get the present one.
 
     `discounts` replace those of the order; their `line` is an index of `items`. The order keeps its tax rates.
-    Raises `OrderNotFound`, `OrderStateConflict`, `ReferenceInvalid`, `VersionStale`, `TotalChanged`, `StockShort` with
-    each short item, and without `may_discount` `OperationNotAllowed` if the discount would grow.
+    `require_price_change` is told how the change extends a discount or an exemption, and raises to refuse that.
+    Raises `OrderNotFound`, `OrderStateConflict`, `ReferenceInvalid`, `VersionStale`, `TotalChanged`, and `StockShort`
+    with each short item.
     """
     for pause_s in conditional.attempts():
         order = lifecycle.get(order_id, serial=True)
@@ -75,10 +75,11 @@ def change(
         if order.head.settled:
             planned = _plan(order, items, discounts, timezone)
             baskets.check_total(planned, expected_total)
-            if planned.discount > order.discount and not may_discount:
-                raise OperationNotAllowed(
-                    "This change would increase the order's discount, which your role may not do."
-                )
+            if discounts is None and (extended := concessions.find_extended_discounts(order, planned)):
+                require_price_change("increase a discount or its share of the price, or move it to other goods")
+                planned = concessions.sign(planned, extended, callers.caller_name())
+            if concessions.extends_withdrawn_exemption(order, planned):
+                require_price_change("add units under a tax exemption that the customer no longer has")
             if _content_of(planned) == _content_of(order):
                 return order
             changed = _change_lines(order, list(planned.lines), items)
@@ -159,7 +160,8 @@ def _plan(order: Order, items: list[Item], discounts: Sequence[Discount] | None,
             key = item.product_id
             # An order reserves all its units of a product or none, even if `tracked` has changed since.
             product = found[key].replace(tracked=sold_as[key].tracked) if key in sold_as else found[key]
-            _add(lines, baskets.build_line(head.order_id, len(lines), product, item, rates[key], at=clocks.now()))
+            new = baskets.build_line(head.order_id, len(lines), product, item, rates[key], at=clocks.now())
+            _add(lines, new, head.currency)
     if len(lines) > MAX_ROWS:
         message = "The items of this order were changed too often. Cancel it, and place another one."
         raise OrderStateConflict(message, order_status=head.status)
@@ -216,15 +218,32 @@ def _merge_terms(terms: Terms, present: Terms) -> Terms:
     return replace(terms, rates=present.rates | terms.rates, shop_version=present.shop_version)
 
 
-def _add(lines: list[OrderRow], new: OrderRow) -> None:
-    """Add the units of a new line to a line with the same product and price, or to an empty one, or as they are."""
+def _add(lines: list[OrderRow], new: OrderRow, currency: str) -> None:
+    """Add the units of a new line to one with the same product, price and taxes, or to an empty one, or as they are."""
     of_product = [line for line in lines if line.product_id == new.product_id]
-    if same := next((line for line in of_product if line.quantity and line.unit_price == new.unit_price), None):
-        lines[same.line] = same.replace(sku=new.sku, name=new.name, quantity=same.quantity + new.quantity)
+    if same := next((line for line in of_product if line.quantity and _charges_of(line) == _charges_of(new)), None):
+        lines[same.line] = _join(same, new, currency)
     elif empty := next((line for line in of_product if not line.quantity), None):
         lines[empty.line] = new.replace(line=empty.line)
     else:
         lines.append(new)
+
+
+def _charges_of(line: OrderRow) -> tuple[Decimal, set[str]]:
+    return line.unit_price, set(read_pricing(line.pricing).taxes)
+
+
+def _join(line: OrderRow, new: OrderRow, currency: str) -> OrderRow:
+    """Return a line with the units of a new one, at their average cost if both costs are known."""
+    pricing, new_cost, quantity = (
+        read_pricing(line.pricing),
+        read_pricing(new.pricing).cost,
+        line.quantity + new.quantity,
+    )
+    if pricing.cost is not None and new_cost is not None:
+        average = (pricing.cost * line.quantity + new_cost * new.quantity) / quantity
+        pricing = replace(pricing, cost=round_amount(average, currency))
+    return line.replace(sku=new.sku, name=new.name, quantity=quantity, pricing=pricing.encode())
 
 
 def _on_line(discount: Discount, number: int, items: list[Item], lines: list[OrderRow]) -> Discount:

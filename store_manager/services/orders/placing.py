@@ -15,6 +15,7 @@ from typing import TYPE_CHECKING, Any
 from uuid import UUID, uuid4
 
 from store_manager.dao import orders as order_rows
+from store_manager.dao import products
 from store_manager.errors import (
     InsufficientBalance,
     OrderGivenUp,
@@ -51,13 +52,18 @@ def place(
 
 
 def repeat(order_id: UUID, currency: str, key: IdempotencyKey | None = None, timezone: tzinfo = UTC) -> Order:
-    """Place an order of the same customer and products at present prices. Raises `OrderNotFound`, and as `place`."""
+    """Place an order of the same customer and products at present prices. Raises `OrderNotFound`, and as `place`.
+
+    A product whose price is open now gets the price that it had in the former order.
+    """
     former = lifecycle.get(order_id)
     lines = [one for one in former.present_lines if one.row.quantity > 0 and one.row.product_id != baskets.NO_PRODUCT]
     if not lines:
         raise ReferenceInvalid("The order has sold no products.", [])
+    found = products.find_many(line.row.product_id for line in lines)
+    with_open_price = {product_id for product_id, product in found.items() if product.open_price}
     items = [
-        Item(row.product_id, row.quantity, row.unit_price if pricing.open_price else None, pricing.unit)
+        Item(row.product_id, row.quantity, row.unit_price if row.product_id in with_open_price else None, pricing.unit)
         for row, *_, pricing in lines
     ]
     return place(former.head.user_id, items, currency, key, timezone=timezone)

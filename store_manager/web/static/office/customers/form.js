@@ -4,7 +4,7 @@ import { call, callOnce, Refused, versionOf } from "../../ui/api.js";
 import { Dialog } from "../../ui/dialog.js";
 import { Mistake } from "../../ui/errors.js";
 import { Field, Form, useForm } from "../../ui/form.js";
-import { notify } from "../../ui/notice.js";
+import { Notice, notify } from "../../ui/notice.js";
 import { h, useState } from "../../ui/preact.js";
 import { may, shop } from "../../ui/session.js";
 import { language, texts } from "../../ui/texts.js";
@@ -94,6 +94,7 @@ export function CustomerDialog({ user, onSaved, onClose }) {
             maxLength: 200,
           }),
           taxes.length > 1 && taxFields,
+          form.values.tax_HST && h(Notice, { kind: "warn" }, t("whole_hst")),
         ],
     ),
   );
