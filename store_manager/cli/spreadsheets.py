@@ -406,7 +406,7 @@ def _read_prices() -> Iterator[list[Value]]:
 
 def _read_customers() -> Iterator[list[Value]]:
     for one in _read_all(users.find_page):
-        yield [one.name, one.email, one.phone]
+        yield [getattr(one, name) for name in writing.COLUMNS["customers"]]
 
 
 def _by_sku(row: list[Value]) -> str:

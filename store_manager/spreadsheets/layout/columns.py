@@ -15,6 +15,7 @@ from store_manager.spreadsheets.faults import Fault
 from store_manager.spreadsheets.layout import guesses, kinds, programs
 from store_manager.spreadsheets.layout.headers import original_headers
 from store_manager.spreadsheets.layout.names import NAMES, PRICES, fold_name, letter_of, read_header
+from store_manager.spreadsheets.sales.columns import recognise as recognise_sales
 
 if TYPE_CHECKING:
     from store_manager.spreadsheets.layout.headers import HeaderRow
@@ -54,6 +55,7 @@ class Layout:
         self.notes: list[Fault] = []
         try:
             self.assigned = self._read_choices(hints)
+            self.program = recognise_sales(header, self.assigned, hints.kind) or self.program
             self._match_declared()
             self._declared = set(self.fields)
             self._match_names()
@@ -62,8 +64,8 @@ class Layout:
             orders = {value for column in self.fields.get("order", ())[:1] for value in header.values_of(column)}
             has_pictures = any(map(_PICTURE.search, self._folded))
             self.kind = (
-                kinds.KINDS[hints.kind]
-                if hints.kind
+                kinds.KINDS[known]
+                if (known := hints.kind or self.program.kind)
                 else kinds.find_kind(self.fields.keys(), orders=len(orders), has_pictures=has_pictures)
             )
             self._fit_to_kind()
@@ -75,7 +77,7 @@ class Layout:
         if (hints.replace_stock or hints.counted_at or hints.negative_as_zero) and "on_hand" not in self.fields:
             raise Fault("no_counts")
         lost = [one for one in self._unread() if _NOT_KEPT.search(self._folded[one]) and header.values_of(one)]
-        if lost and self.kind.name in (kinds.PRODUCTS, kinds.HISTORY):
+        if lost and self.kind.name == kinds.PRODUCTS:
             self.notes.append(Fault("not_kept", columns=header.describe(*lost)))
 
     @cached_property
@@ -157,7 +159,7 @@ class Layout:
         """Find the columns that may be the price, if no column has one of its usual names."""
         if {"order", "price", "unit_price"} <= self.fields.keys() and "price" not in self._declared:
             self.fields["price"] += self.fields.pop("unit_price")  # in a sale, `Price` may be the total of the row
-        if "price" in self.fields:
+        if "price" in self.fields or self.program.columns.get("price") == "":
             return
         unknown = [one for one in self._unread() if read_header(self.header.names[one]).may_be_price]
         unknown = [one for one in unknown if not guesses.are_flags(self.header.values_of(one))]
@@ -179,6 +181,8 @@ class Layout:
             )
         has_code = bool(self.fields.keys() & {"sku", "barcode"})  # such a file may be meant to change only some fields
         for field, columns in found.items():
+            if self.program.kind and field in self.program.columns:
+                continue
             if field and field not in self.fields and len(columns) == 1 and (field == "goods_type" or not has_code):
                 self.fields[field] = columns
                 self.notes.append(Fault("guessed", columns=self.header.describe(*columns), field=field))
@@ -249,7 +253,7 @@ class Layout:
                 del self.fields["price"]  # the user has to assign it
                 raise Fault("other_tax", sentence="history_with_tax" if is_history else "", columns=column)
             self.notes.append(Fault("with_tax" if includes_tax else "without_tax", columns=column))
-        elif is_history and self._target.prices_include_tax:
+        elif is_history and self._target.prices_include_tax and "order_total" not in self.fields:
             self.notes.append(Fault("history_may_have_tax", columns=column))
         if said[best[0]].is_cents:
             self.notes.append(Fault("cents", columns=column))

@@ -27,7 +27,11 @@ class Kind:
     needs: tuple[tuple[str, ...], ...]
 
 
-_SALE_FIELDS = ("order", "sold_at", "quantity", "price")
+_SALE_FIELDS = (
+    *("order", "sold_at", "sold_time", "time_zone", "sale_status", "cancelled_at", "sku", "id", "name", "option"),
+    *("quantity", "price", "currency", "row_total", "row_discount", "row_tax"),
+    *("order_subtotal", "order_discount", "order_shipping", "order_tax", "order_total", "order_refund"),
+)
 _CODES = ("sku", "barcode", "handle", "id")
 _PRODUCT_FIELDS = (
     *(*_CODES, "barcodes", "name", "category", "description", "supplier", "parent", "option", "option_name"),
@@ -42,17 +46,12 @@ KINDS = {
         Kind(PRICES, "prices", (*_CODES, "option", "price", "currency"), (_CODES, ("price",))),
         Kind(STOCK, "counts", (*_CODES, "option", "on_hand", "unit", "location", "counted_at"), (_CODES, ("on_hand",))),
         Kind(DELIVERY, "adjustments", (*_CODES, "option", "received", "unit"), (_CODES, ("received",))),
-        Kind(
-            HISTORY,
-            "history",
-            (*_SALE_FIELDS, "sku", "id", "name", "currency"),
-            (*((field,) for field in _SALE_FIELDS), ("sku", "name", "id")),
-        ),
+        Kind(HISTORY, "history", _SALE_FIELDS, (("sold_at",), ("price", "row_total"))),
         Kind(
             CUSTOMERS,
             "customers",
-            ("name", "first_name", "email", "phone", "tax_exemption", "exempt_from"),
-            (("email", "phone"), ("name", "first_name")),
+            ("name", "first_name", "email", "phone", "tax_exemption", "exempt_from", "tax_exempt", "taxable"),
+            (("email", "phone"),),
         ),
     )
 }

@@ -80,11 +80,12 @@ NAMES = {
     ),
     "email": (
         "email, e mail, email address, e mail address, courriel, adresse e mail, adresse email, adresse courriel, "
-        "adresse electronique, mail, adresse mail"
+        "adresse electronique, mail, adresse mail, customer email"
     ),
     "phone": (
         "phone, telephone, tel, phone number, telephone number, numero de telephone, no de telephone, no telephone, "
-        "mobile, mobile phone, cell phone, cell, portable, tel portable, cellulaire"
+        "mobile, mobile phone, cell phone, cell, portable, tel portable, cellulaire, mobile number, home phone, "
+        "work phone, main phone, customer phone, default address phone, billing phone, shipping phone"
     ),
     "id": "product id, item id, article id, id produit, product key, uniq id, unique id, asin, id, external id",
     "barcodes": "barcodes, other barcodes, additional barcodes, autres codes barres",
@@ -144,6 +145,10 @@ NAMES = {
         "receipt no, transaction id, numero de facture, no facture, facture, ticket"
     ),
     "sold_at": "sold at, invoice date, order date, sale date, transaction date, date de vente, date",
+    **dict.fromkeys(("sold_time", "time_zone", "sale_status", "cancelled_at"), ""),
+    **dict.fromkeys(("row_total", "row_discount", "row_tax", "order_subtotal", "order_discount"), ""),
+    **dict.fromkeys(("order_shipping", "order_tax", "order_total", "order_refund"), ""),
+    "tax_exempt": "tax exempt, is tax exempt, vat exempt, exempt, tax free, exonere, exonere de tva",
     "tax_exemption": "tax exemption, exemption de taxe",
     "exempt_from": "exempt from, exempte de",
     "family": "family",

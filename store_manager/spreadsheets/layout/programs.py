@@ -33,6 +33,8 @@ class Program:
     """The column whose price holds at a location that has none of its own."""
     variant_type: str | None = None
     """The `goods_type` of the rows that stand below their product's own row, and add a `surcharge` to its price."""
+    kind: str | None = None
+    """What its files are, unless their fields have to tell."""
 
 
 _OPTIONS = {"option": r"option ?\d value", "option_name": r"option ?\d name"}

@@ -1,4 +1,4 @@
-"""Turns the rows of prices, counts, deliveries and customers into lines. Products are in `product_reader`."""
+"""Turns the rows of prices, counts and deliveries into lines. Products are in `product_reader`."""
 
 from __future__ import annotations
 
@@ -65,18 +65,6 @@ class LineReader(ABC):
         """Report a value that an earlier row has."""
         if name in row.values and (first := self.first_row_of(row, name, row.values[name])) != row.number:
             row.report(name, Fault("repeated", text=row.values[name], row=first))
-
-
-class CustomerReader(LineReader):
-    """Customers, known by their e-mail address or else their phone."""
-
-    def read(self, row: Row) -> None:
-        """Read a customer; first and last name become one name."""
-        row.put("name", " ".join(filter(None, (row.get("first_name"), row.get("name")))) or None)
-        row.copy("email", "phone", "tax_exemption", "exempt_from")
-        row.require("email", "phone")
-        row.require("name", "first_name")
-        self.report_repeat(row, "email")
 
 
 class GoodsReader(LineReader):

@@ -30,6 +30,8 @@ const FIELDS = `
   open_price currency tax_class taxable low_stock_at received quantity counted_at location tracked by_weight unit
   price_per option option_name handle parent id goods_type active archived first_name email phone tax_exemption
   exempt_from order sold_at family options scale_code on_sale surcharge
+  sold_time time_zone sale_status cancelled_at row_total row_discount row_tax order_subtotal order_discount
+  order_shipping order_tax order_total order_refund tax_exempt
 `
   .trim()
   .split(/\s+/);
