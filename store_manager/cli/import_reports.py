@@ -16,7 +16,7 @@ if TYPE_CHECKING:
 
 out = Console(highlight=False, soft_wrap=True, markup=False, emoji=False)
 
-_NAMING = ("sku", "barcode", "email", "phone", "number")
+_NAMING = ("sku", "barcode", "email", "phone", "number", "name")
 _MAX_VALUE = 60
 
 

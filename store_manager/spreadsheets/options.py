@@ -53,6 +53,8 @@ class Target:
     untaxed_class: str | None = None
     recall: Callable[[list[str]], dict[int, str]] = lambda _headers: {}
     """Returns the fields that a user has assigned to these headers before, by column."""
+    may: Callable[[str], bool] = lambda _operation: True
+    """Tells whether the person who imports has this permission."""
     check: Check = lambda _batch, _values: ()
     find_unit: Callable[[dict[str, str]], str | None] = lambda _name: None
     """Returns the unit of the product with this `sku` or `barcode`; None if it is sold in pieces, or unknown."""

@@ -21,6 +21,7 @@ from store_manager.spreadsheets.layout.columns import Layout
 from store_manager.spreadsheets.layout.headers import Table, find_header
 from store_manager.spreadsheets.options import COMMAND_LIMITS, Hints, Limits, Target
 from store_manager.spreadsheets.readers import lines as line_readers
+from store_manager.spreadsheets.readers.customers import CustomerReader
 from store_manager.spreadsheets.readers.history import HistoryReader
 from store_manager.spreadsheets.readers.products import ProductReader
 from store_manager.spreadsheets.readers.rows import Row, Skip
@@ -42,7 +43,7 @@ _READERS: dict[str, type[line_readers.LineReader]] = {
     kinds.PRICES: line_readers.PriceReader,
     kinds.STOCK: line_readers.CountReader,
     kinds.DELIVERY: line_readers.DeliveryReader,
-    kinds.CUSTOMERS: line_readers.CustomerReader,
+    kinds.CUSTOMERS: CustomerReader,
 }
 
 _TOGETHER = {

@@ -42,7 +42,7 @@ COLUMNS: dict[str, tuple[str, ...]] = {
     ),
     "stock": ("sku", "barcode", "name", "stock"),
     "prices": ("sku", "barcode", "price"),
-    "customers": ("name", "email", "phone"),
+    "customers": ("name", "email", "phone", "tax_exemption", "exempt_from"),
 }
 """What can be exported, and the names of its columns."""
 

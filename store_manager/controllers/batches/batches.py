@@ -17,6 +17,7 @@ from store_manager.http.fields import (
     Convert,
     FlagField,
     IdField,
+    MoneyField,
     ObjectField,
     PercentField,
     QuantityField,
@@ -251,6 +252,11 @@ PAST_ITEM = Input(
             example=2,
         ),
         "unit_price": _PRICE,
+        "total": MoneyField(
+            description="What was charged or credited after discounts; by default `quantity` times `unit_price`",
+            limits=_PRICE.limits,
+            example="59.98",
+        ),
     },
 )
 HISTORY_BATCH = _input_of(
@@ -388,8 +394,8 @@ class CustomerBatches(StoreResource):
     def post(self, body: dict[str, Any], query: dict[str, Any], key: IdempotencyKey | None) -> Response:
         """Create or change up to 100 customers.
 
-        A line whose `email` exists changes the other fields that it names; any other line creates a customer. A line
-        without `email` finds its customer by name and phone.
+        A line whose `email` exists changes the other fields that it names; any other line creates a customer, who
+        without a `name` is called by that address. A line without `email` finds its customer by name and phone.
         """
         for line in body["lines"]:
             require_exemption_allowed(line)

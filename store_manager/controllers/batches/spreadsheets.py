@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import io
 from contextlib import suppress
+from dataclasses import replace
 from types import SimpleNamespace
 from typing import TYPE_CHECKING, Any
 
@@ -14,7 +15,7 @@ from flask_restx import fields as restx
 
 from store_manager.controllers.batches.line_checks import check_line, read_lines
 from store_manager.errors import FieldError, ReferenceTaken, RequestInvalid, SpreadsheetUnreadable
-from store_manager.http.access import require_operation
+from store_manager.http.access import may, require_operation
 from store_manager.http.contexts import store
 from store_manager.http.fields import FlagField, ObjectField, TextField, TimeField, WholeField
 from store_manager.http.operations import Answer, Contract, StoreResource, answer, operation
@@ -240,7 +241,7 @@ class Spreadsheets(StoreResource):
                 for name in ("kind", "encoding", "sheet", "replace_stock", "counted_at", "negative_as_zero")
             },
         )
-        target = imports.target_of(store().settings, check_line)
+        target = replace(imports.target_of(store().settings, check_line), may=may)
         with reading.read(io.BytesIO(file), target, hints=hints, limits=LIMITS, language=query["language"]) as sheet:
             reference = query["reference"] or imports.reference_of(sheet, query["name"] or "", query["language"])
             plan = imports.plan(sheet, reference)

@@ -166,6 +166,11 @@ def has_values(row: Any, values: dict[str, Any]) -> bool:
     return all(getattr(row, name) == value for name, value in values.items())
 
 
+def _named(customer: dict[str, Any]) -> dict[str, Any]:
+    """Return the values of a new customer, who without a name is called by the e-mail address."""
+    return customer | {"name": customer.get("name") or customer.get("email")}
+
+
 class CustomerKind(ResourceKind):
     """New customers, and new values for those whose e-mail address exists. The record has no values of theirs."""
 
@@ -184,6 +189,10 @@ class CustomerKind(ResourceKind):
             for line, row in zip(lines, super().find_rows(lines), strict=True)
         ]
 
+    def _plan_new(self, line: Line) -> None:
+        line.given = _named(line.given)
+        super()._plan_new(line)
+
     def _things_of(self, line: Line) -> Iterator[Hashable]:
         yield from super()._things_of(line)
         if not line.given.get("email"):
@@ -199,7 +208,7 @@ class CustomerKind(ResourceKind):
 
     def create(self, line: Line, batch: Batch, key: IdempotencyKey) -> None:  # noqa: ARG002 - as other kinds
         """Create a customer."""
-        users.create({name: value for name, value in line.given.items() if value is not None}, key)
+        users.create({name: value for name, value in _named(line.given).items() if value is not None}, key)
 
     def undo(self, batch: Batch, line: Line) -> str:
         """Delete a new customer; what others had before is not known."""

@@ -29,7 +29,10 @@ from store_manager.services.orders.baskets import FIRST_VERSION, Draft, field_er
 
 @dataclass(frozen=True)
 class PastSale:
-    """A sale or credit note. `sold_at` is naive UTC; `items` have `sku`, `quantity`, `price` and perhaps `name`."""
+    """A sale or credit note. `sold_at` is naive UTC; `items` have `sku`, `quantity` and `price`.
+
+    An item may have a `name`, and a `total` after discounts, which takes the sign of its quantity.
+    """
 
     number: str
     sold_at: datetime
@@ -39,7 +42,9 @@ class PastSale:
     def digest(self) -> str:
         """What tells this sale from another one with the same number."""
         items = sorted(
-            f"{texts.identity_of(one['sku'])} {one['quantity']:.3f} {one['price']:.4f}" for one in self.items
+            f"{texts.identity_of(one['sku'])} {one['quantity']:.3f} {one['price']:.4f}"
+            + ("" if one.get("total") is None else f" {one['total']:.4f}")
+            for one in self.items
         )
         return sha256(f"{self.sold_at} {items}".encode()).hexdigest()
 
@@ -97,6 +102,7 @@ def add(order_id: UUID, sale: PastSale, currency: str) -> bool:
 
 
 def _build_line(order_id: UUID, number: int, product: Product, item: dict[str, Any], currency: str) -> OrderRow:
+    total = item["price"] * abs(item["quantity"]) if item.get("total") is None else item["total"]
     return OrderRow(
         order_id=order_id,
         line=number,
@@ -105,7 +111,7 @@ def _build_line(order_id: UUID, number: int, product: Product, item: dict[str, A
         name=item.get("name") or product.name,
         quantity=int(item["quantity"] * product.price_per),
         unit_price=item["price"],
-        total=round_amount(item["price"] * item["quantity"], currency),
+        total=round_amount(total if item["quantity"] > 0 else -total, currency),
         pricing=LinePricing(tracked=False, unit=product.unit, price_per=product.price_per).encode(),
     )
 

@@ -2,63 +2,225 @@
 
 from __future__ import annotations
 
+import hashlib
+from collections import Counter
 from contextlib import closing
+from dataclasses import dataclass, replace
 from datetime import datetime
-from typing import TYPE_CHECKING
+from decimal import Decimal
+from typing import TYPE_CHECKING, Any
 
+from store_manager.money import ZERO, round_amount
 from store_manager.services.common.texts import identity_of
+from store_manager.spreadsheets import numbers
 from store_manager.spreadsheets.faults import Fault
-from store_manager.spreadsheets.readers.lines import GoodsReader
+from store_manager.spreadsheets.layout.names import fold_name
+from store_manager.spreadsheets.readers.lines import GoodsReader, make_sku, options_in
+from store_manager.spreadsheets.readers.rows import Skip
+from store_manager.spreadsheets.sales.amounts import OrderAmounts, RowAmounts
+from store_manager.spreadsheets.sales.columns import SQUARE
+from store_manager.spreadsheets.sales.statuses import Status, read_status
+from store_manager.spreadsheets.sales.times import read_moment
 from store_manager.spreadsheets.sheets import Line, Sheet, Spool, WrongCell
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
 
+    from store_manager.spreadsheets.layout.columns import Layout
+    from store_manager.spreadsheets.options import Hints, Target
     from store_manager.spreadsheets.readers.rows import Row
+
+_PRODUCT = ("sku", "name", "id")
+_ONLY_VARIANT = frozenset({"regular", "regular price"})
+_ONE = Decimal(1)
+
+
+@dataclass(frozen=True)
+class _Item:
+    """A row of a sale. `quantity` and `amount` are negative for a return; `discount` is already taken off."""
+
+    line: Line
+    product: dict[str, str]
+    quantity: Decimal = _ONE
+    amount: Decimal = ZERO
+    discount: Decimal = ZERO
+    status: Status | None = None
+    order: OrderAmounts | None = None
+    price: Decimal | None = None
+    """The unit price, if the file has one."""
 
 
 class HistoryReader(GoodsReader):
-    """Sales of the past. A negative quantity is a return."""
+    """Sales of the past. A row takes the time and the status that it lacks from the first row of its sale."""
+
+    def __init__(self, layout: Layout, hints: Hints, target: Target) -> None:
+        super().__init__(layout, hints, target)
+        self._amounts = RowAmounts(layout, target)
+        self._firsts: dict[str, tuple[datetime | None, Status | None]] = {}
+        """By number: the time and the status of its first row."""
+        self._number = ""
+        """The number of the row above."""
+        self._equal_rows: Counter[str] = Counter()
+        self._item: _Item | None = None
+        """The row that was read last, which `combine` gets next."""
+
+    def survey(self, row: Row) -> None:
+        """Note nothing: many rows of sales have the same product."""
 
     def read(self, row: Row) -> None:
         """Read a row as a sale of one item."""
-        for group in self.layout.kind.needs:
-            row.require(*group)
-        row.put("sku", self.read_sku(row, name=row.raw("name")))
-        row.copy("name")
-        if (quantity := row.get("quantity")) is not None:
-            row.put("quantity", float(quantity) if quantity % 1 else quantity)  # such as 0.25 kg
-        self.read_price(row)
-        item = {"unit_price" if name == "price" else name: row.values.pop(name) for name in list(row.values)}
-        row.values |= {"number": row.get("order"), "sold_at": row.get("sold_at"), "items": [item]}
+        moment, status = read_moment(row, self.target.timezone), read_status(row)
+        number = self._number = self._read_number(row, moment)
+        is_first = not number or identity_of(number) not in self._firsts
+        first_moment, first_status = self._firsts.setdefault(identity_of(number), (moment, status))
+        if not is_first:
+            moment, status = moment or first_moment, status or first_status
+        if status is Status.CANCELLED:
+            raise Skip("cancelled")
+        if is_first or moment is None:
+            row.require("sold_at")
+        item = self._item = self._read_item(row, status)
+        row.values |= {"number": number, "sold_at": moment and moment.isoformat(), "items": [self._describe(item)]}
+
+    def _read_number(self, row: Row, moment: datetime | None) -> str:
+        if "order" not in self.layout.fields:
+            row.notes.append(Fault("number_made"))
+            text = "\n".join([str(moment), *(identity_of(row.raw(field)) for field in _PRODUCT)])
+            digest = hashlib.sha256(text.encode()).hexdigest()[:16].upper()
+            self._equal_rows[digest] += 1
+            return f"{digest}-{self._equal_rows[digest]}"
+        if self._number and row.filled.keys().isdisjoint(("order", "sold_at")) and row.filled.keys() & _PRODUCT:
+            return self._number
+        row.require("order")
+        return row.get("order") or ""
+
+    def _read_item(self, row: Row, status: Status | None) -> _Item:
+        row.require("price", "row_total")
+        if "quantity" in self.layout.fields:
+            row.require("quantity")
+        else:
+            row.notes.append(Fault("no_quantity"))
+        product, quantity = self._read_product(row), row.get("quantity")
+        quantity = _ONE if quantity is None else quantity
+        amount, discount = self._amounts.read(row, abs(quantity))
+        order = OrderAmounts.read(row)
+        if not (quantity or amount or order or row.line.refused):
+            raise Skip("no_value")
+        self._check_currency(row)
+        sign = -1 if quantity < 0 or amount < 0 or status is Status.RETURN else 1
+        units = round(abs(quantity), 3) if self.layout.program.name else abs(quantity)
+        is_measured = units % 1 and self.layout.program.name
+        if not units or (is_measured and self.target.find_unit({"sku": product["sku"]}) is None):
+            row.notes.append(Fault("one_piece"))
+            units = _ONE
+        price = row.get("price")
+        listed = None if price is None else abs(Decimal(price))
+        return _Item(row.line, product, sign * units, sign * abs(amount), discount, status, order, listed)
+
+    def _read_product(self, row: Row) -> dict[str, str]:
+        if self.layout.fields.keys().isdisjoint(_PRODUCT):
+            row.notes.append(Fault("no_products"))
+            return _stand_in("Sale")
+        row.require(*_PRODUCT)
+        product = {"sku": self.read_sku(row, name=row.raw("name")) or ""}
+        if name := row.get("name"):
+            product["name"] = " ".join([name, *(one for one in options_in(row) if fold_name(one) not in _ONLY_VARIANT)])
+        return product
+
+    def _check_currency(self, row: Row) -> None:
+        code = row.raw("currency")
+        try:
+            numbers.check_unit(code.upper(), code, self.target.currency)
+        except Fault:
+            field = "price" if "price" in row.filled else "row_total"
+            row.report(field, Fault("other_currency", text=code, currency=self.target.currency))
+
+    def _describe(self, item: _Item) -> dict[str, Any]:
+        """Return an item as a batch takes it. It has a total only where its unit price would give another one."""
+        units, amount, currency = abs(item.quantity), abs(item.amount), self.target.currency
+        price = round_amount(amount / units, currency)
+        if item.price is not None and round_amount(item.price * units, currency) == amount:
+            price = item.price
+        quantity = float(item.quantity) if units % 1 else int(item.quantity)  # such as 0.25 kg
+        values = {**item.product, "quantity": quantity, "unit_price": f"{price:f}"}
+        return values if round_amount(price * units, currency) == amount else values | {"total": f"{amount:f}"}
 
     def combine(self, rows: Iterator[Row], sheet: Sheet) -> Iterator[Line]:
-        """Yield each sale with all its rows, wherever they stand. It has the time of its first row."""
-        with closing(Spool[Line]()) as spool:
+        """Yield each sale with all its rows, wherever they stand, and then its returns."""
+        with closing(Spool[_Item]()) as spool:
             positions: dict[str | int, list[int]] = {}
             for row in rows:
-                positions.setdefault(identity_of(row.raw("order")) or row.number, []).append(spool.add(row.line))
-            for of_sale in positions.values():
-                sale, *others = map(spool.get, of_sale)
-                sale.depends_on = tuple(line.row for line in others)
-                sale.wrong += [cell for line in others for cell in line.wrong]
-                if not sale.wrong:
-                    sale.values["items"] += [line.values["items"][0] for line in others]
-                    sale.wrong = self._check(sale, others, sheet)
-                sale.refused = bool(sale.wrong)
-                yield sale
+                item = self._item if self._item and self._item.line is row.line else _Item(row.line, {})
+                number = identity_of(row.values.get("number") or row.raw("order"))
+                positions.setdefault(number or row.number, []).append(spool.add(item))
+            for of_number in positions.values():
+                yield from self._make_lines(list(map(spool.get, of_number)), sheet)
 
-    def _check(self, sale: Line, others: list[Line], sheet: Sheet) -> list[WrongCell]:
+    def _make_lines(self, items: list[_Item], sheet: Sheet) -> list[Line]:
+        """Return the lines of all rows with one number. If one is wrong, only that one is returned."""
+        rows = tuple(item.line.row for item in items)
+        if wrong := [cell for item in items for cell in item.line.wrong]:
+            return [replace(items[0].line, wrong=wrong, refused=True, depends_on=rows[1:])]
+        notes: list[Fault] = []
+        lines = [self._make_line(number, part, rows, sheet) for number, part in self._divide(items, notes)]
+        if refused := [line for line in lines if line.refused]:
+            return refused[:1]
+        sheet.add_notes(rows[0], notes)
+        return lines
+
+    def _divide(self, items: list[_Item], notes: list[Fault]) -> Iterator[tuple[str, list[_Item]]]:
+        """Yield the sale and each return that these rows are, each with a number of its own."""
+        number = items[0].line.values["number"]
+        times = {item.line.values["sold_at"] for item in items if item.status is not Status.RETURN}
+        is_square = self.layout.program.name == SQUARE  # its refund has the number of a sale that any file may have
+        sold: list[_Item] = []
+        returns: dict[str, list[_Item]] = {}
+        for item in items:
+            sold_at = item.line.values["sold_at"]
+            is_later = item.status is Status.RETURN and (is_square or (times and sold_at not in times))
+            (returns.setdefault(sold_at, []) if is_later else sold).append(item)
+        if order := next((item.order for item in sold if item.order), None):
+            taken = sum((item.discount for item in sold), ZERO)
+            amounts = order.spread([item.amount for item in sold], taken, self.target, notes)
+            sold = [replace(item, amount=amount) for item, amount in zip(sold, amounts, strict=True)]
+        if sold:
+            yield number, sold
+        if refunded := self._find_refunded(sold, order, notes):
+            notes.append(Fault("refund_undated"))
+            yield f"{number} refund", refunded
+        for sold_at, returned in returns.items():
+            yield f"{number} refund {datetime.fromisoformat(sold_at):%Y-%m-%d %H:%M:%S}", returned
+
+    def _find_refunded(self, sold: list[_Item], order: OrderAmounts | None, notes: list[Fault]) -> list[_Item]:
+        """Return the items of a refund that has no rows of its own."""
+        net = sum((item.amount for item in sold), ZERO)
+        refund = order.refund_of(net, self.target.currency) if order else ZERO
+        if any(item.quantity < 0 for item in sold):
+            return []
+        refunded = [item for item in sold if refund or item.status is Status.REFUNDED]
+        if 0 < refund < net and sold[0].status is not Status.REFUNDED:
+            return [_Item(sold[0].line, _stand_in("Refund"), -_ONE, -refund)]
+        if not refund and any(item.status is Status.PARTLY_REFUNDED for item in sold):
+            notes.append(Fault("refund_unknown"))
+        return [replace(item, quantity=-item.quantity, amount=-item.amount) for item in refunded]
+
+    def _make_line(self, number: str, items: list[_Item], rows: tuple[int, ...], sheet: Sheet) -> Line:
+        """Return a sale, which has the time of its first row."""
+        first = items[0].line
+        values = {"number": number, "sold_at": first.values["sold_at"], "items": list(map(self._describe, items))}
         faults = [
-            (sale.row, Fault("invalid", message=text))
-            for _, text in self.target.check(sheet.kind.batch_kind, sale.values)
+            (first.row, Fault("invalid", message=text)) for _, text in self.target.check(sheet.kind.batch_kind, values)
         ]
-        began = datetime.fromisoformat(sale.values["sold_at"])
+        began = datetime.fromisoformat(first.values["sold_at"])
         faults += [
-            (line.row, Fault("other_sale", row=sale.row))
-            for line in others
-            if abs(datetime.fromisoformat(line.values["sold_at"]) - began).days
+            (item.line.row, Fault("other_sale", row=first.row))
+            for item in items
+            if abs(datetime.fromisoformat(item.line.values["sold_at"]) - began).days
         ]
-        return [
-            WrongCell(sheet.place_of(row, "order"), fault.reason, fault.say(sheet.language)) for row, fault in faults
-        ]
+        wrong = [WrongCell(sheet.place_of(row, "order"), one.reason, one.say(sheet.language)) for row, one in faults]
+        return Line(first.row, values, wrong, bool(wrong), tuple(row for row in rows if row != first.row))
+
+
+def _stand_in(name: str) -> dict[str, str]:
+    """Return the product for an amount whose goods the file does not name."""
+    return {"sku": make_sku([name]), "name": name}

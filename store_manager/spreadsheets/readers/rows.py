@@ -19,7 +19,10 @@ _ESSENTIAL = frozenset(
 """The fields whose wrong cell costs the whole product. Without any other field, a product can still be sold."""
 
 NO_VALUE = frozenset({"NULL", "null", "\\N", "N/A", "n/a", "NA", "NaN", "nan", "None", "-"})
-_NEVER_TEXT = frozenset({*AMOUNTS, *COUNTS, *FLAGS, *TIMES, "barcode", "option", "parent"}) - {"price", "received"}
+_NEVER_TEXT = frozenset({*AMOUNTS, *COUNTS, *FLAGS, *TIMES, "barcode", "option", "parent", "cancelled_at"}) - {
+    "price",
+    "received",
+}
 """In these fields, what programs write for a missing value counts as an empty cell."""
 
 

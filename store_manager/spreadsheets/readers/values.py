@@ -20,10 +20,13 @@ if TYPE_CHECKING:
     from store_manager.spreadsheets.layout.columns import Layout
     from store_manager.spreadsheets.options import Target
 
-AMOUNTS = ("price", "cost", "sale_price", "surcharge")
+AMOUNTS = (
+    *("price", "cost", "sale_price", "surcharge", "row_total", "row_discount", "row_tax"),
+    *("order_subtotal", "order_discount", "order_shipping", "order_tax", "order_total", "order_refund"),
+)
 COUNTS = ("on_hand", "received", "quantity", "low_stock_at", "price_per")
 TIMES = ("sale_from", "sale_until", "counted_at", "sold_at")
-FLAGS = ("active", "archived", "tracked", "by_weight", "open_price", "taxable", "on_sale")
+FLAGS = ("active", "archived", "tracked", "by_weight", "open_price", "taxable", "on_sale", "tax_exempt")
 CODES = ("sku", "barcode", "id", "parent", "order")
 _MENDED = ("name", "description", "category", "supplier", "option", "option_name")
 """The texts of a product that are better taken with a damaged letter than lost."""

@@ -84,5 +84,5 @@ def history(shop):
         "items": [{"sku": "OLD", "quantity": 1, "unit_price": 5}],
     }
     vary = {"items.sku": "OLDER", "items.name": "Mug", "items.quantity": -1, "items.unit_price": 6}
-    vary |= {"number": f"{shop.word}b", "sold_at": "2009-01-02T12:00Z"}
+    vary |= {"items.total": 4, "number": f"{shop.word}b", "sold_at": "2009-01-02T12:00Z"}
     return batch("history", line, vary, f"/orders?search={shop.word}")

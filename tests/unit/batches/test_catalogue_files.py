@@ -313,7 +313,7 @@ def test_every_row_is_a_line_or_skipped(random):
             n for n, row in enumerate(rows, 2) if any(row)
         ]
         assert all(
-            line.wrong if line.refused else line.values.keys() & {"sku", "barcode", "phone"} for line in sheet.lines
+            line.wrong if line.refused else line.values.keys() & {"sku", "barcode", "name"} for line in sheet.lines
         )
 
 

@@ -223,9 +223,8 @@ def test_characters_that_were_damaged_before_are_named() -> None:
 
 def test_a_row_that_lacks_something_or_repeats_another_is_named() -> None:
     assert wrong_of("sku;ean;price\n;;5\nA-1;;5\na-1 ;;6\n") == [("A2", "missing"), ("A4", "repeated")]
-    assert wrong_of("name;email\nZoé;\n;ZOE@example.ca\nZoé;zoe@example.ca\n") == [
+    assert wrong_of("name;email;tax exempt\n;;no\n;ZOE@example.ca\nZoé;zoe@example.ca\n") == [
         ("B2", "missing"),
-        ("A3", "missing"),
         ("B4", "repeated"),
     ]
     assert len(values_of("sku;received\nA-1;5\nA-1;5\n")) == 2

@@ -1,0 +1,93 @@
+"""Sales and customers of another program come in by the command, and customers go out and come back."""
+
+import csv
+import io
+from unittest.mock import create_autospec
+from uuid import uuid4
+
+import pytest
+from click.testing import CliRunner
+
+from store_manager.app import create_app
+from store_manager.cli import main
+from store_manager.database import connections
+from tests.support.counters import Counter
+from tests.support.tills import configured_shop
+
+pytestmark = pytest.mark.usefixtures("database")
+
+
+@pytest.fixture(scope="module")
+def api(settings, database):
+    return Counter(create_app(settings, database))
+
+
+@pytest.fixture
+def run(monkeypatch, tmp_path):
+    """Run a command on the connection of this process. `content` becomes the file that is its last argument."""
+    monkeypatch.setattr(connections, "connect", lambda _: create_autospec(connections.Database, instance=True))
+
+    def run(*verb, content=None, status=0):
+        if content is not None:
+            (tmp_path / "file.csv").write_text(content.replace("¶", "\n"))
+            verb += (str(tmp_path / "file.csv"),)
+        done = CliRunner().invoke(main, verb, catch_exceptions=False)
+        assert done.exit_code == status, done.output
+        return done.output
+
+    return run
+
+
+def test_the_revenue_of_shopify_orders_is_what_they_charged_less_refunds(run, api):
+    key, day = uuid4().hex, "2006-04-11"
+    content = (
+        "Name,Financial Status,Subtotal,Total,Discount Amount,Created at,Lineitem quantity,Lineitem name,"
+        "Lineitem price,Refunded Amount¶"
+        f"#1{key},paid,20.00,20.00,2.00,{day} 12:00:00 +0200,3,Mug,6.00,0.00¶#1{key},,,,,,1,Cup,4.00,¶"
+        f"#2{key},partially_refunded,9.00,9.00,0.00,{day} 13:00:00 +0200,1,Pot,9.00,2.50¶"
+        f"#3{key},voided,9.00,9.00,0.00,{day} 14:00:00 +0200,1,Pot,9.00,0.00"
+    )
+
+    def revenue():
+        return [one["revenue"] for one in api.call("GET", f"/orders/reports/sales-by-day?from={day}&to={day}")["days"]]
+
+    assert "Done: 3 new, 1 skipped" in run("import", "--yes", content=content)
+    assert "3 unchanged" in run("import", "--yes", content=content)
+    assert revenue() == ["26.50"]
+    run("import", "--undo", content=content)
+    assert revenue() == []
+
+
+def test_an_address_names_only_a_customer_who_is_new(run, api):
+    known, new = (f"{uuid4().hex}@example.com" for _ in range(2))
+    api.call("POST", "/users", name="Ann Example", email=known)
+    run("import", "--yes", content=f"First Name,Last Name,Email¶,,{known}¶,,{new}")
+    names = [api.call("GET", f"/users?email={email}")["users"][0]["name"] for email in (known, new)]
+    assert names == ["Ann Example", new]
+
+
+@pytest.mark.parametrize("by", ["command", "page"])
+def test_exported_customers_come_back_equal(run, api, settings, database, by):
+    key, names = uuid4().hex, ("name", "email", "phone", "tax_exemption", "exempt_from")
+
+    def find():
+        users = api.call("GET", f"/users?search={key}")["users"]
+        return {user["user_id"]: [user.get(name) for name in names] for user in users}
+
+    with configured_shop():
+        exempt = {"tax_exemption": "007", "exempt_from": "QST"}
+        api.call("POST", "/users", name=f"Ann {key}", email=f"{key}@example.com", phone="+1 514 555-0199", **exempt)
+        api.call("POST", "/users", name=f"Bo {key}")
+        before = find()
+        if by == "command":
+            exported = run("export", "customers")
+        else:
+            client = create_app(settings, database).test_client()
+            exported = client.get(f"/users?search={key}", headers={"Accept": "text/csv"}).text
+        for user_id in before:
+            api.call("DELETE", f"/users/{user_id}", status=204)
+        header, *rows = csv.reader(io.StringIO(exported))
+        own = io.StringIO()
+        csv.writer(own).writerows([header, *(row for row in rows if key in str(row))])
+        run("import", "--yes", content=own.getvalue())
+        assert sorted(find().values()) == sorted(before.values())
