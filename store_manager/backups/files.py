@@ -9,6 +9,8 @@ from __future__ import annotations
 
 import gzip
 import io
+import json
+import math
 import os
 import tempfile
 import zlib
@@ -21,6 +23,7 @@ from pathlib import Path
 from typing import IO, TYPE_CHECKING, Any
 
 import orjson
+from cassandra.cqlengine.usertype import UserType
 
 from store_manager import __version__
 from store_manager.backups.errors import BackupFailed, BackupInvalid
@@ -33,7 +36,8 @@ FIRST_LINE = FORMAT + b"1]\n"
 PARTIAL = ".partial"
 """The suffix of a file that is still being written."""
 
-_OPTIONS = orjson.OPT_APPEND_NEWLINE | orjson.OPT_NON_STR_KEYS | orjson.OPT_PASSTHROUGH_DATETIME
+_OPTIONS = orjson.OPT_APPEND_NEWLINE
+_PLAIN = frozenset({str, bool, type(None)})
 
 
 @dataclass
@@ -69,17 +73,37 @@ class Writer:
             known = manifest.columns.setdefault(table, [])
             known += set[str]().union(*(row.values for row in rows)).difference(known)
             manifest.rows += len(rows)
-            self._stream.write(orjson.dumps([table, name, edition, list(map(tuple, rows))], _to_json, _OPTIONS))
+            copied = [({column: _to_json(one) for column, one in values.items()}, *times) for values, *times in rows]
+            self._stream.write(orjson.dumps([table, name, edition, copied], option=_OPTIONS))
 
 
-def _to_json(value: object) -> object:
+def _to_json(value: Any) -> object:
+    """Return a value of the driver as Cassandra reads it from JSON."""
+    if type(value) in _PLAIN or (type(value) is int and -(2**63) <= value < 2**63):
+        return value
     if isinstance(value, datetime):
         return round(value.replace(tzinfo=UTC).timestamp() * 1000)
     if isinstance(value, bytes):
         return f"0x{value.hex()}"
+    if isinstance(value, float):
+        return value if math.isfinite(value) else json.dumps(value)  # NaN, Infinity or -Infinity
+    return _to_json_parts(value) if isinstance(value, Iterable) else str(value)
+
+
+def _to_json_parts(value: Any) -> object:
     if isinstance(value, Mapping):
-        return dict(value)
-    return list(value) if isinstance(value, Iterable) else str(value)
+        entries = ((_to_json(key), _to_json(one)) for key, one in getattr(value, "_items", None) or value.items())
+        return {key if isinstance(key, str) else orjson.dumps(key).decode(): one for key, one in entries}
+    if isinstance(value, UserType):  # instead of a named tuple, if cqlengine has registered the type with the driver
+        return _to_json_fields({field.db_field_name: value[name] for name, field in value._fields.items()})
+    if hasattr(value, "_asdict"):
+        return _to_json_fields(value._asdict())
+    return list(map(_to_json, value))
+
+
+def _to_json_fields(fields: dict[str, Any]) -> object:
+    """Return a user type. Without quotes, Cassandra would change its names to lower case."""
+    return {f'"{name}"': _to_json(one) for name, one in fields.items() if one is not None}
 
 
 @contextmanager

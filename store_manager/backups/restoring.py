@@ -11,7 +11,7 @@ from collections import deque
 from concurrent.futures import Future, ThreadPoolExecutor
 from dataclasses import dataclass
 from datetime import datetime, timedelta
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Any
 from uuid import UUID
 
 import orjson
@@ -19,10 +19,11 @@ from cassandra.metadata import protect_name
 
 from store_manager.audit import runs as audits
 from store_manager.audit.findings import Finding, GracePeriod
-from store_manager.backups import files, rolling_forward, tables
+from store_manager.backups import files, leftovers, rolling_forward, tables
 from store_manager.backups.errors import BackupInvalid, RestoreRefused
 from store_manager.dao import copies, facts
 from store_manager.database.failures import DRIVER_ERRORS
+from store_manager.errors import OutcomeUnknown
 from store_manager.schema import migrations, syncs
 from store_manager.schema.runner import SyncOptions
 from store_manager.services.access import callers, keys, staff
@@ -58,12 +59,12 @@ class Restored:
 class Restore:
     """A verified backup, and a keyspace that can take it. Only `run` writes."""
 
-    def __init__(self, database: Database, settings: Settings, path: Path) -> None:
-        """Raise `BackupInvalid` or `RestoreRefused` unless the restore can be done."""
+    def __init__(self, database: Database, settings: Settings, path: Path, skipped: Collection[str] = ()) -> None:
+        """Raise `BackupInvalid` or `RestoreRefused` unless the restore can be done without the `skipped` leftovers."""
         self._database, self._settings, self._path = database, settings, path
         self._tables = tables.list_copiers()
         self.manifest = files.verify(path)
-        self._require_known_schema()
+        self._require_known_schema(set(skipped))
         self._require_empty()
 
     def run(
@@ -97,18 +98,24 @@ class Restore:
         facts.record(RESTORING, "")
         return Restored(valid, members, wrong)
 
-    def _require_known_schema(self) -> None:
+    def _require_known_schema(self, skipped: set[str]) -> None:
         known = {one.name: one.checksum for one in migrations.read_all(self._settings, None)}
         unknown = [f"migration {name}" for name, _ in sorted(self.manifest.migrations.items() - known.items())]
-        for table, names in self.manifest.columns.items():
-            if table in self._tables:
-                unknown += [f"column {table}.{name}" for name in names if name not in self._tables[table].columns]
-            else:
-                unknown.append(f"table {table}")
+        gone = leftovers.find(self._path, self.manifest, self._tables)
+        lacking = ", ".join(unknown + [name.replace(":", " ") for name in sorted(gone - skipped)])
         if unknown:
             raise BackupInvalid(
-                f"This installation lacks the backup's {', '.join(unknown)}. Restore it with release "
+                f"This installation lacks the backup's {lacking}. Restore it with release "
                 f"{self.manifest.version}, and name the folder of your own migrations in SCHEMA_MIGRATIONS"
+            )
+        if lacking:
+            raise BackupInvalid(
+                f"No Model declares the backup's {lacking}. To keep these data, restore with the Models that made the "
+                f"backup. To restore without them, use {_name_options(gone)}"
+            )
+        if skipped - gone:
+            raise RestoreRefused(
+                f"Leave out {_name_options(skipped - gone)}: only what the backup has and no Model declares is skipped"
             )
 
     def _list_present(self) -> set[str]:
@@ -141,25 +148,45 @@ class Restore:
                 on_progress("rows", done := done + len(batch))
             for one in pending:
                 one.result()
+        self._write_counters()
+
+    def _write_counters(self) -> None:
+        """Add each count once to its empty table. If that is in doubt, the next restore empties the table again."""
+        counting = {name for name, table in self._tables.items() if table.counters and name in self.manifest.columns}
+        for table, values, _, _ in self._read_rows(counting) if counting else ():
+            try:
+                self._tables[table].add_counts(values)
+            except OutcomeUnknown as error:
+                raise RestoreRefused(f"A write to table {table} got no response. Run the restore again") from error
+
+    def _read_rows(self, names: Collection[str]) -> Iterator[tuple[str, dict[str, Any], int, int | None]]:
+        """Yield the rows of these tables without leftovers: table, values, write time and expiry."""
+        for table, rows in files.read(self._path, self.manifest):
+            for values, written_us, expires_s in rows if table in names else ():
+                yield table, leftovers.remove(values, self._tables[table], set()), written_us, expires_s
 
     def _read_batches(self) -> Iterator[list[BatchPart]]:
         """Yield the rows that have not expired. Those of a partition follow each other, so they share batches."""
         batch: list[BatchPart] = []
         size, now_s = 0, int(time.time())
-        for table, rows in files.read(self._path, self.manifest):
-            for values, written_us, expires_s in rows:
-                if (expires_s and expires_s <= now_s) or (table == "store_facts" and values["name"] == RESTORING):
-                    continue
-                text = orjson.dumps(values)
-                if batch and size + len(text) > MAX_BATCH_BYTES:
-                    yield batch
-                    batch, size = [], 0
-                # If this clock is behind, a write time in its future would hide the store's next writes.
-                times = [min(written_us, (now_s - 1) * 1_000_000), expires_s - now_s if expires_s else 0]
-                batch.append((self._tables[table].insert, [text.decode(), *times]))
-                size += len(text)
+        plain = {name for name, table in self._tables.items() if not table.counters}
+        for table, values, written_us, expires_s in self._read_rows(plain):
+            if (expires_s and expires_s <= now_s) or (table == "store_facts" and values["name"] == RESTORING):
+                continue
+            # If this clock is behind, a write time in its future would hide the store's next writes.
+            times = min(written_us, (now_s - 1) * 1_000_000), expires_s - now_s if expires_s else 0
+            row_bytes = len(orjson.dumps(values))
+            if batch and size + row_bytes > MAX_BATCH_BYTES:
+                yield batch
+                batch, size = [], 0
+            batch.append(self._tables[table].make_insert(values, *times))
+            size += row_bytes
         if batch:
             yield batch
+
+
+def _name_options(names: Iterable[str]) -> str:
+    return " ".join(f"--skip {name}" for name in sorted(names))
 
 
 def _repair(on_progress: Callable[[str, int], object]) -> list[Finding]:

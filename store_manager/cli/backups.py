@@ -81,14 +81,17 @@ def _back_up(settings: Settings, target: Path, keep: int | None) -> None:
 @click.option(
     "--confirm", multiple=True, metavar="NAME", help="Confirm what a later migration asks, as in `schema sync`."
 )
-def restore(file: Path, confirm: tuple[str, ...], *, yes: bool, keep_keys: bool) -> None:
+@click.option(
+    "--skip", multiple=True, metavar="NAME", help="Leave out what no Model declares any more, such as table:ratings."
+)
+def restore(file: Path, confirm: tuple[str, ...], skip: tuple[str, ...], *, yes: bool, keep_keys: bool) -> None:
     """Restore a backup into CASSANDRA_KEYSPACE, which must be new or empty, and audit it. Stop its servers first.
 
     All access keys, devices and PINs are revoked, because the backup can't know which ones were revoked after it.
     """
     settings = _load_settings()
     with closing(connections.connect(settings)) as database:
-        planned = restoring.Restore(database, settings, file)
+        planned = restoring.Restore(database, settings, file, skip)
         manifest, keyspace = planned.manifest, settings.cassandra_keyspace
         began = f"{manifest.began_at[:19].replace('T', ' ')} UTC"
         click.echo(f"{file}: {manifest.rows:,} rows of keyspace {manifest.keyspace} from {began}, verified")
@@ -97,6 +100,8 @@ def restore(file: Path, confirm: tuple[str, ...], *, yes: bool, keep_keys: bool)
         with _progress() as report:
             restored = planned.run(report, keep_keys=keep_keys, confirmed=confirm)
     click.echo(f"Restored into keyspace {keyspace}. Audit: {len(restored.wrong):,} wrong")
+    if skip:
+        click.echo(f"These were left out: {', '.join(skip)}")
     names = ", ".join(sorted({f"{key.name} ({key.role or 'device'})" for key in restored.keys}))
     if names and keep_keys:
         click.echo(f"These access keys are valid, even if they were revoked after {began}: {names}")

@@ -7,10 +7,12 @@ from functools import partial
 from itertools import groupby
 from typing import TYPE_CHECKING, Any, NamedTuple
 
+import orjson
 from cassandra import ConsistencyLevel
 from cassandra.cqlengine import columns
 from cassandra.cqlengine.connection import get_session
 from cassandra.metadata import protect_name
+from cassandra.query import SimpleStatement
 
 from store_manager.dao.conditional import retry_until_answered
 from store_manager.database.statements import BatchPart, Statement, run_batch
@@ -26,6 +28,9 @@ if TYPE_CHECKING:
 ROWS_PER_PAGE, LARGE_ROWS_PER_PAGE = 500, 20
 UNPAGED = 0
 
+_WITHOUT_TIMES = (columns.BaseContainerColumn, columns.Counter)
+"""Cassandra does not tell the write time and the expiry of these."""
+
 
 class RowCopy(NamedTuple):
     """The columns of a row that are not null, its latest write time, and its expiry. Times count from 1970."""
@@ -40,8 +45,10 @@ class TableCopier:
 
     def __init__(self, model: type[StoreModel], names: Container[str], *, is_owned: bool) -> None:
         declared = [one for one in map(model.column, model.columns_except()) if one.db_field_name in names]
-        cells = [one for one in declared if not (one.primary_key or isinstance(one, columns.BaseCollectionColumn))]
-        self.columns: list[str] = [one.db_field_name for one in declared]
+        cells = [one for one in declared if not (one.primary_key or isinstance(one, _WITHOUT_TIMES))]
+        self.columns: dict[str, columns.Column] = {one.db_field_name: one for one in declared}
+        self.with_user_types = {name for name, one in self.columns.items() if _has_user_type(one)}
+        self.counters = {name for name, one in self.columns.items() if isinstance(one, columns.Counter)}
         self._key = [one.db_field_name for one in declared if one.partition_key]
         self._times = {one.db_field_name: (f"written_{at}", f"ttl_{at}") for at, one in enumerate(cells)}
         self._is_owned = is_owned
@@ -53,10 +60,16 @@ class TableCopier:
             f"WRITETIME({protect_name(name)}) AS {written}, TTL({protect_name(name)}) AS {ttl}"
             for name, (written, ttl) in self._times.items()
         ]
-        table = model.table_name()
+        self._table = table = model.table_name()
         self._scan = Statement(f"SELECT {', '.join(selected)} FROM {table}")
         self._find = Statement(f"{self._scan.cql} WHERE {' AND '.join(f'{protect_name(n)} = ?' for n in self._key)}")
-        self.insert = Statement(f"INSERT INTO {table} JSON ? DEFAULT UNSET USING TIMESTAMP ? AND TTL ?")
+        self._insert = Statement(f"INSERT INTO {table} JSON ? DEFAULT UNSET USING TIMESTAMP ? AND TTL ?")
+        self._clustering = [one.db_field_name for one in declared if one.primary_key and not one.partition_key]
+        self._static = self._key + [one.db_field_name for one in declared if one.static]
+        self._insert_static = Statement(
+            f"INSERT INTO {table} ({', '.join(map(protect_name, self._static))}) "
+            f"VALUES ({', '.join(['fromJson(?)'] * len(self._static))}) USING TIMESTAMP ? AND TTL ?"
+        )
 
     def scan(self) -> Iterator[tuple[tuple[Any, ...], list[RowCopy]]]:
         """Yield the key and the rows of each partition. Only a partition that LWT does not own may come in parts.
@@ -83,6 +96,28 @@ class TableCopier:
         """
         return [self._copy(row) for row in _read(self._find, key, UNPAGED)]
 
+    def make_insert(self, values: dict[str, Any], written_us: int, ttl_s: int) -> BatchPart:
+        """Return the insert of a row, for `write`. The values are in the form of JSON."""
+        if self._clustering and self._clustering[0] not in values:  # a partition that has only static values
+            texts = [orjson.dumps(values.get(name)).decode() for name in self._static]
+            return self._insert_static, [*texts, written_us, ttl_s]
+        # Without quotes, Cassandra would change a name to lower case.
+        quoted = {name if name.islower() else f'"{name}"': value for name, value in values.items()}
+        return self._insert, [orjson.dumps(quoted).decode(), written_us, ttl_s]
+
+    def add_counts(self, values: dict[str, Any]) -> None:
+        """Add a row's numbers to its counters, which can't be set. The values are in the form of JSON.
+
+        Consistency: the write level. Not idempotent, so it raises `OutcomeUnknown`. Partition: that of the row.
+        """
+        session, quoted = get_session(), {name: protect_name(name) for name in values}
+        added = [f"{quoted[name]} = {quoted[name]} + {int(values[name])}" for name in values if name in self.counters]
+        key = {name: orjson.dumps(value).decode() for name, value in values.items() if name not in self.counters}
+        where = " AND ".join(f"{quoted[name]} = fromJson(%({name})s)" for name in key)
+        update = f"UPDATE {self._table.format(keyspace=session.keyspace)} SET {', '.join(added)} WHERE {where}"
+        if added:
+            retry_until_answered(partial(session.execute, SimpleStatement(update), key), (DatabaseUnavailable,))
+
     def _key_of(self, row: dict[str, Any]) -> tuple[Any, ...]:
         return tuple(map(row.get, self._key))
 
@@ -94,6 +129,10 @@ class TableCopier:
         written_us = max((row[written] for written, _ in times), default=now_s * 1_000_000)
         ttls = [row[ttl] for _, ttl in times] or [self._default_ttl_s]
         return RowCopy(values, written_us, now_s + max(ttls) if all(ttls) else None)
+
+
+def _has_user_type(column: columns.Column) -> bool:
+    return isinstance(column, columns.UserDefinedType) or any(map(_has_user_type, column.sub_types))
 
 
 def _read(statement: Statement, values: tuple[Any, ...], size: int) -> Rows:

@@ -20,6 +20,7 @@ from typing import TYPE_CHECKING, Any
 
 import structlog
 from cassandra import ConsistencyLevel, OperationTimedOut
+from cassandra.cqlengine.usertype import UserType
 from cassandra.encoder import Encoder
 from cassandra.query import BatchStatement, BatchType, SimpleStatement, bind_params
 
@@ -51,7 +52,18 @@ MAX_SCHEMA_LAG_S = 5.0
 SCHEMA_LAG_PAUSE_S = 0.05
 """For how long, and after which pauses, a read is sent again whose replicas have yet to learn of a schema change."""
 
-_LITERALS = Encoder()
+
+class _Literals(Encoder):
+    """Writes values as CQL. The driver by itself knows a user type only after `sync_type` in the same process."""
+
+    def cql_encode_object(self, val: Any) -> str:
+        if not isinstance(val, UserType):
+            return str(val)
+        fields = (f"{field.cql}: {self.cql_encode_all_types(val[name])}" for name, field in val._fields.items())
+        return f"{{{', '.join(fields)}}}"
+
+
+_LITERALS = _Literals()
 _LITERALS.mapping |= {Decimal: str, tuple: _LITERALS.cql_encode_tuple}  # the driver would round a decimal to a float
 
 log = structlog.get_logger(__name__)

@@ -1,5 +1,6 @@
 """Flask-RESTX fields made from cqlengine columns: how one value is documented, answered, checked and read.
 
+`store_manager.http.column_types` has the other types, and chooses the field of a column.
 Which columns a representation has is said in `store_manager.http.representations`.
 """
 
@@ -14,7 +15,6 @@ from functools import lru_cache, partial
 from typing import Any, ClassVar
 from uuid import UUID
 
-from cassandra.cqlengine import columns
 from flask_restx import fields
 
 from store_manager.services.common import barcodes, texts
@@ -404,37 +404,3 @@ class DayField(ColumnField):
         except ValueError:  # a day that no month has
             pass
         raise ValueError(f"must be a day such as {self.__schema_example__}")
-
-
-_FIELD_OF: dict[type[columns.Column], type[ColumnField]] = {
-    columns.UUID: IdField,
-    columns.Text: TextField,
-    columns.Integer: WholeField,
-    columns.Decimal: MoneyField,
-    columns.DateTime: TimeField,
-    columns.Date: DayField,
-    columns.Boolean: FlagField,
-}
-_BITS_OF: dict[type[columns.Column], int] = {
-    columns.TinyInt: 8,
-    columns.SmallInt: 16,
-    columns.Integer: 32,
-    columns.BigInt: 64,
-}
-
-
-def field_class_of(column: columns.Column) -> type[ColumnField]:
-    """Return the field for a column's type; a type that has none raises TypeError."""
-    for column_class in type(column).__mro__:
-        if column_class in _FIELD_OF:
-            return _FIELD_OF[column_class]
-    raise TypeError(f"column {column.column_name!r}: no field is defined for {type(column).__name__}; hide the column")
-
-
-def widest_limits_of(column: columns.Column) -> dict[str, Any]:
-    """Return the limits that the column's type sets, so that what is accepted can always be stored."""
-    if isinstance(column, columns.Text):
-        lengths = {"minLength": column.min_length, "maxLength": column.max_length}
-        return {name: length for name, length in lengths.items() if length is not None}
-    bits = _BITS_OF.get(type(column))
-    return {} if bits is None else {"minimum": -(2 ** (bits - 1)), "maximum": 2 ** (bits - 1) - 1}

@@ -71,7 +71,9 @@ def _formatter_of(field: restx.Raw) -> Convert | None:
     if isinstance(field, restx.Nested):
         return marshaller_of(field.model)
     if not isinstance(field, restx.List):
-        return type(field).answered_as if isinstance(field, ColumnField) else field.format
+        is_simple = isinstance(field, ColumnField) and type(field).format is ColumnField.format
+        convert: Convert | None = type(field).answered_as if is_simple else field.format
+        return convert
     if isinstance(field.container, restx.Nested):
         return _compile_list(field.container.model)
     format_item = _formatter_of(field.container)

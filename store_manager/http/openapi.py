@@ -84,7 +84,7 @@ def _convert_schema(schema: Json) -> Json:
             converted[word] = value.replace("#/definitions/", "#/components/schemas/")
         elif word == "properties":
             converted[word] = {name: _convert_schema(one) for name, one in value.items()}
-        elif word == "items":
+        elif word in ("items", "additionalProperties") and isinstance(value, dict):
             converted[word] = _convert_schema(value)
         elif word == "allOf":
             converted[word] = [_convert_schema(one) for one in value]

@@ -8,6 +8,7 @@ and no answer is made.
 
 from __future__ import annotations
 
+from functools import partial
 from itertools import islice
 from operator import attrgetter
 from typing import TYPE_CHECKING, Any
@@ -16,7 +17,8 @@ from flask_restx import Model as RestxModel
 from flask_restx import fields as restx
 
 from store_manager.errors import FieldError
-from store_manager.http.fields import ColumnField, StaffField, field_class_of, make_printable, widest_limits_of
+from store_manager.http.column_types import field_of, widest_limits_of
+from store_manager.http.fields import ColumnField, StaffField, make_printable
 from store_manager.http.marshalling import marshaller_of
 from store_manager.models.exposure import RARELY_SET, ApiExposure, exposure_of
 
@@ -171,7 +173,8 @@ def shown_fields(
 
 def _shown_field(name: str, column: Any, mark: ApiExposure, under: str) -> ColumnField:
     source = f"{under}.{name}" if under else name
-    return (StaffField if mark.names_staff else field_class_of(column))(
+    make: Callable[..., ColumnField] = StaffField if mark.names_staff else partial(field_of, column)
+    return make(
         attribute=source if source != (mark.name or name) else None,
         description=mark.description,
         example=mark.example,
@@ -202,7 +205,8 @@ def given_field(column: Any, *, required: bool = True, nullable: bool | None = N
     """Return the field by which callers give a value for this column; one that is not required may be null."""
     mark = exposure_of(column)
     marked = {keyword: limit for keyword, limit in mark.limits.items() if keyword != "required"}
-    return field_class_of(column)(
+    return field_of(
+        column,
         attribute=column.column_name,
         description=mark.description,
         example=mark.example,

@@ -282,7 +282,16 @@ def read_key(body: dict[str, Any] | None, errors: list[FieldError]) -> Idempoten
 
 def digest_of(body: dict[str, Any] | None) -> str:
     """Return what identifies a request beside its key."""
-    return hashlib.sha256(json.dumps(body, sort_keys=True, default=str).encode()).hexdigest()
+    return hashlib.sha256(json.dumps(_make_plain(body), sort_keys=True, default=str).encode()).hexdigest()
+
+
+def _make_plain(value: Any) -> Any:
+    """Return a value with texts as the keys of its maps, and with its sets in the same order in every process."""
+    if hasattr(value, "items"):  # a dict, or a user type
+        return {str(_make_plain(key)): _make_plain(one) for key, one in value.items()}
+    if isinstance(value, set):
+        return sorted(str(_make_plain(one)) for one in value)
+    return list(map(_make_plain, value)) if isinstance(value, list | tuple) else value
 
 
 def _derive_id(key: str) -> UUID:

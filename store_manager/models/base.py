@@ -15,6 +15,7 @@ from cassandra.cqlengine.connection import NOT_SET
 from cassandra.cqlengine.models import ColumnQueryEvaluator, Model, ModelMetaClass, QuerySetDescriptor
 
 from store_manager.database.querysets import StoreQuerySet
+from store_manager.models.conversions import converter_of
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -110,9 +111,7 @@ class StoreModel(Model, metaclass=_ModelType):
             cls._table_name = None  # cqlengine would use the name that it has cached for the parent
         cls._nulls = dict.fromkeys(cls._columns)
         cls._with_default = {name: column for name, column in cls._columns.items() if column.has_default}
-        cls._converters = {
-            name: _CONVERTERS[type(column)] for name, column in cls._columns.items() if type(column) in _CONVERTERS
-        }
+        cls._converters = {name: convert for name, column in cls._columns.items() if (convert := converter_of(column))}
 
     def __init__(self, **values: Any) -> None:
         self.__dict__ = row = self._nulls | values
@@ -234,11 +233,3 @@ class StoreModel(Model, metaclass=_ModelType):
             manager.previous_value = stored.get(name, manager.previous_value)
             manager.explicit = name in row and (name not in implicit or row[name] != implicit[name])
         return managers
-
-
-_CONVERTERS: dict[type[columns.Column], Callable[[Any], Any]] = {
-    columns.Date: lambda day: None if day is None else day.date(),
-    columns.List: lambda items: items or [],
-    columns.Set: lambda items: set(items or ()),
-    columns.Map: lambda items: {} if items is None else dict(items._items),  # noqa: SLF001 - each look-up serialises
-}

@@ -1,6 +1,7 @@
 """The plan: which statements bring a keyspace in line with the Models, in order, and why.
 
-Nothing here changes the cluster. `replications` compares the replication, `table_options` the options of tables.
+Nothing here changes the cluster. `replications` compares the replication, `table_options` the options of tables,
+and `user_types` the user types.
 """
 
 from __future__ import annotations
@@ -23,6 +24,7 @@ from store_manager.schema.tables import (
     shape_of_table,
     table_id,
 )
+from store_manager.schema.user_types import compare_types, declared_types, list_undeclared_types, remark_on_types
 
 if TYPE_CHECKING:
     from collections.abc import Collection, Iterable, Iterator, Mapping
@@ -68,13 +70,16 @@ def plan(database: Database, settings: Settings, models: tuple[type[StoreModel],
 def compare(settings: Settings, tables: tuple[Table, ...], state: ClusterState) -> Plan:
     """Return the steps from the present state of the cluster to the declared tables."""
     name, keyspace = settings.cassandra_keyspace, state.keyspace
+    types = declared_types(tables)
     if keyspace is None:
         steps = [step for table in tables for step in _create_table(name, table, state.supported_options)]
         wanted, nodes = settings.cassandra_replication_factor, state.topology.nodes[settings.cassandra_datacenter]
         if wanted // 2 + 1 > nodes:
             return Plan((refuse_factor(name, 0, settings, state.topology),))
-        return Plan((create_keyspace(settings), *steps))
+        return Plan((create_keyspace(settings), *compare_types(name, types, {}), *steps))
     steps, remarks = compare_replication(keyspace.metadata, settings, state.topology)
+    steps += compare_types(name, types, keyspace.metadata.user_types)
+    remarks += remark_on_types(types, keyspace.metadata.user_types)
     for table in tables:
         existing = keyspace.tables.get(table.name)
         if existing is None:
@@ -83,7 +88,7 @@ def compare(settings: Settings, tables: tuple[Table, ...], state: ClusterState) 
             steps += _change_table(name, table, existing, state.supported_options)
             remarks += _remark_on_table(name, table, existing)
     remarks += _remark_on_functions(keyspace)
-    return Plan((*steps, *_drop_undeclared(keyspace, tables)), tuple(remarks))
+    return Plan((*steps, *_drop_undeclared(keyspace, tables, types)), tuple(remarks))
 
 
 def create_keyspace(settings: Settings) -> Step:
@@ -144,7 +149,7 @@ def _remark_on_functions(keyspace: ExistingKeyspace) -> list[str]:
     ]
 
 
-def _drop_undeclared(keyspace: ExistingKeyspace, tables: Iterable[Table]) -> list[Step]:
+def _drop_undeclared(keyspace: ExistingKeyspace, tables: Iterable[Table], types: Mapping[str, Any]) -> list[Step]:
     """Return the steps that drop what no Model declares, in an order that Cassandra accepts."""
     declared = {table.name: table for table in tables}
     name, found = protect_name(keyspace.metadata.name), keyspace.tables
@@ -156,7 +161,7 @@ def _drop_undeclared(keyspace: ExistingKeyspace, tables: Iterable[Table]) -> lis
         *(step for table, one in present.items() for step in _drop_columns(name, declared[table], one)),
         *(step for table, one in present.items() for step in _reset_options(name, declared[table], one)),
         *(_drop(name, "TABLE", table, follow_up=_NAME_IS_SPENT) for table in sorted(undeclared)),
-        *(_drop(name, "TYPE", type_name) for type_name in sorted(keyspace.metadata.user_types)),
+        *(_drop(name, "TYPE", type_name) for type_name in list_undeclared_types(types, keyspace.metadata.user_types)),
     ]
 
 

@@ -20,6 +20,7 @@ from cassandra.cqlengine.management import (
     CQLENG_ALLOW_SCHEMA_MANAGEMENT,
     create_keyspace_network_topology,
     sync_table,
+    sync_type,
 )
 
 if TYPE_CHECKING:
@@ -38,7 +39,7 @@ def keyspace_ddl(keyspace: str, replicas: dict[str, int]) -> str:
 def table_ddl(keyspace: str, model: type[StoreModel], existing: Any | None) -> list[str]:
     """Return what `sync_table` would send for this Model; `existing` is the driver's metadata of the table, if any.
 
-    Options of an existing table are left out, because `sync_table` quotes their texts twice.
+    Options of an existing table are left out, because `sync_table` quotes their texts twice. So are user types.
     """
     # Right after it has created a table, sync_table looks for its indexes.
     tables: dict[str, Any] = defaultdict(lambda: SimpleNamespace(indexes={}))
@@ -46,9 +47,21 @@ def table_ddl(keyspace: str, model: type[StoreModel], existing: Any | None) -> l
         tables[existing.name] = _without_options(model, existing)
         # sync_table fails on options whose text has a = in it.
         model = type(model.__name__, (model,), {"__table_name__": existing.name, "__options__": {}})
-    with _recording({keyspace: SimpleNamespace(tables=tables)}) as (name, statements):
+    with _recording({keyspace: SimpleNamespace(tables=tables, user_types={})}) as (name, statements):
         sync_table(model, keyspaces=[keyspace], connections=[name])
-    return statements
+    return [cql for cql in statements if not cql.startswith("CREATE TYPE")]
+
+
+def type_ddl(keyspace: str, user_type: Any, existing: Any | None) -> list[str]:
+    """Return what `sync_type` would send for this type alone; `existing` is the driver's metadata of it, if any."""
+    known, types = {}, {field.db_field_name: field.db_type for field in user_type._fields.values()}
+    if existing is not None:  # with the declared types, so that `sync_type` warns of none
+        names = existing.field_names
+        known[existing.name] = SimpleNamespace(field_names=names, field_types=list(map(types.get, names)))
+    with _recording({keyspace: SimpleNamespace(user_types=known)}) as (name, statements):
+        sync_type(keyspace, user_type, connection=name)
+    own = re.compile(rf'(CREATE TYPE IF NOT EXISTS|ALTER TYPE) \S+\."?{user_type.type_name()}"? ')
+    return list(filter(own.match, statements))
 
 
 def _without_options(model: type[StoreModel], existing: Any) -> Any:
@@ -70,6 +83,12 @@ class _DdlRecorder:
     def execute(self, query: Any, _parameters: Any, **_options: Any) -> None:
         self.statements.append(_make_repeatable(query.query_string))
 
+    def refresh_user_type_metadata(self, *_names: str) -> None:
+        """Do nothing, because no type was created."""
+
+    def register_user_type(self, *_arguments: Any) -> None:
+        """Do nothing, because a Model converts the values of user types itself."""
+
     def shutdown(self) -> None:
         """Do nothing; cqlengine calls this when the connection is unregistered."""
 
@@ -89,5 +108,5 @@ def _recording(keyspaces: dict[str, Any]) -> Iterator[tuple[str, list[str]]]:
 
 
 def _make_repeatable(cql: str) -> str:
-    created = re.sub(r"^CREATE (KEYSPACE|TABLE|INDEX) ", r"CREATE \1 IF NOT EXISTS ", cql)
-    return re.sub(r"^(ALTER TABLE \S+) add ", r"\1 ADD IF NOT EXISTS ", created).strip()
+    created = re.sub(r"^CREATE (KEYSPACE|TABLE|INDEX|TYPE) ", r"CREATE \1 IF NOT EXISTS ", cql)
+    return re.sub(r"^(ALTER (?:TABLE|TYPE) \S+) (?:add|ADD) ", r"\1 ADD IF NOT EXISTS ", created).strip()

@@ -7,8 +7,6 @@ from functools import lru_cache
 from typing import TYPE_CHECKING, Any, TypeAlias
 from uuid import UUID, uuid5
 
-from cassandra.cqlengine.columns import resolve_udts
-
 from store_manager.schema.errors import SchemaRefused
 
 if TYPE_CHECKING:
@@ -99,7 +97,7 @@ class Table:
 def declared_tables(models: tuple[type[StoreModel], ...]) -> tuple[Table, ...]:
     """Return the tables that the Models declare, each once, in the order of the Models.
 
-    Raises SchemaRefused if Models that share a table contradict each other, or have columns of user types.
+    Raises SchemaRefused if Models that share a table contradict each other.
     """
     owners: dict[str, list[type[StoreModel]]] = {}
     for model in models:
@@ -116,7 +114,8 @@ def shape_of_model(model: type[StoreModel]) -> Shape:
     for column in model._columns.values():  # noqa: SLF001
         descending = (column.clustering_order or "ASC").upper() == "DESC"
         role = _find_role(column.db_field_name, parts, clustering, descending=descending, static=column.static)
-        shape[column.db_field_name] = Column(column.db_type, role)
+        is_tuple = column.db_type.startswith("tuple<")  # Cassandra freezes a tuple by itself
+        shape[column.db_field_name] = Column(f"frozen<{column.db_type}>" if is_tuple else column.db_type, role)
     return shape
 
 
@@ -178,24 +177,10 @@ def find_differences(declared: Shape, existing: Shape) -> list[ColumnDifference]
 
 def _merge_models(name: str, sharing: Sequence[type[StoreModel]]) -> Table:
     first, *others = sharing
-    for one in sharing:
-        _refuse_user_types(one)
     for other in others:
         _refuse_contradictions(name, first, other)
     model = _merge_columns(name, sharing) if others else first
     return Table(name, model, tuple(sharing), shape_of_model(model))
-
-
-def _refuse_user_types(model: type[StoreModel]) -> None:
-    """Raise SchemaRefused if a Model has columns of user types: a plan compares tables, not types."""
-    types: list[Any] = []
-    for column in model._columns.values():  # noqa: SLF001 - no public way
-        resolve_udts(column, types)
-    if types:
-        names = ", ".join(sorted({one.type_name() for one in types}))
-        raise SchemaRefused(
-            f"{model.__name__} has columns of user types ({names}), which a sync can't create: use columns instead"
-        )
 
 
 def _refuse_contradictions(name: str, first: type[StoreModel], other: type[StoreModel]) -> None:

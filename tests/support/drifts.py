@@ -719,10 +719,18 @@ _NOT_MADE = {
         "SimpleStrategy where rows would get other replicas",
         "a keyspace outside the data centre of the settings",
     ],
-    str(Safety.REFUSED): ["Models that contradict each other or have user types"],
-    _NOTED: ["replicas in another or an empty data centre", "a trigger", "a function", "an aggregate"],
+    str(Safety.SAFE): ["a missing user type or field"],
+    str(Safety.MIGRATION): ["another type of a field"],
+    str(Safety.REFUSED): ["Models or user types that contradict each other"],
+    _NOTED: [
+        "replicas in another or an empty data centre",
+        "a trigger",
+        "a function",
+        "an aggregate",
+        "a field that is gone",
+    ],
 }
-"""What the test's Cassandra can't have: it has one rack and one data centre, and no views. Unit tests hold these."""
+"""What the test's Cassandra can't have: it has one rack and one data centre, and no views. Other tests hold these."""
 
 _COPIES = """
 ## From one replica to three

@@ -124,9 +124,12 @@ def test_a_column_without_a_mark_is_answered_and_never_accepted_and_a_hidden_one
 
 
 def test_a_column_of_a_type_without_a_field_is_refused_with_its_name_until_it_is_hidden() -> None:
+    class Shape(columns.Column):
+        db_type = "blob"
+
     class Odd(StoreModel):
         odd_id = columns.UUID(partition_key=True)
-        tags = shown(columns.Map(columns.Text(), columns.Text()), "Tags")
+        tags = shown(Shape(), "Tags")
 
     with pytest.raises(TypeError, match="tags"):
         shown_fields(Odd)

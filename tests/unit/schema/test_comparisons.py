@@ -60,13 +60,15 @@ def test_leftovers_are_taken_away_last_and_in_an_order_that_cassandra_takes() ->
         "by_colour": IndexMetadata("store", "shelves", "by_colour", "COMPOSITES", {"target": "colour"})
     }
     shelves.metadata.views = {"by_label": object()}
-    left = {"views": {"by_label": object()}, "user_types": {"size": object()}}
+    types = {"size": SimpleNamespace(field_types=["int"]), "tray": SimpleNamespace(field_types=["frozen<size>"])}
+    left = {"views": {"by_label": object()}, "user_types": types}
     planned = plan_of(shelves, table("old_things"), **left)
     assert [(step.cql, step.destroys) for step in planned.steps] == [
         ("DROP MATERIALIZED VIEW IF EXISTS store.by_label", "view:by_label"),
         ("DROP INDEX IF EXISTS store.by_colour", "index:by_colour"),
         ("ALTER TABLE store.shelves DROP IF EXISTS colour", "column:shelves.colour"),
         ("DROP TABLE IF EXISTS store.old_things", "table:old_things"),
+        ("DROP TYPE IF EXISTS store.tray", "type:tray"),
         ("DROP TYPE IF EXISTS store.size", "type:size"),
     ]
     assert planned.steps[2].why.endswith("; only after index:by_colour, view:by_label")

@@ -15,6 +15,7 @@ from store_manager.schema.errors import SchemaRefused
 from store_manager.schema.recorded_ddl import keyspace_ddl, table_ddl
 from store_manager.schema.table_options import DEFAULT_GC_GRACE_S
 from store_manager.schema.tables import declared_tables, find_differences, shape_of_model, shape_of_table, table_id
+from store_manager.schema.user_types import declared_types
 
 
 class Shelf(StoreModel):
@@ -123,17 +124,16 @@ def test_models_that_contradict_each_other_about_options_are_refused() -> None:
         declared_tables((Shelf, Other))
 
 
-def test_a_model_with_a_user_type_is_refused() -> None:
-    class Size(UserType):  # type: ignore[misc]  # cqlengine has no types
-        width = columns.Integer()
+@pytest.mark.parametrize(("field", "reason"), [("depth", "contradict each other"), ("from", "can't read")])
+def test_user_types_that_could_not_work_are_refused(field: str, reason: str) -> None:
+    one, other = (type("Size", (UserType,), {name: columns.Integer()}) for name in (field, "width"))
 
     class SizedShelf(StoreModel):
-        __table_name__ = "sized_shelves"
         aisle = columns.Text(partition_key=True)
-        sizes = columns.List(columns.UserDefinedType(Size))
+        sizes = columns.Tuple(columns.UserDefinedType(one), columns.UserDefinedType(other))
 
-    with pytest.raises(SchemaRefused, match=r"SizedShelf has columns of user types \(size\)"):
-        declared_tables((SizedShelf,))
+    with pytest.raises(SchemaRefused, match=reason):
+        declared_types(declared_tables((SizedShelf,)))
 
 
 def test_a_table_as_it_is_declared_contradicts_nothing() -> None:
