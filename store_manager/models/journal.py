@@ -40,6 +40,8 @@ class Figure(StrEnum):
     CASH_OUT = auto()
     LATE_CASH = auto()
     DIFFERENCE = auto()
+    # By the number of an earlier shift: late cash that belongs to it, and not to the previous shift.
+    LATE_CASH_OF = auto()
     # By kind of card: what was added to the balances without an order or a payout. A void is negative.
     BALANCES_OPENED = auto()
     BALANCES_VOIDED = auto()

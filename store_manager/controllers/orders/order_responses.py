@@ -176,10 +176,19 @@ ORDER_LINE = Representation(
         "unit_cost": CostField(attribute="pricing.cost", description="Its `cost` when it was ordered", **OPTIONAL),
     },
 )
+REFUNDED_ITEM = Representation(
+    "RefundedItem",
+    {
+        **RETURNED_ITEM.model,
+        "line": WholeField(description="The number of its line", required=True, example=0),
+        "refund": MoneyField(description="Its part of the refund", required=True, example="29.99"),
+    },
+)
 ORDER_RETURN = Representation(
     "OrderReturn",
     {
         **RETURN_SUMMARY.model,
+        "items": _list_of(REFUNDED_ITEM, "What came back. A refund without units has the quantity 0"),
         "kind": TextField(
             description="GIVEN_UP if the units never left the shop",
             required=True,
@@ -198,11 +207,18 @@ ENTRY = Representation(
         "reference": TextField(description="Its reference; for store credit, the id that spends it", **OPTIONAL),
         "amount": MoneyField(description="The amount that is applied to the order", required=True),
         "rounding": MoneyField(
-            description="Cash rounding: the money that changed hands, minus `amount`", required=True, example="0.01"
+            description="The money that changed hands, minus `amount`: cash rounding, or an offline till's difference",
+            required=True,
+            example="0.01",
         ),
         "tendered": MoneyField(description="The cash that the customer gave", example="40.00", **OPTIONAL),
         "change": MoneyField(description="The cash that the customer got back", example="10.00", **OPTIONAL),
         "taxes": _list_of(TAX_AMOUNT, "The taxes in a refund", lambda entry: _list_taxes(entry.taxes)),
+        "changes_card": FlagField(
+            attribute=lambda entry: entry.card_id is not None,
+            description="Whether it changed the balance of a gift card or of store credit",
+            required=True,
+        ),
         "till": TextField(description="The till", example="front", **OPTIONAL),
         "payment": WholeField(description="The entry that it refunds or corrects", example=1, **OPTIONAL),
     },

@@ -4,8 +4,10 @@ from __future__ import annotations
 
 import re
 from contextlib import suppress
+from datetime import timedelta
+from itertools import count
 from operator import attrgetter
-from typing import NamedTuple
+from typing import TYPE_CHECKING, NamedTuple
 
 from store_manager.dao import shifts as shift_rows
 from store_manager.errors import ShiftNotFound
@@ -16,18 +18,27 @@ from store_manager.services.common.pages import Page, decode_cursor, encode_curs
 from store_manager.services.money import shifts, summaries
 from store_manager.services.shop import shop
 
+if TYPE_CHECKING:
+    from collections.abc import Iterable
+
+LATE_CASH_WINDOW = timedelta(days=30)
+"""How long after a closing late cash still shows in its report. No offline sale arrives later."""
+
+SHIFTS_PER_READ = 20
+
 _SHIFT_CURSOR = re.compile(r"[0-9]{1,9}")
 _RECEIPT_CURSOR = re.compile(r"[0-9-]{10}T[0-9:.]{12}Z(/[\w-]+){3}")
 
 
 class ShiftReport(summaries.Summary):
-    """The closing report of a shift, or the state of an open shift. `following` is the next shift."""
+    """The closing report of a shift, or the state of an open shift. `others` include the shifts after it."""
 
-    def __init__(self, shift: Shift, following: Shift | None = None) -> None:
+    def __init__(self, shift: Shift, others: Iterable[Shift] = ()) -> None:
+        later = [one for one in others if _may_have_late_cash(one, of=shift)]
         figures = Figures.decode(shift.figures)
         super().__init__(figures)
         self.row = shift
-        self.version = shift.version + (following.version if following else 0)
+        self.version = shift.version + sum(one.version for one in later)
         self.receipts = shift.last_number - shift.receipts_before
         self.first_receipt = shift.receipts_before + 1 if self.receipts else None
         self.last_receipt = shift.last_number if self.receipts else None
@@ -38,7 +49,27 @@ class ShiftReport(summaries.Summary):
         self.expected = shifts.expected_cash(shift)
         self.difference = None if shift.counted is None else shift.counted - self.expected
         self.late_cash = figures.of(Figure.LATE_CASH)
-        self.late_cash_in_next_shift = Figures.decode(following.figures).of(Figure.LATE_CASH) if following else ZERO
+        self.differences_reversed = figures.of(Figure.DIFFERENCE)
+        self.late_cash_in_next_shift = ZERO
+        for one in later:
+            sums = Figures.decode(one.figures)
+            self.late_cash_in_next_shift += sums.of(Figure.LATE_CASH_OF, str(shift.shift))
+            self.late_cash_in_next_shift += sums.of(Figure.LATE_CASH) if one.shift == shift.shift + 1 else ZERO
+
+
+def _may_have_late_cash(later: Shift, *, of: Shift) -> bool:
+    return bool(of.closed_at and later.shift > of.shift and later.opened_at <= of.closed_at + LATE_CASH_WINDOW)
+
+
+def _find_later(shift: Shift) -> list[Shift]:
+    """Return the shifts that may have late cash of this one."""
+    later: list[Shift] = []
+    for first in count(shift.shift + 1, SHIFTS_PER_READ) if shift.closed_at else ():
+        found = shift_rows.find_many(shift.till, range(first, first + SHIFTS_PER_READ))
+        later += [one for one in found.values() if _may_have_late_cash(one, of=shift)]
+        if shift.shift + len(later) < first + SHIFTS_PER_READ - 1:
+            break
+    return later
 
 
 class TillState(NamedTuple):
@@ -66,7 +97,7 @@ def list_tills() -> list[TillState]:
 
 def report_on(shift: Shift) -> ShiftReport:
     """Return the report of a shift."""
-    return ShiftReport(shift, shift_rows.find(shift.till, shift.shift + 1) if shift.closed_at else None)
+    return ShiftReport(shift, _find_later(shift))
 
 
 def list_shifts(till: str, *, limit: int, cursor: str | None) -> Page[ShiftReport]:
@@ -74,8 +105,9 @@ def list_shifts(till: str, *, limit: int, cursor: str | None) -> Page[ShiftRepor
     last = shifts.get_open(till).shift
     newest = min(int(decode_cursor(cursor, _SHIFT_CURSOR) or last), last)
     numbers = range(newest, max(newest - limit, 0), -1)
-    found = shift_rows.find_many(till, [newest + 1, *numbers])
-    reports = [ShiftReport(found[number], found.get(number + 1)) for number in numbers if number in found]
+    found = shift_rows.find_many(till, numbers) if numbers else {}
+    others = [*found.values(), *(_find_later(found[newest]) if newest in found else ())]
+    reports = [ShiftReport(found[number], others) for number in numbers if number in found]
     return Page(reports, encode_cursor(str(numbers.stop)) if numbers.stop else None)
 
 

@@ -2,6 +2,7 @@
 
 from tests.support.effects import Call, Refused, case
 from tests.support.effects.batches import batch, in_lines
+from tests.support.effects.orders import one_unit
 from tests.support.effects.reports import report
 from tests.support.effects.sales import plain_call, shared_case
 
@@ -54,6 +55,18 @@ def list_products(shop):
 @shared_case("place_order", "quote_order", "change_items", "make_sale", "exchange_items", "return_without_order")
 def unit(operation, shop):
     return Call(*plain_call(operation, shop, shop.product(9)), {"items.unit": Refused("g", "REQUEST_INVALID")})
+
+
+@shared_case("give_up_items", "return_items", "exchange_items")
+def unit_of_sold_items(operation, shop):
+    name = "returned.unit" if operation == "exchange_items" else "items.unit"
+    return Call(*plain_call(operation, shop, shop.product(9)), {name: Refused("g", "REQUEST_INVALID")})
+
+
+@case("fulfil_order")
+def unit_of_a_hand_over(shop):
+    url = shop.order(product_id := shop.product(9), steps=["payment"])
+    return Call(f"{url}/fulfilment", one_unit(product_id), {"items.unit": Refused("g", "REQUEST_INVALID")})
 
 
 @case("scan_product")

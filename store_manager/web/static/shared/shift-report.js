@@ -38,6 +38,7 @@ export const drawerFigures = (shift) =>
     [t("cash_taken"), money(shift.cash_taken)],
     rowUnlessZero("cash_in", shift.cash_in),
     rowUnlessZero("cash_out", `-${shift.cash_out}`),
+    rowUnlessZero("differences_reversed", shift.differences_reversed),
     [t("expected"), money(shift.expected), true],
   ]);
 

@@ -1,5 +1,5 @@
 // What a return or a cancellation pays back, and how. The page says it before it asks the store, so the arithmetic is
-// that of `services/orders/refunds.py` and `entries.py`. Amounts are in minor units, before cash rounding.
+// that of `services/orders/refunds.py` and `takings.py`. Amounts are in minor units, before cash rounding.
 
 import { min, sum, toUnits } from "../amounts.js";
 
@@ -17,32 +17,81 @@ export const unitsToHandOver = (line) => line.quantity - line.handed_over - line
 /** @param {Line} line */
 export const unitsToReturn = (line) => (isGiftCard(line) ? 0 : line.handed_over - line.returned);
 
-/** Return what can still be paid back for a line. @param {Line} line @param {number} places */
-export const refundable = (line, places) =>
+/** Return `part` / `of` of an amount, rounded half up. @param {bigint} whole @param {bigint | number} part @param {bigint | number} of */
+const shareOf = (whole, part, of) => (2n * whole * BigInt(part) + BigInt(of)) / (2n * BigInt(of));
+
+/** @param {bigint} one @param {bigint} other */
+const max = (one, other) => -min(-one, -other);
+
+/** Return the part of a line's amount that was not refunded. @param {Line} line @param {number} places */
+const unrefunded = (line, places) =>
   isGiftCard(line) ? 0n : toUnits(line.payable, places) - toUnits(line.refunded, places);
+
+/** Return the most that a refund without units can pay back. @param {Order} order @param {number} places */
+export const refundable = (order, places) =>
+  moneyFor(order, sum(order.lines.map((line) => unrefunded(line, places))), places);
 
 /** Return the refund for some units of an order. @param {Order} order @param {Units[]} chosen @param {number} places */
 export function refundFor(order, chosen, places) {
   const refunds = chosen.map(({ line, quantity }) => {
     const before = line.returned + line.given_up;
-    /** @param {bigint} whole @param {number} units */
-    const shareOf = (whole, units) => (2n * whole * BigInt(units) + BigInt(line.quantity)) / BigInt(2 * line.quantity);
     const taxes = order.prices_include_tax ? [] : line.taxes.map((tax) => toUnits(tax.amount, places));
     const parts = [toUnits(line.payable, places) - sum(taxes), ...taxes];
-    const increase = sum(parts.map((whole) => shareOf(whole, before + quantity) - shareOf(whole, before)));
-    return min(increase, refundable(line, places));
+    const increase = sum(
+      parts.map((whole) => shareOf(whole, before + quantity, line.quantity) - shareOf(whole, before, line.quantity)),
+    );
+    return min(max(increase - refundedEarly(order, { line, quantity }, places), 0n), unrefunded(line, places));
   });
-  return sum(refunds);
+  return chosen.length > 0 ? moneyFor(order, sum(refunds), places) : 0n;
 }
 
-/** Return the payments of an order, each with the method that its last correction gave it. @param {Order} order */
-export const paymentsOf = ({ entries }) =>
+/** Return what refunds without units have already paid for some units. @param {Order} order @param {Units} units @param {number} places */
+function refundedEarly({ returns }, { line, quantity }, places) {
+  let [kept, early] = [line.quantity, 0n];
+  for (const item of returns.flatMap((one) => one.items).filter((one) => one.line === line.line)) {
+    early += item.quantity ? -shareOf(early, item.quantity, kept) : toUnits(item.refund, places);
+    kept -= item.quantity ?? 0;
+  }
+  return shareOf(early, quantity, kept);
+}
+
+/** Tell whether an offline till may have taken other money than the total. @param {Order} order */
+const differsFromTotal = ({ flags }) => flags.some(({ kind }) => kind === "TOTAL" || kind === "CARD");
+
+/** Return the share of the money that was really taken for an amount. @param {Order} order @param {bigint} amount @param {number} places */
+function moneyFor(order, amount, places) {
+  if (!differsFromTotal(order)) {
+    return amount;
+  }
+  const cards = sum(order.lines.filter(isGiftCard).map((line) => toUnits(line.total, places)));
+  const goods = toUnits(order.paid, places) - toUnits(order.paid_back, places) - cards;
+  const left = sum(moneyLeft(order, places).map((one) => one.money));
+  const money = max(max(left - cards, min(left, goods)), 0n);
+  return amount >= goods ? money : shareOf(money, amount, goods);
+}
+
+/** Return the payments and refunds of an order, each with the method of its last correction. @param {Order} order */
+export const correctedEntries = ({ entries }) =>
   entries
-    .filter((entry) => entry.kind === "PAYMENT")
-    .map((payment) => {
-      const correction = entries.findLast((one) => one.kind === "CORRECTION" && one.payment === payment.number);
-      return { ...payment, method: (correction ?? payment).method };
+    .filter((entry) => entry.kind !== "CORRECTION")
+    .map((entry) => {
+      const correction = entries.findLast((one) => one.kind === "CORRECTION" && one.payment === entry.number);
+      return { ...entry, method: (correction ?? entry).method };
     });
+
+/** Return the money that each payment can still give back, newest first. @param {Order} order @param {number} places */
+function moneyLeft(order, places) {
+  const differs = differsFromTotal(order);
+  /** @param {Schema<"OrderEntry">} entry */
+  const moneyOf = ({ amount, rounding }) => toUnits(amount, places) + (differs ? toUnits(rounding, places) : 0n);
+  const payments = correctedEntries(order).filter((entry) => entry.kind === "PAYMENT");
+  return payments.reverse().map((payment) => {
+    const refunds = order.entries.filter((one) => one.kind === "REFUND" && one.payment === payment.number);
+    const claimsCard = /^(unverified)?(giftcard|storecredit)$/i.test(payment.method?.replace(/[\W_]/g, "") ?? "");
+    const isUncovered = differs && claimsCard && !payment.changes_card;
+    return { method: payment.method, money: isUncovered ? 0n : moneyOf(payment) - sum(refunds.map(moneyOf)) };
+  });
+}
 
 /**
  * Return how much of a refund goes back by each method. It goes to the payments, newest first.
@@ -53,12 +102,10 @@ export function splitByMethod(order, refund, places, credit = 0n) {
   /** @type {Map<string | null, bigint>} */
   const parts = new Map();
   let [left, creditLeft] = [refund, credit];
-  for (const { number, method, amount } of paymentsOf(order).reverse()) {
-    const earlier = order.entries.filter((one) => one.kind === "REFUND" && one.payment === number);
-    const unrefunded = toUnits(amount, places) - sum(earlier.map((one) => toUnits(one.amount, places)));
-    const credited = min(creditLeft, unrefunded);
+  for (const { method, money } of moneyLeft(order, places).filter((one) => one.money > 0n)) {
+    const credited = min(creditLeft, money);
     creditLeft -= credited;
-    const part = min(left, unrefunded - credited);
+    const part = min(left, money - credited);
     if (part) {
       parts.set(method, (parts.get(method) ?? 0n) + part);
       left -= part;

@@ -18,7 +18,7 @@ import { PaymentStep } from "../payment-step.js";
 import { useScanField } from "../scan/scan-field.js";
 import { Exchange } from "./goods.js";
 import { drawOutcome, outcomeOf } from "./outcome.js";
-import { Cancellation, Correction, correctablePayments, HandOver, Notes, Refund, Return, targetOf } from "./steps.js";
+import { Cancellation, Correction, correctableEntries, HandOver, Notes, Refund, Return, targetOf } from "./steps.js";
 
 /** @import { Payment } from "../basket/tenders.js" */
 /** @import { Till } from "../till.js" */
@@ -51,14 +51,8 @@ function stepsOf(till, order) {
     ["return", hasGoodsOut && till.mayAsk("return_items")],
     ["exchange", hasGoodsOut && till.mayAsk("exchange_items")],
     ["notes", isOpen && may("change_order")],
-    [
-      "refund",
-      isSold &&
-        Number(order.paid) > 0 &&
-        lines.some((line) => refundable(line, places())) &&
-        till.mayAsk("return_items"),
-    ],
-    ["correct", status !== "CANCELLED" && correctablePayments(order).length > 0 && till.mayAsk("correct_payment")],
+    ["refund", isSold && Number(order.paid) > 0 && refundable(order, places()) > 0n && till.mayAsk("return_items")],
+    ["correct", correctableEntries(order).length > 0 && till.mayAsk("correct_payment")],
     ["cancel", isOpen && till.mayAsk("give_up_items")],
   ];
   return steps.filter(([, isAllowed]) => isAllowed).map(([step]) => step);

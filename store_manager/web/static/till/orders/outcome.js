@@ -26,7 +26,10 @@ export function moneyToGive(entries) {
   // The credit of an exchange is spent at once.
   for (const entry of entries.filter((one) => one.kind === "REFUND" && one.reference !== "Exchange")) {
     const method = methodKey(entry.method);
-    refunds.set(method, (refunds.get(method) ?? 0n) - collected(entry));
+    // Without a card, such a refund only reverses what an offline till accepted and never got.
+    if (collected(entry) && (entry.changes_card || !/^(UNVERIFIED_)?(GIFT_CARD|STORE_CREDIT)$/.test(method))) {
+      refunds.set(method, (refunds.get(method) ?? 0n) - collected(entry));
+    }
   }
   return [
     ...entries

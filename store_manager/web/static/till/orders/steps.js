@@ -12,7 +12,7 @@ import {
   unitsOf,
 } from "../../shared/orders/labels.js";
 import {
-  paymentsOf,
+  correctedEntries,
   refundable,
   refundFor,
   splitByMethod,
@@ -93,7 +93,7 @@ export function HandOver({ order, finish, onCancel }) {
     }
     const isAll =
       sum(chosen.map((one) => BigInt(one.quantity))) === sum(order.lines.map((one) => BigInt(unitsToHandOver(one))));
-    const items = chosen.map(({ line, quantity }) => ({ product_id: line.product_id, quantity }));
+    const items = chosen.map(({ line, quantity }) => ({ product_id: line.product_id, quantity, unit: line.unit }));
     const request = callOnce("POST", "/orders/{order_id}/fulfilment", {
       ...targetOf(order),
       body: isAll ? {} : { items },
@@ -132,7 +132,7 @@ export function Return({ order, till, finish, onCancel }) {
 /** Pays money back while the customer keeps the goods. @param {StepProps} props */
 export function Refund({ order, till, finish, onCancel }) {
   const form = useForm({ method: "" });
-  const most = sum(order.lines.map((line) => refundable(line, places())));
+  const most = refundable(order, places());
   const typed = parseMoney(form.values.refund ?? "");
   const refund = typed ? unitsOf(typed) : 0n;
   /** @param {Values} values */
@@ -183,28 +183,31 @@ export function Cancellation({ order, till, finish, onCancel }) {
   );
 }
 
-/** Return the payments whose method can be corrected: a card that was debited can only be refunded. @param {Order} order */
-export const correctablePayments = (order) =>
-  paymentsOf(order).filter(({ method }) => !["GIFT_CARD", "STORE_CREDIT"].includes(methodKey(method)));
+/** Return the payments and refunds whose method can be corrected: not those that changed a card. @param {Order} order */
+export const correctableEntries = (order) => correctedEntries(order).filter((entry) => !entry.changes_card);
 
 /** @param {StepProps} props */
 export function Correction({ order, finish, onCancel }) {
-  const payments = correctablePayments(order);
-  const [first] = payments;
+  const entries = correctableEntries(order);
+  const [first] = entries;
+  /** @param {typeof first} entry */
+  const describe = ({ kind, amount, method }) => `${t(`entry_${kind}`)} · ${money(amount)} · ${methodName(method)}`;
   const form = useForm({ entry: String(first.number), method: methodKey(first.method) === "CASH" ? "CARD" : "CASH" });
   /** @param {Values} values */
   function onSubmit(values) {
     const body = { entry: Number(values.entry), method: values.method || values.other };
-    const payment = payments.find((one) => one.number === body.entry) ?? first;
-    if (methodKey(body.method) === methodKey(payment.method)) {
+    const entry = entries.find((one) => one.number === body.entry) ?? first;
+    if (methodKey(body.method) === methodKey(entry.method)) {
       throw new Mistake(t("same_method"));
     }
-    const change = `${money(payment.amount)} · ${methodName(payment.method)} → ${methodName(body.method)}`;
-    const summary = summaryOf(order, [], [change]);
+    const summary = summaryOf(order, [], [`${describe(entry)} → ${methodName(body.method)}`]);
     const request = call("PATCH", "/orders/{order_id}/payment", { ...targetOf(order), body, summary });
-    return finish(request, t("corrected", { method: methodName(body.method) }));
+    return finish(
+      request,
+      t(entry.kind === "REFUND" ? "refund_corrected" : "corrected", { method: methodName(body.method) }),
+    );
   }
-  const options = payments.map((one) => [String(one.number), `${money(one.amount)} · ${methodName(one.method)}`]);
+  const options = entries.map((one) => [String(one.number), describe(one)]);
   return h(
     Form,
     { form, submit: t("correct_now"), onSubmit, onCancel },

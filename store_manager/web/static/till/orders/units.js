@@ -29,7 +29,12 @@ export const chosenUnits = (order, values, available) =>
     .filter(({ line, quantity }) => quantity > 0 && quantity <= available(line));
 
 /** Return units as an item of a request. A product may have lines at different prices. @param {Units} units */
-export const namedLine = ({ line, quantity }) => ({ product_id: line.product_id, line: line.line, quantity });
+export const namedLine = ({ line, quantity }) => ({
+  product_id: line.product_id,
+  line: line.line,
+  quantity,
+  unit: line.unit,
+});
 
 /** @param {Order} order @param {FormState} form @param {Available} available */
 export function unitFields(order, form, available) {
