@@ -77,8 +77,8 @@ def _judge_receipts(shift: Shift, where: str) -> Iterator[Finding]:
 def _find_fault(posting: Posting, booking: Booking | None) -> str | None:
     if booking is None:
         return "No order or card has this receipt"
-    figures = Figures.decode(posting.figures)
-    if figures.add(Figure.LATE_CASH, -figures.of(Figure.LATE_CASH)) != booking.figures:
+    figures, late = Figures.decode(posting.figures), (Figure.LATE_CASH, Figure.LATE_CASH_OF)
+    if {key: amount for key, amount in figures.items() if key.partition(":")[0] not in late} != booking.figures:
         return "Its amounts differ from those of its order or card"
     if booking.first_shift != (posting.till, posting.shift) and shifts.find_posting(booking) != posting:
         return "It belongs to another shift"

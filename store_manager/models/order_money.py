@@ -188,6 +188,9 @@ class Entry(JsonValue):
     their `version`. `completes` marks the payment that made the order PAID. A refund has the `taxes` in its amount and
     the number of its `transfer`, unless it is for a cancellation. `payment` is the entry that is refunded or corrected.
     `operation` names the debit or credit of the gift card `card_id`.
+
+    A correction `of_refund` has the opposite signs. `moved_at` is when the corrected money changed hands, and
+    `was_counted` says that the drawer has been counted since.
     """
 
     number: int
@@ -209,9 +212,13 @@ class Entry(JsonValue):
     transfer: int | None = None
     payment: int | None = None
     step_key: str = field(default="", compare=False)
+    of_refund: bool = False
+    moved_at: datetime | None = None
+    was_counted: bool = False
 
     readers: ClassVar = {
         "at": datetime.fromisoformat,
+        "moved_at": datetime.fromisoformat,
         "amount": Decimal,
         "tendered": Decimal,
         "rounding": Decimal,

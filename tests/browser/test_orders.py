@@ -222,6 +222,12 @@ def test_errand_24_cash_that_was_pressed_for_card_is_corrected(page, site, selle
     page.click("Book the refund")
     page.see("Pay back $2.00 (Card).")
 
+    page.click("Correct the payment method")
+    page.click("Refund · $2.00 · Card")
+    page.click("Book the correction")
+    page.see("The refund now counts as: Cash.")
+    assert seller.shift()["expected"] == "-2.00"
+
 
 def test_a_clerk_without_a_manager_at_hand_sees_no_refund_or_correction(page, site, seller):
     order = seller.place(site.product(), 1, {"method": "CASH"})

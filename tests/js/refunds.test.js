@@ -19,7 +19,7 @@ test("any sequence of returns ends at exactly what was paid", () => {
       };
       let refunded = 0n;
       for (const quantity of steps) {
-        refunded += refundFor({ prices_include_tax }, [{ line, quantity }], 2);
+        refunded += refundFor({ prices_include_tax, returns: [], flags: [] }, [{ line, quantity }], 2);
         Object.assign(line, { returned: line.returned + quantity, refunded: toDecimal(refunded, 2) });
       }
       assert.equal(refunded, 1034n);
@@ -37,7 +37,7 @@ test("a return gets only what a refund without units has left", () => {
     refunded: "2.00",
     taxes: [],
   };
-  assert.equal(refundFor({}, [{ line, quantity: 1 }], 2), 800n);
+  assert.equal(refundFor({ returns: [], flags: [] }, [{ line, quantity: 1 }], 2), 800n);
 });
 
 test("a refund goes to the newest payment first, by its corrected method", () => {
@@ -48,8 +48,11 @@ test("a refund goes to the newest payment first, by its corrected method", () =>
     { number: 4, kind: "CORRECTION", method: "CARD", amount: "10.00", payment: 2 },
     { number: 5, kind: "REFUND", method: "CARD", amount: "4.00", payment: 2 },
   ];
-  assert.deepEqual(Object.fromEntries(splitByMethod({ entries }, 900n, 2)), { CARD: 600n, CASH: 300n });
-  assert.deepEqual(Object.fromEntries(splitByMethod({ entries }, 900n, 2, 500n)), { CARD: 100n, CASH: 800n });
+  assert.deepEqual(Object.fromEntries(splitByMethod({ entries, flags: [] }, 900n, 2)), { CARD: 600n, CASH: 300n });
+  assert.deepEqual(Object.fromEntries(splitByMethod({ entries, flags: [] }, 900n, 2, 500n)), {
+    CARD: 100n,
+    CASH: 800n,
+  });
 });
 
 test("the axis of a plot has round values that enclose zero and all data", () => {

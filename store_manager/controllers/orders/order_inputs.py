@@ -56,11 +56,13 @@ ITEM = Input(
     {
         "product_id": given_field(OrderRow.column("product_id")),
         "quantity": given_field(OrderRow.column("quantity"), minimum=1, maximum=MAX_QUANTITY),
+        "unit": DETAILS["unit"],
     },
+    example=ITEM_EXAMPLE,
 )
 NEW_ITEM = Input(
     "NewOrderItem",
-    {**ITEM.model, "unit_price": given_field(Product.column("price"), required=False), "unit": DETAILS["unit"]},
+    {**ITEM.model, "unit_price": given_field(Product.column("price"), required=False)},
     example=ITEM_EXAMPLE,
 )
 SOLD_ITEM = Input(

@@ -33,6 +33,7 @@ from store_manager.errors import (
     ReferenceInvalid,
     StockShort,
     TotalChanged,
+    UpgradeUnfinished,
 )
 from store_manager.http import requests
 from store_manager.http.contexts import store
@@ -98,7 +99,9 @@ CORRECTION = Input(
     "PaymentCorrection",
     {
         "method": given_field(OrderRow.column("payment_method"), minLength=1, maxLength=64),
-        "entry": WholeField(description="The `number` of the payment, if the order has several", example=1),
+        "entry": WholeField(
+            description="The `number` of the payment or refund; by default, the only payment", example=1
+        ),
     },
 )
 HAND_OVER = Input(
@@ -333,14 +336,14 @@ class Payment(StoreResource):
             body=CORRECTION,
             if_match=True,
             needs=MANAGER,
-            refuses=_STEP_REFUSES,
+            refuses=(*_STEP_REFUSES, UpgradeUnfinished),
             writes=True,
         ),
     )
     def patch(self, order_id: UUID, body: dict[str, Any], version: int | None) -> Response:
-        """Correct the method of a payment.
+        """Correct the method of a payment or a refund.
 
-        The payment's entry stays. Two new entries move its amount to the right method, in today's takings.
+        Its entry stays. Two new entries move its amount to the right method, in today's takings.
         """
         require_plain_method(body["payment_method"], "method", "a correction can't debit a card")
         return answer(ORDER, corrections.correct_method(order_id, body["payment_method"], body.get("entry"), version))

@@ -157,7 +157,8 @@ def _money_changes_of(order: Order) -> Iterator[tuple[datetime, str | None, str]
     """Yield the time, the caller and a description of each change of money that made no status and no handover."""
     corrections = [entry for entry in order.entries if entry.kind == CORRECTION]
     for wrong, right in zip(corrections[::2], corrections[1::2], strict=True):
-        yield right.at, right.by, f"payment_method: {wrong.method or 'none'} → {right.method}"
+        name = "refund_method" if right.of_refund else "payment_method"
+        yield right.at, right.by, f"{name}: {wrong.method or 'none'} → {right.method}"
     for entry in order.entries:
         if entry.kind == PAYMENT and not entry.completes and not order.terms.is_sale:
             yield entry.at, entry.by, f"paid: {entry.amount}"

@@ -15,6 +15,7 @@ from typing import TYPE_CHECKING, NamedTuple
 from store_manager.models.journal import Figure, Figures
 from store_manager.models.order_money import CORRECTION, PAYMENT, REFUND, Entry, sum_taxes
 from store_manager.money import ZERO
+from store_manager.services.money import summaries
 
 if TYPE_CHECKING:
     from collections.abc import Iterable
@@ -96,6 +97,8 @@ def _build(order: Order, entries: tuple[Entry, ...]) -> Booking:
         figures.add(Figure.DEPOSITS, total)
         figures.add(Figure.RETURNS, total - sum(taxes.values()))
         _add_taxes(figures, order, Figure.TAX_REFUNDED, taxes, items)
+    elif first.was_counted:  # the count showed the wrong method as a difference, and the drawer is right since then
+        figures.add(Figure.DIFFERENCE, -summaries.cash_taken(figures))
     position = Position(first.at, ORDER, str(order.head.order_id), str(first.number))
     return Booking(position, kind, entries, figures, order.head.order_id, tuple(items))
 
@@ -105,7 +108,7 @@ def sum_entries(entries: tuple[Entry, ...]) -> Figures:
     figures = Figures()
     for entry in entries:
         method, sign = entry.method or "", -1 if entry.kind == REFUND else 1
-        if entry.kind == REFUND:
+        if entry.kind == REFUND or entry.of_refund:
             figures.add(Figure.REFUNDED, -entry.collected, method)
         else:
             figures.add(Figure.PAID, entry.collected, method)

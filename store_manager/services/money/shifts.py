@@ -14,7 +14,9 @@ from __future__ import annotations
 
 import threading
 import time
+from bisect import bisect_right
 from contextlib import contextmanager, suppress
+from functools import partial
 from typing import TYPE_CHECKING, Any
 from uuid import uuid4
 
@@ -35,7 +37,7 @@ from store_manager.models.journal import Figure, Figures
 from store_manager.models.tills import CASH_MOVEMENT, HEAD, MAX_POSTINGS, RECEIPT, Posting, Shift
 from store_manager.money import ZERO
 from store_manager.services.access import callers
-from store_manager.services.common import clocks, outcomes, versions
+from store_manager.services.common import clocks, outcomes, upgrades, versions
 from store_manager.services.money import journal, summaries
 from store_manager.services.money.bookings import TILL, Booking, Position
 from store_manager.services.shop import shop
@@ -136,7 +138,23 @@ def expected_cash(shift: Shift) -> Decimal:
     """Return the cash that should be in the drawer."""
     figures = Figures.decode(shift.figures)
     opening: Decimal = shift.opening_cash
-    return opening + summaries.cash_taken(figures) + summaries.cash_moved(figures)
+    return opening + summaries.cash_taken(figures) + summaries.cash_moved(figures) + figures.of(Figure.DIFFERENCE)
+
+
+def began_at(till: str, number: int) -> datetime:
+    """Return when a shift began (naive UTC). That of the open shift usually needs no read. Raises `ShiftNotFound`."""
+    seen = _last_seen.get((current_keyspace(), till))
+    opened_at: datetime = (seen if seen and seen.shift == number else get(till, number)).opened_at
+    return opened_at
+
+
+def was_counted(booking: Booking) -> bool:
+    """Tell whether the drawer was counted after a booking was posted."""
+    posting = find_posting(booking)
+    shift = shifts.find(posting.till, posting.shift) if posting else None
+    while shift and shift.closed_at and shift.counted is None:
+        shift = shifts.find(shift.till, shift.shift + 1)
+    return shift is not None and shift.counted is not None
 
 
 def require_removable(till: str) -> None:
@@ -211,8 +229,9 @@ def _turn(till: str) -> Iterator[None]:
 
 def _add_receipt(shift: Shift, booking: Booking) -> Posting | None:
     first, figures = booking.entries[0], Figures(booking.figures)
-    if shift.shift > 1 and first.at < shift.opened_at:
-        figures.add(Figure.LATE_CASH, summaries.cash_taken(figures))
+    moved_at = first.moved_at or first.at
+    if shift.shift > 1 and moved_at < shift.opened_at and not first.was_counted:
+        figures.add_all(_describe_late_cash(shift, moved_at, summaries.cash_taken(figures)))
     posting = Posting(
         section=RECEIPT,
         position=str(booking.position),
@@ -225,6 +244,15 @@ def _add_receipt(shift: Shift, booking: Booking) -> Posting | None:
         made_by=first.by,
     )
     return posting if _add(shift, posting, figures) else None
+
+
+def _describe_late_cash(shift: Shift, moved_at: datetime, cash: Decimal) -> Figures:
+    """Return the figures of cash that changed hands before a shift began. By default, it is the previous one's."""
+    figures = Figures().add(Figure.LATE_CASH, cash)
+    if cash and upgrades.is_finished():  # the audit of version 1.0.0 would call these figures wrong
+        origin = 1 + bisect_right(range(2, shift.shift), moved_at, key=partial(began_at, shift.till))
+        figures.add(Figure.LATE_CASH_OF, cash, str(origin)).add(Figure.LATE_CASH_OF, -cash, str(shift.shift - 1))
+    return figures
 
 
 def _add(shift: Shift, posting: Posting, figures: Figures) -> bool:

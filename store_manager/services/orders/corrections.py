@@ -1,4 +1,4 @@
-"""What a manager puts right after a sale: the method of a payment, and the flags of an offline sale."""
+"""What a manager puts right after a sale: the method of a payment or a refund, and the flags of an offline sale."""
 
 from __future__ import annotations
 
@@ -9,18 +9,19 @@ from typing import TYPE_CHECKING
 from store_manager.dao import listings
 from store_manager.dao import orders as order_rows
 from store_manager.errors import OrderStateConflict
-from store_manager.models.order_money import CORRECTION, Review
+from store_manager.models.order_money import CORRECTION, REFUND, Review
 from store_manager.models.orders import FLAGGED
 from store_manager.money import ZERO
 from store_manager.services.access import callers
-from store_manager.services.common import clocks
+from store_manager.services.common import clocks, upgrades
 from store_manager.services.common.pages import Page, read_page
 from store_manager.services.indexes import changes
-from store_manager.services.money import methods
-from store_manager.services.orders import entries, lifecycle, settling
+from store_manager.services.money import bookings, methods, shifts
+from store_manager.services.orders import entries, lifecycle, settling, takings
 from store_manager.services.orders.baskets import field_error
 
 if TYPE_CHECKING:
+    from decimal import Decimal
     from uuid import UUID
 
     from store_manager.models.order_money import Entry
@@ -30,45 +31,88 @@ MAX_CORRECTIONS = 20
 
 
 def correct_method(order_id: UUID, method: str, number: int | None = None, version: int | None = None) -> Order:
-    """Move a payment to another method, in the present shift of its till. Idempotent.
+    """Move a payment or a refund to another method, in the present shift of its till. Idempotent.
 
-    `number` is that of the payment's entry, and only needed if there are several. Raises as `lifecycle.advance`.
+    `number` is that of its entry, by default of the only payment. Raises as `lifecycle.advance`, and
+    `UpgradeUnfinished` for a refund, because servers of version 1.0.0 would take its correction for a payment.
     """
 
     def step(order: Order) -> Order | None:
-        first, wrong = _find_payment(order, number)
+        wrong = _find_entry(order, number)
         if methods.key(wrong.method) == methods.key(method):
             return order
+        if wrong.kind == REFUND:
+            upgrades.require_finished("The correction of a refund")
         if sum(entry.kind == CORRECTION for entry in order.entries) >= 2 * MAX_CORRECTIONS:
             message = f"The order has {MAX_CORRECTIONS} corrections, and can't have more."
             raise OrderStateConflict(message, order_status=order.head.status)
-        stamp = entries.make_stamp(clocks.now(), first.till, allows_removed=True)
-        off = replace(stamp.entry(order, [], CORRECTION, -wrong.amount), method=wrong.method, rounding=-wrong.rounding)
-        # The rounding of tendered cash does not apply to another method.
-        rounding = first.rounding if first.tendered is None or methods.is_cash(method) else ZERO
-        onto = replace(stamp.entry(order, [off], CORRECTION, wrong.amount), method=method, rounding=rounding)
-        off.payment = onto.payment = first.number
-        shown = method if first.completes else order.head.payment_method
+        stamp = entries.make_stamp(clocks.now(), wrong.till, allows_removed=True)
+        shown = method if wrong.completes else order.head.payment_method
+        planned = _plan_correction(order, wrong, method, stamp)
         with lifecycle.changing(order, stamp.at, changes.additions_of_order(order_id, stamp.at, stamp.by)):
-            changed = order_rows.add_entries(order, [off, onto], payment_method=shown)
+            changed = order_rows.add_entries(order, planned, payment_method=shown)
             return changed and settling.ensure_settled(changed)
 
     return lifecycle.advance(order_id, version, None, step)
 
 
-def _find_payment(order: Order, number: int | None) -> tuple[Entry, Entry]:
-    """Return a payment as it was made, and as it stands after its corrections."""
-    payments = entries.present_payments(order)
-    if not payments:
+def _find_entry(order: Order, number: int | None) -> Entry:
+    """Return a payment or a refund as it stands after its corrections."""
+    payments, refunds = takings.present_payments(order), takings.present_refunds(order)
+    found = payments | refunds
+    if not found:
         raise OrderStateConflict("The order has no payment.", order_status=order.head.status)
-    if number is None and len(payments) == 1:
-        [number] = payments
-    if number is None or number not in payments:
-        raise field_error("entry", f"must be the number of a payment: {', '.join(map(str, payments))}")
-    if payments[number].card_id:
-        message = "This payment was taken from a gift card or from store credit, so it can only be refunded."
-        raise OrderStateConflict(message, order_status=order.head.status)
-    return order.entries[number - 1], payments[number]
+    if number is None and len(payments or refunds) == 1:
+        [number] = payments or refunds
+    if number is None or number not in found:
+        raise field_error("entry", f"must be the number of a payment or refund: {', '.join(map(str, sorted(found)))}")
+    if found[number].card_id:
+        taken = "This payment was taken from a gift card or from store credit, so it can only be refunded."
+        given = "This refund went onto a gift card or into store credit, so it can only be paid out."
+        raise OrderStateConflict(given if number in refunds else taken, order_status=order.head.status)
+    return found[number]
+
+
+def _plan_correction(order: Order, wrong: Entry, method: str, stamp: entries.Stamp) -> list[Entry]:
+    """Return the entry that takes money off its wrong method, and the one that puts it on the right one."""
+    sign, source = -1 if wrong.kind == REFUND else 1, _find_source(order, wrong.number)
+    off = replace(
+        stamp.entry(order, [], CORRECTION, -sign * wrong.amount),
+        method=wrong.method,
+        rounding=-sign * wrong.rounding,
+        payment=wrong.number,
+        of_refund=wrong.kind == REFUND,
+        moved_at=source.position.at if source else None,
+        # Servers of version 1.0.0 would not reverse the difference. Then the shift shows late cash instead.
+        was_counted=source is not None and upgrades.is_finished() and shifts.was_counted(source),
+    )
+    rounding = sign * _find_rounding(order, wrong, method)
+    return [off, replace(off, number=off.number + 1, amount=-off.amount, method=method, rounding=rounding)]
+
+
+def _find_source(order: Order, number: int) -> bookings.Booking | None:
+    """Return the booking with which the money of an entry changed hands.
+
+    What a card did not cover changes hands only with its first correction, when the customer pays it.
+    """
+    for booking in bookings.of_order(order):
+        own = [one for one in booking.entries if number == (one.payment if one.kind == CORRECTION else one.number)]
+        if own and not takings.is_uncovered(order, own[-1]):
+            return booking
+    return None
+
+
+def _find_rounding(order: Order, wrong: Entry, method: str) -> Decimal:
+    """Return the rounding that a payment or a refund has with another method."""
+    first = order.entries[wrong.number - 1]
+    if takings.differs_from_total(order):  # it is part of what the till really took
+        return first.rounding
+    if not methods.is_cash(method):
+        return ZERO
+    if wrong.kind != REFUND:
+        return first.rounding
+    others = [one for one in takings.present_refunds(order).values() if one.number != wrong.number]
+    return entries.round_cash(order, replace(wrong, method=method), others, is_chosen=True)
 
 
 def find_flagged(*, limit: int, cursor: str | None) -> Page[Order]:

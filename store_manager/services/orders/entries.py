@@ -6,14 +6,16 @@ planned from one version of the order and stored by a conditional write on that 
 
 from __future__ import annotations
 
+from collections import defaultdict
 from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 from store_manager.errors import InsufficientBalance
-from store_manager.models.order_money import CORRECTION, PAYMENT, REFUND, Entry, sum_taxes
-from store_manager.money import ZERO, round_to_step, share
+from store_manager.models.order_money import PAYMENT, REFUND, Entry, sum_taxes
+from store_manager.money import ZERO, share
 from store_manager.services.access import callers
 from store_manager.services.money import books, gift_cards, methods, pricing, shifts
+from store_manager.services.orders import takings
 from store_manager.services.orders.baskets import field_error
 from store_manager.services.shop import shop
 
@@ -112,7 +114,7 @@ def plan_payment(order: Order, earlier: Sequence[Entry], tender: Tender, stamp: 
             raise field_error(f"{place}tendered", f"must cover {entry.amount}")
         entry.amount, entry.rounding = cash.amount, cash.rounding
     entry.completes = entry.amount == due
-    if not entry.completes and len(present_payments(order)) + len(earlier) + 1 >= MAX_PAYMENTS:
+    if not entry.completes and len(takings.present_payments(order)) + len(earlier) + 1 >= MAX_PAYMENTS:
         raise field_error(f"{place}amount", f"must be {due}: an order has at most {MAX_PAYMENTS} payments")
     return entry
 
@@ -126,49 +128,50 @@ def as_sale(order: Order, payments: Sequence[Entry], **terms: Any) -> Order:
     )
 
 
-def present_payments(order: Order) -> dict[int, Entry]:
-    """Return the payments by their numbers. A payment that was corrected is represented by its last correction."""
-    return {entry.payment or entry.number: entry for entry in order.entries if entry.kind in (PAYMENT, CORRECTION)}
-
-
 # Refunds
 
 
 def plan_refunds(
-    order: Order, refund: pricing.Refund, refund_methods: Sequence[Tender], stamp: Stamp, handover: int | None = None
+    order: Order,
+    refund: pricing.Refund,
+    refund_methods: Sequence[Tender],
+    stamp: Stamp,
+    handover: int | None = None,
+    money: Decimal | None = None,
 ) -> list[Entry]:
     """Return the entries of a refund. It counts against the payments, newest first, each up to its amount.
 
-    The money goes out by each of the `refund_methods` up to its `amount`, and the rest the way it was paid. Store
-    credit goes to the order's customer, or to the order itself if it has none.
+    The `money`, by default that of `takings.money_for`, goes out by each of the `refund_methods` up to its `amount`,
+    and the rest the way it was paid. Store credit goes to the order's customer, or to the order itself if it has none.
     """
-    payments = present_payments(order)
-    # A return without an order has no payments.
-    left: dict[int | None, Decimal] = {} if payments else {None: refund.amount}
-    for number, payment in reversed(payments.items()):
-        left[number] = payment.amount - sum(one.amount for one in _refunds_of(order.entries, number))
-    planned: list[Entry] = []
+    money = takings.money_for(order, refund.amount) if money is None else money
+    payments, parts = takings.present_payments(order), takings.divide(order, refund.amount, money)
+    planned, in_cash = list[Entry](), ZERO
     for way in (*refund_methods, None):
-        wanted = refund.amount - sum(one.amount for one in planned)
-        wanted = wanted if way is None or way.amount is None else min(wanted, way.amount)
-        for source, unrefunded in left.items():
-            if amount := min(wanted, unrefunded):
-                entry = replace(stamp.entry(order, planned, REFUND, amount), transfer=handover, payment=source)
-                paid = payments.get(source or 0)
-                entry = _with_way(entry, way, paid, order.head.user_id or order.head.order_id)
-                entry.rounding = _round_refund(entry, paid, [*order.entries, *planned], is_chosen=way is not None)
-                planned.append(entry)
-                left[source] -= amount
-                wanted -= amount
+        wanted = money if way is None or way.amount is None else way.amount
+        for source, left in parts.items():
+            paid, paid_out = payments.get(source or 0), min(wanted, left.money)
+            if not paid_out and (way is not None or not left.amount):
+                continue
+            amount = left.amount if paid_out == left.money else min(paid_out, left.amount)
+            entry = replace(stamp.entry(order, planned, REFUND, amount), transfer=handover, payment=source)
+            entry = _with_way(entry, way, paid, order.head.user_id or order.head.order_id)
+            if paid is not None and takings.is_uncovered(order, paid):  # nobody gets this: it only reverses the payment
+                entry.rounding = takings.scale(paid.collected, amount, paid.amount, order.head.currency) - amount
+            elif takings.differs_from_total(order):  # the next refund shares out what cash rounding has left
+                step = _find_cash_step(entry, paid, is_chosen=way is not None)
+                entry.rounding = pricing.cash_out(in_cash, paid_out, step) - amount
+                in_cash += paid_out if step else ZERO
+            else:
+                earlier = [*takings.present_refunds(order).values(), *planned]
+                entry.rounding = round_cash(order, entry, earlier, is_chosen=way is not None)
+            planned.append(entry)
+            left.amount, left.money, wanted = left.amount - amount, left.money - paid_out, wanted - paid_out
     for code, tax in refund.taxes.items() if planned else ():
-        parts = share(tax, [entry.amount for entry in planned], order.head.currency)
-        for entry, part in zip(planned, parts, strict=True):
+        shares = share(tax, [entry.amount for entry in planned], order.head.currency)
+        for entry, part in zip(planned, shares, strict=True):
             entry.taxes[code] = part
     return planned
-
-
-def _refunds_of(known: Sequence[Entry], payment: int | None) -> list[Entry]:
-    return [entry for entry in known if entry.kind == REFUND and entry.payment == payment]
 
 
 def _with_way(refund: Entry, way: Tender | None, paid: Entry | None, customer: UUID) -> Entry:
@@ -180,18 +183,35 @@ def _with_way(refund: Entry, way: Tender | None, paid: Entry | None, customer: U
     return _with_card(replace(refund, method=paid.method, reference=reference), paid.card_id)
 
 
-def _round_refund(refund: Entry, paid: Entry | None, known: Sequence[Entry], *, is_chosen: bool) -> Decimal:
-    """Return the rounding of a refund. The refunds of a payment by its own method end at what was collected for it."""
-    method = methods.key(refund.method)
-    earlier = [one for one in _refunds_of(known, refund.payment) if methods.key(one.method) == method]
-    refunded = paid_out = refund.amount + sum(one.amount for one in earlier)
-    own = paid if paid is not None and methods.key(paid.method) == method else None
-    is_rounded = method == methods.CASH and (is_chosen or (own is not None and own.tendered is not None))
-    if is_rounded and (step := shop.current().cash_step):
-        paid_out = round_to_step(refunded, step)
-    if own is not None:
-        paid_out = own.collected if refunded == own.amount else min(paid_out, own.collected)
-    return max(paid_out + sum(one.collected for one in earlier), ZERO) - refund.amount
+def _find_cash_step(refund: Entry, paid: Entry | None, *, is_chosen: bool) -> Decimal | None:
+    """Return the step to which a refund is rounded. Cash is, if the caller chose it or the payment was tendered."""
+    is_rounded = methods.is_cash(refund.method) and (is_chosen or (paid is not None and paid.tendered is not None))
+    return shop.current().cash_step if is_rounded else None
+
+
+def round_cash(order: Order, refund: Entry, earlier: Sequence[Entry], *, is_chosen: bool) -> Decimal:
+    """Return what cash rounding adds to a refund. It and the `earlier` cash refunds are rounded once, together.
+
+    A cash payment that is refunded in full gives back what was collected for it.
+    """
+    if not methods.is_cash(refund.method):
+        return ZERO
+    in_cash = {key: one for key, one in takings.present_payments(order).items() if methods.is_cash(one.method)}
+    step = _find_cash_step(refund, in_cash.get(refund.payment or 0), is_chosen=is_chosen)
+    pooled = [
+        one
+        for one in earlier
+        if methods.is_cash(one.method) and (one.payment == refund.payment or (step and not one.collected % step))
+    ]
+    amounts: dict[int, Decimal] = defaultdict(lambda: ZERO)
+    for one in (*pooled, refund):
+        amounts[one.payment or 0] += one.amount
+    whole = [one for key, one in in_cash.items() if amounts.get(key) == one.amount]
+    rest = sum(amounts.values(), ZERO) - sum(one.amount for one in whole)
+    due = sum(one.collected for one in whole) + pricing.cash_out(ZERO, rest, step)
+    if amounts.keys() <= in_cash.keys():
+        due = min(due, sum((in_cash[key].collected for key in amounts), ZERO))
+    return max(due + sum(one.collected for one in pooled), ZERO) - refund.amount
 
 
 def plan_cancellation(order: Order, refund_methods: Sequence[Tender], stamp: Stamp) -> list[Entry]:

@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING, NamedTuple
 from uuid import uuid5
 
 from store_manager.dao import stocks
-from store_manager.errors import ReferenceInvalid, StockShort, StoreError
+from store_manager.errors import ReferenceInvalid, RequestInvalid, StockShort, StoreError
 from store_manager.models.handovers import RETURNED, Handover, HandoverItem
 from store_manager.models.orders import FULFILLED, PENDING, Order
 from store_manager.money import ZERO
@@ -60,13 +60,15 @@ def exchange(
 
     def return_items(order: Order) -> Order | None:
         items, stamp = _choose_returned(order, returned), handovers.make_stamp(till, key)
-        amount = _check_sale(basket, items, tenders, stamp)
+        amount = _check_sale(basket, items, refunds.money_for(order, items), tenders, stamp)
         credit = Tender(methods.STORE_CREDIT, EXCHANGE, amount)
         return handovers.add_handover(order, RETURNED, items, stamp, refund_methods=[credit, *refund_methods])
 
     order = lifecycle.advance(order_id, None, key, return_items)
     own = [one for one in order.handovers if key is None or one.step_key.startswith(key.ids)][-1]
-    credit = sum((one.amount for one in order.entries if (one.transfer, one.reference) == (own.number, EXCHANGE)), ZERO)
+    credit = sum(
+        (-one.collected for one in order.entries if (one.transfer, one.reference) == (own.number, EXCHANGE)), ZERO
+    )
     from_credit = [Tender(amount=credit, store_credit=owner)] if credit else []
     sale_key = key and replace(key, resource_id=uuid5(key.resource_id, "sale"), former_id=None)
     try:
@@ -81,17 +83,17 @@ def exchange(
 def _choose_returned(order: Order, returned: Sequence[ReturnedItem]) -> list[HandoverItem]:
     try:
         return refunds.for_return(order, returned, None)
-    except ReferenceInvalid as error:  # in this request, `items` are the new goods
+    except (ReferenceInvalid, RequestInvalid) as error:  # in this request, `items` are the new goods
         named = [replace(one, param=one.param.replace("items", "returned")) for one in error.fields]
-        raise ReferenceInvalid(error.message, named) from error
+        raise type(error)(error.message, named) from error
 
 
 def _check_sale(
-    basket: Basket, returned: list[HandoverItem], tenders: Sequence[Tender], stamp: entries.Stamp
+    basket: Basket, returned: list[HandoverItem], refund: Decimal, tenders: Sequence[Tender], stamp: entries.Stamp
 ) -> Decimal:
     """Raise what the sale would raise now, before anything is written. Return how much of it the return pays."""
     order = baskets.quote(basket)
-    credit = min(order.due, sum((item.refund for item in returned), ZERO))
+    credit = min(order.due, refund)
     if tenders and credit == order.due:
         raise baskets.field_error("payments", "must be left out: the returned units cover the total")
     sales.plan_payments(order.replace(order_total=order.due - credit), tenders, stamp)

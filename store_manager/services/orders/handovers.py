@@ -47,7 +47,8 @@ def hand_over(
 
     def step(order: Order) -> Order | None:
         lifecycle.check_allowed(order, FULFILLED)
-        chosen = refunds.choose(order, [ReturnedItem(item.product_id, item.quantity) for item in items], HANDED_OVER)
+        wanted = [ReturnedItem(item.product_id, item.quantity, unit=item.unit) for item in items]
+        chosen = refunds.choose(order, wanted, HANDED_OVER)
         if _leaves_nothing(order, chosen):
             return lifecycle.end(order, FULFILLED, make_stamp(None, key))
         moved = [HandoverItem(line.row.line, line.row.product_id, quantity) for _, line, quantity in chosen]
@@ -76,9 +77,8 @@ def return_items(
     def step(order: Order) -> Order | None:
         if not items:
             _require_status(order, PAID, FULFILLED)
-        return add_handover(
-            order, RETURNED, refunds.for_return(order, items, refund), make_stamp(till, key), note, refund_methods
-        )
+        moved = refunds.for_return(order, items, refund)
+        return add_handover(order, RETURNED, moved, make_stamp(till, key), note, refund_methods, money=refund)
 
     return lifecycle.advance(order_id, version, key, step)
 
@@ -103,7 +103,8 @@ def give_up(
             _require_status(order, PAID)
         else:
             lifecycle.check_allowed(order, CANCELLED)
-        wanted = items or [ReturnedItem(product_id, units) for product_id, units in order.remaining.items() if units]
+        units = {line.row.product_id: line.pricing.unit for line in reversed(order.present_lines)}
+        wanted = items or [ReturnedItem(key, left, unit=units[key]) for key, left in order.remaining.items() if left]
         chosen = refunds.choose(order, [replace(item, restock=False) for item in wanted], GIVEN_UP)
         is_last = _leaves_nothing(order, chosen)
         if is_last and not is_begun:
@@ -125,15 +126,19 @@ def add_handover(
     refund_methods: Sequence[Tender] = (),
     *,
     fulfils: bool = False,
+    money: Decimal | None = None,
 ) -> Order | None:
-    """Store a handover and its refunds by one write, and settle the order. Return None if the order has changed."""
+    """Store a handover and its refunds by one write, and settle the order. Return None if the order has changed.
+
+    `refund_methods` and `money` are those of `entries.plan_refunds`.
+    """
     head, number = order.head, len(order.handovers) + 1
     if number > MAX_HANDOVERS:
         message = f"The order has {MAX_HANDOVERS} hand-overs and returns, and can't have more."
         raise OrderStateConflict(message, order_status=head.status)
     handover = Handover(number, kind, head.version + 1, stamp.at, stamp.by, tuple(items), note, stamp.step_key)
     paid_back = entries.plan_refunds(
-        order, pricing.Refund(handover.refund, handover.taxes), refund_methods, stamp, number
+        order, pricing.Refund(handover.refund, handover.taxes), refund_methods, stamp, number, money
     )
     with lifecycle.changing(order, stamp.at, changes.additions_of_order(head.order_id, stamp.at, stamp.by)):
         changed = order_rows.add_handover(order, handover, paid_back, fulfils=fulfils)

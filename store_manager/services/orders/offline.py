@@ -20,7 +20,7 @@ from store_manager.money import ZERO, round_to_step
 from store_manager.services.catalogue.products import is_on_sale
 from store_manager.services.common import clocks
 from store_manager.services.indexes import order_listings, sales_sums
-from store_manager.services.money import gift_cards, methods
+from store_manager.services.money import gift_cards, methods, shifts
 from store_manager.services.orders import baskets, entries
 from store_manager.services.shop import shop
 from store_manager.services.stock import reservations
@@ -28,6 +28,7 @@ from store_manager.services.stock import reservations
 if TYPE_CHECKING:
     from collections.abc import Iterator, Sequence
     from datetime import datetime
+    from decimal import Decimal
     from uuid import UUID
 
     from store_manager.models.orders import Order
@@ -35,6 +36,10 @@ if TYPE_CHECKING:
 MAX_AGE = timedelta(days=30)
 MAX_AHEAD = timedelta(minutes=5)
 """A time beyond these limits comes from a wrong clock. The sale is then booked at the time of its arrival."""
+
+MAX_AGE_WITHOUT_TILL = timedelta(days=7)
+MAX_BEFORE_FIRST_SHIFT = timedelta(days=1)
+"""An earlier time is booked, but flagged. A till's first shift begins with its first request, which may be late."""
 
 
 class Difference(StrEnum):
@@ -88,13 +93,31 @@ def draft(sale: OfflineSale, order_id: UUID, now: datetime) -> baskets.Draft:
 def _make_stamp(sale: OfflineSale, now: datetime, flags: list[Flag]) -> entries.Stamp:
     at = min(sale.sold_at, now)
     if not now - MAX_AGE <= sale.sold_at <= now + MAX_AHEAD:
-        flags.append(Flag(Difference.TIME, actual=f"{sale.sold_at.isoformat(timespec='milliseconds')}Z"))
+        flags.append(Flag(Difference.TIME, actual=_write_time(sale.sold_at)))
         at = now
     try:
-        return entries.make_stamp(at, sale.till, allows_removed=True)
+        stamp = entries.make_stamp(at, sale.till, allows_removed=True)
     except RequestInvalid:
         flags.append(Flag(Difference.TILL, actual=sale.till))
-        return entries.make_stamp(at, None)
+        stamp = entries.make_stamp(at, None)
+    if at < (earliest := _find_earliest(stamp, now)):
+        flags.append(Flag(Difference.TIME, None, _write_time(earliest), _write_time(at)))
+    return stamp
+
+
+def _find_earliest(stamp: entries.Stamp, now: datetime) -> datetime:
+    """Return a time from which on a sale needs no flag for its age: the till's previous shift had begun by then."""
+    if stamp.till is None or stamp.shift is None:
+        return now - MAX_AGE_WITHOUT_TILL
+    if (opened_at := shifts.began_at(stamp.till, stamp.shift)) <= stamp.at:
+        return opened_at
+    previous = max(stamp.shift - 1, 1)
+    opened_at = shifts.began_at(stamp.till, previous)
+    return opened_at - MAX_BEFORE_FIRST_SHIFT if previous == 1 else opened_at
+
+
+def _write_time(at: datetime) -> str:
+    return f"{at.isoformat(timespec='milliseconds')}Z"
 
 
 def _without_unknown_cards(basket: baskets.Basket, flags: list[Flag]) -> baskets.Basket:
@@ -156,6 +179,10 @@ def _plan_payments(order: Order, sale: OfflineSale, stamp: entries.Stamp, flags:
     for number, tender in enumerate(tenders, 1):
         is_last = number == len(tenders)
         collected = amount = max(charged - covered, ZERO) if tender.amount is None else tender.amount
+        if tender.amount is None and not is_last and (tender.gift_card or tender.store_credit):
+            collected = amount = _find_share_of_card(tender, amount, payments, tenders[number:])
+            if not amount:
+                tender = replace(tender, gift_card=None, store_credit=None)  # noqa: PLW2901 - an empty card is flagged
         if tender.tendered is not None:
             collected = round_to_step(amount, step) if step and is_last else amount
             if tender.tendered < collected:
@@ -175,16 +202,29 @@ def _plan_payments(order: Order, sale: OfflineSale, stamp: entries.Stamp, flags:
     return payments
 
 
+def _find_share_of_card(
+    card: entries.Tender, due: Decimal, earlier: Sequence[Entry], later: Sequence[entries.Tender]
+) -> Decimal:
+    """Return what a card without an amount has paid: its balance, as online, unless the later payments tell more."""
+    card_id = gift_cards.credit_id(card.store_credit) if card.store_credit else gift_cards.id_of(card.gift_card or "")
+    balance = gift_cards.balance(card_id) - sum(one.collected for one in earlier if one.card_id == card_id)
+    amount = max(min(balance, due - sum(one.amount or ZERO for one in later)), ZERO)
+    least = due - sum(one.amount if one.amount is not None else one.tendered or due for one in later)
+    return least if least - amount >= (shop.current().cash_step or ZERO) else amount
+
+
 def complete(order: Order) -> Order | None:
     """Reserve the units of a PENDING offline sale and decide it. Return None if another call has changed it first."""
     head, terms = order.head, order.terms
     since = terms.received_at or head.created_at
-    found = reservations.reserve_sold(head.order_id, order.stock_demand, order.name_for(PENDING), since)
+    counted = reservations.find_counted(order.stock_demand, head.created_at)
+    found = reservations.reserve_sold(head.order_id, order.stock_demand, order.name_for(PENDING), since, counted)
     flags, payments, demand = list(terms.flags), list[Entry](), order.demand
     for row in order.lines:
         if missing := found.pop(row.product_id, 0):
             sold = demand[row.product_id]
-            flags.append(Flag(Difference.STOCK, row.line, str(sold - missing), str(sold)))
+            available = None if row.product_id in counted else str(sold - missing)
+            flags.append(Flag(Difference.STOCK, row.line, available, str(sold)))
     for planned in order.stored_entries:
         for payment in _debit_card(order, planned, flags):
             payments.append(replace(payment, number=len(payments) + 1, version=head.version + 1))

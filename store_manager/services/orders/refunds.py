@@ -14,6 +14,8 @@ from store_manager.errors import FieldError, OrderStateConflict, ReferenceInvali
 from store_manager.models.handovers import GIVEN_UP, HANDED_OVER, RETURNED, HandoverItem
 from store_manager.money import ZERO, split_refund
 from store_manager.services.money import pricing
+from store_manager.services.orders import takings
+from store_manager.services.orders.baskets import field_error
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
@@ -23,6 +25,9 @@ if TYPE_CHECKING:
     from store_manager.models.orders import Order, OrderLine
 
 VERBS = {HANDED_OVER: "handed over", RETURNED: "returned", GIVEN_UP: "given up"}
+
+MAX_PIECES = 9
+"""Up to this quantity, an item without a unit may mean pieces of a product that is counted in grams."""
 
 
 @dataclass(frozen=True)
@@ -34,6 +39,7 @@ class ReturnedItem:
     restock: bool = True
     price: Decimal | None = None
     line: int | None = None
+    unit: str | None = None
 
 
 class Units(NamedTuple):
@@ -48,7 +54,8 @@ def choose(order: Order, items: Sequence[ReturnedItem], kind: str, *, skip_cheap
     """Return the lines that give the units for a handover of this kind. A product may have several lines.
 
     The first lines are taken first. With `skip_cheapest` the cheapest are, after up to that many units were skipped.
-    Raises `ReferenceInvalid` for items that are not in the order, `OrderStateConflict` if there are too few units.
+    Raises `ReferenceInvalid` for items that are not in the order, `OrderStateConflict` if there are too few units,
+    and `RequestInvalid` for a wrong unit.
     """
     lines = [line for line in order.present_lines if line.row.quantity and not line.pricing.card_id]
     if skip_cheapest is not None:
@@ -93,15 +100,31 @@ def _match(items: Sequence[ReturnedItem], lines: list[OrderLine]) -> list[tuple[
         elif not fitting:
             name = "unit_price" if numbered else "line"
             unknown.append(FieldError(f"items[{number}].{name}", "matches no line of this product in the order"))
+        else:
+            _check_unit(number, item, fitting)
     if unknown:
         raise ReferenceInvalid("The order does not have these products.", unknown)
     return matches
+
+
+def _check_unit(number: int, item: ReturnedItem, lines: list[OrderLine]) -> None:
+    """Raise `RequestInvalid` unless an item has the unit of its lines.
+
+    Callers of version 1.0.0 could not name one. So it may be missing, unless the quantity looks like pieces: a small
+    number that is less than a tenth of what was sold.
+    """
+    unit, sold = lines[0].pricing.unit, sum(line.row.quantity for line in lines)
+    looks_like_pieces = item.quantity <= MAX_PIECES and 10 * item.quantity < sold
+    if item.unit != unit and (item.unit or looks_like_pieces):
+        message = f"must be {unit}: the quantity of this product counts {unit}" if unit else "must be null for pieces"
+        raise field_error(f"items[{number}].unit", message)
 
 
 def for_return(order: Order, items: Sequence[ReturnedItem], refund: Decimal | None) -> list[HandoverItem]:
     """Return the items of a return. A given `refund` takes the cheapest units that cover it.
 
     Without units, the refund is shared among all lines. Raises as `choose`, and `RequestInvalid` if it is too large.
+    `refund` is the money to pay out, and the items have the amounts that `takings.money_for` turns into it.
     """
     if refund is None:
         return for_units(order, choose(order, items, RETURNED))
@@ -114,13 +137,18 @@ def for_return(order: Order, items: Sequence[ReturnedItem], refund: Decimal | No
         return for_units(order, choose(order, items, RETURNED, skip_cheapest=units))
 
     counts = range(max(order.demand.values()))
-    skipped = bisect_left(counts, refund, key=lambda units: sum((item.refund for item in after_skipping(units)), ZERO))
+    skipped = bisect_left(counts, refund, key=lambda units: money_for(order, after_skipping(units)))
     return _reduce(order, after_skipping(skipped), refund)
+
+
+def money_for(order: Order, items: Sequence[HandoverItem]) -> Decimal:
+    """Return the money that a return of these items pays out, before cash rounding."""
+    return takings.money_for(order, sum((item.refund for item in items), ZERO))
 
 
 def for_units(order: Order, chosen: Sequence[Units]) -> list[HandoverItem]:
     """Return these units with the full refund for them."""
-    refundable, items = _find_refundable(order), []
+    refundable, items = _find_refundable(order), list[HandoverItem]()
     back = {line.row.line: line.returned + line.given_up for _, line, _ in chosen}
     for item, line, quantity in chosen:
         row, left = line.row, refundable[line.row.line]
@@ -133,7 +161,10 @@ def for_units(order: Order, chosen: Sequence[Units]) -> list[HandoverItem]:
             currency=order.head.currency,
             prices_include_tax=order.terms.prices_include_tax,
         )
-        if amount >= left.amount:  # these are the last units, or a refund without units came before
+        early, taxes_early = _find_refunded_early(order, line, items, quantity)
+        amount = max(amount - early, ZERO)
+        taxes = {code: max(tax - taxes_early.get(code, ZERO), ZERO) for code, tax in taxes.items()}
+        if amount >= left.amount:  # these are the last units
             amount, taxes = left
         # A refund of nothing makes no entry, so its share of a tax waits for the last refund.
         taxes = {code: min(tax, left.taxes[code]) for code, tax in taxes.items() if amount}
@@ -142,6 +173,25 @@ def for_units(order: Order, chosen: Sequence[Units]) -> list[HandoverItem]:
         back[row.line] += quantity
         refundable[row.line] = _subtract(left, items[-1])
     return items
+
+
+def _find_refunded_early(order: Order, line: OrderLine, planned: list[HandoverItem], quantity: int) -> pricing.Refund:
+    """Return what refunds without units have already paid for the next units of a line, after the `planned` items.
+
+    Such a refund is shared among the units that had not come back when it was made.
+    """
+    kept, early = line.row.quantity, pricing.Refund(ZERO, dict.fromkeys(line.pricing.taxes, ZERO))
+
+    def share_of(units: int) -> pricing.Refund:
+        currency = order.head.currency
+        return pricing.refund_units(*early, kept, before=0, now=units, currency=currency, prices_include_tax=True)
+
+    for item in (*(one for handover in order.returns for one in handover.items), *planned):
+        if item.line == line.row.line:
+            sign, (amount, taxes) = (-1, share_of(item.quantity)) if item.quantity else (1, (item.refund, item.taxes))
+            taxes = {code: tax + sign * taxes.get(code, ZERO) for code, tax in early.taxes.items()}
+            kept, early = kept - item.quantity, pricing.Refund(early.amount + sign * amount, taxes)
+    return share_of(quantity)
 
 
 def _find_refundable(order: Order) -> dict[int, pricing.Refund]:
@@ -161,10 +211,11 @@ def _subtract(left: pricing.Refund, item: HandoverItem) -> pricing.Refund:
 
 
 def _reduce(order: Order, items: list[HandoverItem], refund: Decimal) -> list[HandoverItem]:
-    """Return the items with their refunds and taxes reduced in proportion, so that they add up to `refund`."""
-    most = sum((item.refund for item in items), ZERO)
+    """Return the items with their refunds and taxes reduced in proportion, so that they pay out `refund`."""
+    most = money_for(order, items)
     if refund > most:
         raise RequestInvalid("The refund is too large.", [FieldError("refund", f"must be at most {most}")])
+    refund = takings.scale(sum((item.refund for item in items), ZERO), refund, most, order.head.currency)
     reduced = []
     for item, part in zip(items, split_refund(refund, [item.refund for item in items]), strict=True):
         scaled = pricing.scale_refund(pricing.Refund(item.refund, item.taxes), part, order.head.currency)

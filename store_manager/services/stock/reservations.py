@@ -9,10 +9,11 @@ from __future__ import annotations
 from concurrent.futures import wait
 from dataclasses import dataclass, replace
 from datetime import timedelta
+from itertools import islice, takewhile
 from typing import TYPE_CHECKING
 from uuid import UUID, uuid5
 
-from store_manager.dao import stocks
+from store_manager.dao import products, stocks
 from store_manager.database import context
 from store_manager.errors import OutcomeUnknown, StoreError
 from store_manager.models.orders import INTENT_TTL_S
@@ -22,12 +23,16 @@ from store_manager.services.stock.rules import Action, Operation, Refusal
 from store_manager.services.stock.writers import CompletedOperation, await_completion
 
 if TYPE_CHECKING:
-    from collections.abc import Iterable, Mapping
+    from collections.abc import Collection, Iterable, Mapping
     from datetime import datetime
 
     from store_manager.models.handovers import Handover
     from store_manager.models.orders import Order
     from store_manager.models.products import Product
+
+
+MAX_MOVEMENTS_SINCE_SALE = 5_000
+"""How many movements of a product are searched for a count, so that the search can't hold up an offline sale."""
 
 
 @dataclass(frozen=True)
@@ -85,14 +90,40 @@ def reserve(
     return _list_short(_run_operations(operations), demand)
 
 
-def reserve_sold(order_id: UUID, demand: Mapping[UUID, int], made_by: str | None, since: datetime) -> dict[UUID, int]:
+def find_counted(product_ids: Collection[UUID], since: datetime) -> set[UUID]:
+    """Return those of these products whose stock was counted after a time (naive UTC).
+
+    The first count of a product that was created after that time is left out: it can't lack units sold before.
+    """
+    counted = set()
+    for product_id, stock in stocks.find_many(product_ids).items() if product_ids else ():
+        movements = read_back(stock, since=since) if stock.updated_at > since else iter(())
+        later = takewhile(lambda one: one.created_at > since, islice(movements, MAX_MOVEMENTS_SINCE_SALE))
+        count = next((one for one in later if one.reason == Action.COUNT), None)
+        if count and (count.sequence > 1 or _existed_at(product_id, since)):
+            counted.add(product_id)
+    return counted
+
+
+def _existed_at(product_id: UUID, at: datetime) -> bool:
+    product = products.find(product_id)
+    return product is not None and product.created_at <= at
+
+
+def reserve_sold(
+    order_id: UUID, demand: Mapping[UUID, int], made_by: str | None, since: datetime, counted: Collection[UUID] = ()
+) -> dict[UUID, int]:
     """Reserve units that have already left the shop, and book the missing ones as found. Return how many these were.
 
-    Idempotent, also in its result. `since` is a time before the first attempt (naive UTC).
+    All units of the `counted` products are missing. Idempotent, also in its result. `since` is a time before the first
+    attempt (naive UTC).
     """
     operations = _build_operations(order_id, Action.RESERVE, demand, made_by)
     completed = _run_operations(
-        {key: replace(one, finds_missing=True, is_sale=True) for key, one in operations.items()}
+        {
+            key: replace(one, finds_missing=True, finds_all=key in counted, is_sale=True)
+            for key, one in operations.items()
+        }
     )
     found = {}
     for product_id, one in completed.items():

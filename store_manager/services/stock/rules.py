@@ -43,7 +43,8 @@ class Operation:
     `order_version`.
     `expected_version` is the version that the stock must have, None for any. `digest` is that of a request with an
     idempotency key. `made_by` is the name of the caller. `product` is the row if the caller has just read it.
-    A reservation with `finds_missing` is never short: it adds the missing units to those on hand.
+    A reservation with `finds_missing` is never short: it adds the missing units to those on hand. With `finds_all` it
+    adds all its units, because a count has already taken them off.
     `is_sale` marks both steps of a sale in one call, where the second takes exactly the `quantity` of the first.
     """
 
@@ -58,6 +59,7 @@ class Operation:
     made_by: str | None = None
     order_version: int | None = None
     finds_missing: bool = False
+    finds_all: bool = False
     is_sale: bool = False
     product: Product | None = field(default=None, compare=False, repr=False)
 
@@ -176,7 +178,7 @@ def _reserve(balance: Balance, operation: Operation, reservation: Reservation | 
         has_ended = reservation.state in (RELEASED, VOID)
         return Decision(operation, balance, Refusal.VOIDED if has_ended else None)
     units = operation.quantity
-    missing = max(units - balance.available, 0)
+    missing = units if operation.finds_all else max(units - balance.available, 0)
     if missing and not operation.finds_missing:
         return Decision(operation, balance, Refusal.SHORT)
     if missing:

@@ -268,7 +268,7 @@ class StoreMachine(RuleBasedStateMachine):
     def some_units(self, number, *, by_line=False):
         lines = enumerate(self.model.orders[number].lines)
         index, line = self.pick(*((index, line) for index, line in lines if line.product_id and line.quantity))
-        units = {"product_id": line.product_id, "quantity": self.pick(1, 2, line.quantity - line.returned or 1)}
+        units = self.item_of(line.product_id, self.pick(1, 2, line.quantity - line.returned or 1))
         return units | ({"line": index} if by_line else {})
 
     def some_change(self, kind):
@@ -331,6 +331,11 @@ class StoreMachine(RuleBasedStateMachine):
         less = {"refund": self.pick("1.01", "0.00")} if self.one_in(5) else {}
         item = self.some_units(number, by_line=bool(less)) | {"restock": not self.one_in(3)}
         self.send_for_order(number, "POST", "/returns", {"items": [item]} | less | self.some_payout(), Shop.take_back)
+
+    @order_action(2, is_returnable)
+    def refund_without_units(self, number):
+        body = {"refund": self.pick("0.07", "1.01")} | self.some_payout()
+        self.send_for_order(number, "POST", "/returns", body, Shop.refund_without_units)
 
     @order_action(2, is_returnable)
     def exchange(self, number):

@@ -60,6 +60,7 @@ class Product:
     on_hand: int
     price_per: int = 1  # more for a product that is sold by the gram
     sale_price: int | None = None
+    was_counted: bool = False  # after its first count
     changes: list = field(default_factory=list)  # those that were not undone
 
     @property
@@ -79,6 +80,7 @@ class Line:
     given_up: int = 0
     refunded: int = 0
     taxes_refunded: Counter = field(default_factory=Counter)
+    early: Counter = field(default_factory=Counter)  # refunded without units, for those still out: None and each tax
 
     @property
     def waiting(self):
@@ -100,6 +102,7 @@ class Order:
     discounts: list
     status: str = "CONFIRMED"
     payments: list = field(default_factory=list)
+    cash_paid_out: int = 0
 
     @property
     def total(self):
@@ -151,7 +154,7 @@ class Shop:
             before, after = product.on_hand, line["quantity"] if kind == "counts" else product.on_hand + line["delta"]
             if after < self.reserved(product_id):
                 return Change(kind, product_id, before, before, "refused")
-            product.on_hand = after
+            product.on_hand, product.was_counted = after, product.was_counted or kind == "counts"
         product.changes.append(Change(kind, product_id, before, after, "unchanged" if before == after else "changed"))
         return product.changes[-1]
 
@@ -309,9 +312,10 @@ class Shop:
             money.append(self._take(order, tender))
         require(order.status == "PAID", INVALID)
         self.orders.append(order)
-        if "sold_at" in body:  # an offline sale finds the units that it lacks
+        if "sold_at" in body:  # an offline sale finds the units that it lacks, or that a later count has taken off
             for product_id, product in self.products.items():
-                product.on_hand += max(0, -self.available(product_id))
+                sold = sum(line.quantity for line in order.lines if line.product_id == product_id)
+                product.on_hand += sold if product.was_counted else max(0, -self.available(product_id))
         self.require_stock()
         self.hand_over(order, {})
         self._print_receipt(body, money)
@@ -328,6 +332,9 @@ class Shop:
         taxes = Counter({code: part(tax) for code, tax in line.taxes.items()})
         net = part(line.payable - line.taxes.total())
         amount = part(line.payable) if self.prices_include_tax else net + taxes.total()
+        out = line.quantity - line.returned - line.given_up + units
+        early = Counter({code: rounded(Fraction(whole * units, out)) for code, whole in line.early.items()})
+        amount, taxes, line.early = max(amount - early[None], 0), taxes - early, line.early - early
         if amount >= line.payable - line.refunded:
             amount, taxes = line.payable - line.refunded, line.taxes
         taxes = taxes & (line.taxes - line.taxes_refunded) if amount else {}
@@ -349,16 +356,37 @@ class Shop:
         money, as_credit = [], amount if body.get("method") == "STORE_CREDIT" else as_credit
         for payment in reversed(order.payments):
             if part := min(amount, payment.amount - payment.refunded - payment.credited):
-                credited, step = min(part, as_credit), self.cash_step if payment.is_rounded else 1
-                own = part - credited
-                paid_out = rounded(payment.refunded + own, step) - rounded(payment.refunded, step)
+                credited = min(part, as_credit)
+                paid_out = own = part - credited
                 payment.refunded, payment.credited = payment.refunded + own, payment.credited + credited
+                if own and payment.is_rounded:
+                    paid_out = max(self._round_cash_refunds(order) - order.cash_paid_out, 0)
+                    order.cash_paid_out += paid_out
                 amount, as_credit = amount - part, as_credit - credited
                 self._book("customer_deposits", CREDIT, credited)
                 self._book("customer_deposits", payment.account, own)
                 self._book("cash_rounding", payment.account, paid_out - own)
                 money += [(CREDIT, -credited), (payment.account, -paid_out)]
         self._print_receipt(body, money)
+
+    def _round_cash_refunds(self, order):
+        """Whole payments go back as they were collected. All other cash is rounded once."""
+        cash = [payment for payment in order.payments if payment.is_rounded]
+        whole = sum(rounded(one.amount, self.cash_step) for one in cash if one.refunded == one.amount)
+        return whole + rounded(sum(one.refunded for one in cash if one.refunded < one.amount), self.cash_step)
+
+    def refund_without_units(self, order, body):
+        require(order.status in ("PAID", "FULFILLED"), CONFLICT)
+        lines, amount = [line for line in order.lines if line.product_id and line.quantity], cents(body["refund"])
+        left = [line.payable - line.refunded for line in lines]
+        require(amount <= sum(left), INVALID)
+        for index, line in enumerate(lines):
+            if part := amount * sum(left[: index + 1]) // sum(left) - amount * sum(left[:index]) // sum(left):
+                unrefunded = line.taxes - line.taxes_refunded
+                taxes = {code: rounded(Fraction(tax * part, left[index])) for code, tax in unrefunded.items()}
+                line.early.update(taxes | {None: part})
+                self._book_return(line, part, taxes)
+        self._pay_back(order, amount, body)
 
     def _return_units(self, order, item, chosen=None):
         amount = 0

@@ -28,8 +28,14 @@ function explainFlag(order, { kind, line, expected, actual }) {
     }
     return ["PRICE", "DISCOUNT", "TOTAL", "CARD"].includes(kind) ? money(value ?? 0, order.currency) : value;
   }
-  const variant = (kind === "PRODUCT" && expected && "_unit") || (kind === "PRICE" && !actual && "_missing") || "";
-  return t(`flag_${kind}${variant}`, { name, expected: write(expected), actual: write(actual) });
+  /** @type {Record<string, string | false | null>} */
+  const variants = {
+    PRODUCT: expected && "_unit",
+    PRICE: !actual && "_missing",
+    STOCK: !expected && "_counted",
+    TIME: expected && "_early",
+  };
+  return t(`flag_${kind}${variants[kind] || ""}`, { name, expected: write(expected), actual: write(actual) });
 }
 
 /** @param {Order} order */
