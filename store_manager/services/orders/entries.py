@@ -1,4 +1,4 @@
-"""Plans the entries of an order, which are its payments and refunds, and applies those that the order has stored.
+"""Plans the entries of an order, which are its payments and refunds.
 
 Invariant: the payments never exceed the total, and the refunds of a payment never exceed that payment. Entries are
 planned from one version of the order and stored by a conditional write on that version.
@@ -14,7 +14,7 @@ from store_manager.errors import InsufficientBalance
 from store_manager.models.order_money import PAYMENT, REFUND, Entry, sum_taxes
 from store_manager.money import ZERO, share
 from store_manager.services.access import callers
-from store_manager.services.money import books, gift_cards, methods, pricing, shifts
+from store_manager.services.money import gift_cards, methods, pricing, shifts
 from store_manager.services.orders import takings
 from store_manager.services.orders.baskets import field_error
 from store_manager.services.shop import shop
@@ -26,7 +26,6 @@ if TYPE_CHECKING:
     from uuid import UUID
 
     from store_manager.models.orders import Order
-    from store_manager.models.tills import Posting
 
 MAX_PAYMENTS = 20
 """How many payments an order can have, because every reader gets all entries."""
@@ -221,7 +220,7 @@ def plan_cancellation(order: Order, refund_methods: Sequence[Tender], stamp: Sta
     return plan_refunds(order, pricing.Refund(order.paid - order.paid_back, taxes), refund_methods, stamp)
 
 
-# What follows an entry
+# What precedes a payment
 
 
 def debit(order: Order, payment: Entry) -> None:
@@ -231,26 +230,3 @@ def debit(order: Order, payment: Entry) -> None:
     """
     if payment.card_id and payment.operation:
         gift_cards.debit(payment.card_id, payment.operation, payment.collected, order.head.order_id)
-
-
-def undo_unused_debits(order: Order) -> None:
-    """Give back each debit that became no payment, or keep it out if it is still on its way. Idempotent.
-
-    The order must have moved past the version on which the attempt could have become a payment.
-    """
-    used = {entry.operation for entry in order.entries}
-    for operation, card_id in order.head.card_debits.items():
-        if operation not in used:
-            gift_cards.undo_debit(card_id, operation, order.head.order_id)
-
-
-def apply(order: Order) -> Posting | None:
-    """Apply the entries of an unsettled order's last change to the gift cards, the till and the journal. Idempotent."""
-    order_id = order.head.order_id
-    for entry in order.latest_entries:
-        if entry.kind == REFUND and entry.card_id and entry.operation:
-            gift_cards.credit(entry.card_id, entry.operation, -entry.collected, order_id)
-        for line in order.present_lines if entry.completes else ():
-            if line.pricing.card_id:
-                gift_cards.credit(line.pricing.card_id, f"line {line.row.line}", line.payable, order_id)
-    return books.record(order)
