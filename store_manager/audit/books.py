@@ -12,15 +12,16 @@ from store_manager.dao import journal as journal_rows
 from store_manager.dao import orders, scans
 from store_manager.dao import shifts as shift_rows
 from store_manager.models import JournalDocument, JournalSum, OrderRow
+from store_manager.models.gift_cards import VOID
 from store_manager.models.journal import Figures
 from store_manager.services.indexes import periods
 from store_manager.services.indexes.periods import Length, Period
-from store_manager.services.money import bookings, card_bookings, gift_cards, journal, shifts
+from store_manager.services.money import card_bookings, journal, shifts
 from store_manager.services.money.bookings import CARD, ORDER, TILL, Booking, Position
+from store_manager.services.orders import effects
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
-    from decimal import Decimal
 
     from store_manager.dao.scans import ScanPage
     from store_manager.models.orders import Order
@@ -57,7 +58,7 @@ class BookingCheck(Check[OrderRow, UUID]):
 def _list_bookings(order: Order) -> list[Booking]:
     """Return the bookings of an order, or none if it lacks amounts, which `OrderCheck` reports."""
     is_complete = all(None not in (row.order_total, row.quantity, row.total) for row in order.lines)
-    return bookings.of_order(order) if is_complete else []
+    return [one.booking for one in effects.books_of(order)] if is_complete else []
 
 
 def find_bookings(positions: list[Position]) -> dict[Position, Booking]:
@@ -90,23 +91,14 @@ def judge_copy(position: Position, figures: Figures, stored: dict[str, str]) -> 
         yield Finding(Code.JOURNAL_WRONG, "The journal's amounts differ from those of the source", where, repair=repair)
 
 
-def card_operations_of(order: Order) -> dict[tuple[UUID, str], Decimal]:
-    """Return what an order has decided to add to cards, by card and operation."""
-    wanted = {(one.card_id, one.operation): -one.collected for one in order.entries if one.card_id and one.operation}
-    if any(one.completes for one in order.entries):
-        lines = order.present_lines
-        wanted |= {(one.pricing.card_id, f"line {one.row.line}"): one.payable for one in lines if one.pricing.card_id}
-    return {
-        (card, gift_cards.operation_key(order.head.order_id, name)): added for (card, name), added in wanted.items()
-    }
-
-
 def _judge_cards(order: Order) -> Iterator[Finding]:
-    for (card_id, key), amount in card_operations_of(order).items():
-        found = card_rows.find_operation(card_id, key)
-        if amount != (0 if found is None or found.undone else found.amount):
-            what = f"The order changed the card by {amount}, but the card does not show that"
-            yield Finding(Code.CARD_OPERATION_WRONG, what, f"gift_cards {card_id}, {key}")
+    for credit in effects.credits_of(order):
+        found = card_rows.find_operation(credit.card_id, credit.key)
+        amount, held = (0, 0) if found is None or found.undone else (found.amount, found.held or 0)
+        is_voided = found is not None and found.kind == VOID  # before the review could release it
+        if held != credit.held or (amount != credit.amount and not is_voided):
+            what = f"The order changed the card by {credit.amount}, but the card does not show that"
+            yield Finding(Code.CARD_OPERATION_WRONG, what, f"gift_cards {credit.card_id}, {credit.key}")
 
 
 class JournalCheck(Check[JournalDocument, Position]):

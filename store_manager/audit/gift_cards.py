@@ -13,11 +13,13 @@ from store_manager.dao import gift_cards as card_rows
 from store_manager.dao import orders, scans
 from store_manager.models import GiftCard
 from store_manager.services.money import card_bookings, gift_cards
+from store_manager.services.orders import effects
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
 
     from store_manager.dao.scans import ScanPage
+    from store_manager.models.orders import Order
 
 CARDS_PER_PAGE = 100
 
@@ -57,7 +59,9 @@ class CardCheck(Check[GiftCard, UUID]):
                 severity = self.grace.with_recovery().judge_severity(one.at)
                 for finding in books.judge_booking([booking]):
                     yield replace(finding, severity=severity)
-            elif not one.kind and (
-                order is None or (order.head.settled and key not in books.card_operations_of(order))
-            ):
+            elif not one.kind and (order is None or (order.head.settled and key not in _keys_of(order))):
                 yield Finding(Code.CARD_OPERATION_WRONG, f"No order accounts for {one.amount}", f"{where}, {key[1]}")
+
+
+def _keys_of(order: Order) -> set[tuple[UUID, str]]:
+    return {(one.card_id, one.key) for one in effects.credits_of(order)}

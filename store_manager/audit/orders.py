@@ -17,13 +17,14 @@ from store_manager.dao import conditional, listings, scans
 from store_manager.dao import orders as order_rows
 from store_manager.dao import stocks as stock_rows
 from store_manager.models.handovers import RETURNED
-from store_manager.models.orders import FULFILLED, SALE_STATUSES, STATUSES, VOID, Order
+from store_manager.models.orders import SALE_STATUSES, STATUSES, VOID, Order
 from store_manager.models.stocks import DONE, HELD, RELEASED
 from store_manager.models.stocks import FULFILLED as TAKEN
 from store_manager.models.stocks import VOID as VOIDED
 from store_manager.services.access import callers
-from store_manager.services.orders import recovery
+from store_manager.services.orders import effects, recovery
 from store_manager.services.stock import reservations
+from store_manager.services.stock.rules import Action
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Iterator
@@ -180,18 +181,18 @@ class OrderCheck(Check[Order, UUID]):
         ]
 
 
-def _expect(order: Order) -> Iterator[Expected]:
-    """Yield what a settled order that counts as a sale must have left in the stock."""
-    order_id, state = order.head.order_id, TAKEN if order.head.status == FULFILLED else HELD
-    tracked = order.stock_demand
-    for product_id, quantity in order.remaining.items():
-        # A return without an order has lines without units, which were never reserved.
-        if product_id in tracked and (quantity or not order.terms.is_sale):
-            yield Expected(order, product_id, reservations.operation_id_of(order_id, product_id), state, quantity)
-    for handover in order.returns:
-        for product_id, quantity in handover.restocked.items():
-            operation_id = reservations.return_id_of(order_id, product_id, handover.number)
-            yield Expected(order, product_id, operation_id, DONE, quantity)
+def _expect(order: Order) -> Iterable[Expected]:
+    """Return what a settled order that counts as a sale must have left in the stock."""
+    order_id, left = order.head.order_id, dict[UUID, Expected]()
+    for move in effects.moves_of(order):
+        state = {Action.RETURN: DONE, Action.FULFIL: TAKEN}.get(move.action, HELD)
+        for product_id, quantity in move.units.items():
+            if move.handover and state == DONE:
+                operation_id = reservations.return_id_of(order_id, product_id, move.handover.number)
+            else:
+                operation_id = reservations.operation_id_of(order_id, product_id)
+            left[operation_id] = Expected(order, product_id, operation_id, state, quantity)
+    return left.values()
 
 
 def _take_once(expected: Expected) -> None:

@@ -16,7 +16,6 @@ from itertools import count
 from typing import TYPE_CHECKING, Any, NamedTuple
 from uuid import UUID
 
-from store_manager.audit.books import card_operations_of
 from store_manager.audit.claims import PRODUCTS, USERS
 from store_manager.backups.errors import BackupFailed
 from store_manager.models.base import MAX_QUANTITY
@@ -25,6 +24,7 @@ from store_manager.models.order_money import Entry
 from store_manager.models.orders import VOID, Order, OrderRow
 from store_manager.models.stocks import LEDGER_SPAN, MOVEMENT
 from store_manager.services.money.bookings import CARD, Position
+from store_manager.services.orders import effects
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -133,7 +133,8 @@ class StoreCopy:
         if head.values.get("status") in (VOID, None) or (head.values.get("settled") and not self._is_recent(head)):
             return
         order = Order(tuple(OrderRow(**row.values) for row in rows))
-        self._recent[key[0]] = _Needs(order.stock_demand, card_operations_of(order))
+        money = {(one.card_id, one.key): one.amount for one in effects.credits_of(order)}
+        self._recent[key[0]] = _Needs(order.stock_demand, money)
         for entry in order.stored_entries:
             self._need_shift(entry.till, entry.shift)
 

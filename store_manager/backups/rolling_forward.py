@@ -14,21 +14,17 @@ from datetime import datetime, timedelta
 from operator import attrgetter
 from typing import TYPE_CHECKING
 
-from store_manager.audit.books import card_operations_of
 from store_manager.dao import orders, stocks
 from store_manager.errors import InsufficientBalance, ShiftNotFound
-from store_manager.models.gift_cards import CardOperation
-from store_manager.models.handovers import GIVEN_UP, HANDED_OVER
-from store_manager.models.orders import CANCELLED, FULFILLED, PENDING, REJECTED, SALE_STATUSES, Order
+from store_manager.models.orders import PENDING, SALE_STATUSES, Order
 from store_manager.models.stocks import HELD
 from store_manager.services.indexes import sales_sums
-from store_manager.services.money import bookings, books, gift_cards
-from store_manager.services.orders import entries, recovery
+from store_manager.services.orders import effects, recovery
 from store_manager.services.stock import balances, reservations
+from store_manager.services.stock.rules import Action
 
 if TYPE_CHECKING:
     from collections.abc import Iterable
-    from decimal import Decimal
     from uuid import UUID
 
 MAX_CLOCK_SKEW = timedelta(hours=1)
@@ -45,23 +41,23 @@ def roll_forward(order_ids: Iterable[UUID]) -> None:
     for product_id, of_product in by_product.items():
         _follow_with_stock(product_id, of_product)
     for order in decided:
-        for returned in order.returns:
-            reservations.return_items(order.head.order_id, returned)
-        entries.undo_unused_debits(order)
-        for (card_id, key), amount in card_operations_of(order).items():
-            _add_to_card(card_id, key, amount, order.head.order_id)
+        _follow_returns_and_cards(order)
         sales_sums.note_change(order.head.created_at)
-    for booking in sorted((one for order in decided for one in bookings.of_order(order)), key=attrgetter("position")):
+    books = [one for order in decided for one in effects.books_of(order)]
+    for book in sorted(books, key=attrgetter("booking.position")):
         with suppress(ShiftNotFound):
-            books.record_booking(booking)
+            book.apply()
     for order in recent:
         if not order.head.settled:
             recovery.finish_placing(order.head.order_id, pending_before=datetime.max)  # noqa: DTZ901 - naive UTC
 
 
-def _add_to_card(card_id: UUID, key: str, amount: Decimal, order_id: UUID) -> None:
-    with suppress(InsufficientBalance):
-        gift_cards.apply_once(card_id, key, lambda _: CardOperation(amount=amount, order_id=order_id))
+def _follow_returns_and_cards(order: Order) -> None:
+    returns = (move for move in effects.moves_of(order) if move.action is Action.RETURN)
+    rest: list[effects.Effect] = [*returns, *effects.unused_debits_of(order), *effects.credits_of(order)]
+    for effect in rest:
+        with suppress(InsufficientBalance):
+            effect.apply()
 
 
 def _follow_with_stock(product_id: UUID, oldest_first: list[Order]) -> None:
@@ -73,28 +69,20 @@ def _follow_with_stock(product_id: UUID, oldest_first: list[Order]) -> None:
         since = min(wanted[key].head.created_at for key in unmade) - MAX_CLOCK_SKEW
         unmade.difference_update(one.operation_id for one in balances.read_back(stocks.find(product_id), since=since))
     for key, order in wanted.items():
-        is_held, status = key in found and found[key].operation_state == HELD, order.head.status
-        if status in SALE_STATUSES and (is_held or key in unmade):
-            _follow_sale(order, product_id, found[key].held if is_held else None)
-        elif status in (CANCELLED, REJECTED) and is_held:
-            reservations.release(order.head.order_id, [product_id], order.name_for(status))
+        if key in found and found[key].operation_state == HELD:
+            _follow_reservation(order, product_id, found[key].held)
+        elif key in unmade and order.head.status in SALE_STATUSES:
+            _follow_reservation(order, product_id, None)
 
 
-def _follow_sale(order: Order, product_id: UUID, held: int | None) -> None:
-    """Take a reservation through the steps of its order. It ignores the steps of versions that it has seen."""
-    head, units = order.head, order.stock_demand[product_id]
-    if held is None and units:
-        reservations.reserve(head.order_id, {product_id: units}, order.name_for(PENDING))
-    elif held != units and not order.terms.is_sale:
-        version = order.handovers[0].version - 1 if order.handovers else head.version
-        reservations.change(order.replace(version=version), {product_id: units})
-    for handover in order.handovers:
-        items = tuple(item for item in handover.items if item.product_id == product_id)
-        if items and handover.kind in (HANDED_OVER, GIVEN_UP):
-            units -= sum(item.quantity for item in items)
-            if handover.kind == HANDED_OVER:
-                reservations.hand_over(head.order_id, replace(handover, items=items), {product_id: units})
-            else:
-                reservations.change(order.replace(version=handover.version), {product_id: units}, handover.by)
-    if head.status == FULFILLED:
-        reservations.fulfil(head.order_id, [product_id], order.name_for(FULFILLED))
+def _follow_reservation(order: Order, product_id: UUID, held: int | None) -> None:
+    """Take a reservation through the moves of its order. It ignores the moves of versions that it has seen."""
+    for move in (one.only({product_id}) for one in effects.moves_of(order)):
+        units = move.units.get(product_id)
+        if units is None or move.action is Action.RETURN:
+            continue
+        is_placing = move.action is Action.CHANGE and move.handover is None
+        if is_placing and held is None and units:
+            reservations.reserve(order.head.order_id, move.units, order.name_for(PENDING))
+        elif not is_placing or held != units:
+            replace(move, is_known=False).apply()

@@ -62,7 +62,7 @@ class MemoryStore:
         for name in ("add_to_status", "add_interrupted", "remove_from_statuses"):
             planted.setattr(order_listings, name, lambda *_, **__: None)
         planted.setattr(sales_sums, "note_change", lambda _: None)
-        planted.setattr(books, "record", lambda _: None)
+        planted.setattr(books, "record_booking", lambda _: None)
         planted.setattr(shop_settings, "current", lambda **_: shop_settings.Shop())
         planted.setattr(changes, "add", lambda *_: None)
         planted.setattr(order_items, "CONCURRENT_CHANGE_WAIT", timedelta(-1))

@@ -16,11 +16,6 @@ if TYPE_CHECKING:
     from store_manager.models.tills import Posting
 
 
-def record(order: Order) -> Posting | None:
-    """Book the newest booking of an order, if it has one. Returns the posting if a till took the money."""
-    return record_booking(bookings.of_order(order)[-1]) if order.entries else None
-
-
 def record_booking(booking: bookings.Booking) -> Posting | None:
     """Book a booking. Returns the posting if a till took the money."""
     if booking.first_shift is None:

@@ -7,7 +7,7 @@ recovery books an operation whose process died.
 from __future__ import annotations
 
 from typing import TYPE_CHECKING
-from uuid import uuid4
+from uuid import uuid4, uuid5
 
 from store_manager.dao import gift_cards as card_rows
 from store_manager.dao import intents as intent_rows
@@ -31,7 +31,8 @@ def booking_of(card: GiftCard, operation: CardOperation) -> bookings.Booking | N
         return payouts.booking_of(card, operation)
     if operation.kind not in _FIGURES or not operation.owed:
         return None
-    position = bookings.Position(operation.at, bookings.CARD, str(card.card_id), operation.operation)
+    part = f"{operation.kind.lower()} {uuid5(card.card_id, operation.operation)}"
+    position = bookings.Position(operation.at, bookings.CARD, str(card.card_id), part)
     figures = Figures().add(_FIGURES[operation.kind], operation.owed, card.kind)
     return bookings.Booking(position, operation.kind, (), figures)
 

@@ -162,14 +162,15 @@ def operation_key(order_id: UUID, operation: str) -> str:
     return f"{order_id}/{operation}"
 
 
-def end_of_hold_key(load_key: str) -> str:
-    """Return the key of the operation that ends the hold of a load. Release and void share it, so only one happens."""
-    return f"unpaid {load_key.replace('/', ' ')}"
+def end_of_hold(load: str) -> str:
+    """Return the operation that ends the hold of a load. Release and void share it, so only one of them happens."""
+    return f"{load} unpaid"
 
 
-def credit(card_id: UUID, operation: str, amount: Decimal, order_id: UUID) -> None:
-    """Add to the balance, once for each operation of an order. Creates the card if it does not exist."""
-    apply_once(card_id, operation_key(order_id, operation), lambda _: CardOperation(amount=amount, order_id=order_id))
+def credit(card_id: UUID, operation: str, amount: Decimal, order_id: UUID, held: Decimal = ZERO) -> None:
+    """Add to the balance and to what is held, once for each operation of an order. Creates a card that is missing."""
+    new = CardOperation(amount=amount, held=held or None, order_id=order_id)
+    apply_once(card_id, operation_key(order_id, operation), lambda _: new)
 
 
 def debit(card_id: UUID, operation: str, amount: Decimal, order_id: UUID) -> None:

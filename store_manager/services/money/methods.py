@@ -4,6 +4,9 @@ from store_manager.services.common import texts
 
 CASH, GIFT_CARD, STORE_CREDIT = "CASH", "GIFT_CARD", "STORE_CREDIT"
 
+UNVERIFIED = "UNVERIFIED_"
+"""Begins the method of a payment that names GIFT_CARD or STORE_CREDIT, but that no card of the store has made."""
+
 
 def key(method: str | None) -> str:
     """Return a method in the form in which methods are compared, which is that of SKUs. No method is empty text."""
@@ -18,3 +21,13 @@ def is_cash(method: str | None) -> bool:
 def card_method(method: str | None) -> str | None:
     """Return GIFT_CARD or STORE_CREDIT if the method is a spelling of it, such as `Store credit`."""
     return {"GIFTCARD": GIFT_CARD, "STORECREDIT": STORE_CREDIT}.get("".join(filter(str.isalnum, key(method))))
+
+
+def without_card(method: str | None) -> str | None:
+    """Return the method for a payment that debits no card, so that the journal goes on owing what the cards hold."""
+    return UNVERIFIED + key(method) if key(method) in (GIFT_CARD, STORE_CREDIT) else method
+
+
+def claims_card(method: str | None) -> bool:
+    """Tell whether a method says that a gift card or store credit has paid, whether or not one has."""
+    return card_method(key(method).removeprefix(UNVERIFIED)) is not None

@@ -55,4 +55,4 @@ def _list_held_loads(card_id: UUID) -> list[CardOperation]:
 def _void_held(card: GiftCard, load: CardOperation, note: str | None) -> CardOperation:
     """Return what has ended the hold of a load: this void, an earlier one, or the review of the sale."""
     end = CardOperation(kind=VOID, amount=ZERO, held=-load.held, order_id=load.order_id, note=note)
-    return card_bookings.apply_and_book(card, gift_cards.end_of_hold_key(load.operation), lambda _: end)
+    return card_bookings.apply_and_book(card, gift_cards.end_of_hold(load.operation), lambda _: end)

@@ -37,7 +37,7 @@ from store_manager.services.access import callers
 from store_manager.services.common import clocks, outcomes, parallel
 from store_manager.services.common.versions import check_version
 from store_manager.services.indexes import changes, order_listings
-from store_manager.services.orders import entries, settling
+from store_manager.services.orders import effects, entries, settling
 from store_manager.services.orders.entries import Tender
 from store_manager.services.orders.intents import ADVANCING, CHANGING, Intent
 
@@ -180,7 +180,8 @@ def pay(
             ready = _debit_card(order, payment) if payment.card_id else order
             paid = ready and _add_payment(ready, replace(payment, version=ready.head.version + 1))
             if ready and not paid:  # the call that came first may die before it undoes this debit, and has no intent
-                entries.undo_unused_debits(ready)
+                for debit in effects.unused_debits_of(ready):
+                    debit.apply()
             return paid
 
     # What is due can make a payment invalid only if it has an amount or a card.

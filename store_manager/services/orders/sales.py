@@ -102,7 +102,7 @@ def skip_failed_attempts(key: IdempotencyKey) -> Order | None:
 def _settle(order: Order) -> Sale:
     with outcomes.unknown_at(f"/orders/{order.head.order_id}"):
         if settling.is_just_sold(order):
-            posting = settling.apply_sale(order)
+            posting = settling.apply_last_change(order, order.demand)
             order_rows.mark_settled(order)
         else:
             posting = books.find_posting(order, order.entries[0].version)

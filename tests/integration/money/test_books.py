@@ -166,7 +166,7 @@ def test_old_takings_come_from_sums_and_a_late_sale_counts_on_its_own_day(counte
 
 def test_the_migration_writes_the_documents_of_older_orders(app, noon, database, settings):
     counter = Counter(app, None)
-    with at(noon), planted(books, "record", lambda _: None):
+    with at(noon), planted(books, "record_booking", lambda _: None):
         returned, cancelled, _unpaid = (counter.post("/orders", {"items": counter.items(3)}) for _ in range(3))
         counter.post(f"/orders/{returned['order_id']}/payment", {"method": "cash"})
         counter.post(f"/orders/{returned['order_id']}/fulfilment", {"items": counter.items(2)})
@@ -200,13 +200,13 @@ def close(till):
 
 
 def test_each_sale_is_in_one_shift_while_servers_post_it_twice_and_close(counter):
-    with planted(books, "record", lambda _: None):
-        sold = [orders.find(UUID(counter.sell()["order_id"])) for _ in range(5)]
-    acts = [partial(books.record, order) for order in sold * 2] + [partial(close, counter.till)] * 2
+    with planted(books, "record_booking", lambda _: None):
+        sold = [bookings.of_order(orders.find(UUID(counter.sell()["order_id"])))[0] for _ in range(5)]
+    acts = [partial(books.record_booking, booking) for booking in sold * 2] + [partial(close, counter.till)] * 2
     with planted(shifts, "_turn", nullcontext):  # as if each thread were a server
         numbers = [posting.number for posting in shops.at_once(12, lambda index: acts[index]())[:10]]
     close(counter.till)
-    assert numbers[:5] == numbers[5:] == [books.record(order).number for order in sold]
+    assert numbers[:5] == numbers[5:] == [books.record_booking(booking).number for booking in sold]
     assert sorted(numbers[:5]) == [1, 2, 3, 4, 5]
     assert read_till(counter) == (5, Decimal("57.50"))
 

@@ -7,6 +7,7 @@ import pytest
 
 from store_manager.dao import orders as order_rows
 from store_manager.services.common import clocks
+from store_manager.services.money import books
 from store_manager.services.orders import entries, sales
 from store_manager.services.orders.entries import Tender
 from store_manager.services.orders.offline import OfflineSale
@@ -42,7 +43,7 @@ def overtake(monkeypatch, module, step, request):
         (entries, "debit"),
         (order_rows, "complete_sale"),
         (reservations, "take_sold"),
-        (entries, "apply"),
+        (books, "record_booking"),
     ],
 )
 def test_a_sale_takes_units_and_money_once(shop, monkeypatch, module, step):

@@ -167,7 +167,7 @@ def pay_out(shop):
 def void_gift_card(shop):
     url = f"/gift-cards/{gift_card(shop, 9)['card_id']}"
     vary = {"note": "Stolen", "order_id": Refused(sell(shop), "INSUFFICIENT_BALANCE")}
-    return Call(f"{url}/voids", {}, vary, read=url)
+    return Call(f"{url}/voids", {}, vary, read=url, ignore=("last4",))
 
 
 def refunded_sale(shop):

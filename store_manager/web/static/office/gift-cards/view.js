@@ -1,9 +1,9 @@
-// Gift cards and store credit: the balance, its history, and a payout. The store keeps no codes, so there is no list.
+// Gift cards and store credit: the balance, its history, a payout, a void and a new code.
 
 import { decimalOf, methodName, methodOptions } from "../../shared/orders/labels.js";
 import { printPayout } from "../../shared/orders/printing.js";
 import { call, callOnce } from "../../ui/api.js";
-import { Dialog } from "../../ui/dialog.js";
+import { confirm, Dialog } from "../../ui/dialog.js";
 import { Field, Form, useForm } from "../../ui/form.js";
 import { dateTime, decimalInput, money } from "../../ui/formats.js";
 import { Heading } from "../../ui/heading.js";
@@ -38,43 +38,67 @@ function Lookup() {
   ];
 }
 
+/** @param {Pick<Schema<"GiftCard">, "kind" | "last4">} card */
+export const nameOfCard = ({ kind, last4 }) =>
+  last4 ? t("card", { last4 }) : t(kind === "GIFT_CARD" ? "imported_card" : "credit");
+
+/** @param {string} id @param {Schema<"GiftCardOperation">} operation */
+function describe(id, { kind, order_id, payout_id, amount, held, note }) {
+  if (payout_id) {
+    const print = h(Action, { class: "bare", run: () => printPayout(id, payout_id) }, texts("orders")("print"));
+    return [t("payout"), " ", print];
+  }
+  const isCredit = Number(amount) > 0;
+  const ofOrder = Number(held) ? (Number(held) > 0 ? "loaded_unpaid" : "released") : isCredit ? "credited" : "spent";
+  const names = { OPENING: isCredit ? "opened" : "opening_undone", VOID: "voided", NEW_CODE: "code_replaced" };
+  const name = t({ ...names, ORDER: ofOrder, PAYOUT: "payout" }[kind], { amount: money(held) });
+  return [order_id ? h("a", { href: href("sales", order_id) }, name) : name, note && ` · ${note}`];
+}
+
+/** @param {string} name @param {string} amount */
+const tile = (name, amount) => h("div", { class: "card" }, h("dt", null, t(name)), h("dd", null, money(amount)));
+
 /** @param {{ id: string }} props */
 function Card({ id }) {
-  const load = useLoad(() => call("GET", "/gift-cards/{card_id}", { path: { card_id: id } }), [id]);
-  const [isPayingOut, setPayingOut] = useState(false);
+  const path = { card_id: id };
+  const load = useLoad(() => call("GET", "/gift-cards/{card_id}", { path }), [id]);
+  const [dialog, setDialog] = useState("");
   const [payout, setPayout] = useState(/** @type {Schema<"Payout"> | undefined} */ (undefined));
+  const [code, setCode] = useState("");
   /** @param {Schema<"Payout">} [done] */
   async function close(done) {
     await load.reload();
     setPayout(done);
-    setPayingOut(false);
+    setDialog("");
   }
-  /** @param {Schema<"GiftCardOperation">} operation */
-  const describe = ({ order_id, payout_id, amount }) =>
-    payout_id
-      ? [
-          t("payout"),
-          " ",
-          h(Action, { class: "bare", run: () => printPayout(id, payout_id) }, texts("orders")("print")),
-        ]
-      : h("a", { href: href("sales", order_id ?? "") }, t(Number(amount) > 0 ? "credited" : "spent"));
+  async function replaceCode() {
+    if (await confirm({ title: t("replace"), text: t("replace_text"), action: t("replace_now") })) {
+      setCode("");
+      setCode((await call("POST", "/gift-cards/{card_id}/code", { path })).code);
+      await load.reload();
+    }
+  }
+  /** @param {string} name */
+  const opens = (name) => h("button", { type: "button", class: "quiet", onClick: () => setDialog(name) }, t(name));
   const card = load.data;
-  const title = card ? (card.last4 ? t("card", { last4: card.last4 }) : t("credit")) : t("title");
-  const mayPayOut = may("pay_out_gift_card") && Number(card?.balance) > 0;
+  const hasBalance = Number(card?.balance) > 0;
+  const hasHeld = Number(card?.held) > 0;
   return [
     h(
       Heading,
-      { title, back: [href("gift-cards"), t("title")] },
-      mayPayOut && h("button", { type: "button", class: "quiet", onClick: () => setPayingOut(true) }, t("pay_out")),
+      { title: card ? nameOfCard(card) : t("title"), back: [href("gift-cards"), t("title")] },
+      may("replace_gift_card_code") &&
+        card?.kind === "GIFT_CARD" &&
+        h(Action, { class: "quiet", run: replaceCode }, t("replace")),
+      may("void_gift_card") && (hasBalance || hasHeld) && opens("void"),
+      may("pay_out_gift_card") && hasBalance && opens("pay_out"),
     ),
+    code && h(Notice, { kind: "good" }, t("new_code", { code })),
+    card?.needs_new_code && h(Notice, { kind: "warn" }, t("needs_new_code")),
     payout &&
       h(Notice, { kind: "good" }, t("paid_out", { amount: money(payout.paid_out), method: methodName(payout.method) })),
-    loaded(load, ({ balance, operations }) => [
-      h(
-        "dl",
-        { class: "tiles" },
-        h("div", { class: "card" }, h("dt", null, t("balance")), h("dd", null, money(balance))),
-      ),
+    loaded(load, ({ balance, held, operations }) => [
+      h("dl", { class: "tiles" }, tile("balance", balance), hasHeld && tile("held", held)),
       operations.length === 0
         ? h(Empty, { title: t("unused") })
         : table({
@@ -82,14 +106,35 @@ function Card({ id }) {
             rows: operations,
             columns: [
               { title: t("when"), cell: (one) => dateTime(one.at) },
-              { title: t("what"), cell: describe },
+              { title: t("what"), cell: (one) => describe(id, one) },
               { title: t("who"), isWide: true, cell: (one) => signedBy(one.made_by) },
               { title: t("amount"), isNumber: true, cell: (one) => money(one.amount) },
             ],
           }),
-      isPayingOut && h(Payout, { id, balance, onClose: close }),
+      dialog === "pay_out" && h(Payout, { id, balance, onClose: close }),
+      dialog === "void" && h(Void, { id, onClose: () => close() }),
     ]),
   ];
+}
+
+/** @param {{ id: string, onClose: () => unknown }} props */
+function Void({ id, onClose }) {
+  const form = useForm({ note: "" });
+  /** @param {Values} values */
+  async function onSubmit({ note }) {
+    await callOnce("POST", "/gift-cards/{card_id}/voids", { path: { card_id: id }, body: { note: note || undefined } });
+    await onClose();
+  }
+  return h(
+    Dialog,
+    { title: t("void"), onClose },
+    h(
+      Form,
+      { form, submit: t("void_now"), onSubmit, onCancel: onClose },
+      h("p", { class: "soft" }, t("void_text")),
+      h(Field, { name: "note", label: t("void_note"), maxLength: 500 }),
+    ),
+  );
 }
 
 /** @param {{ id: string, balance: string, onClose: (done?: Schema<"Payout">) => unknown }} props */

@@ -1,0 +1,206 @@
+"""What an order implies for stocks, cards, tills and the journal, as values.
+
+Settling applies the effects of the last change, a restore applies all, and the audit compares them with what is stored.
+Each effect names the `version` of the order that it follows. Applying an effect twice changes nothing, except that a
+stock forgets ended reservations. So settling never repeats an earlier move, and a restore first looks into the ledger.
+"""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, replace
+from typing import TYPE_CHECKING, TypeAlias
+
+from store_manager.models.handovers import GIVEN_UP, HANDED_OVER, RETURNED
+from store_manager.models.order_money import REFUND
+from store_manager.models.orders import CANCELLED, CONFIRMED, FULFILLED, REJECTED, SALE_STATUSES
+from store_manager.money import ZERO
+from store_manager.services.access import callers
+from store_manager.services.money import bookings, books, gift_cards
+from store_manager.services.orders import unpaid_loads
+from store_manager.services.orders.baskets import FIRST_VERSION
+from store_manager.services.stock import reservations
+from store_manager.services.stock.rules import Action
+
+if TYPE_CHECKING:
+    from collections.abc import Container, Iterator
+    from decimal import Decimal
+    from uuid import UUID
+
+    from store_manager.models.handovers import Handover
+    from store_manager.models.order_money import Entry
+    from store_manager.models.orders import Order
+    from store_manager.models.tills import Posting
+
+BEFORE_THE_DECISION = 0
+"""The version of an effect that a call applies before it changes the order, so that settling has nothing to do."""
+
+UNCHANGED_AND_FULFILLED = FIRST_VERSION + 3
+"""The version of an order that was only confirmed, paid and fulfilled. Each change of its items would add to it."""
+
+
+@dataclass(frozen=True)
+class Move:
+    """An action on the stock of some products. `units` stay reserved by CHANGE and HAND_OVER, and move otherwise.
+
+    With `is_known`, the reservations certainly hold these units, which saves reading them.
+    """
+
+    version: int
+    order: Order
+    action: Action
+    units: dict[UUID, int]
+    by: str | None
+    handover: Handover | None = None
+    is_known: bool = False
+
+    def only(self, product_ids: Container[UUID]) -> Move:
+        """Return the part of the move that concerns these products."""
+        return replace(self, units={key: units for key, units in self.units.items() if key in product_ids})
+
+    def apply(self) -> None:
+        """Change the stocks."""
+        order_id = self.order.head.order_id
+        if self.action is Action.CHANGE:
+            by = self.by if self.handover else callers.caller_name()  # the order does not say who changed its items
+            reservations.change(self.order.replace(version=self.version), self.units, by)
+        elif self.handover:
+            items = tuple(item for item in self.handover.items if item.product_id in self.units)
+            if self.action is Action.RETURN:
+                reservations.return_items(order_id, replace(self.handover, items=items))
+            else:
+                reservations.hand_over(order_id, replace(self.handover, items=items), self.units)
+        elif self.action is Action.RELEASE:
+            reservations.release(order_id, self.units, self.by)
+        elif self.is_known:
+            if not self.order.terms.is_sale:  # a sale in one call has just read its stocks
+                reservations.prefetch_stocks(self.units)
+            reservations.take_sold(order_id, self.units, self.by)
+        else:
+            reservations.fulfil(order_id, self.units, self.by)
+
+
+@dataclass(frozen=True)
+class Credit:
+    """An `amount` that is added to a card's balance, negative for a payment, and what is added to its `held`."""
+
+    version: int
+    order_id: UUID
+    card_id: UUID
+    operation: str
+    amount: Decimal
+    held: Decimal = ZERO
+
+    @property
+    def key(self) -> str:
+        """The key of the operation on the card."""
+        return gift_cards.operation_key(self.order_id, self.operation)
+
+    def apply(self) -> None:
+        """Change the card. Raises `InsufficientBalance`."""
+        gift_cards.credit(self.card_id, self.operation, self.amount, self.order_id, self.held)
+
+
+@dataclass(frozen=True)
+class UndoDebit:
+    """A debit of a card that became no payment. It is given back, or kept out if it is still on its way."""
+
+    version: int
+    order_id: UUID
+    card_id: UUID
+    operation: str
+
+    def apply(self) -> None:
+        """Change the card. The order must have moved past the version on which the debit could become a payment."""
+        gift_cards.undo_debit(self.card_id, self.operation, self.order_id)
+
+
+@dataclass(frozen=True)
+class Book:
+    """A booking for the journal, and for the till that took the money."""
+
+    version: int
+    booking: bookings.Booking
+
+    def apply(self) -> Posting | None:
+        """Write the booking. Returns the posting if a till took the money."""
+        return books.record_booking(self.booking)
+
+
+Effect: TypeAlias = Move | Credit | UndoDebit | Book
+
+
+def of_last_change(order: Order) -> list[Effect]:
+    """Return the effects that an unsettled order may still lack."""
+    effects: list[Effect] = [*moves_of(order), *credits_of(order), *unused_debits_of(order), *books_of(order)]
+    return [one for one in effects if one.version == order.head.version]
+
+
+def moves_of(order: Order) -> Iterator[Move]:
+    """Yield what a decided order does to the stock, oldest first. All changes of its items count as one."""
+    head, handovers, is_sale = order.head, order.handovers, order.terms.is_sale
+    # A return without an order has lines without units, which were never reserved.
+    reserved = {key: units for key, units in order.stock_demand.items() if units or not is_sale}
+    if head.status in SALE_STATUSES:
+        is_latest = head.status == CONFIRMED and not order.latest_entries
+        version = head.version if is_latest else (handovers[0].version if handovers else head.version) - 1
+        yield Move(version, order, Action.CHANGE, dict(reserved), None)
+    for handover in handovers:
+        if handover.kind == RETURNED:
+            yield Move(handover.version, order, Action.RETURN, handover.restocked, handover.by, handover)
+            continue
+        items = [item for item in handover.items if item.product_id in reserved]
+        for item in items:
+            reserved[item.product_id] -= item.quantity
+        action = {HANDED_OVER: Action.HAND_OVER, GIVEN_UP: Action.CHANGE}[handover.kind]
+        left = {item.product_id: reserved[item.product_id] for item in items}
+        yield Move(handover.version, order, action, left, handover.by, handover)
+    if head.status in (CANCELLED, REJECTED):
+        yield Move(head.version, order, Action.RELEASE, reserved, order.name_for(head.status))
+    elif head.status == FULFILLED:
+        is_known = is_sale or (head.version == UNCHANGED_AND_FULFILLED and not handovers)
+        by = order.name_for(FULFILLED)
+        yield Move(_version_of_fulfilment(order), order, Action.FULFIL, reserved, by, is_known=is_known)
+
+
+def _version_of_fulfilment(order: Order) -> int:
+    """Return the version that fulfilled an order. It is not stored, so it is the latest one that may have done that."""
+    version: int = order.head.version
+    if order.terms.is_sale:
+        return next((entry.version for entry in order.entries if entry.completes), BEFORE_THE_DECISION)
+    return version - any(one.version == version for one in order.handovers if one.kind == RETURNED)
+
+
+def credits_of(order: Order) -> Iterator[Credit]:
+    """Yield what a decided order adds to cards and takes from them."""
+    order_id = order.head.order_id
+    for entry in order.entries:
+        if entry.card_id and entry.operation:
+            version = entry.version if entry.kind == REFUND else BEFORE_THE_DECISION
+            yield Credit(version, order_id, entry.card_id, entry.operation, -entry.collected)
+        for line in order.present_lines if entry.completes else ():
+            if card_id := line.pricing.card_id:
+                name, held = f"line {line.row.line}", unpaid_loads.held_of(order, line.row.line)
+                yield Credit(_version_of(order, entry), order_id, card_id, name, line.payable - held, held)
+                if held and order.terms.review:
+                    yield Credit(order.head.version, order_id, card_id, gift_cards.end_of_hold(name), held, -held)
+
+
+def unused_debits_of(order: Order) -> Iterator[UndoDebit]:
+    """Yield the debits that a decided order has attempted and that none of its entries names."""
+    used = {entry.operation for entry in order.entries}
+    for operation, card_id in order.head.card_debits.items():
+        if operation not in used:
+            yield UndoDebit(order.head.version, order.head.order_id, card_id, operation)
+
+
+def books_of(order: Order) -> Iterator[Book]:
+    """Yield the bookings of an order, oldest first."""
+    for booking in bookings.of_order(order):
+        yield Book(_version_of(order, booking.entries[-1]), booking)
+
+
+def _version_of(order: Order, entry: Entry) -> int:
+    """Return the version that added an entry. One that is not stored knows only whether it is the latest."""
+    if order.head.entries:
+        return entry.version
+    return order.head.version if entry in order.latest_entries else BEFORE_THE_DECISION

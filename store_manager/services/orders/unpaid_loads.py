@@ -1,0 +1,52 @@
+"""Gift cards that an offline sale loads without having taken the money.
+
+Invariant: what can be spent was paid, or a manager has reviewed the sale. The write that decides the sale stores the
+unpaid part of each load as a flag. The card holds that part back until a review releases it or a manager voids it.
+"""
+
+from __future__ import annotations
+
+from decimal import Decimal
+from typing import TYPE_CHECKING
+
+from store_manager.models.order_money import Flag
+from store_manager.money import ZERO
+from store_manager.services.common import upgrades
+from store_manager.services.money import methods
+from store_manager.services.shop import shop
+
+if TYPE_CHECKING:
+    from collections.abc import Sequence
+
+    from store_manager.models.order_money import Entry
+    from store_manager.models.orders import Order
+
+UNPAID_LOAD = "UNPAID_LOAD"
+"""The kind of flag. `expected` is the load, and `actual` the part of it that was paid."""
+
+
+def list_flags(order: Order, payments: Sequence[Entry]) -> list[Flag]:
+    """Return a flag for each load that these payments leave unpaid. They pay for the goods first."""
+    loads = [line for line in order.present_lines if line.pricing.card_id]
+    taken = sum((one.collected for one in payments if one.card_id or not methods.claims_card(one.method)), ZERO)
+    unpaid = order.head.order_total - taken
+    # Servers of version 1.0.0 would neither hold the money back nor release it.
+    if not loads or unpaid <= _most_rounding(payments) or not upgrades.is_finished():
+        return []
+    flags = []
+    for line in loads:
+        if held := min(unpaid, line.payable):
+            flags.append(Flag(UNPAID_LOAD, line.row.line, str(line.payable), str(line.payable - held)))
+            unpaid -= held
+    return flags
+
+
+def _most_rounding(payments: Sequence[Entry]) -> Decimal:
+    is_cash = any(methods.is_cash(one.method) and one.collected for one in payments)
+    return (shop.current().cash_step or ZERO) / 2 if is_cash else ZERO
+
+
+def held_of(order: Order, line: int) -> Decimal:
+    """Return the part of a line's load that was not paid."""
+    flags = (one for one in order.terms.flags if (one.kind, one.line) == (UNPAID_LOAD, line))
+    return sum((Decimal(one.expected or 0) - Decimal(one.actual or 0) for one in flags), ZERO)
