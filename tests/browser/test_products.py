@@ -42,7 +42,7 @@ def test_errand_28_an_owner_creates_a_product_and_then_a_variant_of_it(page, sit
     page.fill("SKU", f"{word}-L")
     page.fill("Options", "Size: L")
     page.click("Create the product")
-    page.see("Not counted", "Variants", "L $12.50")
+    page.see("0 available", "Variants", "L $12.50")
 
     large, medium = site.get(f"/products?family={word}")["products"]
     assert [medium[name] for name in ("price", "cost", "barcode")] == ["12.50", "4.00", barcode]

@@ -410,6 +410,7 @@ def test_errand_41_a_gift_card_is_sold_and_spent_and_store_credit_pays_the_rest(
     code = page.text().partition("Gift card ")[2].split()[0]
 
     scan(page, tea["barcode"])
+    page.click("Leave without printing")
     page.click("Pay")
     page.see("To pay")
     scan(page, code)

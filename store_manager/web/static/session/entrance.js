@@ -1,6 +1,7 @@
 // How people sign in on this browser: by PIN if it is enrolled.
 
 import { call, Refused } from "../ui/api.js";
+import { Field, Form, useForm } from "../ui/form.js";
 import { loaded, useLoad } from "../ui/loading.js";
 import { h } from "../ui/preact.js";
 import { pageUrl } from "../ui/routes.js";
@@ -34,6 +35,27 @@ export async function signIn(staffId, pin) {
   await noteSessionChange();
 }
 
+/** An app on a phone's home screen has no address bar, and links open elsewhere. @param {{ onEnrolled: () => unknown }} props */
+function PastedLink({ onEnrolled }) {
+  const form = useForm({ link: "" });
+  /** @param {import("../ui/form.js").Values} values */
+  async function onSubmit({ link }) {
+    const code = link.replace(/\s/g, "").match(/#device=([\w-]+)/)?.[1];
+    if (!code) {
+      return form.fail("link", t("not_an_enrolment_link"));
+    }
+    await call("POST", "/session/device", { body: { code } });
+    await noteSessionChange();
+    await onEnrolled();
+  }
+  const field = { name: "link", label: t("enrolment_link"), hint: t("enrolment_link_hint"), required: true };
+  return h(
+    Form,
+    { form, submit: t("enrol"), onSubmit },
+    h(Field, { ...field, autocapitalize: "off", spellcheck: false }),
+  );
+}
+
 /** The staff to pick from, or what to do on a browser that is not enrolled. @param {{ onSignedIn?: () => void }} props */
 export function Entrance({ onSignedIn }) {
   const device = useLoad(findDevice, []);
@@ -48,7 +70,10 @@ export function Entrance({ onSignedIn }) {
     loaded(device, (found) =>
       found?.staff.length
         ? [h("p", null, t("pick_name")), h(PinPrompt, { staff: found.staff, submit: t("sign_in"), onPin })]
-        : h("p", null, t(found ? "no_staff" : "not_enrolled")),
+        : [
+            h("p", null, t(found ? "no_staff" : "not_enrolled")),
+            !found && h(PastedLink, { onEnrolled: device.reload }),
+          ],
     ),
     h("p", { class: "small" }, h("a", { href: `${pageUrl("/sign-in")}#recovery` }, t("use_recovery_code"))),
   );

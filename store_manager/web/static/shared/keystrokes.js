@@ -2,6 +2,11 @@
 // on a French computer too, but they type other characters: `é` for 2.
 
 const MAX_KEYS = 200;
+/** A hand needs longer than this to go from the keyboard to the scanner. */
+const PAUSE_MS = 300;
+/** No hand types so fast. */
+const MAX_SCANNER_GAP_MS = 50;
+const MIN_SCAN_LENGTH = 3;
 
 /** What each key types on a US keyboard, without and with Shift. */
 const US_KEYS = new Map([
@@ -11,14 +16,35 @@ const US_KEYS = new Map([
 ]);
 
 export class Keystrokes {
-  /** @type {{typed: string, us: string}[]} */
+  /** @type {{typed: string, us: string, atMs: number, before: string}[]} */
   #keys = [];
 
-  /** @param {{key: string, code: string, shiftKey: boolean}} event */
-  note({ key, code, shiftKey }) {
+  /** @param {{key: string, code: string, shiftKey: boolean, timeStamp: number, target: EventTarget | null}} event */
+  note({ key, code, shiftKey, timeStamp, target }) {
     if (key.length === 1) {
-      this.#keys = [...this.#keys.slice(-MAX_KEYS), { typed: key, us: US_KEYS.get(code)?.[Number(shiftKey)] ?? key }];
+      const us = US_KEYS.get(code)?.[Number(shiftKey)] ?? key;
+      const before = /** @type {HTMLInputElement | null} */ (target)?.value ?? "";
+      this.#keys = [...this.#keys.slice(-MAX_KEYS), { typed: key, us, atMs: timeStamp, before }];
     }
+  }
+
+  /**
+   * Return what a scanner has typed just before this time, and what the field held until then. Null if a hand typed.
+   * @param {number} endMs
+   */
+  scanBefore(endMs) {
+    let start = this.#keys.length;
+    while (start > 0 && (this.#keys[start]?.atMs ?? endMs) - this.#keys[start - 1].atMs < PAUSE_MS) {
+      start--;
+    }
+    const keys = this.#keys.slice(start);
+    const isScan = keys.length >= MIN_SCAN_LENGTH && endMs - keys[0].atMs < keys.length * MAX_SCANNER_GAP_MS;
+    return isScan ? { text: keys.map((key) => key.typed).join(""), before: keys[0].before } : null;
+  }
+
+  /** Forget the keys, so that the next scan does not begin with this one. */
+  clear() {
+    this.#keys = [];
   }
 
   /**

@@ -11,6 +11,7 @@ import { texts } from "../ui/texts.js";
 import { readBasketOfOrder } from "./basket/order-basket.js";
 import { nameOf } from "./catalogue.js";
 import { now } from "./offline/connection.js";
+import { DuplicateSale } from "./offline/outbox.js";
 import { orderRequestOf, saleRequestsOf, slipOf } from "./offline/slips.js";
 import { countSold } from "./picks.js";
 
@@ -119,8 +120,15 @@ async function refresh({ cart, connection }) {
  */
 async function store(till, sale, body, headers) {
   try {
+    if (sale.id === till.partPaymentId && (await till.partPayments.isTaken(sale.id))) {
+      throw new DuplicateSale();
+    }
     return await (till.isOnline ? till.outbox.submit(sale, body, headers) : till.outbox.keep(sale));
-  } catch {
+  } catch (error) {
+    if (error instanceof DuplicateSale) {
+      till.yieldPartPayment();
+      throw new Mistake(t("payment_taken_over"));
+    }
     throw new Mistake(t("disk_refused"));
   }
 }
@@ -136,7 +144,14 @@ async function submit(till, content, body) {
   }
   const key = newKey();
   /** @type {Sale} */
-  const sale = { ...content, id: key, key, basketId: till.cart.basket.id, state: "waiting" };
+  const sale = {
+    ...content,
+    id: till.partPaymentId || key,
+    key,
+    basketId: till.cart.basket.id,
+    state: "waiting",
+    isUnprinted: content.slip.cards.length > 0,
+  };
   let refusal = await store(till, sale, body);
   if (refusal?.code === "OPERATION_NOT_ALLOWED") {
     // The outbox does not have the sale while the manager decides, so a reload can't book it unapproved.

@@ -1,6 +1,6 @@
 // Keeps scanners and double taps from doing what nobody meant.
 
-const DOUBLE_TAP_MS = 450;
+const DOUBLE_TAP_MS = 500;
 const DOUBLE_TAP_PX = 24;
 
 /** Go to a field, but not on a phone, whose keyboard would cover half of the page. @param {HTMLElement | null} field */
@@ -14,15 +14,17 @@ export function focusField(field = document.getElementById("code")) {
 
 /** Ignore the second half of a double tap if it hits another control, or one with `data-once`. */
 export function guardDoubleTaps() {
-  /** @type {{event: MouseEvent, control: Element | null} | undefined} */
+  /** @type {{event: MouseEvent, control: Element | null, dialog: HTMLDialogElement | null} | undefined} */
   let last;
   /** @param {MouseEvent} event */
   function onClick(event) {
-    const control = /** @type {Element} */ (event.target).closest("button, a, summary");
-    // Safari does not count taps in `detail`.
+    const target = /** @type {Element} */ (event.target);
+    const control = target.closest("button, a, summary");
+    // Safari does not count taps in `detail`, and no browser counts the second click of a mouse that has slipped.
+    const isAfterDialog = event.detail > 0 && last?.dialog?.open === false;
     const isSecondTap =
       last !== undefined &&
-      /** @type {PointerEvent} */ (event).pointerType === "touch" &&
+      (isAfterDialog || /** @type {PointerEvent} */ (event).pointerType === "touch") &&
       event.timeStamp - last.event.timeStamp < DOUBLE_TAP_MS &&
       Math.hypot(event.clientX - last.event.clientX, event.clientY - last.event.clientY) < DOUBLE_TAP_PX;
     if (
@@ -33,10 +35,17 @@ export function guardDoubleTaps() {
       event.preventDefault();
       event.stopPropagation();
     } else {
-      last = { event, control };
+      last = { event, control, dialog: target.closest("dialog") };
     }
   }
   document.addEventListener("click", onClick, { capture: true });
+  document.addEventListener(
+    "keydown",
+    () => {
+      last = undefined;
+    },
+    { capture: true },
+  );
 }
 
 /**

@@ -61,9 +61,14 @@ export function LastSale({ till, sale }) {
     business_number,
     ...taxes.map((tax) => tax.number && `${tax.code} ${tax.number}`),
   ];
-  function next() {
-    till.endSale();
+  async function next() {
+    till.say("");
+    await till.showSlip();
     focusField();
+  }
+  function printCards() {
+    print();
+    return till.outbox.markPrinted(sale.id);
   }
   return h(
     Fragment,
@@ -99,16 +104,19 @@ export function LastSale({ till, sale }) {
       !order && h("p", null, t("provisional")),
       h("p", null, receipt_footer),
     ),
-    slip.cards.length > 0 && h("p", { class: "notice warn unprinted" }, t("hand_over_code")),
+    sale.isUnprinted && h("p", { class: "notice warn unprinted" }, t("hand_over_code")),
     !order &&
       sale.state !== "refused" &&
       h("p", { class: "soft small unprinted" }, t(isPaid ? "kept_text" : "kept_order_text")),
     h(
       "div",
       { class: "buttons unprinted" },
-      h("button", { type: "button", onClick: next }, t("next_sale")),
+      slip.cards.length > 0 &&
+        h(Action, { class: sale.isUnprinted ? "" : "quiet", run: printCards }, t("print_gift_card")),
+      h("button", { type: "button", class: sale.isUnprinted ? "quiet" : "", onClick: next }, t("next_sale")),
       hasReceipt && h(Action, { class: "quiet", run: () => printReceipt(order.order_id) }, t("print_receipt")),
-      (!hasReceipt || slip.cards.length > 0) &&
+      !hasReceipt &&
+        slip.cards.length === 0 &&
         h("button", { type: "button", class: "quiet", onClick: () => print() }, t("print_slip")),
     ),
   );

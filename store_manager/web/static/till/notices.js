@@ -1,13 +1,14 @@
-// What the clerk must know about this device: sales that wait or were refused, and what keeps it from selling.
+// What the clerk must know about this device: sales that wait, were refused or are half paid, and what keeps it from selling.
 
 import { confirm } from "../ui/dialog.js";
 import { dateTime, money } from "../ui/formats.js";
 import { Action, Notice } from "../ui/notice.js";
 import { h } from "../ui/preact.js";
-import { pageUrl } from "../ui/routes.js";
+import { go, href, pageUrl } from "../ui/routes.js";
 import { useSession } from "../ui/session.js";
 import { texts } from "../ui/texts.js";
 import { SlipLines } from "./last-sale.js";
+import { confirmGivingBack, listTenders } from "./payment-step.js";
 
 /** @typedef {{till: import("./till.js").Till}} Props */
 
@@ -68,6 +69,43 @@ function Unsettled({ till, sale }) {
   );
 }
 
+/** @param {Props & {payment: import("./offline/part-payments.js").PartPayment}} props */
+function Unfinished({ till, payment: { id, at, order, tenders } }) {
+  const about = { time: dateTime(at), number: order?.number, payments: listTenders(tenders, till.places) };
+  async function giveBack() {
+    const taken = await till.partPayments.take(id);
+    if (taken && (await confirmGivingBack(taken.tenders, till.places))) {
+      await till.partPayments.save({ id, tenders: [] });
+    }
+    till.partPayments.release(id);
+    till.changed();
+  }
+  return h(
+    Notice,
+    { kind: "warn" },
+    h("p", null, t(order ? "unfinished_order" : "unfinished_sale", about)),
+    h(
+      "div",
+      { class: "buttons" },
+      order
+        ? h("a", { class: "button", href: href("orders", order.order_id) }, t("open_order"))
+        : h(Action, { run: () => till.resumePartPayment(id) }, t("resume_payment")),
+      h(Action, { class: "quiet", run: giveBack }, t("cancel_payment")),
+    ),
+  );
+}
+
+/** @param {Props & {sale: import("./offline/outbox.js").Sale}} props */
+function Unprinted({ till, sale }) {
+  const run = () => till.showSlip(sale.id).then(() => go("sale"));
+  return h(
+    Notice,
+    { kind: "warn" },
+    h("p", null, t("unprinted_card", { time: dateTime(sale.at) })),
+    h(Action, { class: "quiet", run }, t("show_slip")),
+  );
+}
+
 /** @param {Props} props */
 export function Notices({ till }) {
   const tills = till.code || !till.may("make_sale") ? [] : till.shop.tills;
@@ -76,6 +114,13 @@ export function Notices({ till }) {
     { class: "notices" },
     h(Waiting, { till }),
     [...till.outbox.refused, ...till.outbox.differing].map((sale) => h(Unsettled, { key: sale.id, till, sale })),
+    till.may("make_sale") &&
+      !till.cart.isPaying && [
+        till.partPayments.unfinished.map((payment) => h(Unfinished, { key: payment.id, till, payment })),
+        till.outbox.sales
+          .filter((sale) => sale.isUnprinted && sale.state !== "trying" && sale !== till.lastSale)
+          .map((sale) => h(Unprinted, { key: sale.id, till, sale })),
+      ],
     (!till.hasStorage || till.copy.isUnsaved) && h(Notice, { kind: "bad" }, t("no_storage")),
     tills.length > 0 &&
       h(

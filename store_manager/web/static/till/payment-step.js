@@ -1,6 +1,7 @@
 // The payment step: cash with change, a bank card, gift cards and store credit, alone or together.
 
 import { min, sum, toDecimal, toUnits } from "../shared/amounts.js";
+import { beep } from "../shared/beep.js";
 import { likeliest } from "../shared/keystrokes.js";
 import { call } from "../ui/api.js";
 import { confirm } from "../ui/dialog.js";
@@ -34,6 +35,24 @@ import { takeText } from "./scan/scan-field.js";
 
 const t = texts("counter");
 
+/** Name each tender with its amount. @param {Tender[]} tenders @param {number} places */
+export const listTenders = (tenders, places) =>
+  tenders.map((one) => `${t(one.method)} ${money(toDecimal(one.offered, places))}`).join(", ");
+
+/** Ask before money that was taken is given back. A gift card has paid nothing yet. @param {Tender[]} tenders @param {number} places */
+export async function confirmGivingBack(tenders, places) {
+  const taken = tenders.filter((one) => !one.source);
+  return (
+    taken.length === 0 ||
+    confirm({
+      title: t("leave_payment"),
+      text: t("give_back", { payments: listTenders(taken, places) }),
+      cancel: t("keep_payment"),
+      action: t("give_back_amount", { amount: money(toDecimal(sum(taken.map((one) => one.offered)), places)) }),
+    })
+  );
+}
+
 /** @param {Props} props */
 export function PaymentStep({ till, total, creditOwner, allowsPart, isBlocked, onPay, onCancel, ...kept }) {
   const { places } = till;
@@ -46,11 +65,6 @@ export function PaymentStep({ till, total, creditOwner, allowsPart, isBlocked, o
   const { paid, due } = applyTenders(toUnits(total, places), tenders, step);
   const format = (/** @type {bigint} */ units) => money(toDecimal(units, places));
   useLayoutEffect(() => focusField(document.getElementById("tendered")), []);
-  useEffect(() => {
-    const warn = (/** @type {Event} */ event) => tenders.length && event.preventDefault();
-    addEventListener("beforeunload", warn);
-    return () => removeEventListener("beforeunload", warn);
-  }, [tenders]);
   useEffect(() => {
     if (state.failure) {
       document.getElementById("due")?.scrollIntoView({ block: "center" });
@@ -69,6 +83,7 @@ export function PaymentStep({ till, total, creditOwner, allowsPart, isBlocked, o
       return;
     }
     isRunning.current = true;
+    till.say("");
     setState({ isBusy: true, failure: "" });
     focusField(); // the next customer's first scan may come before the response
     let failure = "";
@@ -76,7 +91,7 @@ export function PaymentStep({ till, total, creditOwner, allowsPart, isBlocked, o
       await action();
     } catch (error) {
       failure = explain(error);
-      till.say("", "bad");
+      beep("bad");
       focusField(document.getElementById("tendered"));
     } finally {
       isRunning.current = false;
@@ -164,20 +179,14 @@ export function PaymentStep({ till, total, creditOwner, allowsPart, isBlocked, o
     );
   }
 
-  /** @param {string} scanned */
-  function onScan(scanned) {
+  /** @param {string} scanned @param {string} typed */
+  function onScan(scanned, typed) {
     const code = likeliest(till.keys.readings(scanned));
-    return isGiftCardCode(code) ? run(() => payByCode(code, "")) : takeText(till, scanned);
+    return isGiftCardCode(code) ? run(() => payByCode(code, typed)) : takeText(till, scanned);
   }
 
   async function cancel() {
-    const taken = paid.filter((one) => !one.source).map((one) => `${t(one.method)} ${format(one.amount)}`);
-    const question = {
-      title: t("leave_payment"),
-      text: t("give_back", { payments: taken.join(", ") }),
-      action: t("back"),
-    };
-    if (!isRunning.current && (taken.length === 0 || (await confirm(question)))) {
+    if (!isRunning.current && (await confirmGivingBack(tenders, places))) {
       setTenders([]);
       onCancel();
     }

@@ -1,9 +1,11 @@
 // The dialogs of a sale: customer and pick-up, discount, and gift cards.
 
 import { sum, toDecimal } from "../shared/amounts.js";
+import { CustomerForm } from "../shared/customer-form.js";
 import { likeliest } from "../shared/keystrokes.js";
 import { call } from "../ui/api.js";
 import { Dialog } from "../ui/dialog.js";
+import { Mistake } from "../ui/errors.js";
 import { Field, Form, SearchField, useForm } from "../ui/form.js";
 import { decimalInput, fromShopClock, money, shopClock } from "../ui/formats.js";
 import { loaded, useDebounced, useLoad } from "../ui/loading.js";
@@ -21,11 +23,15 @@ const t = texts("counter");
 
 const MAX_CARDS = 20;
 
-/** Each input goes into the basket at once, so closing loses nothing. @param {Props & {onReserve?: () => Promise<void>}} props */
+/** Return the field of a customer that a search text belongs in. @param {string} text */
+const fieldOf = (text) => (text.includes("@") ? "email" : /^[\d\s()+.-]+$/.test(text) ? "phone" : "name");
+
+/** Each choice goes into the basket at once, so closing loses none. @param {Props & {onReserve?: () => Promise<void>}} props */
 export function CustomerDialog({ till, onClose, onReserve }) {
   const { cart } = till;
   const { customer, note, pickupAt } = cart.basket;
   const [typed, setTyped] = useState("");
+  const [isAdding, setAdding] = useState(false);
   const search = useDebounced(typed.trim());
   const found = useLoad(
     async () => (search.length < 2 ? null : call("GET", "/users", { query: { search, limit: 8 } })),
@@ -43,9 +49,27 @@ export function CustomerDialog({ till, onClose, onReserve }) {
       }),
     );
   /** @param {import("../ui/api.js").Schema<"User">} user */
-  function choice({ user_id, name, phone, email, tax_exemption, exempt_from }) {
-    const onClick = () => cart.setCustomer({ user_id, name: name ?? "", tax_exemption, exempt_from });
-    return h("button", { type: "button", class: "quiet", onClick }, [name, phone ?? email].filter(Boolean).join(" · "));
+  function choose({ user_id, name, tax_exemption, exempt_from }) {
+    cart.setCustomer({ user_id, name: name ?? "", tax_exemption, exempt_from });
+    setTyped("");
+    setAdding(false);
+  }
+  /** @param {import("../ui/api.js").Schema<"User">} user */
+  function choice(user) {
+    const label = [user.name, user.phone ?? user.email].filter(Boolean).join(" · ");
+    return h("button", { type: "button", class: "quiet", onClick: () => choose(user) }, label);
+  }
+  const text = typed.trim();
+  const mayAdd = till.isOnline && till.may("create_user");
+  /** A name that was only typed would be lost. @param {() => unknown} action */
+  function finish(action) {
+    if (text) {
+      throw new Mistake(t(mayAdd ? "customer_not_chosen" : "customer_not_added", { text }));
+    }
+    return action();
+  }
+  if (isAdding) {
+    return h(CustomerForm, { typed: { [fieldOf(text)]: text }, onSaved: choose, onClose: () => setAdding(false) });
   }
   const chooser = customer
     ? h(
@@ -60,6 +84,9 @@ export function CustomerDialog({ till, onClose, onReserve }) {
           found,
           (page) => page && (page.users.length ? page.users.map(choice) : h("p", { class: "soft" }, t("no_customer"))),
         ),
+        text &&
+          mayAdd &&
+          h("button", { type: "button", class: "quiet", onClick: () => setAdding(true) }, t("add_customer")),
       ];
   return h(
     Dialog,
@@ -77,12 +104,8 @@ export function CustomerDialog({ till, onClose, onReserve }) {
       h(
         "div",
         { class: "buttons" },
-        onReserve && h(Action, { run: onReserve }, t("reserve")),
-        h(
-          "button",
-          { type: "button", class: onReserve ? "quiet" : "", onClick: onClose },
-          t(onReserve ? "back" : "done"),
-        ),
+        h(Action, { key: text, run: () => finish(onReserve ?? onClose) }, t(onReserve ? "reserve" : "done")),
+        onReserve && h("button", { type: "button", class: "quiet", onClick: onClose }, t("back")),
       ),
     ),
   );

@@ -2,8 +2,9 @@
 
 import { confirm } from "../ui/dialog.js";
 import { money, number, time } from "../ui/formats.js";
+import { useLeaveQuestion } from "../ui/leaving.js";
 import { Action, Notice } from "../ui/notice.js";
-import { Fragment, h, useCallback, useLayoutEffect, useState } from "../ui/preact.js";
+import { Fragment, h, useCallback, useLayoutEffect, useRef, useState } from "../ui/preact.js";
 import { texts } from "../ui/texts.js";
 import { setDiscount } from "./basket/basket.js";
 import { CartLines } from "./basket/cart-lines.js";
@@ -40,7 +41,19 @@ export function SaleView({ till }) {
   }, [isPaying, dialog]);
 
   const isUnused = cart.isEmpty && cart.scans.entries.length === 0 && !order && !customer;
-  const last = isUnused && till.outbox.sales.find((sale) => sale.id === till.lastSaleId);
+  const { lastSale } = till;
+  const hasCards = Boolean(lastSale?.slip.cards.length);
+  const last = (isUnused || hasCards) && lastSale;
+  // The next customer's goods wait behind a slip with a gift card, until the clerk may leave it.
+  const goods = cart.basket.lines.reduce((units, line) => units + line.quantity, cart.scans.entries.length);
+  const goodsBefore = useRef(0);
+  useLayoutEffect(() => {
+    if (hasCards && goods > goodsBefore.current) {
+      till.showSlip();
+    }
+    goodsBefore.current = goods;
+  }, [goods]);
+  useLeaveQuestion(Boolean(lastSale?.isUnprinted), () => till.mayLeaveSlip());
   const onClose = () => setDialog(null);
   return h(
     "div",
@@ -51,6 +64,7 @@ export function SaleView({ till }) {
         { class: "payment-side stack" },
         needsApproval(till) && h(Notice, { kind: "warn" }, t("approval_first")),
         h(PaymentStep, {
+          key: cart.basket.id,
           till,
           total: cart.total,
           creditOwner: customer?.user_id,
@@ -74,7 +88,7 @@ export function SaleView({ till }) {
         ),
       ),
       h(Parked, { till }),
-      !cart.isEmpty && h(PayBar, { till }),
+      !cart.isEmpty && !last && h(PayBar, { till }),
     ),
     !isPaying && h(Picks, { till }),
     dialog?.name === "customer" && h(CustomerDialog, { till, onClose }),

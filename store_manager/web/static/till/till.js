@@ -3,6 +3,7 @@
 import { beep } from "../shared/beep.js";
 import { Keystrokes } from "../shared/keystrokes.js";
 import { newKey, ROOT } from "../ui/api.js";
+import { confirm } from "../ui/dialog.js";
 import { Mistake } from "../ui/errors.js";
 import { money } from "../ui/formats.js";
 import { go } from "../ui/routes.js";
@@ -15,6 +16,7 @@ import { Connection } from "./offline/connection.js";
 import { CatalogueCopy } from "./offline/copy.js";
 import { adoptBasket, adoptSales } from "./offline/former-page.js";
 import { Outbox } from "./offline/outbox.js";
+import { PartPayments } from "./offline/part-payments.js";
 import { Database } from "./offline/storage.js";
 import { isOrderNumber } from "./scan/codes.js";
 
@@ -40,12 +42,23 @@ export class Till {
   };
   /** @type {Set<() => void>} */
   listeners = new Set();
-  #database = new Database(NAME);
+  #database = new Database(NAME, ["sales", "parked", "copies"]);
   /** @type {import("./offline/storage.js").Table<Parked>} */
   #parkedTable = this.#database.table("parked");
   connection = new Connection(this.changed);
   copy = new CatalogueCopy(this.#database.table("copies"), this.connection, () => this.#reprice());
   outbox = new Outbox(this.#database.table("sales"), this.connection.post, this.changed);
+  /** @type {BroadcastChannel | undefined} */
+  #otherTabs;
+  partPayments = new PartPayments(new Database(`${NAME}/payments`, ["parts"]).table("parts"), this.outbox, () => {
+    this.#otherTabs?.postMessage("part payment");
+    this.changed();
+  });
+  /** The id of the basket's part payment, and of the sale that will complete it. */
+  partPaymentId = "";
+  #isPartPaymentOnDisk = false;
+  /** @type {Promise<boolean> | undefined} */
+  #leavingSlip;
   cart = new Cart(this, () => this.#remember());
   keys = new Keystrokes();
   /** The main cart, and those that views have opened. */
@@ -82,6 +95,10 @@ export class Till {
 
   get waitingSales() {
     return this.outbox.waiting.length + this.outbox.refused.length;
+  }
+
+  get lastSale() {
+    return this.outbox.sales.find((sale) => sale.id === this.lastSaleId);
   }
 
   /** The code of this device's till. A shop's only till needs no choice. */
@@ -125,7 +142,7 @@ export class Till {
   async open() {
     const tab = JSON.parse(sessionStorage.getItem(NAME) ?? "null") ?? { basket: adoptBasket(sessionStorage, ROOT) };
     try {
-      await Promise.all([this.copy.open(), this.outbox.read(), this.#readParked()]);
+      await Promise.all([this.copy.open(), this.partPayments.read(), this.#readParked()]);
     } catch {
       this.hasStorage = false;
     }
@@ -133,16 +150,25 @@ export class Till {
     // Pages of earlier releases noted `pendingSaleId` instead of an id of the basket.
     const basketId = tab.basket.id ?? null;
     const sale = this.outbox.sales.find((one) => one.basketId === basketId || one.id === tab.pendingSaleId);
-    const isGone = sale !== undefined || this.parked.some((one) => one.basket.id === basketId);
+    const isGone =
+      sale !== undefined || tab.isPartPaymentOnDisk || this.parked.some((one) => one.basket.id === basketId);
+    const partPayment = this.partPayments.unfinished.find((one) => one.basket?.id === basketId);
     this.lastSaleId = sale?.id ?? tab.lastSaleId ?? "";
     this.cart.set(isGone ? EMPTY : tab.basket);
-    if (!isGone && tab.tenders?.length) {
+    if (partPayment) {
+      await this.#takePartPayment(partPayment.id).catch(() => this.#noteDiskFailure());
+    } else if (!isGone && tab.tenders?.length) {
+      // Only the tab has these. A duplicate of the tab derives the same id.
+      this.partPaymentId = this.cart.basket.id ?? "";
       const tenders = tab.tenders.map((/** @type {{offered: string}} */ one) => ({
         ...one,
         offered: BigInt(one.offered),
       }));
       this.cart.setPaying(true, tenders);
     }
+    this.#otherTabs = new BroadcastChannel(NAME);
+    this.#otherTabs.onmessage = () => this.#followPartPayments().catch(() => this.#noteDiskFailure());
+    addEventListener("beforeunload", (event) => this.lastSale?.isUnprinted && event.preventDefault());
     navigator.storage?.persist?.();
     setInterval(() => {
       const isUrgent = !this.isOnline || this.outbox.waiting.length > 0;
@@ -162,7 +188,7 @@ export class Till {
     this.#syncedAt = Number.POSITIVE_INFINITY;
     const send = async () => {
       const [adoption] = await Promise.allSettled([adoptSales(localStorage, ROOT, this.outbox)]);
-      await Promise.all([this.outbox.send(options), this.#readParked()]);
+      await Promise.all([this.outbox.send(options), this.#readParked(), this.#followPartPayments()]);
       return adoption.status === "fulfilled";
     };
     const sending = send().catch(() => false);
@@ -188,13 +214,101 @@ export class Till {
 
   #remember() {
     // The slip is the only place that shows the code of a new gift card, so that slip comes back with an empty basket.
-    if (!this.cart.isEmpty && !this.outbox.sales.find((sale) => sale.id === this.lastSaleId)?.slip.cards.length) {
+    if (!this.cart.isEmpty && !this.lastSale?.slip.cards.length) {
       this.lastSaleId = "";
     }
+    this.#savePartPayment().catch(() => this.#noteDiskFailure());
+    this.#saveTab();
+  }
+
+  #saveTab() {
     const { lastSaleId, cart } = this;
     // A card terminal has already charged its part, so a reload must not ask for the whole total again.
     const tenders = cart.tenders.map((one) => ({ ...one, offered: String(one.offered) }));
-    sessionStorage.setItem(NAME, JSON.stringify({ basket: cart.basket, tenders, lastSaleId }));
+    const tab = { basket: cart.basket, tenders, lastSaleId, isPartPaymentOnDisk: this.#isPartPaymentOnDisk };
+    sessionStorage.setItem(NAME, JSON.stringify(tab));
+  }
+
+  #noteDiskFailure() {
+    this.hasStorage = false;
+    this.changed();
+  }
+
+  async #savePartPayment() {
+    const { basket, tenders } = this.cart;
+    const id = this.partPaymentId || (tenders.length > 0 ? newKey() : "");
+    this.partPaymentId = tenders.length > 0 ? id : "";
+    this.#isPartPaymentOnDisk &&= tenders.length > 0;
+    const isSaved = id && (await this.partPayments.save({ id, basket, tenders }));
+    if (id && id === this.partPaymentId) {
+      this.#isPartPaymentOnDisk = true;
+      return isSaved ? this.#saveTab() : this.yieldPartPayment();
+    }
+  }
+
+  async #followPartPayments() {
+    await this.partPayments.read();
+    const id = this.partPaymentId;
+    if (id && (await this.partPayments.isTaken(id)) && id === this.partPaymentId && !this.cart.isHeld) {
+      this.yieldPartPayment();
+    }
+    this.changed();
+  }
+
+  /** Give the basket up, because another tab has taken its part payment. */
+  yieldPartPayment() {
+    this.partPayments.release(this.partPaymentId);
+    this.partPaymentId = "";
+    this.endSale();
+    this.say(t("payment_taken_over"), "bad");
+  }
+
+  /** @param {string} id */
+  async #takePartPayment(id) {
+    const payment = await this.partPayments.take(id);
+    if (payment?.basket) {
+      this.cart.set(payment.basket);
+      this.partPaymentId = id;
+      this.cart.setPaying(true, payment.tenders);
+    }
+  }
+
+  /** Go on with a half-paid sale that another tab, or an earlier start of the browser, has left. @param {string} id */
+  async resumePartPayment(id) {
+    if (await this.park()) {
+      await this.cart.hold(() => this.#takePartPayment(id));
+      go("sale");
+    }
+  }
+
+  /** Tell whether the clerk may leave the slip. Ask first if it has a gift card's code that is not printed. */
+  async mayLeaveSlip() {
+    const sale = this.lastSale;
+    if (!sale?.isUnprinted) {
+      return true;
+    }
+    this.#leavingSlip ??= confirm({
+      title: t("unprinted_question"),
+      text: t("unprinted_text"),
+      cancel: t("back_to_slip"),
+      action: t("leave_unprinted"),
+      isDanger: true,
+    });
+    const isConfirmed = await this.#leavingSlip;
+    this.#leavingSlip = undefined;
+    if (isConfirmed) {
+      await this.outbox.markPrinted(sale.id);
+    }
+    return isConfirmed;
+  }
+
+  /** Show the slip of a sale in front of the basket. Without an id, show the basket. */
+  async showSlip(id = "") {
+    if (await this.mayLeaveSlip()) {
+      this.lastSaleId = id;
+      this.#saveTab();
+      this.changed();
+    }
   }
 
   /** Empty the basket, and show the sale that it has become. Without an id, show no sale. */
@@ -208,8 +322,17 @@ export class Till {
     this.parked = (await this.#parkedTable.all()).sort((one, other) => one.at.localeCompare(other.at));
   }
 
-  /** Put the basket aside on this device, if it has anything, and take up another one. @param {() => Promise<Basket>} next */
-  #swap(next) {
+  /**
+   * Put the basket aside on this device, if it has anything, and take up another one. Tell whether the clerk went on.
+   * @param {() => Promise<Basket>} next
+   */
+  async #swap(next) {
+    if (this.cart.tenders.length > 0) {
+      throw new Mistake(t("finish_payment_first"));
+    }
+    if (this.lastSale?.isUnprinted && !(await this.mayLeaveSlip())) {
+      return false;
+    }
     return this.cart.hold(async () => {
       if (!this.cart.isEmpty) {
         const parked = { id: newKey(), at: new Date().toISOString(), basket: this.cart.basket, total: this.cart.total };
@@ -219,6 +342,7 @@ export class Till {
       this.cart.set(await next());
       this.cart.reprice();
       await this.#readParked();
+      return true;
     });
   }
 
@@ -240,9 +364,6 @@ export class Till {
 
   /** Open an order in the basket, to change its items. @param {Schema<"Order">} order */
   async changeOrder(order) {
-    if (this.cart.tenders.length > 0) {
-      throw new Mistake(t("finish_payment_first"));
-    }
     const basket = await readBasketOfOrder(order.order_id, this.copy.catalogue);
     await this.#swap(async () => basket);
     go("sale");

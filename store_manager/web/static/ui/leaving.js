@@ -4,15 +4,17 @@ import { texts } from "./texts.js";
 
 const t = texts("ui");
 
-/** Ask before a link leads away from a form with unsaved changes. @param {boolean} hasChanges */
-export function useLeaveQuestion(hasChanges) {
+const askAboutForm = () => confirm({ title: t("leave_question"), action: t("leave"), isDanger: true });
+
+/** Ask before a link leads away from something unsaved. @param {boolean} hasChanges @param {() => Promise<boolean>} [ask] */
+export function useLeaveQuestion(hasChanges, ask = askAboutForm) {
   useLayoutEffect(() => {
     /** @param {MouseEvent} event */
     async function onClick(event) {
       const link = /** @type {Element} */ (event.target).closest("a");
-      if (link && hasChanges && !(event.ctrlKey || event.metaKey || event.shiftKey)) {
+      if (link && link.href !== location.href && hasChanges && !(event.ctrlKey || event.metaKey || event.shiftKey)) {
         event.preventDefault();
-        if (await confirm({ title: t("leave_question"), action: t("leave"), isDanger: true })) {
+        if (await ask()) {
           location.assign(link.href);
         }
       }

@@ -1,5 +1,6 @@
 // One customer, with store credit and orders.
 
+import { CustomerForm } from "../../shared/customer-form.js";
 import { OrderList } from "../../shared/orders/list.js";
 import { call, Refused, versionOf } from "../../ui/api.js";
 import { confirm } from "../../ui/dialog.js";
@@ -11,9 +12,8 @@ import { h, useState } from "../../ui/preact.js";
 import { go, href } from "../../ui/routes.js";
 import { may } from "../../ui/session.js";
 import { texts } from "../../ui/texts.js";
-import { CustomerDialog } from "./form.js";
 
-/** @import { User } from "./form.js" */
+/** @import { User } from "../../shared/customer-form.js" */
 
 const t = texts("customers");
 
@@ -90,6 +90,6 @@ export function Customer({ id }) {
         }),
       ],
     ]),
-    isEditing && h(CustomerDialog, { user, onSaved: closeForm, onClose: closeForm }),
+    isEditing && h(CustomerForm, { user, onSaved: closeForm, onClose: closeForm }),
   ];
 }

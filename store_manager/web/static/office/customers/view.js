@@ -1,5 +1,6 @@
 // The customers: a list with a search, and each customer's page.
 
+import { CustomerForm } from "../../shared/customer-form.js";
 import { call, download } from "../../ui/api.js";
 import { SearchField } from "../../ui/form.js";
 import { Heading } from "../../ui/heading.js";
@@ -11,7 +12,6 @@ import { may } from "../../ui/session.js";
 import { pagedTable } from "../../ui/table.js";
 import { texts } from "../../ui/texts.js";
 import { Customer } from "./customer.js";
-import { CustomerDialog } from "./form.js";
 
 /** @import { Schema } from "../../ui/api.js" */
 /** @import { Route } from "../../ui/routes.js" */
@@ -66,7 +66,6 @@ function Customers({ search, setSearch }) {
         { title: t("email"), isWide: true, cell: (user) => user.email },
       ],
     }),
-    isAdding &&
-      h(CustomerDialog, { onClose: () => setAdding(false), onSaved: (user) => go("customers", user.user_id) }),
+    isAdding && h(CustomerForm, { onClose: () => setAdding(false), onSaved: (user) => go("customers", user.user_id) }),
   ];
 }

@@ -1,10 +1,11 @@
-// A field for a scanner or a name. Scans queue up, and one that finds nothing stays visible.
+// A field for a scanner or a name. Scans queue up, and one that finds nothing stays visible. A scan that lands
+// elsewhere on the page is taken out of there.
 
 import { beep } from "../../shared/beep.js";
 import { Keystrokes, likeliest } from "../../shared/keystrokes.js";
 import { call, Refused } from "../../ui/api.js";
 import { explain } from "../../ui/errors.js";
-import { h, useId, useRef, useState } from "../../ui/preact.js";
+import { h, useId, useLayoutEffect, useRef, useState } from "../../ui/preact.js";
 import { texts } from "../../ui/texts.js";
 import { nameOf } from "./catalogue.js";
 
@@ -49,8 +50,14 @@ export function Picker({ onPick, onBusy }) {
   function onSubmit(event) {
     event.preventDefault();
     const input = /** @type {HTMLInputElement} */ (field.current);
-    const text = likeliest(queue.keys.readings(input.value)).trim();
+    take(input.value);
     input.value = "";
+  }
+
+  /** @param {string} typed */
+  function take(typed) {
+    const text = likeliest(queue.keys.readings(typed)).trim();
+    queue.keys.clear();
     if (text) {
       queue.waiting++;
       onBusy?.(true);
@@ -60,12 +67,36 @@ export function Picker({ onPick, onBusy }) {
 
   /** Some scanners end a code with Tab. @param {KeyboardEvent} event */
   function onKeyDown(event) {
-    queue.keys.note(event);
     const isCode = /^\S*\d\S*$/.test(likeliest(queue.keys.readings(field.current?.value ?? "")));
     if (event.key === "Tab" && !event.shiftKey && isCode) {
       onSubmit(event);
     }
   }
+
+  /** @param {KeyboardEvent} event */
+  function onAnyKey(event) {
+    const target = /** @type {HTMLInputElement} */ (event.target);
+    if (event.key === undefined || event.ctrlKey || event.metaKey || event.repeat || target.closest("dialog")) {
+      return;
+    }
+    queue.keys.note(event);
+    const isEnd = ["Enter", "Tab"].includes(event.key) && target !== field.current;
+    const scan = isEnd && queue.keys.scanBefore(event.timeStamp);
+    if (scan) {
+      event.preventDefault();
+      event.stopPropagation();
+      if (target.matches("input, select") && target.value !== scan.before) {
+        target.value = scan.before;
+        target.dispatchEvent(new Event(target.matches("select") ? "change" : "input", { bubbles: true }));
+      }
+      field.current?.focus();
+      take(scan.text);
+    }
+  }
+  useLayoutEffect(() => {
+    addEventListener("keydown", onAnyKey, { capture: true });
+    return () => removeEventListener("keydown", onAnyKey, { capture: true });
+  });
 
   /** @param {Lookup} lookup @param {Product} [product] */
   function close(lookup, product) {

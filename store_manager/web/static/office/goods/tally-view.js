@@ -182,7 +182,7 @@ function useTally(name) {
 function Result({ booked, title }) {
   const [kept, setKept] = useState(/** @type {string[] | null} */ (null));
   async function undo() {
-    if (await confirm({ title: t("undo_question"), action: t("undo") })) {
+    if (await confirm({ title: t("undo_question"), action: t("undo"), cancel: t("keep_booking") })) {
       const ids = (await undoBatches([...new Set(booked.map((one) => one.batchId))])).map((line) => line.product_id);
       setKept(booked.filter(({ result }) => ids.includes(result.product_id)).map(({ line }) => nameOf(line.product)));
     }

@@ -47,8 +47,8 @@ export function ProductFields({ values, measured, isNew }) {
     ),
     columns(
       isNew && field("unit", { kind: "select", options: units }),
-      isNew && values.tracked && field("quantity", unitsField(t("quantity"), measured)),
-      values.tracked &&
+      isNew && field("quantity", { ...unitsField(t("quantity"), measured), hint: t("quantity_hint") }),
+      (isNew || values.tracked) &&
         field("low_stock_at", { ...unitsField(t("low_stock_at"), measured), hint: t("low_stock_hint") }),
     ),
     may("report_margins") &&
@@ -74,7 +74,7 @@ export function ProductFields({ values, measured, isNew }) {
     section(
       "more",
       ["description", "barcodes", "scale_code", "open_price"],
-      field("tracked", { kind: "checkbox", hint: t("tracked_hint") }),
+      !isNew && field("tracked", { kind: "checkbox", hint: t("tracked_hint") }),
       field("open_price", { kind: "checkbox" }),
       columns(
         field("barcodes", { kind: "textarea", rows: 2, hint: t("barcodes_hint") }),

@@ -1,17 +1,17 @@
-import { call, callOnce, Refused, Unanswered } from "../../ui/api.js";
+import { call, callOnce, newKey, Refused, Unanswered } from "../../ui/api.js";
 import { Form, useForm } from "../../ui/form.js";
 import { Heading } from "../../ui/heading.js";
 import { useLeaveQuestion } from "../../ui/leaving.js";
 import { loaded, useLoad } from "../../ui/loading.js";
 import { notify } from "../../ui/notice.js";
-import { h } from "../../ui/preact.js";
+import { h, useState } from "../../ui/preact.js";
 import { go, href } from "../../ui/routes.js";
 import { texts } from "../../ui/texts.js";
 import { noteCategory } from "../goods/catalogue.js";
 import { isMeant } from "../goods/tally-view.js";
 import { parseUnits } from "../goods/units.js";
 import { fitTogether, ProductFields } from "./fields.js";
-import { changedNames, toBody, toForm } from "./values.js";
+import { changedNames, makeSku, toBody, toForm } from "./values.js";
 
 /** @import { Schema } from "../../ui/api.js" */
 /** @import { Product } from "../goods/catalogue.js" */
@@ -32,26 +32,34 @@ export function NewProduct({ likeId, barcode }) {
 
 /** @param {{ like: Partial<Product> }} props */
 function NewForm({ like }) {
-  const initial = { ...toForm(like), sku: "", unit: like.unit ?? "", quantity: "" };
+  const initial = {
+    ...toForm(like),
+    sku: "",
+    unit: like.unit ?? "",
+    quantity: like.product_id && like.tracked !== false ? "0" : "",
+  };
   const form = useForm(initial);
+  // A request that is sent again has the same SKU, so it creates one product.
+  const [skuEnding] = useState(() => newKey().slice(0, 6));
   useLeaveQuestion(changedNames(initial, form.values).length > 0);
   const unit = form.values.unit || null;
   const measured = { unit, price_per: unit && unit === like.unit ? like.price_per : null };
 
   /** @param {Record<string, any>} values */
   async function onSubmit(values) {
-    const sku = values.sku ?? values.barcode;
+    const sku = values.sku ?? values.barcode ?? makeSku(values.name, skuEnding);
+    const quantity = parseUnits(values.quantity ?? "", measured);
+    const tracked = quantity !== null;
     if (!fitTogether(form, values)) {
       return;
     }
-    if (!sku) {
-      return form.fail("sku", t("sku_missing"));
+    if (!tracked && values.low_stock_at !== null) {
+      return form.fail("quantity", t("minimum_needs_stock"));
     }
-    const given = Object.entries({ ...toBody(values, measured), ...measured, sku }).filter(
+    const given = Object.entries({ ...toBody(values, measured), ...measured, sku, tracked }).filter(
       ([, value]) => value !== null,
     );
     const body = /** @type {Schema<"ProductNew">} */ (Object.fromEntries(given));
-    const quantity = values.tracked ? parseUnits(values.quantity ?? "", measured) : null;
     if (quantity && !(await isMeant(quantity, { ...body, product_id: "" }))) {
       return;
     }

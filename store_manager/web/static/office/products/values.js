@@ -68,3 +68,12 @@ export const changedNames = (before, after) => Object.keys(before).filter((name)
  */
 export const findConflicts = (base, mine, theirs) =>
   changedNames(base, mine).filter((name) => theirs[name] !== base[name] && theirs[name] !== mine[name]);
+
+/** Return a SKU of at most 16 plain characters, which a label can show as bars. @param {string} name @param {string} ending */
+export function makeSku(name, ending) {
+  const stem = name
+    .normalize("NFKD")
+    .replace(/[^a-z0-9]/gi, "")
+    .slice(0, 8);
+  return [stem, ending].filter(Boolean).join("-").toUpperCase();
+}

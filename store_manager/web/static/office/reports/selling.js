@@ -65,7 +65,7 @@ export function SalesByDay(props) {
       ),
       table({
         label: t("report_sales"),
-        rows: rows.toReversed(),
+        rows: [...rows].reverse(),
         columns: [
           { title: t("day"), cell: link },
           { title: t("orders"), isNumber: true, cell: (row) => number(row.orders) },

@@ -41,7 +41,7 @@ export function OrderList({ label, query, productIds, isByPickup, linkTo, empty 
   );
   return pagedTable({
     label,
-    pages: isByPickup ? { ...pages, data: pages.data?.toSorted(byPickup) } : pages,
+    pages: isByPickup ? { ...pages, data: pages.data?.slice().sort(byPickup) } : pages,
     empty,
     keyOf: (order) => order.order_id,
     columns: [

@@ -75,7 +75,7 @@ export const correctedEntries = ({ entries }) =>
   entries
     .filter((entry) => entry.kind !== "CORRECTION")
     .map((entry) => {
-      const correction = entries.findLast((one) => one.kind === "CORRECTION" && one.payment === entry.number);
+      const correction = entries.filter((one) => one.kind === "CORRECTION" && one.payment === entry.number).at(-1);
       return { ...entry, method: (correction ?? entry).method };
     });
 

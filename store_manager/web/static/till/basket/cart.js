@@ -88,7 +88,7 @@ export class Cart {
 
   /** @param {Basket} basket */
   set(basket) {
-    this.basket = { ...basket, id: isEmpty(basket) ? undefined : (basket.id ?? newKey()) };
+    this.basket = { ...basket, id: isEmpty(basket) && this.tenders.length === 0 ? undefined : (basket.id ?? newKey()) };
     this.#priced = undefined;
     this.isPaying &&= !this.isEmpty || this.tenders.length > 0;
     this.#onChange(this.basket);
@@ -191,7 +191,7 @@ export class Cart {
       this.#till.copy.available.delete(product.product_id);
     }
     this.set(add(this.basket, pick, now()));
-    const line = this.basket.lines.findLast((one) => !before.has(one));
+    const line = this.basket.lines.filter((one) => !before.has(one)).at(-1);
     this.newestLineId = line?.id;
     this.#till.say(t("added", { name: nameOf(product), quantity: quantityText(line?.quantity ?? 0, product.unit) }));
     if (this.#unchecked.size === 0) {

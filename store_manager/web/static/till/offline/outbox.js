@@ -24,6 +24,7 @@ import { sendFormer } from "./former-page.js";
  * @property {import("./slips.js").Slip} slip
  * @property {number} [notBefore] Until this time, another page may be sending it.
  * @property {import("./former-page.js").FormerSale} [former]
+ * @property {boolean} [isUnprinted] The slip has the code of a gift card, which the customer does not have yet.
  * @property {string} [problem]
  * @property {Booked} [order]
  */
@@ -31,6 +32,9 @@ import { sendFormer } from "./former-page.js";
 /** Longer than a first request may take. */
 export const LEASE_MS = 20_000;
 const BOOKED_KEPT = 20;
+
+/** Another tab has stored a sale with this id. */
+export class DuplicateSale extends Error {}
 
 export class Outbox {
   /** @type {Sale[]} The oldest first. */
@@ -97,16 +101,27 @@ export class Outbox {
   }
 
   /**
-   * Store a sale to send later. Idempotent. Throws if the disk refuses it.
+   * Store a sale to send later. Idempotent. Throws `DuplicateSale`, or the error of a disk that refuses it.
    * @param {Sale} sale
    */
   async keep(sale) {
-    await this.#update(sale.id, (stored) => stored ?? sale);
+    const kept = await this.#update(sale.id, (stored) => stored ?? sale);
+    if (!kept?.key.startsWith(sale.key)) {
+      throw new DuplicateSale();
+    }
+  }
+
+  /**
+   * Note that the customer has the codes of a sale's gift cards.
+   * @param {string} id
+   */
+  async markPrinted(id) {
+    await this.#update(id, (sale) => sale && { ...sale, isUnprinted: false });
   }
 
   /**
    * Store a sale and send it while the clerk waits. Return the refusal if nothing was sold; otherwise the sale is booked
-   * or waits on disk. Throws, with nothing sent, if the disk refuses it.
+   * or waits on disk. Throws what `keep` throws, with nothing sent.
    * @param {Sale} sale
    * @param {object} body The online request, which the server may refuse.
    * @param {Record<string, string>} [headers]
@@ -150,7 +165,9 @@ export class Outbox {
         break;
       }
     }
-    const done = this.sales.filter((sale) => sale.state === "booked" && !this.differing.includes(sale));
+    const done = this.sales.filter(
+      (sale) => sale.state === "booked" && !sale.isUnprinted && !this.differing.includes(sale),
+    );
     for (const { id } of done.slice(0, -BOOKED_KEPT)) {
       await this.#update(id, () => undefined);
     }

@@ -1,4 +1,4 @@
-// The till's IndexedDB database. A write resolves only when it is on disk.
+// An IndexedDB database of the till. A write resolves only when it is on disk.
 
 /**
  * @template T
@@ -8,8 +8,6 @@
  * @property {(key: string, change: (value: T | undefined) => T | undefined) => Promise<T | undefined>} update
  *   Read, change and write a value in one transaction, and return the new one. `undefined` deletes it.
  */
-
-const TABLES = /** @type {const} */ (["sales", "parked", "copies"]);
 
 /**
  * @template T
@@ -24,18 +22,23 @@ const resultOf = (request) =>
 
 export class Database {
   #name;
+  #tables;
   /** @type {Promise<IDBDatabase> | undefined} */
   #connection;
 
-  /** @param {string} name */
-  constructor(name) {
+  /**
+   * The tables of a name never change: a new version of the database would lock out the pages of earlier releases.
+   * @param {string} name @param {string[]} tables
+   */
+  constructor(name, tables) {
     this.#name = name;
+    this.#tables = tables;
   }
 
   async #connect() {
     const request = indexedDB.open(this.#name, 1);
     request.onupgradeneeded = () => {
-      for (const table of TABLES) {
+      for (const table of this.#tables) {
         request.result.createObjectStore(table);
       }
     };
@@ -62,7 +65,7 @@ export class Database {
 
   /**
    * @template T
-   * @param {(typeof TABLES)[number]} name
+   * @param {string} name
    * @returns {Table<T>}
    */
   table(name) {

@@ -22,9 +22,9 @@ import { go, href } from "../../ui/routes.js";
 import { texts } from "../../ui/texts.js";
 import { CartLines, useCart } from "../basket/cart-lines.js";
 import { nameOf } from "../catalogue.js";
-import { PaymentStep } from "../payment-step.js";
 import { useScanField } from "../scan/scan-field.js";
 import { drawOutcome, moneyToGive, outcomeOf } from "./outcome.js";
+import { OrderPayment } from "./payment.js";
 import { describeRefund, refundMethodField, refundNotice, summaryOf } from "./steps.js";
 import { chosenUnits, namedLine, unitFields } from "./units.js";
 
@@ -182,7 +182,7 @@ export function Exchange({ till, order, onEnd }) {
       onPay: exchange,
       onCancel: () => cart.setPaying(false),
     };
-    return h("div", { class: "card order-step" }, h(PaymentStep, step));
+    return h("div", { class: "card order-step" }, h(OrderPayment, { ...step, order }));
   }
   return h(
     "div",

@@ -14,10 +14,10 @@ import { go, href } from "../../ui/routes.js";
 import { may } from "../../ui/session.js";
 import { texts } from "../../ui/texts.js";
 import { focusField } from "../input-guards.js";
-import { PaymentStep } from "../payment-step.js";
 import { useScanField } from "../scan/scan-field.js";
 import { Exchange } from "./goods.js";
 import { drawOutcome, outcomeOf } from "./outcome.js";
+import { OrderPayment } from "./payment.js";
 import { Cancellation, Correction, correctableEntries, HandOver, Notes, Refund, Return, targetOf } from "./steps.js";
 
 /** @import { Payment } from "../basket/tenders.js" */
@@ -116,8 +116,9 @@ export function OrderPage({ till, id }) {
       return h(
         "div",
         { class: "card order-step" },
-        h(PaymentStep, {
+        h(OrderPayment, {
           till,
+          order,
           total: order.due,
           creditOwner,
           allowsPart: true,

@@ -1,6 +1,8 @@
 // A field for a number, into which a scanner may type while the cursor stands there.
 
+import { likeliest } from "../../shared/keystrokes.js";
 import { h } from "../../ui/preact.js";
+import { isGiftCardCode } from "./codes.js";
 import { takeText } from "./scan-field.js";
 
 /** @import {Till} from "../till.js" */
@@ -10,10 +12,19 @@ const isScanned = (till, text) =>
   /[^\d\s.,\p{Sc}-]|\d{7}/u.test(text) ||
   (text.trim().length > 3 && Boolean(till.copy.catalogue.identify(text, till.places)));
 
+/** Split a field's text into a code and the number that a hand typed before it. @param {Till} till @param {string} text @param {number} atMs */
+function splitScan(till, text, atMs) {
+  const scan = till.keys.scanBefore(atMs);
+  const code = scan && text.endsWith(scan.text) ? likeliest(till.keys.readings(scan.text)) : "";
+  // A wireless scanner may pause within a code, so only a known code is split off.
+  const isKnown = code && (isGiftCardCode(code) || till.copy.catalogue.identify(code, till.places));
+  return scan && isKnown ? { text: scan.text, typed: text.slice(0, -scan.text.length) } : { text, typed: "" };
+}
+
 /**
  * Enter calls `onEnter`. A scan is taken out of the field, and goes where the scan field would send it.
  * @param {{till: Till, value: string, onValue: (text: string) => void, onEnter: (text: string) => void,
- *   onScan?: (text: string) => void} & Record<string, unknown>} props
+ *   onScan?: (text: string, typed: string) => void} & Record<string, unknown>} props
  */
 export function NumberInput({ till, value, onValue, onEnter, onScan = (text) => takeText(till, text), ...attributes }) {
   /** @param {KeyboardEvent & {currentTarget: HTMLInputElement}} event */
@@ -21,9 +32,10 @@ export function NumberInput({ till, value, onValue, onEnter, onScan = (text) => 
     const text = event.currentTarget.value;
     if (["Enter", "Tab"].includes(event.key) && isScanned(till, text)) {
       event.preventDefault();
-      event.currentTarget.value = "";
-      onValue("");
-      onScan(text);
+      const scan = splitScan(till, text, event.timeStamp);
+      event.currentTarget.value = scan.typed;
+      onValue(scan.typed);
+      onScan(scan.text, scan.typed);
     } else if (event.key === "Enter") {
       event.preventDefault();
       onEnter(text);

@@ -152,11 +152,24 @@ function Remedies({ till, code, count, mayRetry, settle }) {
 function NewProduct({ till, code, onClose, onCreated }) {
   const { tax_classes, default_tax_class } = till.shop;
   const isCode = /^\S*\d\S*$/.test(code);
-  const form = useForm({ name: isCode ? "" : code, price: "", sku: code, tax_class: default_tax_class ?? "" });
+  const form = useForm({
+    name: isCode ? "" : code,
+    price: "",
+    sku: code,
+    tracked: isCode,
+    tax_class: default_tax_class ?? "",
+  });
   /** @param {Record<string, any>} values */
-  async function onSubmit({ name, price, sku, tax_class }) {
+  async function onSubmit({ name, price, sku, tracked, tax_class }) {
     const barcode = /^\d{7,14}$/.test(code) ? code : undefined;
-    const body = { name, price, sku, barcode, tax_class: (tax_class !== default_tax_class && tax_class) || undefined };
+    const body = {
+      name,
+      price,
+      sku,
+      barcode,
+      tracked,
+      tax_class: (tax_class !== default_tax_class && tax_class) || undefined,
+    };
     const product = await callOnce("POST", "/products", { body, summary: [name, till.money(price)] });
     till.copy.take([product]);
     onCreated(compact(product));
@@ -174,6 +187,7 @@ function NewProduct({ till, code, onClose, onCreated }) {
       h(Field, { name: "name", label: t("name"), required: true, maxLength: 200 }),
       h(Field, { name: "price", label: t("price"), required: true, kind: "money", max: 9_999_999 }),
       h(Field, { name: "sku", label: t("sku"), required: true, maxLength: 64 }),
+      h(Field, { name: "tracked", label: texts("products")("tracked"), kind: "checkbox" }),
       classes.length > 1 && h(Field, { name: "tax_class", label: t("tax_class"), kind: "select", options: classes }),
     ),
   );

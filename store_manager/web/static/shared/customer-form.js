@@ -1,0 +1,101 @@
+// Adds or edits a customer.
+
+import { call, callOnce, Refused, versionOf } from "../ui/api.js";
+import { Dialog } from "../ui/dialog.js";
+import { Mistake } from "../ui/errors.js";
+import { Field, Form, useForm } from "../ui/form.js";
+import { Notice, notify } from "../ui/notice.js";
+import { h, useState } from "../ui/preact.js";
+import { may, shop } from "../ui/session.js";
+import { language, texts } from "../ui/texts.js";
+
+/** @import { Schema } from "../ui/api.js" */
+/** @import { Values } from "../ui/form.js" */
+/** @typedef {Schema<"User">} User */
+
+const t = texts("customers");
+
+/** `typed` fills in fields of a new customer. @param {{ user?: User, typed?: Values, onSaved: (user: User) => unknown, onClose: () => void }} props */
+export function CustomerForm({ user, typed, onSaved, onClose }) {
+  const taxes = shop()?.taxes ?? [];
+  const covered = user?.exempt_from?.split(",").map((code) => code.trim().toUpperCase());
+  const ticks = Object.fromEntries(taxes.map(({ code }) => [`tax_${code}`, covered?.includes(code) ?? true]));
+  const form = useForm({ ...typed, ...user, ...ticks, is_exempt: Boolean(user?.tax_exemption) });
+  const [version, setVersion] = useState(user && versionOf(user));
+
+  /** @param {Values} values */
+  function exemptionOf(values) {
+    const codes = taxes.map(({ code }) => code).filter((code) => values[`tax_${code}`]);
+    if (!values.is_exempt) {
+      return { tax_exemption: null, exempt_from: null };
+    }
+    if (taxes.length > 1 && codes.length === 0) {
+      throw new Mistake(t("no_tax_chosen"));
+    }
+    const isUnchanged = Object.entries(ticks).every(([name, isTicked]) => values[name] === isTicked);
+    const chosen = codes.length === taxes.length ? null : codes.join(", ");
+    return { tax_exemption: values.tax_exemption, exempt_from: isUnchanged ? (user?.exempt_from ?? null) : chosen };
+  }
+
+  /** @param {string} user_id @param {Values} changes */
+  async function change(user_id, changes) {
+    const path = { user_id };
+    try {
+      return await call("PATCH", "/users/{user_id}", { path, body: changes, version });
+    } catch (error) {
+      if (error instanceof Refused && error.code === "VERSION_STALE") {
+        setVersion(versionOf(await call("GET", "/users/{user_id}", { path })));
+        throw new Mistake(t("changed_meanwhile"));
+      }
+      throw error;
+    }
+  }
+
+  /** @param {Values} values */
+  async function onSubmit(values) {
+    const { name, phone, email } = values;
+    const wanted = { name, phone, email, ...exemptionOf(values) };
+    const changed = Object.entries(wanted).filter(
+      ([field, value]) => value !== (user?.[/** @type {keyof User} */ (field)] ?? null),
+    );
+    if (changed.length === 0) {
+      return onClose();
+    }
+    const changes = Object.fromEntries(changed);
+    const saved = await (user
+      ? change(user.user_id, changes)
+      : callOnce("POST", "/users", { body: { ...changes, name } }));
+    notify(t("saved", { name: saved.name }));
+    await onSaved(saved);
+  }
+
+  const mayExempt = may("batch_prices") && (taxes.length > 0 || Boolean(user?.tax_exemption));
+  const taxFields = taxes.map((tax) => {
+    const name = (language === "fr" && tax.name_fr) || tax.name || tax.code;
+    return h(Field, { name: `tax_${tax.code}`, label: t("exempt_from", { taxes: name }), kind: "checkbox" });
+  });
+  return h(
+    Dialog,
+    { title: t(user ? "edit" : "add"), onClose },
+    h(
+      Form,
+      { form, submit: texts("ui")("save"), onSubmit, onCancel: onClose },
+      h(Field, { name: "name", label: t("name"), required: true, maxLength: 200 }),
+      h(Field, { name: "phone", label: t("phone"), hint: t("optional"), kind: "tel", maxLength: 40 }),
+      h(Field, { name: "email", label: t("email"), hint: t("optional"), kind: "email", maxLength: 254 }),
+      mayExempt && h(Field, { name: "is_exempt", label: t("exempt"), kind: "checkbox" }),
+      mayExempt &&
+        form.values.is_exempt && [
+          h(Field, {
+            name: "tax_exemption",
+            label: t("reason"),
+            hint: t("reason_hint"),
+            required: true,
+            maxLength: 200,
+          }),
+          taxes.length > 1 && taxFields,
+          form.values.tax_HST && h(Notice, { kind: "warn" }, t("whole_hst")),
+        ],
+    ),
+  );
+}

@@ -1,0 +1,100 @@
+"""What people type or scan ends up where they meant it, and a form asks for no more than it needs."""
+
+import time
+
+from selenium.webdriver import Keys
+
+from tests.support.clerks import booked, open_counter, pay, scan, stock_of, total_is
+from tests.support.sites import unique_word
+from tests.support.staff import Team, reopen
+
+
+def type_then_scan(page, typed, code):
+    """Type as a hand does, then as a scanner does. Each key has its own time, so a busy machine changes nothing."""
+    at_s = time.time()
+    keys = [(key, 0.4) for key in typed] + [(key, 0.01 if place else 1) for place, key in enumerate([*code, "Enter"])]
+    for key, pause_s in keys:
+        at_s += pause_s
+        event = {"type": "keyDown", "key": key, "text": "\r" if key == "Enter" else key, "timestamp": at_s}
+        page.driver.execute_cdp_cmd("Input.dispatchKeyEvent", event)
+
+
+def test_a_product_with_only_a_name_and_a_price_sells_without_a_question(page, site):
+    name = f"Café {unique_word()}"
+    page.open("/office#/products/new")
+    page.fill("Name", name)
+    page.fill("Price", "4.50")
+    page.fill("Minimum stock", "3")
+    page.click("Create the product")
+    page.see("A minimum needs a stock")
+    page.check("product-new-plain")
+    page.fill("Minimum stock", "")
+    page.click("Create the product")
+    page.see("Print labels")
+    (latte,) = site.get(f"/products?search={name}")["products"]
+    assert latte["sku"].startswith("CAFE")
+    assert len(latte["sku"]) <= 16, "a longer code gets a QR label, which laser scanners can't read"
+    open_counter(page)
+    scan(page, latte["sku"])
+    pay(page)
+    assert booked(site, latte)["total"] == "4.50"
+
+
+def test_a_clerk_adds_the_customer_of_a_pick_up_at_the_till(page, site):
+    tea, name = site.product(), f"Zoé {unique_word()}"
+    page.sign_in("clerk")
+    open_counter(page)
+    scan(page, tea["barcode"])
+    page.click("Keep for pick-up")
+    page.fill("Customer\u2019s name", name)
+    page.click("Reserve the goods")
+    page.see(f"“{name}” is not chosen as the customer")
+    page.check("till-new-customer")
+    page.click("Add as a customer")
+    page.click("Save")
+    page.click("Reserve the goods")
+    order = booked(site, tea)
+    assert [one["order_id"] for one in site.get(f"/orders?search={name}")["orders"]] == [order["order_id"]]
+
+
+def test_a_delivery_takes_a_scan_in_any_field_and_keeps_what_was_typed(page, site):
+    tea, cup, jam = site.product(0), site.product(0), site.product(0)
+    page.open("/office#/delivery")
+    page.field("Scan a barcode").send_keys(tea["barcode"] + Keys.ENTER)
+    page.field(f"Quantity of {tea['name']}").click()
+    type_then_scan(page, "24", cup["barcode"])
+    page.field(f"Quantity of {cup['name']}").click()
+    type_then_scan(page, "", jam["sku"])
+    page.see(jam["name"])
+    page.field("Delivery note").click()
+    type_then_scan(page, "A7", jam["barcode"])
+    page.wait(lambda: page.field(f"Quantity of {jam['name']}").get_attribute("value") == "2", "the second jam")
+    assert page.field("Delivery note").get_attribute("value") == "A7"
+    page.screenshot("delivery-scans")
+    page.click("Book the delivery")
+    page.see("3 products were received.")
+    assert [stock_of(site, product)[0] for product in (tea, cup, jam)] == [24, 1, 2]
+
+
+def test_a_scan_after_a_typed_amount_adds_the_product_and_keeps_the_amount(page, site):
+    tea = site.product()
+    open_counter(page)
+    scan(page, tea["barcode"])
+    page.click("Pay")
+    page.field("Amount given").click()
+    type_then_scan(page, "20", tea["barcode"])
+    total_is(page, "$8.70", "due")
+    assert page.field("Amount given").get_attribute("value") == "20"
+
+
+def test_an_installed_counter_is_enrolled_by_pasting_the_link(page, site):
+    team = Team(site.app, "Marie")
+    try:
+        page.open("/counter", width=390)
+        page.fill("Enrolment link", f" {site.address}/sign-in#device={team.enrolment_code('Tablet')} ")
+        page.check("paste-link")
+        page.click("Enrol this device")
+        page.see("Pick your name", "Marie")
+    finally:
+        page.driver.get("about:blank")
+        reopen(site.app)

@@ -1,0 +1,149 @@
+"""The payment step: no stray click books a payment, and money that was taken is neither forgotten nor booked twice."""
+
+import json
+import time
+from contextlib import contextmanager
+
+import pytest
+
+from tests.support.clerks import booked, items, open_counter, orders_of, pay, scan, total_is
+
+SOLD = "Paid and handed over"
+OFFER = "is not finished"
+
+
+def click_at(page, point, at_s, count=1):
+    for kind in ("mousePressed", "mouseReleased"):
+        event = {"type": kind, "button": "left", "clickCount": count, "timestamp": at_s}
+        page.driver.execute_cdp_cmd("Input.dispatchMouseEvent", event | point)
+
+
+def take_10_of_30(page, site):
+    tea = site.product(price="30.00")
+    open_counter(page)
+    scan(page, tea["barcode"])
+    pay(page, "Cash", "10")
+    total_is(page, "$20.00", "due")
+    return tea
+
+
+def reopen_with(page, state):
+    """Open the counter in a tab that remembers only this, as after a crash of the browser."""
+    page.open("/static/shop/icon.svg")
+    page.driver.execute_script("sessionStorage.setItem('/till', arguments[0])", state)
+    page.open("/counter")
+
+
+def state_of_tab(page):
+    return page.driver.execute_script("return sessionStorage.getItem('/till')")
+
+
+@contextmanager
+def second_tab(page):
+    first = page.driver.current_window_handle
+    page.driver.switch_to.new_window("tab")
+    try:
+        yield
+    finally:
+        page.driver.close()
+        page.driver.switch_to.window(first)
+
+
+def test_a_second_click_where_a_dialog_was_books_no_payment(page, site):
+    tea = site.product(0)
+    open_counter(page)
+    scan(page, tea["barcode"])
+    page.click("Pay")
+    button = page.wait(lambda: page.find("button", "Sell anyway"), "the question").rect
+    point, at_s = {"x": button["x"] + 9, "y": button["y"] + 9}, time.time()
+    click_at(page, point, at_s)
+    page.see("To pay")
+    place = "Object.assign(arguments[0].style, {position: 'fixed', zIndex: 9, left: arguments[1], top: arguments[2]})"
+    page.driver.execute_script(place, page.find("button", "Card"), f"{button['x']}px", f"{button['y']}px")
+    click_at(page, point, at_s + 0.2)  # a mouse that has slipped a little counts it as a first click
+    click_at(page, point, at_s + 0.3, count=2)
+    page.driver.execute_script("document.getElementById('pay-cash')?.click()")
+    page.see(SOLD)
+    assert booked(site, tea)["payment_method"] == "CASH"
+
+
+def test_a_half_paid_sale_outlives_its_tab_and_does_not_come_back_once_it_is_paid(page, site):
+    tea = take_10_of_30(page, site)
+    half_paid = state_of_tab(page)
+    reopen_with(page, "null")
+    page.see(OFFER, "Cash $10.00")
+    page.check("till-half-paid")
+    page.click("Resume the payment")
+    total_is(page, "$20.00", "due")
+    page.click("Card")
+    page.see(SOLD)
+    assert [(one["method"], one["amount"]) for one in booked(site, tea)["entries"]] == [
+        ("CASH", "10.00"),
+        ("CARD", "20.00"),
+    ]
+    reopen_with(page, half_paid)
+    page.see(SOLD)
+    assert OFFER not in page.text()
+
+
+@pytest.mark.parametrize("is_told", [True, False])
+def test_only_one_tab_finishes_a_half_paid_sale(page, site, is_told):
+    tea = take_10_of_30(page, site)
+    if not is_told:
+        page.driver.execute_script("IDBObjectStore.prototype.getAll = () => ({})")  # its reads never end
+    with second_tab(page):
+        open_counter(page)
+        page.click("Resume the payment")
+        page.click("Card")
+        page.see(SOLD)
+    if not is_told:
+        page.click("Cash")
+    page.see("Another tab has taken this payment over")
+    page.see_no("Still to pay")
+    assert len(orders_of(site, tea)) == 1
+
+
+def test_a_half_paid_sale_that_an_earlier_release_left_in_the_tab_is_taken_over(page, site):
+    tea = site.product(price="30.00")
+    open_counter(page)
+    scan(page, tea["barcode"])
+    total_is(page, "$30.00")
+    basket = json.loads(state_of_tab(page))["basket"]
+    tenders = [{"method": "CARD", "offered": "1200"}]
+    reopen_with(page, json.dumps({"basket": basket, "tenders": tenders, "lastSaleId": ""}))
+    total_is(page, "$18.00", "due")
+    reopen_with(page, "null")
+    page.see(OFFER, "Card $12.00")
+
+
+def test_a_half_paid_order_outlives_a_reload(page, site):
+    order = site.post("/orders", {"items": items(site.product(price="30.00"))})
+    page.open(f"/counter#/orders/{order['order_id']}")
+    page.click("Take payment")
+    page.fill("Amount given", "10")
+    page.click("Cash")
+    total_is(page, "$20.00", "due")
+    page.open("/counter")
+    page.see(f"order {order['number']} {OFFER}")
+    page.click("Open the order")
+    page.click("Take payment")
+    total_is(page, "$20.00", "due")
+    page.click("Card")
+    page.see("Hand over")
+    assert [one["amount"] for one in site.get(f"/orders/{order['order_id']}")["entries"]] == ["10.00", "20.00"]
+    assert OFFER not in page.text()
+
+
+def test_leaving_a_half_paid_sale_names_what_each_button_does(page, site):
+    take_10_of_30(page, site)
+    page.click("Back")
+    page.click("Keep the payment")
+    total_is(page, "$20.00", "due")
+    page.click("Back")
+    page.see("Cancel this payment?")
+    page.check("till-give-back")
+    page.click("Give back $10.00")
+    page.see_no("Still to pay")
+    reopen_with(page, "null")
+    page.see("Basket")
+    assert OFFER not in page.text()
