@@ -25,6 +25,9 @@ request_id: ContextVar[str | None] = ContextVar("request_id", default=None)
 caller: ContextVar[str | None] = ContextVar("caller", default=None)
 """The name of who sent it, if that is known: every line has it."""
 
+muted_warnings: set[str] = set()
+"""The names of the warnings that this process does not log, because the person at the terminal has seen them."""
+
 
 def configure(level: str, log_format: str, *, is_final: bool = False) -> None:
     """Log the events of this level and above in the whole process; the format is `json` or `console`.
@@ -71,6 +74,8 @@ class _LineWriter:
 
 def _complete(_: Any, level: str, event: MutableMapping[str, Any]) -> MutableMapping[str, Any]:
     """Add what every line has: the request and its caller, the level, the time."""
+    if level == "warning" and event["event"] in muted_warnings:
+        raise structlog.DropEvent
     if (known := request_id.get()) is not None:
         event["request_id"] = known
     if (name := caller.get()) is not None:

@@ -47,7 +47,8 @@ def run(nodes: int, *, die_with_parent: bool) -> None:
     """Start the store with its own Cassandra nodes; Ctrl-C stops everything.
 
     If CASSANDRA_HOSTS is set in the environment, the store uses that cluster instead, loads no sample data into it,
-    and leaves it running. LAB_CASSANDRA=5.0 chooses Cassandra 5.0 for new nodes.
+    and leaves it running. LAB_CASSANDRA=5.0 chooses Cassandra 5.0 for new nodes. On a terminal, it logs only warnings
+    and errors, unless LOG_LEVEL is set.
     """
     if sys.platform != "linux":
         raise LabError(
@@ -58,13 +59,16 @@ def run(nodes: int, *, die_with_parent: bool) -> None:
         owners.die_with_parent(os.getppid())
     owners.hang_up_with_terminal()
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(128 + signal.SIGTERM))
-    settings = load(log_format="console") if sys.stderr.isatty() else load()
+    is_on_terminal = sys.stderr.isatty()
+    settings = load(log_format="console", log_level="WARNING") if is_on_terminal else load()
     # Both can fail, so they come before the nodes, which take long to start.
     settings.check_certificate()
     server.find_address(settings.http_host, settings.http_port)
     with _cassandra(settings, nodes) as store_settings:
-        logs.configure("WARNING", store_settings.log_format)
+        logs.configure("ERROR" if settings.log_level == "ERROR" else "WARNING", settings.log_format)
         _prepare(store_settings)
+        if is_on_terminal:
+            logs.muted_warnings.add("database_warning")  # each worker would repeat them when it connects
         threading.Thread(target=_announce, args=(store_settings,), daemon=True).start()
         server.serve(store_settings)
 

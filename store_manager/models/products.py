@@ -18,6 +18,10 @@ if TYPE_CHECKING:
 RETIRED = "RETIRED"
 
 
+class Cost(columns.Decimal):
+    """What the shop pays for something. The API shows it only to roles that may see costs."""
+
+
 class Product(StoreModel):
     """A product. Serves: read by id. Owned by LWT on `version`.
 

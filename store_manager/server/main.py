@@ -90,7 +90,8 @@ def serve(settings: Settings) -> None:
         server.on_startup(partial(log.info, "serving", url=f"{settings.http_url}/"))
         server.on_startup(partial(_end_with_terminal, signal.getsignal(signal.SIGHUP)))
         refusals: SimpleQueue[str] = multiprocessing.SimpleQueue()
-        server.serve(target_loader=partial(_load_worker, _load_app, settings, refusals), wrap_loader=False)
+        load = partial(_load_worker, _load_app, settings, refusals, logs.muted_warnings)
+        server.serve(target_loader=load, wrap_loader=False)
     if not refusals.empty():
         raise SettingError(refusals.get())
     log.info("stopped")
@@ -149,12 +150,13 @@ def _explain(error: OSError) -> str:
 
 
 def _load_worker(
-    load_app: Callable[[Settings], Flask], settings: Settings, refusals: SimpleQueue[str]
+    load_app: Callable[[Settings], Flask], settings: Settings, refusals: SimpleQueue[str], muted_warnings: set[str]
 ) -> buffering.App:
     """Return what granian calls for each request of a worker process.
 
     If the settings do not fit the data, the main process gets the reason, and ends with all its workers.
     """
+    logs.muted_warnings.update(muted_warnings)
     try:
         app = load_app(settings)
     except SettingError as error:

@@ -17,12 +17,12 @@ _SCALE_LABELS = (
 _GTIN = re.compile(r"[0-9]{8}|[0-9]{12,14}")
 _UPC_E = re.compile(r"0{6}([01][0-9]{7})")
 _UPC_A = re.compile(r"00([01][0-9]{11})")
-_CARRIERS = (
+_GS1_LABELS = (
     re.compile(r"^(?:00[0-9]{18}|1[1-7][0-9]{6})*01([0-9]{14})"),  # GS1 element strings, as a scanner sends them
     re.compile(r"\(01\)([0-9]{14})"),  # as they are printed
     re.compile(r"/01/([0-9]{8,14})(?![0-9])"),  # GS1 Digital Link
-    re.compile(r"^([0-9]{12,13})(?:[0-9]{2}|[0-9]{5})$"),  # the add-on of a magazine or book
 )
+_CARRIERS = (*_GS1_LABELS, re.compile(r"^([0-9]{12,13})(?:[0-9]{2}|[0-9]{5})$"))  # the add-on of a magazine or book
 
 
 def is_gtin(code: str) -> bool:
@@ -36,6 +36,12 @@ def read_scale_label(text: str) -> tuple[str, int] | None:
     code = clean_barcode(text)
     found = next(filter(None, (label.fullmatch(code) for label in _SCALE_LABELS)), None)
     return (found[1], int(found[2])) if found and is_gtin(code) else None
+
+
+def is_gs1_label(text: str) -> bool:
+    """Tell whether a scan has a GTIN together with other data, in one of the forms that GS1 defines."""
+    code = clean_barcode(text)
+    return not is_gtin(code) and any(carrier.search(code) for carrier in _GS1_LABELS)
 
 
 def read_one(text: str) -> str:
