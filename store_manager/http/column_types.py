@@ -20,6 +20,7 @@ from cassandra.util import Duration, Time
 from store_manager.http import fields
 from store_manager.http.fields import ColumnField, Convert, read_text, read_whole
 from store_manager.models.exposure import exposure_of
+from store_manager.models.products import Cost
 
 if TYPE_CHECKING:
     from uuid import UUID
@@ -381,6 +382,7 @@ _FIELD_OF: dict[type[columns.Column], type[ColumnField]] = {
     columns.UserDefinedType: UserTypeField,
     columns.UUID: fields.IdField,
     columns.VarInt: LargeWholeField,
+    Cost: fields.CostField,
 }
 _BITS_OF = {"tinyint": 8, "smallint": 16, "int": 32, "bigint": 64, "counter": 64}
 

@@ -17,7 +17,7 @@ from store_manager.errors import Contended, FieldError, NotFound, RequestInvalid
 from store_manager.models.claims import ACTIVE
 from store_manager.models.order_money import JsonValue
 from store_manager.services.access import callers
-from store_manager.services.common import clocks, texts, versions
+from store_manager.services.common import clocks, scale_labels, texts, upgrades, versions
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Collection, Iterable, Iterator
@@ -103,6 +103,8 @@ class Shop(JsonValue):
     default_tax_class: str | None = None
     tills: tuple[Till, ...] = ()
     accounts: tuple[Account, ...] = ()
+    scale_label_layout: str = scale_labels.FIVE_DIGITS
+    scale_label_value: str = scale_labels.QUANTITY
     updated_at: datetime | None = None
     updated_by: str | None = None
 
@@ -216,7 +218,8 @@ def change(
     """Store a new version with these changes, if the newest one is `version`. None accepts any version.
 
     `require_removable` gets each till that the change removes, and raises to keep it.
-    Raises `VersionStale`, and `RequestInvalid` if the settings would contradict each other or the products.
+    Raises `VersionStale`, `UpgradeUnfinished`, and `RequestInvalid` if the settings would contradict each other or the
+    products.
     """
     given = Shop.from_json(changes)
     for _ in conditional.attempts():
@@ -225,6 +228,8 @@ def change(
         after = replace(before, **{name: getattr(given, name) for name in changes})
         if after == before:
             return before
+        if (after.scale_label_layout, after.scale_label_value) != (before.scale_label_layout, before.scale_label_value):
+            upgrades.require_finished("A change of how scale labels are read")
         if errors := [*_find_repeats(after), *_find_contradictions(after)] or _find_classes_in_use(before, after):
             raise RequestInvalid("These settings are not valid.", errors)
         for till in sorted({one.till for one in before.tills} - {one.till for one in after.tills}):

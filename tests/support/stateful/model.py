@@ -65,7 +65,7 @@ class Product:
 
     @property
     def charged(self):
-        return self.sale_price or self.price
+        return min(self.sale_price or self.price, self.price)
 
 
 @dataclass

@@ -1,7 +1,8 @@
 // The till's copy of the catalogue. It finds products by code and by words without the server.
 
-import { toDecimal } from "../shared/amounts.js";
-import { identitiesOfScan, identityOfBarcode, identityOfSku, readScaleLabel, wordsOf } from "./scan/codes.js";
+import { toDecimal, toUnits } from "../shared/amounts.js";
+import { identitiesOfScan, identityOfBarcode, identityOfSku, wordsOf } from "./scan/codes.js";
+import { quantityFor, readGs1Quantity, readScaleLabel } from "./scan/scale-labels.js";
 
 /**
  * @typedef {object} Product What the till keeps of a product. It keeps no cost.
@@ -43,13 +44,13 @@ export const compact = (product) =>
   );
 
 /**
- * Return what a product costs at a time: its sale price while the sale lasts.
+ * Return what a product costs at a time: its sale price while the sale lasts, unless it is higher.
  * @param {Product} product
  * @param {Date} at
  */
 export function priceAt({ price, sale_price, sale_from, sale_until }, at) {
   const isOn = (!sale_from || new Date(sale_from) <= at) && (!sale_until || at < new Date(sale_until));
-  return sale_price !== undefined && isOn ? sale_price : price;
+  return sale_price !== undefined && isOn && Number(sale_price) < Number(price) ? sale_price : price;
 }
 
 /**
@@ -84,6 +85,17 @@ export class Catalogue {
   #words = new WeakMap();
   /** Counts the changes, so that what is derived from the products is computed only after one. */
   revision = 0;
+  #shop;
+  #now;
+
+  /**
+   * @param {() => {scale_label_layout?: string, scale_label_value?: string} | null | undefined} [shop]
+   * @param {() => Date} [now]
+   */
+  constructor(shop = () => null, now = () => new Date()) {
+    this.#shop = shop;
+    this.#now = now;
+  }
 
   get products() {
     return [...this.#byId.values()];
@@ -139,9 +151,9 @@ export class Catalogue {
     const keys = [...identitiesOfScan(code).map((identity) => `b${identity}`), `s${identityOfSku(code)}`];
     const product = keys.map((key) => this.#byCode.get(key)).find(Boolean);
     if (product) {
-      return { product };
+      return { product, quantity: product.unit && readGs1Quantity(code, product.unit) };
     }
-    const label = readScaleLabel(code);
+    const label = readScaleLabel(code, this.#shop()?.scale_label_layout);
     const weighed = label && this.#byCode.get(`l${label.scaleCode}`);
     if (!label || !weighed) {
       return undefined;
@@ -149,9 +161,15 @@ export class Catalogue {
     if (!label.value) {
       return { product: weighed };
     }
-    return weighed.unit
-      ? { product: weighed, quantity: label.value }
-      : { product: weighed, price: toDecimal(BigInt(label.value), places) };
+    if (!weighed.unit) {
+      return { product: weighed, price: toDecimal(BigInt(label.value), places) };
+    }
+    if (this.#shop()?.scale_label_value !== "PRICE") {
+      return { product: weighed, quantity: label.value };
+    }
+    const price = weighed.open_price ? 0n : toUnits(priceAt(weighed, this.#now()), places);
+    const quantity = quantityFor(BigInt(label.value), price, BigInt(weighed.price_per ?? 1));
+    return { product: weighed, quantity: quantity || undefined };
   }
 
   /** @param {Product} product */

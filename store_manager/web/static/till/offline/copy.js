@@ -3,13 +3,14 @@
 import { call } from "../../ui/api.js";
 import { shop } from "../../ui/session.js";
 import { Catalogue, compact } from "../catalogue.js";
+import { now } from "./connection.js";
 
 const DAY_MS = 24 * 3600 * 1000;
 const MAX_CHECKED = 100;
 const MAX_LOOK_UPS = 4;
 
 export class CatalogueCopy {
-  catalogue = new Catalogue();
+  catalogue = new Catalogue(shop, now);
   /** The units that could be sold when the server was last asked, by product. @type {Map<string, number>} */
   available = new Map();
   /** @type {Set<string>} */

@@ -1,12 +1,11 @@
 // Reads what a scanner or a hand has typed. Codes are compared as in `services/common/barcodes.py` and `texts.py`.
 
-const SCALE_LABELS = [/^(2\d{6})(\d{5})\d$/, /^0?(2\d{5})\d(\d{4})\d$/];
-const CARRIERS = [
+const GS1_LABELS = [
   /^(?:00\d{18}|1[1-7]\d{6})*01(\d{14})/, // GS1 element strings
   /\(01\)(\d{14})/,
   /\/01\/(\d{8,14})(?!\d)/, // GS1 Digital Link
-  /^(\d{12,13})(?:\d{2}|\d{5})$/, // the add-on of a magazine or book
 ];
+const CARRIERS = [...GS1_LABELS, /^(\d{12,13})(?:\d{2}|\d{5})$/]; // the add-on of a magazine or book
 const PLAIN_LETTERS = new Map(Object.entries({ œ: "oe", æ: "ae", ø: "o", ł: "l", đ: "d", ß: "ss", ı: "i", "×": "x" }));
 const PLAIN_CODE = /^[!-~]*$/;
 
@@ -27,7 +26,7 @@ export function identityOfSku(text) {
 }
 
 /** @param {string} text */
-const cleanBarcode = (text) =>
+export const cleanBarcode = (text) =>
   text
     .normalize("NFKC")
     .replace(/[\s\p{Pd}\p{C}]/gu, "")
@@ -40,7 +39,7 @@ const cleanBarcode = (text) =>
 export const identityOfBarcode = (code) => (/^\d{7,14}$/.test(code) ? code.padStart(14, "0") : code.toUpperCase());
 
 /** @param {string} code */
-function isGtin(code) {
+export function isGtin(code) {
   const weighted = [...code].reverse().reduce((total, digit, place) => total + Number(digit) * (place % 2 ? 3 : 1), 0);
   return /^(\d{8}|\d{12,14})$/.test(code) && weighted % 10 === 0;
 }
@@ -89,13 +88,12 @@ export function identitiesOfScan(text) {
 }
 
 /**
- * Return the product's scale code and the weight or price in a label of a scale, or null for any other text.
+ * Tell whether a scan has a GTIN together with other data, in one of the forms that GS1 defines.
  * @param {string} text
  */
-export function readScaleLabel(text) {
+export function isGs1Label(text) {
   const code = cleanBarcode(text);
-  const [, scaleCode, value] = SCALE_LABELS.map((label) => label.exec(code)).find(Boolean) ?? [];
-  return scaleCode && isGtin(code) ? { scaleCode, value: Number(value) } : null;
+  return !isGtin(code) && GS1_LABELS.some((carrier) => carrier.test(code));
 }
 
 /**
