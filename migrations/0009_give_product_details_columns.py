@@ -1,10 +1,15 @@
-"""Begin the upgrade from version 1.0.0.
+"""Copy the details of each product from its JSON text to typed columns.
 
-What servers of that version would misread waits for `store-manager audit --finish-upgrade`.
+Servers of version 1.0.0 go on writing only the text. New servers read the text where it has changed since, and
+`store-manager audit --finish-upgrade` copies it again. The record of this migration also tells the servers that the
+store is older, so that whatever old servers would misread waits for that command.
 """
 
-from store_manager.schema.moves import Migrating
+from __future__ import annotations
+
+from store_manager.schema.moves import Migrating, copy_product_details
 
 
 def migrate(step: Migrating) -> None:
-    """Change no row: the record of this migration tells the servers that the store is older."""
+    """Copy every product, in any state."""
+    step.backfill("product details", table="products", columns=(), write=copy_product_details)

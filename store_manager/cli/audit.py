@@ -20,8 +20,7 @@ from store_manager.audit import runs as audits
 from store_manager.audit.findings import Finding, GracePeriod, Severity
 from store_manager.cli import checking
 from store_manager.database import connections
-from store_manager.services.common import upgrades
-from store_manager.services.indexes import former_words
+from store_manager.services.upkeep import finishing_upgrades
 from store_manager.settings import load
 
 if TYPE_CHECKING:
@@ -113,8 +112,7 @@ def audit(*, repair: bool, finish_upgrade: bool, as_json: bool) -> None:
                     summary.looked_at[event.check] = event.looked_at
                     bars.update(event)
         if finish_upgrade:
-            former_words.finish()
-            upgrades.finish()
+            finishing_upgrades.finish()
     if as_json:
         click.echo(json.dumps(summary.to_json(settings.cassandra_keyspace), indent=2))
     else:

@@ -26,7 +26,7 @@ from store_manager.schema.syncs import describe_progress, sync
 from store_manager.server import main as server
 from store_manager.services.common import upgrades
 from store_manager.services.indexes import former_words
-from store_manager.services.upkeep import samples
+from store_manager.services.upkeep import finishing_upgrades, samples
 from store_manager.settings import Settings, load
 
 if TYPE_CHECKING:
@@ -137,11 +137,9 @@ def _prepare(settings: Settings) -> None:
                 database, settings, on_progress=lambda progress: report(f"Schema: {describe_progress(progress)}")
             )
         if not synced.was_empty:
-            if _uses_own_nodes() and former_words.read_state():  # these nodes have no other server, so no old one
+            if _uses_own_nodes() and not upgrades.read():  # these nodes have no other server, so no old one
                 former_words.catch_up()
-                former_words.finish()
-            if _uses_own_nodes() and not upgrades.read():
-                upgrades.finish()
+                finishing_upgrades.finish()
             return
         if not _uses_own_nodes():
             console.print("The store is empty. `store-manager sample` loads sample data.")

@@ -2,13 +2,16 @@
 
 from __future__ import annotations
 
+from functools import partial
 from typing import TYPE_CHECKING, Any
 
 from cassandra import ConsistencyLevel
+from cassandra.query import UNSET_VALUE
 
+from store_manager.dao import conditional
 from store_manager.dao.versioned import VersionedRows
-from store_manager.database.queries import param, prepare
-from store_manager.models.product_details import to_columns
+from store_manager.database.queries import param, params, prepare
+from store_manager.models.product_details import DEFAULTS, FIXED, NO_DETAILS, encode_details
 from store_manager.models.products import Product
 
 if TYPE_CHECKING:
@@ -17,21 +20,44 @@ if TYPE_CHECKING:
 
 ROWS = VersionedRows(
     Product,
-    also_changes=("pending_barcode", "details_json", "state", "updated_at", "updated_by"),
+    also_changes=(
+        *FIXED,
+        *("photo_id", "option_names", "requested_claims", "details_json", "copied_json"),
+        *("pending_barcode", "state", "updated_at", "updated_by"),
+    ),
     unlisted=("change_id", "request_digest"),
 )
 
 insert, find, find_many = ROWS.insert, ROWS.find, ROWS.find_many
 
-_TOUCH = prepare(Product.objects.filter(product_id=param()).iff(version=param()).update(updated_at=param()))
+_UNCHANGED = Product.objects.filter(product_id=param()).iff(version=param())
+_TOUCH = prepare(_UNCHANGED.update(updated_at=param()))
+_COPIED = (*DEFAULTS, "option_names")
+_COPY = prepare(_UNCHANGED.update(**params(*_COPIED, "copied_json")))
 
 
 def change(product: Product, values: dict[str, Any]) -> bool:
-    """Change columns and details of a product if it still has the version that was read; return whether it had.
+    """Change a product if it still has the version that was read; return whether it had.
 
     Consistency: LWT on `version`. Safe to send again. Partition: (product_id).
     """
-    return ROWS.change(product, to_columns(values, product.details_json))
+    if DEFAULTS.keys().isdisjoint(values):
+        return ROWS.change(product, values)
+    return copy_details(product) and ROWS.change(product, values | encode_details(vars(product) | values))
+
+
+def copy_details(product: Product) -> bool:
+    """Write the details that an old server has stored to their columns; return False if the product has changed since.
+
+    The version stays, because nothing changes for callers. So a copy that is applied late does no harm.
+
+    Consistency: LWT on `version`. Safe to send again. Partition: (product_id).
+    """
+    if not product.has_outdated_columns:
+        return True
+    values = {name: UNSET_VALUE for name in _COPIED if product.copied_json is None and getattr(product, name) is None}
+    values |= {"copied_json": product.details_json or NO_DETAILS, "if_version": product.version}
+    return conditional.apply(partial(_COPY.run, product, **values), lambda: False)
 
 
 def find_at(product_id: UUID, level: str) -> Product | None:

@@ -47,7 +47,8 @@ class VersionedRows(Generic[RowT]):
         self.find_query = prepare(self._one.limit(max_rows) if max_rows else self._one)
         self.find_many_query = prepare(reads.filter(**{f"{self._key}__in": param("keys")}).defer([*unlisted]))
         self.insert_query = prepare(model.objects.if_not_exists().insert())
-        self.change_query = self.prepare_change(*changeable_columns(model), *also_changes)
+        self._changeable = (*changeable_columns(model), *also_changes)
+        self.change_query = self.prepare_change(*self._changeable)
 
     def prepare_change(self, *names: str, maps: Iterable[str] = ()) -> Query[RowT]:
         """Return a write for `apply` that sets these columns, and one entry in each of these maps."""
@@ -79,9 +80,12 @@ class VersionedRows(Generic[RowT]):
     def change(self, row: RowT, values: Mapping[str, Any]) -> bool:
         """Change a row if it still has the version that was read; return whether it had.
 
+        It writes only the columns in `values`, and no null over a null: each null would be a tombstone.
+
         Consistency: LWT on `version`. Safe to send again. Partition: (key).
         """
-        return self.apply(self.change_query, row, values) is not None
+        written = {name: value for name, value in values.items() if value is not None or getattr(row, name) is not None}
+        return self.apply(self.change_query, row, dict.fromkeys(self._changeable, UNSET_VALUE) | written) is not None
 
     def apply(
         self,

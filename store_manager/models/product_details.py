@@ -1,23 +1,27 @@
-"""The details that only some products have. They share one JSON column, so a plain product stays cheap to read."""
+"""A product's details as version 1.0.0 stores them: in one JSON text, the column `details_json`.
+
+Every write keeps this text beside the typed columns, for servers of that version and for a rollback. Those servers
+change only the text. So `copied_json` has the text as it was when the columns were last written, and while the two
+differ, the text is the truth.
+"""
 
 from __future__ import annotations
 
 from dataclasses import dataclass
 from datetime import datetime
 from decimal import Decimal
-from functools import lru_cache
 from typing import Any, ClassVar
 from uuid import UUID
 
 from store_manager.models.order_money import JsonValue
 
-UNITS = ("g", "ml", "mm")
-USUAL_PRICE_PER = 1000
+NO_DETAILS = "{}"
+"""The `copied_json` of a plain product, whose `details_json` is null."""
 
 
 @dataclass
 class ProductDetails(JsonValue):
-    """The details of a product. `store_manager.controllers.catalogue.product_fields` describes each of them."""
+    """The fields of the JSON. Each is also a column of `Product`; a new column does not belong here."""
 
     family: str | None = None
     options: dict[str, str] | None = None
@@ -34,7 +38,6 @@ class ProductDetails(JsonValue):
     sale_until: datetime | None = None
     photo_id: UUID | None = None
     requested_claims: list[list[str]] | None = None
-    """The kinds and values that an unfinished change is claiming."""
 
     readers: ClassVar = {
         "cost": Decimal,
@@ -51,26 +54,13 @@ FIXED = ("unit", "price_per")
 """These never change, because stocks and orders count in them."""
 
 
-@lru_cache(maxsize=4096)
-def read_details(text: str | None) -> ProductDetails:
-    """Return the details in a product's column."""
-    return ProductDetails.decode(text or "{}")
+def decode_details(text: str | None) -> dict[str, Any]:
+    """Return the columns that a JSON text stands for."""
+    details = vars(ProductDetails.decode(text or NO_DETAILS))
+    return details | {"option_names": list(details["options"] or ()) or None}
 
 
-def to_columns(values: dict[str, Any], stored: str | None) -> dict[str, Any]:
-    """Return the values with the details among them merged into the stored column."""
-    given = {name: None if value == [] else value for name, value in values.items() if name in DEFAULTS}
-    if not given:
-        return values
-    merged = ProductDetails(**vars(read_details(stored)) | given)
-    return {name: value for name, value in values.items() if name not in given} | {"details_json": merged.encode()}
-
-
-class Detail:
-    """Lets a product's detail be read like a column."""
-
-    def __set_name__(self, _model: type, name: str) -> None:
-        self._name = name
-
-    def __get__(self, product: Any, _model: type) -> Any:
-        return self if product is None else getattr(read_details(product.details_json), self._name)
+def encode_details(row: dict[str, Any]) -> dict[str, Any]:
+    """Return the columns that are written together with the details of this row."""
+    text = ProductDetails(**{name: row[name] for name in DEFAULTS}).encode()
+    return {"details_json": text, "copied_json": text or NO_DETAILS, "option_names": list(row["options"] or ()) or None}

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from operator import itemgetter
 from typing import TYPE_CHECKING, Any, Self
 
 from cassandra.cqlengine import columns
@@ -9,13 +10,21 @@ from cassandra.cqlengine import columns
 from store_manager.models.base import MAX_QUANTITY, QUICK_READ_OPTIONS, StoreModel
 from store_manager.models.exposure import RARELY_SET, hidden, on_create, shown, staff_name, writable
 from store_manager.models.listings import Listing, ListingDirectory
-from store_manager.models.product_details import Detail, ProductDetails, read_details, to_columns
+from store_manager.models.product_details import DEFAULTS, NO_DETAILS, SETTABLE, decode_details, encode_details
 
 if TYPE_CHECKING:
     from datetime import datetime
     from decimal import Decimal
 
 RETIRED = "RETIRED"
+
+UNITS = ("g", "ml", "mm")
+USUAL_PRICE_PER = 1000
+
+_PRICE: dict[str, Any] = {"minimum": 0, "maximum": 1_000_000_000}
+_NAME: dict[str, Any] = {"minLength": 1, "maxLength": 200, "format": "code"}
+_read_details = itemgetter(*SETTABLE, "photo_id")
+_PLAIN = _read_details(DEFAULTS)
 
 
 class Cost(columns.Decimal):
@@ -60,8 +69,7 @@ class Product(StoreModel):
         columns.Decimal(required=True),
         "Price of one unit, with at most as many decimal places as the store's currency has",
         example="29.99",
-        minimum=0,
-        maximum=1_000_000_000,
+        **_PRICE,
     )
     currency = shown(columns.Text(), "ISO 4217 code of the store's currency", example="CAD")
     category = writable(
@@ -86,6 +94,57 @@ class Product(StoreModel):
         maxLength=64,
         **RARELY_SET,
     )
+    family = writable(
+        columns.Text(), "The name that the variants of one article share", example="T-shirt", **_NAME, **RARELY_SET
+    )
+    options = writable(
+        columns.Map(columns.Text, columns.Text, default=None),
+        "The options that distinguish this variant in its family",
+        example={"Size": "M"},
+        **RARELY_SET,
+    )
+    unit = on_create(
+        columns.Text(), "What its quantities count; null for pieces", example="g", enum=list(UNITS), **RARELY_SET
+    )
+    price_per = on_create(
+        columns.Integer(default=1),
+        f"How many units the price and the cost are for; with a `unit`, {USUAL_PRICE_PER} by default",
+        example=USUAL_PRICE_PER,
+        minimum=1,
+        maximum=1_000_000,
+        **RARELY_SET,
+    )
+    tracked = writable(
+        columns.Boolean(default=True), "False for an item without stock, such as a service", **RARELY_SET
+    )
+    open_price = writable(
+        columns.Boolean(default=False), "True if each sale names the `unit_price`, which a clerk may do", **RARELY_SET
+    )
+    barcodes = writable(columns.List(columns.Text, default=None), "Its other barcodes", **RARELY_SET)
+    scale_code = writable(
+        columns.Text(),
+        "The digits that begin its scale labels",
+        example="2100042",
+        format="code",
+        pattern="^2[0-9]{5,6}$",
+        **RARELY_SET,
+    )
+    cost = writable(Cost(), "What the shop pays for it, without taxes", example="12.50", **_PRICE, **RARELY_SET)
+    supplier = writable(columns.Text(), "The name of its supplier", example="Acme", **_NAME, **RARELY_SET)
+    sale_price = writable(
+        columns.Decimal(),
+        "Replaces `price` from `sale_from` until `sale_until`",
+        example="24.99",
+        **_PRICE,
+        **RARELY_SET,
+    )
+    sale_from = writable(columns.DateTime(), "When the sale price begins; null for at once", **RARELY_SET)
+    sale_until = writable(columns.DateTime(), "When the regular price applies again; null for never", **RARELY_SET)
+    photo_id = shown(columns.UUID(), "Changes with each new photo; null without one")
+    option_names = hidden(columns.List(columns.Text, default=None))
+    """The order in which the options were given, because Cassandra sorts a map."""
+    requested_claims = hidden(columns.List(columns.List(columns.Text), default=None))
+    """The kinds and values that an unfinished change is claiming."""
     pending_barcode = hidden(columns.Text())
     state = hidden(columns.Text())
     version = hidden(columns.BigInt())
@@ -93,30 +152,42 @@ class Product(StoreModel):
     """The write that made this version: after a lost answer, it tells whose write was applied."""
     request_digest = hidden(columns.Text())
     details_json = hidden(columns.Text())
-    """The details below, as JSON. The constructor and `replace` take them like columns."""
-
-    family, options, unit, price_per = Detail(), Detail(), Detail(), Detail()
-    tracked, open_price, barcodes, scale_code = Detail(), Detail(), Detail(), Detail()
-    cost, supplier, sale_price, sale_from, sale_until = Detail(), Detail(), Detail(), Detail(), Detail()
-    photo_id, requested_claims = Detail(), Detail()
+    copied_json = hidden(columns.Text())
+    """These two are for servers of version 1.0.0 (`store_manager.models.product_details`)."""
 
     def __init__(self, **values: Any) -> None:
-        super().__init__(**to_columns(values, values.get("details_json")))
+        super().__init__(**(decode_details(text) | values if (text := values.get("details_json")) else values))
+        self.__dict__.update(encode_details(self.__dict__))
 
-    def replace(self, **values: Any) -> Self:
-        """Return a copy of the product with these columns and details. Nothing is written."""
-        return super().replace(**to_columns(values, self.details_json))
+    @classmethod
+    def from_row(cls, row: dict[str, Any]) -> Self:
+        """Return a stored product. An empty collection is None, like every other detail that a product lacks."""
+        product = super().from_row(row)
+        row = product.__dict__
+        if "details_json" in row and product.has_outdated_columns:
+            row.update(decode_details(product.details_json))
+        for name in ("options", "option_names", "barcodes", "requested_claims"):
+            if name in row and not row[name]:
+                row[name] = None
+        if (options := row.get("options")) and (names := row.get("option_names")):
+            row["options"] = {name: options[name] for name in names if name in options} | options
+        return product
 
     @property
-    def details(self) -> ProductDetails | None:
-        """The details, or None for a plain product."""
-        return read_details(self.details_json) if self.details_json else None
+    def has_outdated_columns(self) -> bool:
+        """Whether an old server has written the details since the stored columns were. The attributes are current."""
+        return bool(vars(self).get("copied_json") != (self.details_json or NO_DETAILS))
+
+    @property
+    def details(self) -> Self | None:
+        """The product itself, or None if it is plain: then a response omits the columns from `family` to `photo_id`."""
+        return None if _read_details(vars(self)) == _PLAIN else self
 
     def price_at(self, at: datetime) -> Decimal:
-        """Return the price at a time (naive UTC): the sale price while the sale lasts."""
+        """Return the price at a time (naive UTC): the sale price while the sale lasts, unless it is higher."""
         has_begun = self.sale_price is not None and (self.sale_from is None or self.sale_from <= at)
         is_reduced = has_begun and (self.sale_until is None or at < self.sale_until)
-        price: Decimal = self.sale_price if is_reduced else self.price
+        price: Decimal = min(self.sale_price, self.price) if is_reduced else self.price
         return price
 
 

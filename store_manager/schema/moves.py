@@ -12,7 +12,7 @@ from dataclasses import dataclass
 from functools import partial
 from typing import TYPE_CHECKING, Any
 
-from store_manager.dao import conditional, facts, words
+from store_manager.dao import conditional, facts, products, words
 from store_manager.dao.indexes import IndexTable, microseconds_of
 from store_manager.models.claims import ACTIVE
 from store_manager.schema import own_tables
@@ -36,6 +36,7 @@ __all__ = [
     "Migrating",
     "Put",
     "change",
+    "copy_product_details",
     "create",
     "identity_of",
     "identity_of_category",
@@ -73,6 +74,19 @@ def put_words(table: str, row: Mapping[str, Any]) -> list[Put]:
         put(words.TABLE.name, term.primary_key | {"key": term.key}, written_at=microseconds_of(one.updated_at))
         for term in source.rows_of(one, words.TABLE)
     ]
+
+
+def copy_product_details(row: Mapping[str, Any]) -> None:
+    """Write the details of a row of `products` from their JSON text to their columns.
+
+    A product that changes meanwhile is left to `audit --finish-upgrade`; until then, servers read its text.
+    """
+
+    def copy() -> None:
+        if product := products.find(row["product_id"]):
+            products.copy_details(product)
+
+    conditional.retry_until_answered(copy, TRANSIENT_ERRORS)
 
 
 def _rebuild_one(source: Source[Any], table: IndexTable, row: Mapping[str, Any]) -> None:

@@ -5,34 +5,46 @@ It needs the history of the repository.
 
 import json
 import os
+import socket
 import subprocess
 import sys
-from contextlib import closing
+from contextlib import ExitStack, closing, contextmanager
+from dataclasses import replace
 from decimal import Decimal
 from pathlib import Path
+from urllib.request import ProxyHandler, Request, build_opener
 
 import pytest
 
+from store_manager import readiness
 from store_manager.app import create_app
 from store_manager.database.connections import connect
+from store_manager.models import Product
+from store_manager.services.common import upgrades
 from tests.support.audits import find_wrong
 from tests.support.keyspaces import forget_buckets
 from tests.support.places import settings_for
+from tests.support.waiting import until
 
-RELEASES = ("7af6d83", "ad2872d")
+RELEASES = ("7af6d83", "ad2872d", "1b4ecfe")
 ROOT = Path(__file__).parents[2]
 COMMAND = "from store_manager.cli import main; main()"
+FILL = (ROOT / "tests/support/released_store.py").read_text()
 SETTINGS = ("port", "keyspace", "replication_factor", "read_timeout_s", "write_timeout_s", "conditional_timeout_s")
 
 
-def run_python(checkout, settings, code, *arguments):
-    """Run code with the package of this checkout, and only with settings that every release knows."""
+def environment_of(settings):
+    """Return an environment with only those settings that every release knows."""
     known = {f"CASSANDRA_{name.upper()}": str(getattr(settings, f"cassandra_{name}")) for name in SETTINGS}
-    environment = os.environ | known | {"CASSANDRA_HOSTS": ",".join(settings.cassandra_hosts)}
+    return os.environ | known | {"CASSANDRA_HOSTS": ",".join(settings.cassandra_hosts)}
+
+
+def run_python(checkout, settings, code, *arguments):
+    """Run code with the package of this checkout."""
     done = subprocess.run(
         [sys.executable, "-c", code, *arguments],
         cwd=checkout,
-        env=environment,
+        env=environment_of(settings),
         capture_output=True,
         text=True,
         check=False,
@@ -41,19 +53,126 @@ def run_python(checkout, settings, code, *arguments):
     return done.stdout
 
 
+def create_store(release, checkout, cassandra):
+    """Check a release out, and return the settings of an empty store that it has made."""
+    archive = subprocess.run(["git", "archive", release], cwd=ROOT, capture_output=True, check=True).stdout
+    subprocess.run(["tar", "-x"], cwd=checkout, input=archive, check=True)
+    settings = settings_for(cassandra, replicas=1)
+    run_python(checkout, settings, COMMAND, "schema", "sync")
+    return settings
+
+
+@contextmanager
+def new_server(settings):
+    """Yield a client of today's code, and drop the keyspace afterwards."""
+    forget_buckets()
+    with closing(connect(settings)) as database:
+        try:
+            yield create_app(settings, database).test_client()
+        finally:
+            database.raw.execute(f"DROP KEYSPACE {settings.cassandra_keyspace}")
+
+
+@contextmanager
+def old_server(checkout, settings):
+    """Serve with the code of a checkout, and yield a function that sends it a request."""
+    with socket.create_server(("127.0.0.1", 0)) as free:
+        settings = replace(settings, http_port=free.getsockname()[1])
+
+    def call(verb, path, **body):
+        data = json.dumps(body).encode() if body else None
+        request = Request(settings.http_url + path, data, {"Content-Type": "application/json"}, method=verb)
+        with build_opener(ProxyHandler({})).open(request) as response:
+            return json.load(response)
+
+    environment = environment_of(settings) | {"HTTP_PORT": str(settings.http_port)}
+    with subprocess.Popen([sys.executable, "-c", COMMAND, "serve"], cwd=checkout, env=environment) as process:
+        try:
+            until(lambda: readiness.is_ready(settings, 5), "the old server to be ready")
+            yield call
+        finally:
+            process.terminate()
+
+
 @pytest.fixture(params=RELEASES)
 def upgraded(request, cassandra, tmp_path):
     """A client of the upgraded store, and the requests that the release answered."""
-    archive = subprocess.run(["git", "archive", request.param], cwd=ROOT, capture_output=True, check=True).stdout
-    subprocess.run(["tar", "-x"], cwd=tmp_path, input=archive, check=True)
-    settings = settings_for(cassandra, replicas=1)
-    run_python(tmp_path, settings, COMMAND, "schema", "sync")
-    sent = json.loads(run_python(tmp_path, settings, (ROOT / "tests/support/released_store.py").read_text()))
+    settings = create_store(request.param, tmp_path, cassandra)
+    sent = json.loads(run_python(tmp_path, settings, FILL))
     assert "Applied migration" in run_python(ROOT, settings, COMMAND, "schema", "sync")
-    forget_buckets()
-    with closing(connect(settings)) as database:
-        yield create_app(settings, database).test_client(), sent
-        database.raw.execute(f"DROP KEYSPACE {settings.cassandra_keyspace}")
+    with new_server(settings) as client:
+        yield client, sent
+
+
+@pytest.fixture(scope="module")
+def old_shop(cassandra, tmp_path_factory):
+    """A checkout of version 1.0.0 with a backup in it, the settings of its store, and what that store shows."""
+    checkout = tmp_path_factory.mktemp("release")
+    settings = create_store("1b4ecfe", checkout, cassandra)
+    shown = json.loads(run_python(checkout, settings, FILL, "shop"))
+    run_python(checkout, settings, COMMAND, "backup", "shop.backup")
+    return checkout, settings, shown
+
+
+def narrowed(now, before):
+    """Return a response without the fields that were added since an earlier one."""
+    if isinstance(now, dict) and isinstance(before, dict):
+        return {name: narrowed(now[name], before[name]) for name in before if name in now}
+    if isinstance(now, list) and isinstance(before, list) and len(now) == len(before):
+        return list(map(narrowed, now, before))
+    return now
+
+
+def assert_whole(client, shown):
+    assert {path: narrowed(client.get(path).json, before) for path, before in shown.items()} == shown
+    assert list(client.get("/products?sku=SHIRT").json["products"][0]["options"]) == ["Size", "Colour"]
+    assert client.get("/products/scan?code=2100042003330").json["quantity"] == 333
+    assert columns_of("BRIE", "cost", "unit", "barcodes") == [20, "g", ["B2", "A1"]]
+    assert columns_of("PLAIN", "cost", "tracked") == [None, True]
+    assert not upgrades.read()
+    assert find_wrong() == []
+
+
+def columns_of(sku, *names):
+    return next(values for found, *values in Product.objects.values_list("sku", *names) if found == sku)
+
+
+def test_a_backup_of_version_1_0_is_restored_whole(old_shop, cassandra):
+    checkout, _, shown = old_shop
+    settings = settings_for(cassandra, replicas=1)
+    run_python(ROOT, settings, COMMAND, "restore", str(checkout / "shop.backup"), "--yes")
+    with new_server(settings) as client:
+        assert_whole(client, shown)
+
+
+def test_a_server_of_version_1_0_changes_products_beside_a_new_one(old_shop):
+    checkout, settings, shown = old_shop
+    brie, _, repair, *_ = shown
+    layout = {"scale_label_layout": "VERIFIER_AND_FOUR_DIGITS"}
+    with ExitStack() as old_servers:
+        old = old_servers.enter_context(old_server(checkout, settings))
+        run_python(ROOT, settings, COMMAND, "schema", "sync")
+        with new_server(settings) as new:
+            assert_whole(new, shown)
+            assert new.patch("/shop", json=layout).json["code"] == "UPGRADE_UNFINISHED"
+
+            old("PATCH", brie, cost="21.00", barcodes=["C3"])
+            assert new.patch(brie, json={"supplier": "Brie Ltd"}).json["cost"] == "21.00"
+            assert old("GET", brie) == narrowed(new.get(brie).json, shown[brie])
+            assert old("PATCH", brie, cost="22.00")["supplier"] == "Brie Ltd"
+            old("PATCH", repair, open_price=False, tracked=True)
+            assert "open_price" not in new.get(repair).json
+            old("POST", "/products", sku="OIL", name="Oil", price=9, unit="ml")
+            tea = new.post("/products", json={"sku": "TEA", "name": "Tea", "price": 9, "unit": "g"}).json
+            assert old("GET", f"/products/{tea['product_id']}") == narrowed(tea, shown[brie])
+
+            old_servers.close()
+            run_python(ROOT, settings, COMMAND, "audit", "--finish-upgrade")
+            assert columns_of("BRIE", "cost", "supplier", "barcodes") == [22, "Brie Ltd", ["C3"]]
+            assert columns_of("REPAIR", "open_price", "tracked") == [False, True]
+            assert columns_of("OIL", "unit", "price_per") == ["ml", 1000]
+            assert new.patch("/shop", json=layout).status_code == 200
+            assert find_wrong() == []
 
 
 def test_the_data_and_keys_of_a_release_work_after_the_upgrade(upgraded):

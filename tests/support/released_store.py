@@ -1,6 +1,7 @@
 """Fills a store through the API of a released commit, and prints each request with its response as JSON.
 
-It runs in that commit's checkout, so it imports only what both releases have.
+It runs in that commit's checkout, so it imports only what all releases have. With the argument `shop`, it
+fills in what version 1.0.0 added, and prints the addresses of these things with what they show.
 """
 
 import json
@@ -42,11 +43,43 @@ def fill(client):
     return sent
 
 
+def fill_shop(client):
+    def call(verb, path, **body):
+        response = client.open(path, method=verb, json=body or None)
+        assert response.status_code in (200, 201), response.text
+        return response.json
+
+    def product(sku, **details):
+        return call("POST", "/products", sku=sku, name=sku, price="32.00", **details)["product_id"]
+
+    call("PATCH", "/shop", preset="quebec", tills=[{"till": "front"}])
+    brie = product("BRIE", unit="g", scale_code="2100042", cost="20.00", supplier="Acme", barcodes=["B2", "A1"])
+    shirt = product("SHIRT", family="Shirt", options={"Size": "M", "Colour": "Red"}, tracked=False)
+    repair = product("REPAIR", open_price=True, tracked=False)
+    lamp = product("LAMP", sale_price="24.00", sale_from="2020-01-01T00:00Z", sale_until="2099-01-01T00:00Z")
+    call("POST", "/stocks", product_id=brie, quantity=5000)
+    code = call("POST", "/gift-cards")["code"]
+    load = call("POST", "/sales", gift_cards=[{"code": code, "amount": 20}], payments=[{"method": "CARD"}])
+    sale = call(
+        "POST",
+        "/sales",
+        items=[{"product_id": brie, "quantity": 333, "unit": "g"}, {"product_id": shirt, "quantity": 2}],
+        discounts=[{"percent": 10, "reason": "Regular"}],
+        payments=[{"method": "GIFT_CARD", "code": code, "amount": 15}, {"method": "CASH"}],
+        till="front",
+    )
+    call("POST", f"/orders/{sale['order_id']}/returns", items=[{"product_id": shirt, "quantity": 1}])
+    paths = [f"/products/{key}" for key in (brie, shirt, repair, lamp, product("PLAIN"))]
+    paths += [f"/stocks/{brie}", *(f"/orders/{one['order_id']}" for one in (load, sale)), "/shop"]
+    return {path: call("GET", path) for path in paths}
+
+
 if __name__ == "__main__":
     logs.configure("ERROR", "console")
     settings = load()
     database = connect(settings)
     try:
-        json.dump(fill(create_app(settings, database).test_client()), sys.stdout)
+        client = create_app(settings, database).test_client()
+        json.dump(fill_shop(client) if "shop" in sys.argv else fill(client), sys.stdout)
     finally:
         database.close()

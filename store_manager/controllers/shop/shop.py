@@ -9,7 +9,7 @@ from flask_restx import Namespace
 from flask_restx import fields as restx
 
 from store_manager.controllers.money.money_fields import RateField, collection_of, list_of, text
-from store_manager.errors import NotFound
+from store_manager.errors import NotFound, UpgradeUnfinished
 from store_manager.http.contexts import store
 from store_manager.http.fields import (
     DECIMAL_PLACES,
@@ -24,6 +24,7 @@ from store_manager.http.fields import (
 from store_manager.http.operations import READS_OTHER, Answer, Contract, StoreResource, answer, operation
 from store_manager.http.representations import Fields, Input, Query, Representation
 from store_manager.services.access.roles import VIEWER
+from store_manager.services.common import scale_labels
 from store_manager.services.common.pages import Page
 from store_manager.services.money import shifts
 from store_manager.services.reports.accounting import FIXED_ACCOUNTS
@@ -128,6 +129,18 @@ def _settings_fields(*, required: bool) -> Fields:
         ),
         "tills": list_of(TILL, "The tills", required=required, max_items=200),
         "accounts": list_of(ACCOUNT, "Account numbers for the journal", required=required, max_items=100),
+        "scale_label_layout": text(
+            "What follows the product's code in the EAN-13 labels of the shop's scales",
+            scale_labels.FIVE_DIGITS,
+            limits={"enum": list(scale_labels.LAYOUTS)},
+            required=required,
+        ),
+        "scale_label_value": text(
+            "What these labels say of a product with a `unit`",
+            scale_labels.QUANTITY,
+            limits={"enum": [scale_labels.QUANTITY, scale_labels.PRICE]},
+            required=required,
+        ),
     }
 
 
@@ -215,7 +228,14 @@ class ShopSettings(StoreResource):
 
     @operation(
         ns,
-        Contract("change_shop", {200: Answer("The new settings", SHOP)}, body=SHOP_CHANGE, if_match=True, writes=True),
+        Contract(
+            "change_shop",
+            {200: Answer("The new settings", SHOP)},
+            body=SHOP_CHANGE,
+            refuses=(UpgradeUnfinished,),
+            if_match=True,
+            writes=True,
+        ),
     )
     def patch(self, body: dict[str, Any], version: int | None) -> Response:
         """Change the shop's settings.

@@ -16,7 +16,6 @@ from store_manager.errors import (
     SkuTaken,
 )
 from store_manager.models.claims import ACTIVE, BARCODE, SCALE_CODE, SKU, VARIANT
-from store_manager.models.product_details import SETTABLE
 from store_manager.models.products import RETIRED, Product
 from store_manager.services.catalogue import rules
 from store_manager.services.common import barcodes, outcomes, texts, words
@@ -90,7 +89,7 @@ class _Products(UniqueResource[Product]):
     unique, changeable = (_BARCODE, *_UNIQUE_DETAILS, _SKU, _SKU_AS_WRITTEN), _BARCODE
     label = "sku"
     ended = RETIRED
-    details, confidential = (*SETTABLE, "photo_id"), ("cost",)
+    details, confidential = ("photo_id",), ("cost",)
 
     def requested_by(self, row: Product, /) -> list[ClaimKey]:
         """Return what an unfinished change of a product is claiming."""

@@ -5,7 +5,8 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, Any
 
 from store_manager.errors import FieldError, RequestInvalid
-from store_manager.models.product_details import FIXED, USUAL_PRICE_PER
+from store_manager.models.product_details import FIXED
+from store_manager.models.products import USUAL_PRICE_PER
 from store_manager.money import round_amount
 from store_manager.services.common import texts, words
 

@@ -3,18 +3,19 @@
 from __future__ import annotations
 
 from dataclasses import dataclass
+from decimal import Decimal
+from fractions import Fraction
 from typing import TYPE_CHECKING
 
 from store_manager.errors import ProductNotFound
 from store_manager.models.claims import SCALE_CODE
-from store_manager.money import minor_unit
+from store_manager.money import minor_unit, round_amount, round_to_step
 from store_manager.services.catalogue import products
-from store_manager.services.common import barcodes
+from store_manager.services.common import clocks, scale_labels
+from store_manager.services.shop import shop
 from store_manager.services.unique.resources import ClaimKey
 
 if TYPE_CHECKING:
-    from decimal import Decimal
-
     from store_manager.models.products import Product
 
 
@@ -31,11 +32,27 @@ def read(code: str) -> Scan:
     """Return what a barcode, a SKU or a scale label means, in this order. Raises `ProductNotFound`."""
     for name in ("barcode", "sku"):
         for product in products.find_named([{name: code}])[0]:
-            return Scan(product, None if product.unit else 1)
-    if label := barcodes.read_scale_label(code):
-        scale_code, value = label
-        for product in products.PRODUCTS.find_by(ClaimKey(SCALE_CODE, scale_code)):
-            if product.unit:
-                return Scan(product, value or None)
-            return Scan(product, 1, value * minor_unit(product.currency) or None)
+            return Scan(product, scale_labels.read_gs1_quantity(code, product.unit) if product.unit else 1)
+    settings = shop.current()
+    if label := scale_labels.read(code, settings.scale_label_layout):
+        for product in products.PRODUCTS.find_by(ClaimKey(SCALE_CODE, label.scale_code)):
+            if not label.is_valid:
+                raise ProductNotFound(
+                    f"The verifier digit of the label {code} is wrong: scan it again, or check `scale_label_layout` "
+                    "in the shop's settings."
+                )
+            price = label.value * minor_unit(product.currency)
+            if not product.unit:
+                return Scan(product, 1, price or None)
+            is_price = settings.scale_label_value == scale_labels.PRICE
+            return Scan(product, (_quantity_for(price, product) if is_price else label.value) or None)
     raise ProductNotFound(f"No product has the code {code}.")
+
+
+def _quantity_for(price: Decimal, product: Product) -> int:
+    """Return the units that cost this price now, or just less if no whole number does; 0 without a fixed price."""
+    unit_price = Fraction(product.price_at(clocks.now())) / product.price_per
+    if product.open_price or not unit_price:
+        return 0
+    nearest = int(round_to_step(Fraction(price) / unit_price, Decimal(1)))
+    return nearest if round_amount(nearest * unit_price, product.currency) <= price else nearest - 1

@@ -10,10 +10,6 @@ from store_manager.services.common.texts import clean_barcode, identity_of_barco
 FORM = re.compile(r"[A-Za-z]*[0-9][0-9A-Za-z]*")
 """A barcode has a digit, so that a word such as `none` is not taken for one."""
 
-_SCALE_LABELS = (
-    re.compile(r"(2[0-9]{6})([0-9]{5})[0-9]"),  # EAN-13
-    re.compile(r"0?(2[0-9]{5})[0-9]([0-9]{4})[0-9]"),  # UPC-A, whose value follows a check digit of its own
-)
 _GTIN = re.compile(r"[0-9]{8}|[0-9]{12,14}")
 _UPC_E = re.compile(r"0{6}([01][0-9]{7})")
 _UPC_A = re.compile(r"00([01][0-9]{11})")
@@ -29,13 +25,6 @@ def is_gtin(code: str) -> bool:
     """Tell whether a code has the length and the check digit of a GTIN."""
     weighted = (int(digit) * (3 if place % 2 else 1) for place, digit in enumerate(reversed(code)))
     return bool(_GTIN.fullmatch(code)) and sum(weighted) % 10 == 0
-
-
-def read_scale_label(text: str) -> tuple[str, int] | None:
-    """Return the product's code and the weight or price in a label of a shop's scale; None for any other text."""
-    code = clean_barcode(text)
-    found = next(filter(None, (label.fullmatch(code) for label in _SCALE_LABELS)), None)
-    return (found[1], int(found[2])) if found and is_gtin(code) else None
 
 
 def is_gs1_label(text: str) -> bool:

@@ -9,11 +9,11 @@ import { language } from "../../ui/texts.js";
 /** @import { Schema } from "../../ui/api.js" */
 /** @typedef {Schema<"Product">} Product */
 
-/** Return the sale price if it applies now. @param {Product} product */
-export function salePriceOf({ sale_price, sale_from, sale_until }) {
+/** Return the sale price if it applies now and is below the price. @param {Product} product */
+export function salePriceOf({ price, sale_price, sale_from, sale_until }) {
   const now = serverNow();
   const isOn = (!sale_from || Date.parse(sale_from) <= now) && (!sale_until || now < Date.parse(sale_until));
-  return isOn ? (sale_price ?? null) : null;
+  return isOn && sale_price && Number(sale_price) < Number(price) ? sale_price : null;
 }
 
 /** Return the name of a product, with those options of a variant that the name lacks. @param {Pick<Product, "name" | "options">} product */

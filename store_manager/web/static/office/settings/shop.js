@@ -1,4 +1,4 @@
-// The dialogs for the shop's name, prices and cash, and tills.
+// The dialogs for the shop's name, prices and cash, scale labels, and tills.
 
 import { Field, useForm } from "../../ui/form.js";
 import { decimalInput, money } from "../../ui/formats.js";
@@ -21,6 +21,11 @@ export const DETAILS = /** @type {const} */ ([
   "language",
 ]);
 export const PRICES = /** @type {const} */ (["prices_include_tax", "cash_step"]);
+const SCALE_CHOICES = {
+  scale_label_layout: ["FIVE_DIGITS", "VERIFIER_AND_FOUR_DIGITS", "VERIFIER_AND_FIVE_DIGITS"],
+  scale_label_value: ["QUANTITY", "PRICE"],
+};
+export const SCALES = /** @type {const} */ (["scale_label_layout", "scale_label_value"]);
 
 /** @type {Record<string, string>} */
 const LANGUAGES = { en: "English", fr: "Français" };
@@ -32,6 +37,9 @@ export function showValue(name, value) {
   }
   if (name === "cash_step") {
     return value ? t("rounded_to", { coin: money(value) }) : t("not_rounded");
+  }
+  if (name in SCALE_CHOICES) {
+    return t(`scale_${value}`);
   }
   return name === "language" ? LANGUAGES[value] : (value ?? "");
 }
@@ -65,6 +73,20 @@ export function PricesDialog({ shop, onClose }) {
     { title: t("prices"), shop, form, onClose, edit },
     h(Field, { name: "prices_include_tax", label: t("include_tax"), hint: t("include_tax_hint"), kind: "checkbox" }),
     h(Field, { name: "cash_step", label: t("coin"), hint: t("coin_hint"), kind: "money", max: 1000 }),
+  );
+}
+
+/** @param {EditorProps} props */
+export function ScalesDialog({ shop, onClose }) {
+  const form = useForm(Object.fromEntries(SCALES.map((name) => [name, shop[name]])));
+  const fields = SCALES.map((name) => {
+    const options = SCALE_CHOICES[name].map((value) => /** @type {[string, string]} */ ([value, t(`scale_${value}`)]));
+    return h(Field, { name, label: t(name), hint: t(`${name}_hint`), kind: "select", options });
+  });
+  return h(
+    Editor,
+    { title: t("scales"), shop, form, onClose, edit: (values) => editOfFields(shop, values, showValue) },
+    fields,
   );
 }
 

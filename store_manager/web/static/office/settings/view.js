@@ -1,4 +1,4 @@
-// The shop's settings: its name, taxes, cash rounding and tills. Each part is edited in a dialog.
+// The shop's settings: its name, taxes, cash rounding, scale labels and tills. Each part is edited in a dialog.
 
 import { dateTime } from "../../ui/formats.js";
 import { Heading } from "../../ui/heading.js";
@@ -9,7 +9,17 @@ import { loadShop, useSession } from "../../ui/session.js";
 import { nameOfClass, nameOfTax, signedBy } from "../../ui/shop-names.js";
 import { texts } from "../../ui/texts.js";
 import { Entry, entryList, opener, Section } from "../section.js";
-import { DETAILS, DetailsDialog, nameOfTill, PRICES, PricesDialog, showValue, TillDialog } from "./shop.js";
+import {
+  DETAILS,
+  DetailsDialog,
+  nameOfTill,
+  PRICES,
+  PricesDialog,
+  SCALES,
+  ScalesDialog,
+  showValue,
+  TillDialog,
+} from "./shop.js";
 import { ClassDialog, describeClass, describeRates, PresetDialog, TaxDialog } from "./taxes.js";
 
 /** @import { ComponentChildren } from "../../ui/preact.js" */
@@ -42,6 +52,7 @@ export function View() {
         classes(shop, open),
         prices(shop, open),
         tills(shop, open),
+        scales(shop, open),
         footer(shop),
       ];
     }),
@@ -122,6 +133,12 @@ function tills(shop, open) {
     h("p", { class: "soft" }, t("tills_text")),
     entries.length > 0 && entryList(entries),
   );
+}
+
+/** @param {Shop} shop @param {Open} open */
+function scales(shop, open) {
+  const edit = open((props) => h(ScalesDialog, props));
+  return h(Section, { title: t("scales"), buttons: editButton(t("scales"), edit) }, values(shop, SCALES));
 }
 
 /** @param {Shop} shop */

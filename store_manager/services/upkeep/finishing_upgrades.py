@@ -1,0 +1,18 @@
+"""The last step of an upgrade, after the last old server has stopped."""
+
+from __future__ import annotations
+
+from functools import partial
+
+from store_manager.dao import conditional, products, scans
+from store_manager.services.common import upgrades
+from store_manager.services.indexes import former_words
+
+
+def finish() -> None:
+    """Take over what old servers have written, then open the gate. After a crash, the next call does the rest."""
+    former_words.finish()
+    for page in scans.scan_products():
+        for product in page.items:
+            conditional.retry_until_answered(partial(products.copy_details, product))
+    upgrades.finish()
