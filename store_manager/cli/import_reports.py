@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from itertools import islice
+from itertools import groupby, islice
 from textwrap import shorten
 from typing import TYPE_CHECKING, Any
 
@@ -13,6 +13,7 @@ from store_manager.spreadsheets.sheets import Line, Sheet, name_rows
 
 if TYPE_CHECKING:
     from store_manager.services.batches import runs
+    from store_manager.spreadsheets.surprises import Surprise
 
 out = Console(highlight=False, soft_wrap=True, markup=False, emoji=False)
 
@@ -20,8 +21,8 @@ _NAMING = ("sku", "barcode", "email", "phone", "number", "name")
 _MAX_VALUE = 60
 
 
-def describe_file(sheet: Sheet, name: str, shown: int) -> None:
-    """Say how a file was read, which rows are skipped, and which cells are wrong."""
+def describe_file(sheet: Sheet, name: str, shown: int, surprises: list[Surprise]) -> None:
+    """Say what surprises in a file, how it was read, which rows are skipped, and which cells are wrong."""
     details = [f"{count_rows(sheet.cells.count)} of {sheet.kind.name}"]
     if sheet.kind.name == HISTORY:
         details.append(f"{sheet.lines.count:,} sales and returns; below, each counts as its first row")
@@ -30,6 +31,7 @@ def describe_file(sheet: Sheet, name: str, shown: int) -> None:
     if sheet.encoding and not sheet.encoding.startswith("utf"):
         details.append(f"read as {sheet.encoding}")
     out.print(f"{name}: {', '.join(details)}")
+    _list_surprises(surprises, shown)
     columns = [(f"{one['letter']} “{one['header']}”", one["read_as"]) for one in sheet.layout.describe()]
     out.print(f"Columns: {', '.join(f'{column} -> {field}' for column, field in columns if field)}")
     if unread := [column for column, field in columns if not field]:
@@ -47,6 +49,17 @@ def describe_file(sheet: Sheet, name: str, shown: int) -> None:
     if sheet.incomplete:
         out.print(f"{count_rows(sheet.incomplete)} imported without a wrong optional cell:")
         _list_cells(sheet, shown, refused=False)
+
+
+def _list_surprises(surprises: list[Surprise], shown: int) -> None:
+    if surprises:
+        out.print("Check these changes first:")
+    for _, group in groupby(surprises, key=lambda one: one.reason):
+        alike = list(group)
+        for one in alike[:shown]:
+            out.print(f"  row {one.row}: {one.message}")
+        if len(alike) > shown:
+            out.print(f"  … and {len(alike) - shown:,} more; --all shows them")
 
 
 def _list_cells(sheet: Sheet, shown: int, *, refused: bool) -> None:

@@ -8,6 +8,8 @@ from datetime import UTC, datetime, tzinfo
 from typing import TYPE_CHECKING, Any
 
 if TYPE_CHECKING:
+    from decimal import Decimal
+
     from store_manager.models.products import Product
 
 Check = Callable[[str, dict[str, Any]], Iterable[tuple[str, str]]]
@@ -51,11 +53,27 @@ class Target:
     """None if the store has no taxes."""
     tax_classes: Sequence[str] = ()
     untaxed_class: str | None = None
+    tax_rates: Mapping[str, Sequence[Decimal]] = field(default_factory=dict)
+    """The percent of each tax of each class, today. The default class is the first."""
     recall: Callable[[list[str]], dict[int, str]] = lambda _headers: {}
     """Returns the fields that a user has assigned to these headers before, by column."""
     may: Callable[[str], bool] = lambda _operation: True
     """Tells whether the person who imports has this permission."""
     check: Check = lambda _batch, _values: ()
-    find_unit: Callable[[dict[str, str]], str | None] = lambda _name: None
-    """Returns the unit of the product with this `sku` or `barcode`; None if it is sold in pieces, or unknown."""
-    find_product: Callable[[str], Product | None] = lambda _sku: None
+    find_products: Callable[[list[dict[str, str]]], list[Product | None]] = lambda codes: [None] * len(codes)
+    """Returns the product with each `sku` or `barcode`, or None."""
+    find_by_name: Callable[[str], list[Product]] = lambda _name: []
+
+    @property
+    def shows_costs(self) -> bool:
+        """Whether the user may learn how the store's costs compare with a file."""
+        return self.may("report_margins")
+
+    def find_unit(self, code: dict[str, str]) -> str | None:
+        """Return the unit of the product with this `sku` or `barcode`; None if it is sold in pieces, or unknown."""
+        [product] = self.find_products([code])
+        return product.unit if product else None
+
+    def find_product(self, sku: str) -> Product | None:
+        """Return the product with a SKU."""
+        return self.find_products([{"sku": sku}])[0]

@@ -21,6 +21,7 @@ from store_manager.spreadsheets.layout.columns import Layout
 from store_manager.spreadsheets.layout.headers import Table, find_header
 from store_manager.spreadsheets.options import COMMAND_LIMITS, Hints, Limits, Target
 from store_manager.spreadsheets.readers import lines as line_readers
+from store_manager.spreadsheets.readers.costs import CostReader, DeliveryReader
 from store_manager.spreadsheets.readers.customers import CustomerReader
 from store_manager.spreadsheets.readers.history import HistoryReader
 from store_manager.spreadsheets.readers.products import ProductReader
@@ -42,7 +43,8 @@ _READERS: dict[str, type[line_readers.LineReader]] = {
     kinds.HISTORY: HistoryReader,
     kinds.PRICES: line_readers.PriceReader,
     kinds.STOCK: line_readers.CountReader,
-    kinds.DELIVERY: line_readers.DeliveryReader,
+    kinds.COSTS: CostReader,
+    kinds.DELIVERY: DeliveryReader,
     kinds.CUSTOMERS: CustomerReader,
 }
 
@@ -111,7 +113,7 @@ def _copy_rows(sheet: Sheet, values: ValueReader, limits: Limits) -> None:
 
 def _read_rows(sheet: Sheet, values: ValueReader, reader: line_readers.LineReader) -> Iterator[Row]:
     may_repeat = sheet.kind.name == kinds.PRODUCTS and not sheet.layout.has_own_columns
-    if may_repeat or sheet.layout.fields.keys() & {"parent", "location", "option", "category"}:
+    if may_repeat or sheet.layout.fields.keys() & {"parent", "location", "option", "category", "cost", "case_cost"}:
         for number, cells in sheet.cells:
             reader.survey(Row(sheet, values, number, cells))
     for number, cells in sheet.cells:

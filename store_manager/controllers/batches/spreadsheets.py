@@ -24,7 +24,7 @@ from store_manager.models import BatchLine
 from store_manager.models.batches import KINDS, MAX_LINES, PRODUCTS
 from store_manager.services.access.roles import CLERK
 from store_manager.services.batches import runs
-from store_manager.spreadsheets import corrections, imports, reading
+from store_manager.spreadsheets import corrections, imports, reading, surprises
 from store_manager.spreadsheets.faults import LANGUAGES
 from store_manager.spreadsheets.formats.encodings import ENCODINGS
 from store_manager.spreadsheets.layout import kinds
@@ -39,7 +39,7 @@ if TYPE_CHECKING:
     from store_manager.spreadsheets.imports import Plan
     from store_manager.spreadsheets.sheets import Sheet
 
-ns = Namespace("spreadsheets", description="Files of products, prices, stock or customers")
+ns = Namespace("spreadsheets", description="Files of products, prices, costs, stock, customers or past sales")
 
 LIMITS = Limits(rows=5_000, file_bytes=2_000_000, unpacked_bytes=50_000_000, elements=400_000)
 """How large a file one call reads; the command line reads larger ones."""
@@ -87,6 +87,14 @@ _SKIPPED_ROW = Representation(
         "message": _named("The same as a sentence", "a total"),
     },
 )
+_SURPRISE = Representation(
+    "SpreadsheetSurprise",
+    {
+        "row": WholeField(required=True, description="The row of the file", example=7),
+        "reason": _named("What surprises, for programs", "price_halved", *surprises.REASONS),
+        "message": _named("The same as a sentence", "The price of “Mug” falls from 9.00 to 3.20"),
+    },
+)
 SPREADSHEET = Representation(
     "Spreadsheet",
     {
@@ -107,6 +115,14 @@ SPREADSHEET = Representation(
         "wrong": restx.List(restx.Nested(_WRONG_CELL.model), required=True, description="Every wrong cell"),
         "skipped": restx.List(
             restx.Nested(_SKIPPED_ROW.model), required=True, description="The rows with nothing to import"
+        ),
+        "surprises": restx.List(
+            restx.Nested(_SURPRISE.model),
+            required=True,
+            description="Prices that would fall by half or to the cost, and new names of products. Show them first",
+        ),
+        "has_new_costs": FlagField(
+            required=True, description="Whether a delivery has other costs than the store; `kind=costs` reads them"
         ),
         "notes": restx.List(
             TextField(example="A negative count is read as 0."),
@@ -180,6 +196,7 @@ def _show(sheet: Sheet, plan: Plan) -> dict[str, Any]:
         ],
         "skipped": [SimpleNamespace(**one._asdict()) for one in sheet.skipped],
         "notes": sheet.notes(),
+        "has_new_costs": sheet.has_new_costs,
     }
 
 
@@ -229,7 +246,8 @@ class Spreadsheets(StoreResource):
 
         A workbook may be `.xlsx`, `.xls` or `.ods`. The response has the lines that `POST /batches/...` takes, and
         every wrong cell by its place. A file may have 5,000 rows. If its columns are not clear, the problem lists them
-        as `columns`.
+        as `columns`. If it can be read in several ways, the problem also has `choices`: each has a `label` for people,
+        and the `kind` and `columns` to send the file with.
         """
         if query["remember"]:
             require_operation("batch_products")
@@ -248,7 +266,10 @@ class Spreadsheets(StoreResource):
             if query["remember"]:
                 imports.remember_columns(sheet)
             to_correct = _write_corrections(sheet, plan) if query["corrections"] else None
-            return answer(SPREADSHEET, SimpleNamespace(**_show(sheet, plan), corrections=to_correct))
+            unexpected = [SimpleNamespace(**one._asdict()) for one in surprises.find(sheet, target)]
+            return answer(
+                SPREADSHEET, SimpleNamespace(**_show(sheet, plan), corrections=to_correct, surprises=unexpected)
+            )
 
 
 def _open_page() -> BaseResponse:

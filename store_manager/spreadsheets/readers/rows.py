@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from decimal import Decimal
+from itertools import zip_longest
 from typing import Any
 
 from store_manager.spreadsheets.faults import Fault
@@ -22,6 +23,7 @@ NO_VALUE = frozenset({"NULL", "null", "\\N", "N/A", "n/a", "NA", "NaN", "nan", "
 _NEVER_TEXT = frozenset({*AMOUNTS, *COUNTS, *FLAGS, *TIMES, "barcode", "option", "parent", "cancelled_at"}) - {
     "price",
     "received",
+    "cases",
 }
 """In these fields, what programs write for a missing value counts as an empty cell."""
 
@@ -45,6 +47,18 @@ class Row:
                 cell = cells[column] if column < len(cells) else None
                 if not is_empty(cell) and not (field in _NEVER_TEXT and str(cell).strip(" '") in NO_VALUE):
                     self.filled.setdefault(field, []).append(column)
+        if "new_count" in self.filled:
+            self._take_new_counts()
+
+    def _take_new_counts(self) -> None:
+        """Let the count that people have entered for a location replace the one that was exported beside it."""
+        fields, filled = self._sheet.layout.fields, {*self.filled["new_count"], *self.filled.get("on_hand", ())}
+        pairs = zip_longest(fields["new_count"], fields.get("on_hand", ()))
+        self.filled["on_hand"] = [new if new in filled else old for new, old in pairs if {new, old} & filled]
+
+    def copy_aside(self) -> Row:
+        """Return the same cells with a line of their own: what is wrong or noted there does not count."""
+        return Row(self._sheet, self._reader, self.number, self.cells)
 
     def raw(self, field: str) -> str:
         """Return the text of a field, unchecked; empty if it has none."""

@@ -14,6 +14,7 @@ from store_manager.spreadsheets.faults import Fault
 from store_manager.spreadsheets.formats import cells, encodings
 from store_manager.spreadsheets.layout import kinds
 from store_manager.spreadsheets.layout.names import read_header
+from store_manager.spreadsheets.readers import months, units
 
 if TYPE_CHECKING:
     from store_manager.spreadsheets.formats.cells import Cell
@@ -21,12 +22,15 @@ if TYPE_CHECKING:
     from store_manager.spreadsheets.options import Target
 
 AMOUNTS = (
-    *("price", "cost", "sale_price", "surcharge", "row_total", "row_discount", "row_tax"),
+    *("price", "cost", "case_cost", "sale_price", "surcharge", "row_total", "row_discount", "row_tax"),
     *("order_subtotal", "order_discount", "order_shipping", "order_tax", "order_total", "order_refund"),
 )
-COUNTS = ("on_hand", "received", "quantity", "low_stock_at", "price_per")
+COUNTS = ("on_hand", "received", "quantity", "low_stock_at", "price_per", "new_count", "cases", "case_size")
 TIMES = ("sale_from", "sale_until", "counted_at", "sold_at")
-FLAGS = ("active", "archived", "tracked", "by_weight", "open_price", "taxable", "on_sale", "tax_exempt")
+FLAGS = (
+    *("active", "archived", "tracked", "by_weight", "open_price", "on_sale", "for_sale"),
+    *("taxable", "has_tax", "tax_exempt"),
+)
 CODES = ("sku", "barcode", "id", "parent", "order")
 _MENDED = ("name", "description", "category", "supplier", "option", "option_name")
 """The texts of a product that are better taken with a damaged letter than lost."""
@@ -62,7 +66,7 @@ class ValueReader:
         for column in self._numbers:
             if column < len(row) and row[column]:
                 with suppress(Fault):
-                    number = cells.read_number(row[column], self._target.currency)
+                    number = cells.read_number(units.without_unit(row[column]), self._target.currency)
                     if isinstance(number, numbers.Number) and number.sign:
                         self._signs.add(number.sign)
         for column in self._times:
@@ -110,7 +114,7 @@ class ValueReader:
 
     def _read_amount(self, column: int, cell: Cell, notes: list[Fault]) -> str:
         currency, header = self._target.currency, read_header(self._layout.header.names[column])
-        number = cells.read_number(self._without_tax_remark(column, cell, notes), currency)
+        number = cells.read_number(self._without_tax_remark(column, units.without_unit(cell), notes), currency)
         is_unclear = isinstance(number, numbers.UnclearNumber)
         amount = self._settle(number, decimal_places(currency))
         if header.currency:
@@ -149,7 +153,7 @@ class ValueReader:
             raise Fault("not_a_time", text=cell) from error
 
     def _parse_time(self, cell: Cell) -> datetime:
-        text = cells.read_text(cell)
+        text = months.with_numbers(cells.read_text(cell))
         if found := _YEAR_FIRST.fullmatch(text):
             year, month, day = map(int, found.groups()[:3])
         elif found := _LOCAL_TIME.fullmatch(text):

@@ -8,7 +8,7 @@ from __future__ import annotations
 import re
 from typing import TYPE_CHECKING
 
-from store_manager.spreadsheets.faults import Fault
+from store_manager.spreadsheets.layout.doubts import DOCUMENT_KINDS, kind_question
 from store_manager.spreadsheets.layout.kinds import HISTORY
 from store_manager.spreadsheets.layout.names import fold_name, read_header
 from store_manager.spreadsheets.layout.programs import Program
@@ -148,5 +148,5 @@ def _are_sales(header: HeaderRow, columns: Mapping[str, int], usual: set[str]) -
     is_asked_later = has_price and "quantity" in usual and usual & {"order", "sold_at"}
     is_dated = "sold_at" in fields and ("order" in fields or (total and "quantity" in fields))
     if is_dated and not is_asked_later:
-        raise Fault("unclear_kind", sentence="unclear_kind_with_date")
+        raise kind_question(DOCUMENT_KINDS)
     return False

@@ -208,7 +208,7 @@ def test_a_doubtful_value_is_reported(content, wrong):
         ("SKU,Price,Retail price¶A1,4,10", "Several columns", {"named": {"@C": "price"}}, "price", "10"),
         ("soap,4.99¶tea,2", "unknown", {"named": {"@A": "name", "@B": "price"}}, "name", "soap; tea"),
         ("SKU,Web price,MSRP¶A1,8,12", "Several columns", {"named": {"web price": "price"}}, "price", "8"),
-        ("SKU,Name,Price,Qty¶A1,Mug,9.50,12", "with their stock", {"kind": "products"}, "initial_quantity", "12"),
+        ("SKU,Name,Unit price,Qty¶A1,Mug,9.50,12", "what the file is", {"kind": "products"}, "initial_quantity", "12"),
         ('Foo,Bar¶"a¶""b"" c",15', "A “Foo”, B “Bar”", {"named": {"Foo": "name", "Bar": "price"}}, "price", "15"),
         (
             "SKU,Name,Price,In stock [Front],In stock [Back]¶A1,Mug,10,2,30",

@@ -7,6 +7,7 @@ from zoneinfo import ZoneInfo
 
 import pytest
 
+from store_manager.models.products import Product
 from store_manager.spreadsheets.options import Target
 from tests.support.spreadsheets import read, refusal_of, values_of, workbook, wrong_of
 
@@ -154,7 +155,9 @@ def test_a_square_item_without_a_sku_is_the_product_that_the_catalogue_made():
 def test_a_weight_of_a_product_that_is_sold_in_pieces_keeps_its_amount():
     content = SQUARE + "2026-07-02,18:05,London,,Brie,0.375,Regular,B,,6.00,0,6.00,0,T1,,,Payment,,,lb,1,"
     assert sales_of(content) == {"T1": [(1, "6.00")]}
-    assert sales_of(content, target=Target("CAD", find_unit=lambda _: "g")) == {"T1": [(0.375, "6.00")]}
+    assert sales_of(content, target=Target("CAD", find_products=lambda _: [Product().replace(unit="g")])) == {
+        "T1": [(0.375, "6.00")]
+    }
 
 
 def test_loyverse_receipts_are_a_history():
