@@ -16,6 +16,7 @@ import click
 from rich.progress import BarColumn, MofNCompleteColumn, Progress, TextColumn, TimeRemainingColumn
 
 from store_manager import logs
+from store_manager.cli import import_questions
 from store_manager.cli.import_reports import count_rows, describe_file, describe_outcome, out
 from store_manager.controllers.batches.line_checks import check_line, read_lines
 from store_manager.database import connections
@@ -30,9 +31,9 @@ from store_manager.services.customers import users
 from store_manager.services.indexes import former_words
 from store_manager.services.stock import stock_lists
 from store_manager.settings import load
-from store_manager.spreadsheets import corrections, imports, reading, writing
+from store_manager.spreadsheets import corrections, imports, reading, surprises, writing
 from store_manager.spreadsheets.formats.encodings import ENCODINGS
-from store_manager.spreadsheets.layout.kinds import DELIVERY, KINDS
+from store_manager.spreadsheets.layout.kinds import COSTS, DELIVERY, KINDS
 from store_manager.spreadsheets.layout.names import NAMES
 from store_manager.spreadsheets.numbers import DECIMAL_SIGNS
 from store_manager.spreadsheets.options import Hints
@@ -101,7 +102,7 @@ def _read_named(_context: click.Context, _option: click.Parameter, given: tuple[
 @click.option("--as", "kind", type=click.Choice(list(KINDS)), help="The kind of file, if its columns do not show it.")
 @click.option("--preview", is_flag=True, help="Change nothing, and show what would change.")
 @click.option("--undo", is_flag=True, help="Undo the import from FILE, or under --reference.")
-@click.option("--yes", is_flag=True, help="Do not ask for confirmation.")
+@click.option("--yes", is_flag=True, help="Do not ask. A file whose meaning is in doubt is then not imported.")
 @click.option("--all", "show_all", is_flag=True, help=f"Show every row, not only the first {SHOWN} of each kind.")
 @click.option(
     "--reference", help="A name for the import; by default, the file's name. A delivery needs one, such as its number."
@@ -129,12 +130,12 @@ def _read_named(_context: click.Context, _option: click.Parameter, given: tuple[
     "--refused", type=click.Path(dir_okay=False, path_type=Path), help="Write the rows to correct to this CSV file."
 )
 def import_(file: Path | None, *, preview: bool, undo: bool, yes: bool, show_all: bool, **options: Any) -> None:
-    """Import FILE (CSV, .xlsx, .xls or .ods): products, prices, stock, a delivery, customers or past sales.
+    """Import FILE (CSV, .xlsx, .xls or .ods): products, prices, costs, stock, deliveries, customers or past sales.
 
     First it shows what will change. The same file can be imported again after an interruption: nothing is done twice.
     It exits with 1 if a row is wrong or refused.
     """
-    settings, reference = load(), options.pop("reference")
+    settings, reference = load(), options["reference"]
     DECIMAL_PLACES.set(decimal_places(settings.store_currency))
     if undo and (preview or options["refused"]):
         raise click.UsageError("--undo changes the store at once: it takes neither --preview nor --refused")
@@ -148,38 +149,55 @@ def import_(file: Path | None, *, preview: bool, undo: bool, yes: bool, show_all
         raise click.UsageError("--refused would overwrite FILE")
     if options["refused"] and options["refused"].suffix.lower() in (".xlsx", ".xls", ".ods"):
         raise click.UsageError("--refused writes CSV: name a .csv file")
-    with _connected(settings), _read(file, settings, options) as sheet:
-        reference = reference or imports.reference_of(sheet, file.name)
+    with _connected(settings), _read(file, settings, options, may_ask=not yes) as sheet:
+        reference = options["reference"] or imports.reference_of(sheet, file.name)
         if undo:
             _undo(reference)
             return
         shown = sys.maxsize if show_all else SHOWN
-        describe_file(sheet, file.name, shown)
+        unexpected = surprises.find(sheet, imports.target_of(settings, check_line))
+        describe_file(sheet, file.name, shown, unexpected)
         importer = _Importer(sheet, imports.plan(sheet, reference), settings.store_currency, shown)
         importer.preview()
+        if unexpected:
+            out.print(f"Check {count_rows(len({one.row for one in unexpected}))} at the top of this preview.")
         try:
             if not preview:
                 _confirm_and_run(sheet, importer, yes=yes, remember=bool(options["named"]))
         finally:
             importer.offer_corrections(options["refused"])
+        if sheet.has_new_costs:
+            out.print(f"To take its costs: store-manager import --as {COSTS} {_name_again(file, options)}")
         raise SystemExit(importer.is_incomplete)
 
 
-def _read(file: Path, settings: Settings, options: dict[str, Any]) -> Sheet:
+def _name_again(file: Path, options: dict[str, Any]) -> str:
+    """Return a file with the options that say how it is read."""
+    words = [f"--{name}={options[name]}" for name in ("decimal", "encoding", "sheet") if options[name]]
+    words += [f"--column={header}={field}" for header, field in options["named"].items()]
+    return " ".join(map(quote, [*words, str(file)]))
+
+
+def _read(file: Path, settings: Settings, options: dict[str, Any], *, may_ask: bool) -> Sheet:
+    """Read a file. The answers to the questions about it are added to the options."""
+    target = imports.target_of(settings, check_line)
+    while True:
+        try:
+            with file.open("rb") as source:
+                return reading.read(source, target, hints=_hints_of(options, settings))
+        except SpreadsheetUnreadable as error:
+            if "columns" not in error.details:
+                raise
+            import_questions.ask(error, options, may_ask=may_ask)
+
+
+def _hints_of(options: dict[str, Any], settings: Settings) -> Hints:
     local = options["counted_at"]
-    hints = Hints(
+    return Hints(
         decimal_sign=options["decimal"],
         counted_at=local and local.replace(tzinfo=settings.timezone).astimezone(UTC).replace(tzinfo=None),
         **{name: options[name] for name in ("kind", "encoding", "sheet", "named", "replace_stock", "negative_as_zero")},
     )
-    try:
-        with file.open("rb") as source:
-            return reading.read(source, imports.target_of(settings, check_line), hints=hints)
-    except SpreadsheetUnreadable as error:
-        if "columns" not in error.details:
-            raise
-        option = "--as KIND" if error.details["reason"] == "unclear_kind" else "--column HEADER=FIELD"
-        raise click.ClickException(f"{error.message} Use {option}.") from error
 
 
 def _confirm_and_run(sheet: Sheet, importer: _Importer, *, yes: bool, remember: bool) -> None:

@@ -6,10 +6,15 @@ The sentences stand in `web/texts/spreadsheets.*.json`, by reason, in French and
 from __future__ import annotations
 
 import json
+from dataclasses import dataclass, field
 from functools import cache
 from pathlib import Path
+from typing import TYPE_CHECKING
 
 from store_manager.errors import SpreadsheetUnreadable
+
+if TYPE_CHECKING:
+    from collections.abc import Mapping, Sequence
 
 TEXTS = Path(__file__).parent.parent / "web" / "texts"
 
@@ -38,6 +43,32 @@ class Fault(Exception):
     def as_error(self, language: str) -> SpreadsheetUnreadable:
         """Return the error for a fault that concerns the whole file."""
         return SpreadsheetUnreadable(self.say(language), reason=self.reason, **self.details)
+
+
+@dataclass(frozen=True)
+class Choice:
+    """An answer to a question: its sentence, and the kind and the fields of columns that the user then names."""
+
+    sentence: str
+    kind: str | None
+    columns: Mapping[str, str] = field(default_factory=dict)
+    values: Mapping[str, str] = field(default_factory=dict)
+
+
+class Question(Fault):
+    """A file can be read in several ways, and the user has to choose."""
+
+    def __init__(self, reason: str, choices: Sequence[Choice], **values: str) -> None:
+        super().__init__(reason, **values)
+        self._choices = choices
+
+    def as_error(self, language: str) -> SpreadsheetUnreadable:
+        """Return the error, with the answers as `choices`."""
+        self.details["choices"] = [
+            {"label": sentences(language)[one.sentence].format(**one.values), "kind": one.kind, "columns": one.columns}
+            for one in self._choices
+        ]
+        return super().as_error(language)
 
 
 @cache

@@ -12,21 +12,23 @@ from dataclasses import dataclass
 from itertools import islice
 from typing import TYPE_CHECKING
 
-from store_manager.errors import ReferenceTaken
+from store_manager.errors import ReferenceTaken, RequestInvalid
 from store_manager.models.batches import MAX_LINES
 from store_manager.services.batches import column_choices, runs
 from store_manager.services.catalogue import products
+from store_manager.services.common import clocks
 from store_manager.services.common.texts import identity_of
 from store_manager.services.shop import shop
 from store_manager.spreadsheets.faults import Fault
 from store_manager.spreadsheets.layout.headers import original_headers
-from store_manager.spreadsheets.layout.kinds import DELIVERY, STOCK
+from store_manager.spreadsheets.layout.kinds import COSTS, DELIVERY, STOCK
+from store_manager.spreadsheets.layout.names import read_header
 from store_manager.spreadsheets.options import Check, Target
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
 
-    from store_manager.models import BatchLine
+    from store_manager.models import BatchLine, Product
     from store_manager.settings import Settings
     from store_manager.spreadsheets.sheets import Line, Sheet
 
@@ -51,29 +53,52 @@ class Plan:
 
 def target_of(settings: Settings, check: Check) -> Target:
     """Return what the reader has to know of this store."""
-    current = shop.read()
+    current, today = shop.read(), clocks.day_of(clocks.now(), settings.timezone)
+    classes = sorted((one.name for one in current.tax_classes), key=lambda name: name != current.default_tax_class)
     return Target(
         settings.store_currency,
         settings.timezone,
         prices_include_tax=current.prices_include_tax if current.taxes else None,
         tax_classes=[one.name for one in current.tax_classes],
         untaxed_class=next((one.name for one in current.tax_classes if not one.taxes), None),
+        tax_rates={name: list(current.rates(name, today).values()) for name in classes},
         recall=lambda headers: column_choices.recall(original_headers(headers)),
         check=check,
-        find_unit=_find_unit,
-        find_product=lambda sku: next(iter(products.find_named([{"sku": sku}])[0]), None),
+        find_products=_find_products,
+        find_by_name=_find_by_name,
     )
 
 
-def _find_unit(name: dict[str, str]) -> str | None:
-    [found] = products.find_named([name])
-    return found[0].unit if found else None
+def _find_products(codes: list[dict[str, str]]) -> list[Product | None]:
+    parts = (codes[start : start + MAX_LINES] for start in range(0, len(codes), MAX_LINES))
+    return [next(iter(found), None) for part in parts for found in products.find_named(part)]
+
+
+def _find_by_name(name: str) -> list[Product]:
+    try:
+        found = products.find_page(limit=MAX_LINES, cursor=None, search=name).items
+    except RequestInvalid:  # the name has no word
+        return []
+    return [product for product in found if identity_of(product.name) == identity_of(name)]
 
 
 def remember_columns(sheet: Sheet) -> None:
-    """Use the columns that the user has assigned for all later files with these headers."""
-    if sheet.layout.header.names[0] != "@A":  # nothing tells one file without a header from another
-        column_choices.remember(original_headers(sheet.layout.header.names), sheet.layout.assigned)
+    """Use the columns that the user has assigned for all later files with these headers.
+
+    The price in a supplier's file is left out: the next list must not become the selling prices without a question.
+    """
+    names = sheet.layout.header.names
+    assigned = {
+        column: field
+        for column, field in sheet.layout.assigned.items()
+        if field != "price" or not (sheet.kind.name in (COSTS, DELIVERY) or _is_advised(sheet, column))
+    }
+    if names[0] != "@A":  # nothing tells one file without a header from another
+        column_choices.remember(original_headers(names), assigned)
+
+
+def _is_advised(sheet: Sheet, column: int) -> bool:
+    return "cost" in sheet.layout.fields and read_header(sheet.layout.header.names[column]).field == "advised_price"
 
 
 def reference_of(sheet: Sheet, name: str, language: str = "en") -> str:
@@ -94,7 +119,7 @@ def plan(sheet: Sheet, reference: str) -> Plan:
     `SpreadsheetUnreadable` for a file without any line.
     """
     if not sheet.lines.count:
-        raise Fault("no_rows").as_error(sheet.language)
+        raise Fault("no_rows", sentence="no_costs" if sheet.kind.name == COSTS else "").as_error(sheet.language)
     heads = [head for head in find_batches(reference) if head.kind == sheet.kind.batch_kind]
     standing = {head.batch_id for head in heads if head.taken_back_at is None}
     ended = len(heads) - len(standing) if sheet.kind.name in (DELIVERY, STOCK) else len(heads)

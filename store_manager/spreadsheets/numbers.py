@@ -29,6 +29,9 @@ _GROUPED = re.compile(r"\d{1,3}( \d{3})+|\d+")
 _ABBREVIATED = re.compile(r"^(R[sp]|S/|kr)\.", re.IGNORECASE)
 """The point of `Rs. 120` is no decimal sign."""
 
+_NEGATIVE = re.compile(r"^\(([^()+-]+)\)$|^([^()+-]*\d) ?-$")
+"""Accountants write `(1)` or `1-`. The dash of `12.-` stands for no cents."""
+
 _MINUS = str.maketrans("\u2212\u2013", "--")
 
 _DOLLARS = frozenset(
@@ -115,7 +118,7 @@ def parse(text: str, currency: str | None = None) -> Number | UnclearNumber:
     if (usual := _PLAIN.fullmatch(text) or _EXPONENT.fullmatch(text)) is not None:
         return Number(Decimal(text.replace(",", ".")), usual[1])
     plain = _ABBREVIATED.sub(r"\1 ", _SPACES.sub(" ", text).translate(_MINUS).strip())
-    found = _FORM.fullmatch(plain) if len(plain) <= MAX_LENGTH else None
+    found = _FORM.fullmatch(_NEGATIVE.sub(r"-\1\2", plain)) if len(plain) <= MAX_LENGTH else None
     if found is None:
         raise Fault("not_a_number", text=text)
     for unit in (found["before"], found["between"], found["after"]):

@@ -111,6 +111,8 @@ class Sheet:
         self.skipped: Spool[SkippedRow] = Spool()
         self.refused = self.incomplete = 0
         """How many lines are refused, and how many others have a wrong cell."""
+        self.has_new_costs = False
+        """Whether a delivery has other costs than the store. Its lines leave them out."""
         self._digest = hashlib.sha256(self.kind.name.encode())
         self._notes: dict[str, list[int]] = {}
 
@@ -140,6 +142,7 @@ class Sheet:
 
     def add_notes(self, row: int, notes: list[Fault]) -> None:
         """Keep the notes on how a row was read."""
+        self.has_new_costs |= any(note.reason == "new_cost" for note in notes)
         for sentence in dict.fromkeys(note.say(self.language) for note in notes):
             self._notes.setdefault(sentence, []).append(row)
 

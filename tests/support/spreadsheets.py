@@ -12,6 +12,20 @@ from store_manager.spreadsheets.options import Hints, Target
 from store_manager.spreadsheets.sheets import Sheet
 
 
+def store_of(*goods, **facts):
+    """Return a store that has these products."""
+
+    def find(name):
+        return next((one for one in goods if any(getattr(one, key) == text for key, text in name.items())), None)
+
+    return Target(
+        "CAD",
+        find_products=lambda names: [find(name) for name in names],
+        find_by_name=lambda name: [one for one in goods if (one.name or "").lower() == name.lower()],
+        **facts,
+    )
+
+
 def read(content: str | bytes, target: Target | None = None, **hints: Any) -> Sheet:
     data = content.replace("¶", "\n").encode() if isinstance(content, str) else content
     return reading.read(io.BytesIO(data), target or Target("CAD"), hints=Hints(**hints))

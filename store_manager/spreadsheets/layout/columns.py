@@ -11,18 +11,24 @@ from functools import cached_property
 from itertools import filterfalse
 from typing import TYPE_CHECKING
 
+from store_manager.services.common.texts import identity_of
 from store_manager.spreadsheets.faults import Fault
 from store_manager.spreadsheets.layout import guesses, kinds, programs
+from store_manager.spreadsheets.layout.doubts import Doubts, column_question
 from store_manager.spreadsheets.layout.headers import original_headers
-from store_manager.spreadsheets.layout.names import NAMES, PRICES, fold_name, letter_of, read_header
+from store_manager.spreadsheets.layout.names import NAMES, PRICES, fold_name, letter_of, rate_in, read_header
+from store_manager.spreadsheets.options import COMMAND_LIMITS
 from store_manager.spreadsheets.sales.columns import recognise as recognise_sales
 
 if TYPE_CHECKING:
     from store_manager.spreadsheets.layout.headers import HeaderRow
     from store_manager.spreadsheets.options import Hints, Target
 
-_SEVERAL = ("barcode", "option", "phone")
+_SEVERAL = ("barcode", "option", "phone", "location", "has_tax")
 """The fields of which every column is read."""
+
+_OF_KNOWN_PRODUCTS = (kinds.PRICES, kinds.COSTS, kinds.STOCK, kinds.DELIVERY)
+"""The kinds of files that create no product."""
 
 _OWN_NAMES = frozenset(
     {*map(fold_name, NAMES), "stock", "reference", "item number", "ean", "upc", "title", "retail price", "department"}
@@ -32,11 +38,11 @@ _OWN_NAMES = frozenset(
     | {"fournisseur", "special price", "prix promo", "en promo", "sale start", "sale end", "debut promo", "fin promo"}
     | {"classe de taxe", "unite", "sold by weight", "vendu au poids", "track stock", "suivi du stock", "status"}
     | {"discontinued", "actif", "archive", "emplacement", "date du comptage", ""}
-) - {"id", "handle"}
+) - {"id", "handle", "pack", "cases", "case size", "case cost", "supplier sku", "for sale"}
 """The names that the store writes, and those that the guide gives for a plain list of products."""
 
 _MODEL = re.compile("model(e|l|l?o)?")
-_PICTURE = re.compile(r"\b(image|immagin|img|photo|foto|picture|bild|gambar)")
+_TAX = re.compile("(tax|taxe|impuesto|imposto|imposta|steuer|pajak) ")
 _PACK_SIZE = re.compile("^(net |pack )?(weight|size|volume|poids|contenance)")
 _NOT_KEPT = re.compile(r"\b(weight|grams|poids|images?|photos?|tax|vat|tva|discount(value)?)\b")
 
@@ -53,21 +59,20 @@ class Layout:
         self.program = programs.recognise(self._folded)
         self.fields: dict[str, list[int]] = {}
         self.notes: list[Fault] = []
+        self.packed_names: set[str] | None = None
+        """If the only option is a pack: the names that have several. Any other pack only describes its product."""
         try:
             self.assigned = self._read_choices(hints)
             self.program = recognise_sales(header, self.assigned, hints.kind) or self.program
             self._match_declared()
+            self._find_locations()
             self._declared = set(self.fields)
+            self._find_taxes()
             self._match_names()
             self._find_price()
             self._guess_from_values()
-            orders = {value for column in self.fields.get("order", ())[:1] for value in header.values_of(column)}
-            has_pictures = any(map(_PICTURE.search, self._folded))
-            self.kind = (
-                kinds.KINDS[known]
-                if (known := hints.kind or self.program.kind)
-                else kinds.find_kind(self.fields.keys(), orders=len(orders), has_pictures=has_pictures)
-            )
+            self._doubts = Doubts(header, self.fields, self._declared, target)
+            self.kind = self._doubts.find_kind(hints.kind or self.program.kind, is_export=bool(self.program.name))
             self._fit_to_kind()
             self._choose_among_rivals()
             self._require_fields()
@@ -143,6 +148,28 @@ class Layout:
             if found:
                 self.fields.setdefault(field, found)
 
+    def _find_locations(self) -> None:
+        """Find the counts of a file that has a column for each location, under the location's name alone."""
+        pattern = self.program.before_locations
+        if pattern is None or self.fields.keys() & {"price", "on_hand"} or "sku" not in self._folded:
+            return
+        columns = [one for one in self._unread() if not re.fullmatch(pattern, self._folded[one])]
+        if columns and all(
+            one > self._folded.index("sku")
+            and read_header(self.header.names[one]).field in ("", "location")
+            and not _NOT_KEPT.search(self._folded[one])
+            and guesses.are_counts(self.header.values_of(one))
+            for one in columns
+        ):
+            self.fields["on_hand"] = columns
+
+    def _find_taxes(self) -> None:
+        """Find the columns that say whether a tax applies, such as `Tax - GST (5%)`."""
+        for column in self._unread():
+            is_tax = _TAX.match(self._folded[column]) and rate_in(self.header.names[column]) is not None
+            if is_tax and guesses.are_flags(self.header.values_of(column)):
+                self.fields.setdefault("has_tax", []).append(column)
+
     def _match_names(self) -> None:
         closed = self._declared | {field for field, patterns in self.program.columns.items() if not patterns}
         for column in sorted(self._unread(), key=self._rank_of):
@@ -199,8 +226,53 @@ class Layout:
             fields["name"] = fields.pop("description")
         if "quantity" in fields:
             fields.setdefault("received" if kind.name == kinds.DELIVERY else "on_hand", fields["quantity"])
+        if kind.name in (kinds.COSTS, kinds.DELIVERY):
+            self._fit_to_supplier()
+        if kind.name in _OF_KNOWN_PRODUCTS:
+            self._try_supplier_skus()
         self._drop_misleading()
+        if kind.name == kinds.PRODUCTS:
+            self._find_packs()
         self.fields = {field: columns for field, columns in fields.items() if field in kind.fields}
+
+    def _fit_to_supplier(self) -> None:
+        """Read the price in a supplier's file as the cost."""
+        if costs := self._doubts.find_costs():
+            if self.kind.name == kinds.COSTS and "cost" not in self.fields:
+                self._require_one("cost", costs)
+            self.fields["cost"] = costs
+        packs = [one for one in self.fields.get("pack", ()) if guesses.are_counts(self.header.values_of(one))]
+        if packs and "unit" not in self.fields:
+            self.fields.setdefault("case_size", packs)
+        if self.kind.name == kinds.DELIVERY:
+            self._doubts.require_clear_cases("received", "cases")
+        else:
+            self._doubts.require_clear_cases("cost", "case_cost")
+            if self.fields.keys() & {"sku", "barcode", "id", "handle"}:
+                self.fields.pop("name", None)
+
+    def _try_supplier_skus(self) -> None:
+        """Take the supplier's codes for SKUs if the store knows them, and the file has no better codes."""
+        fields, count = self.fields, self._doubts.count_known
+        if "supplier_sku" in fields and "barcode" not in fields and "sku" not in self._declared:
+            known = list(filter(count, fields["supplier_sku"]))
+            if known and not any(map(count, fields.get("sku", ()))):
+                fields["sku"] = known
+
+    def _find_packs(self) -> None:
+        """Read a pack as an option, if it tells apart the rows of one name."""
+        if not self.fields.keys() >= {"pack", "name"} or "option" in self.fields or self.program.name:
+            return
+        columns = self.fields["name"][0], self.fields["pack"][0]
+        packs: dict[str, str] = {}
+        names, name = set[str](), ""
+        for cells in self.header.read_rows(COMMAND_LIMITS.rows):
+            own, pack = (identity_of(str(cells[one] or "")) if one < len(cells) else "" for one in columns)
+            name = own or name
+            if pack and packs.setdefault(name, pack) != pack:
+                names.add(name)
+        if names:
+            self.fields["option"], self.packed_names = [columns[1]], names
 
     def _drop_misleading(self) -> None:
         """Leave out the columns that have their usual meaning only beside certain others."""
@@ -230,11 +302,21 @@ class Layout:
                 self.fields[field] = self._choose_price(filled)
             elif field not in self._declared and field not in _SEVERAL:
                 best = [column for column in filled if self._rank_of(column) == self._rank_of(filled[0])]
+                if field == "sku" and len(filled) > 1:
+                    best = self._choose_codes(filled, best)
                 if field in ("sku", "name", "on_hand", "received", "email"):
                     self._require_one(field, best)
                 self.fields[field] = best[:1]
         if len(self.fields.get("on_hand", ())) > 1:
             self.notes.append(Fault("columns_added", columns=self.header.describe(*self.fields["on_hand"])))
+
+    def _choose_codes(self, columns: list[int], by_name: list[int]) -> list[int]:
+        """Return the columns of codes that are equally likely. What the store knows counts more than a header."""
+        known = {column: self._doubts.count_known(column) for column in columns}
+        best = [column for column in columns if known[column] == max(known.values())]
+        if self.kind.name not in _OF_KNOWN_PRODUCTS:
+            return by_name if known[by_name[0]] or not known[best[0]] else sorted({*by_name, *best})
+        return best[:1] if len({tuple(self.header.values_of(column)) for column in best}) == 1 else best
 
     def _choose_price(self, columns: list[int]) -> list[int]:
         """Return the price that treats tax as the store does. A store without taxes takes what the customer pays."""
@@ -266,9 +348,7 @@ class Layout:
     def _require_one(self, field: str, columns: list[int]) -> None:
         if len(columns) > 1:
             is_same = len({self._folded[column] for column in columns}) == 1
-            raise Fault(
-                "same_column" if is_same else "unclear_column", columns=self.header.describe(*columns), field=field
-            )
+            raise column_question(self.header, "same_column" if is_same else "unclear_column", field, columns)
 
     def _require_fields(self) -> None:
         found = self.header.describe(*(column for column, name in enumerate(self.header.names) if name))

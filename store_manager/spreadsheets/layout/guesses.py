@@ -3,13 +3,19 @@
 from __future__ import annotations
 
 import re
+from decimal import Decimal
 
-from store_manager.spreadsheets.formats.cells import NO, YES, Cell
+from store_manager.spreadsheets.faults import Fault
+from store_manager.spreadsheets.formats.cells import NO, YES, Cell, read_code
 from store_manager.spreadsheets.layout.names import PRICES, fold_name
 
 PARENT_TYPES = frozenset({"variable", "configurable", "grouped", "bundle"})
 UNTRACKED_TYPES = frozenset({"service", "virtual", "downloadable", "booking"})
 _GOODS_TYPES = PARENT_TYPES | {"simple", "variation", "virtual", "downloadable", "external", "booking"}
+
+PICTURE = re.compile(r"\b(image|immagin|img|photo|foto|picture|bild|gambar)")
+NO_STOCK = frozenset({"not stocked", "OutOfStock", "OUT_OF_STOCK"})
+"""What programs write for a count of 0."""
 
 _FORMS = {
     "email": re.compile(r"[^@\s]+@[^@\s]+\.\w+"),
@@ -35,9 +41,11 @@ def correct(field: str, header: str, values: list[Cell]) -> str:
         return "name"  # Spanish, not French
     if field == "name" and fold_name(header) in ("item", "article") and all(_is_code(str(one)) for one in values):
         return "sku"
-    is_no_count = field in ("on_hand", "quantity") and not has_digits
+    is_no_count = field in ("on_hand", "quantity", "cases", "case_size") and not has_digits
+    is_no_count |= field == "case_size" and not all(word.replace(" ", "").isdigit() for word in words)  # `6 x 75 cl`
     is_no_flag = field in ("active", "archived", "on_sale") and not words & (YES | NO)
     is_no_price = field in (*PRICES, "sale_price", "cost") and are_flags(values)
+    is_no_price |= fold_name(header) in ("trade", "wholesale", "pvc") and not are_amounts(values)
     return "" if is_no_count or is_no_flag or is_no_price else field
 
 
@@ -61,6 +69,25 @@ def are_flags(values: list[Cell]) -> bool:
 def are_amounts(values: list[Cell]) -> bool:
     """Tell whether most of these values could be prices."""
     return 2 * sum(bool(_AMOUNT.fullmatch(str(value).strip()[:200])) for value in values) > len(values)
+
+
+def are_counts(values: list[Cell]) -> bool:
+    """Tell whether all these values are whole numbers of stock."""
+    return all(text in NO_STOCK or re.fullmatch(r"-?\d{1,9}", text) for text in (str(one).strip() for one in values))
+
+
+def estimate_amount(cell: Cell) -> Decimal:
+    """Return the number in a cell, or 0. This only compares columns, before the file's decimal sign is known."""
+    found = re.search(r"(\d[\d.,' ]*?)(?:[.,](\d\d?|\d{4,}))?(?![\d.,' ]*\d)", str(cell)[:50])
+    return Decimal(f"{re.sub('[^0-9]', '', found[1]) or 0}.{found[2] or 0}") if found else Decimal(0)
+
+
+def estimate_code(cell: Cell) -> str:
+    """Return the code in a cell, also a damaged one."""
+    try:
+        return read_code(cell)
+    except Fault:
+        return str(cell)
 
 
 def _is_code(text: str) -> bool:

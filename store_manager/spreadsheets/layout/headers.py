@@ -25,6 +25,7 @@ MAX_NAME_LENGTH = 200
 """Longer text is no name of a column."""
 
 MAX_SCORED_COLUMNS = 300
+MAX_TITLE_LENGTH = 1000
 
 _NUMBER = re.compile(r"\W*\d[\d.,]*\W*")
 _SUBJECTS = frozenset({"sku", "barcode", "email", "name", "handle", "id", "phone"})
@@ -50,6 +51,8 @@ class HeaderRow:
     names: list[str]
     known: set[str]
     sample: list[list[Cell]] = field(repr=False)
+    title: str = ""
+    """The name of the sheet, and the text above the header."""
 
     @property
     def score(self) -> tuple[int, int]:
@@ -59,6 +62,10 @@ class HeaderRow:
     def values_of(self, column: int) -> list[Cell]:
         """Return the filled cells of a column in the sample."""
         return [row[column] for row in self.sample if column < len(row) and not is_empty(row[column])]
+
+    def read_rows(self, limit: int) -> Iterator[list[Cell]]:
+        """Yield the cells of the first rows below the header, also beyond the sample. Raises Fault."""
+        return islice((cells for number, cells in self.table.read_rows() if number > self.number), limit)
 
     def describe(self, *columns: int) -> str:
         """Return columns as messages name them."""
@@ -115,6 +122,9 @@ def _find_in(table: Table, hints: Hints, faults: list[Fault]) -> HeaderRow | Non
         # The file has no header, so its first row is data. The user assigns its columns by their letters.
         letters = [f"@{letter_of(column)}" for column in range(len(best.names))]
         return HeaderRow(table, 0, letters, set(), [cells for _, cells in rows])
+    if best:
+        above = [cell for number, cells in rows if number < best.number for cell in cells if isinstance(cell, str)]
+        best.title = " ".join(" ".join([table.name or "", *above])[:MAX_TITLE_LENGTH].split())
     return best
 
 

@@ -11,6 +11,7 @@ if TYPE_CHECKING:
     from collections.abc import KeysView
 
 PRODUCTS, PRICES, STOCK, DELIVERY, CUSTOMERS = "products", "prices", "stock", "delivery", "customers"
+COSTS = "costs"
 HISTORY = "history"
 
 
@@ -38,14 +39,18 @@ _PRODUCT_FIELDS = (
     *("price", "currency", "cost", "sale_price", "sale_from", "sale_until", "open_price", "tax_class", "taxable"),
     *("on_hand", "counted_at", "location", "low_stock_at", "tracked", "by_weight", "unit", "price_per"),
     *("goods_type", "active", "archived", "family", "options", "scale_code", "surcharge", "on_sale"),
+    *("new_count", "for_sale", "has_tax"),
 )
+_COUNT_FIELDS = (*_CODES, "option", "on_hand", "new_count", "unit", "case_size", "location", "counted_at")
+_SUPPLIER_FIELDS = (*_CODES, "option", "cost", "case_cost", "currency", "unit", "case_size")
 KINDS = {
     kind.name: kind
     for kind in (
         Kind(PRODUCTS, "products", _PRODUCT_FIELDS, (("sku", "name", "handle"),)),
         Kind(PRICES, "prices", (*_CODES, "option", "price", "currency"), (_CODES, ("price",))),
-        Kind(STOCK, "counts", (*_CODES, "option", "on_hand", "unit", "location", "counted_at"), (_CODES, ("on_hand",))),
-        Kind(DELIVERY, "adjustments", (*_CODES, "option", "received", "unit"), (_CODES, ("received",))),
+        Kind(COSTS, "products", (*_SUPPLIER_FIELDS, "name"), ((*_CODES, "name"), ("cost", "case_cost"))),
+        Kind(STOCK, "counts", _COUNT_FIELDS, (_CODES, ("on_hand",))),
+        Kind(DELIVERY, "adjustments", (*_SUPPLIER_FIELDS, "received", "cases"), (_CODES, ("received", "cases"))),
         Kind(HISTORY, "history", _SALE_FIELDS, (("sold_at",), ("price", "row_total"))),
         Kind(
             CUSTOMERS,
@@ -61,12 +66,12 @@ def find_kind(fields: KeysView[str], *, orders: int, has_pictures: bool) -> Kind
     """Return what a file with these fields, and this many numbers of orders, is. Raises Fault if it is not clear."""
     if fields & {"email", "phone"} and not fields & {"price", "cost", "on_hand", "received", "quantity"}:
         return KINDS[CUSTOMERS]
-    if "received" in fields:
+    if "received" in fields or ("cases" in fields and "on_hand" not in fields):
         return KINDS[DELIVERY]
     if {"quantity", "price"} <= fields and fields & {"order", "sold_at"}:
         if orders > 1 and "supplier" not in fields:
             return KINDS[HISTORY]
-        raise Fault("unclear_kind", sentence="unclear_kind_with_date")  # it may be a supplier's invoice
+        raise Fault("unclear_kind")  # it may be a supplier's invoice
     # A delivery note has names, prices and quantities too. It has a code, and rarely a category.
     is_catalogue = {"name", "price"} <= fields and (
         (has_pictures and "description" in fields)
@@ -74,7 +79,7 @@ def find_kind(fields: KeysView[str], *, orders: int, has_pictures: bool) -> Kind
         or not fields & {"sku", "barcode"}
     )
     if "quantity" in fields and not is_catalogue:
-        raise Fault("unclear_kind", sentence="unclear_kind_with_price" if "price" in fields else "")
+        raise Fault("unclear_kind")
     if "price" in fields:
         is_more = fields & {"name", "description"} or ("sku" in fields and fields & {"on_hand", "cost", "sale_price"})
         return KINDS[PRODUCTS if is_more else PRICES]

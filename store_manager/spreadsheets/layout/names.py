@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 from dataclasses import dataclass
+from decimal import Decimal
 from functools import lru_cache
 
 from store_manager.services.common.texts import fold
@@ -30,7 +31,7 @@ NAMES = {
         "items, article, articles, producto, nome, produto, artikelname, bezeichnung, naam, имя, название, "
         "наименование, articulo, prodotto, articolo, produkt, produktname, artikelbezeichnung, productnaam, "
         "artikelnaam, nama, produk, titulo, titolo, titel, artikeltext, artikeltext1, اسم المنتج, الاسم, nazwa, "
-        "naziv, nazev, 商品名, 商品名称"
+        "naziv, nazev, 商品名, 商品名称, product template"
     ),
     "full_name": "full name, nom complet, customer name, nom du client, customer, client",
     "last_name": "last name, surname, family name, nom de famille",
@@ -72,7 +73,8 @@ NAMES = {
     ),
     "received": (
         "received, delivered, quantity received, qty received, quantity delivered, qty delivered, quantity shipped, "
-        "qty shipped, shipped, quantite recue, qte recue, quantite livree, qte livree, recu, livre, livree, expedie"
+        "qty shipped, shipped, quantite recue, qte recue, quantite livree, qte livree, recu, livre, livree, expedie, "
+        "units received, units shipped, received qty, received quantity, shipped qty, delivered qty"
     ),
     "quantity": (
         "quantity, qty, quantite, qte, units, unites, pieces, count, nombre, cantidad, menge, quantidade, qtd, qtde, "
@@ -93,15 +95,39 @@ NAMES = {
         "unit price, price per unit, price each, list price, base price, public price, original price, "
         "prix unitaire, prix public, pu, p u, tarif, current price, precio unitario, precio unidad, precio de lista, "
         "precio lista, preco unitario, valor unitario, valor, prezzo unitario, einzelpreis, stuckpreis, stukprijs, "
-        "harga satuan"
+        "harga satuan, net price, prix net"
     ),
-    "advised_price": "rrp, msrp, mrp, prix conseille",
+    "advised_price": (
+        "rrp, msrp, mrp, prix conseille, srp, rsp, suggested retail, suggested retail price, suggested price, "
+        "sugg retail, recommended retail, recommended retail price, recommended price, rec retail, "
+        "prix de vente conseille, prix public conseille, pv conseille, pvc, ppc, pvp recomendado, pvpr, "
+        "precio sugerido, precio recomendado, preco sugerido, uvp, adviesprijs, prezzo consigliato"
+    ),
     "cost": (
         "cost, cost price, unit cost, cost per item, standard cost, purchase price, purchase cost, buy price, "
         "buying price, supply price, supplier price, wholesale price, cout, prix d achat, prix achat, prix coutant, "
         "coste, costo, einkaufspreis, custo, kosten, precio costo, precio de costo, precio de coste, precio compra, "
         "precio de compra, preco de custo, preco de compra, prezzo di acquisto, prezzo d acquisto, inkoopprijs, "
-        "costo unitario, preco custo, preco compra, ek, ek preis, harga beli, harga modal, harga pokok"
+        "costo unitario, preco custo, preco compra, ek, ek preis, harga beli, harga modal, harga pokok, "
+        "trade price, trade, dealer price, dealer cost, distributor price, reseller price, vendor price, "
+        "supplier cost, vendor cost, net cost, your cost, wholesale, wholesale cost, cost each, cost per unit, "
+        "prix fournisseur, prix revendeur, prix de gros, handlerpreis"
+    ),
+    "case_cost": (
+        "case cost, case price, cost per case, price per case, carton price, box price, prix du colis, prix colis, "
+        "prix du carton, prix de la caisse, precio caja, precio por caja"
+    ),
+    "case_size": (
+        "case size, units per case, case pack, case qty, case quantity, qty per case, quantity per case, per case, "
+        "units per box, qty per box, units per carton, qty per carton, carton qty, units per pack, pack qty, "
+        "colisage, pcb, unites par colis, unites par caisse, unidades por caja, vpe"
+    ),
+    "cases": (
+        "cases received, cases shipped, cases delivered, cartons received, boxes received, colis recus, colis livres"
+    ),
+    "supplier_sku": (
+        "supplier sku, vendor sku, supplier product code, vendor product code, supplier item code, vendor item number, "
+        "supplier part number, vendor part number, supplier reference, reference fournisseur, ref fournisseur"
     ),
     "sale_price": (
         "sale price, special price, promo price, discounted price, discount price, offer price, prix promo, "
@@ -127,7 +153,14 @@ NAMES = {
     "tax_class": "tax class, tax class name, tax category, tax category name, classe de taxe, classe de tva",
     "taxable": "taxable, imposable",
     "counted_at": "counted at, count date, date du comptage, date d inventaire",
-    "location": "location, warehouse, emplacement, entrepot",
+    "location": (
+        "location, warehouse, emplacement, entrepot, store, shop, outlet, branch, depot, location name, store name, "
+        "warehouse name, location id, store id, warehouse id, location code, store code, warehouse code, magasin, "
+        "boutique, succursale, tienda, sucursal, almacen, ubicacion, loja, filiale, lagerort"
+    ),
+    "new_count": "",
+    "for_sale": "",
+    "has_tax": "",
     "tracked": "tracked, track stock, track inventory, manage stock, suivi du stock",
     "by_weight": "sold by weight, sell by weight, vendu au poids",
     "unit": "unit, unit of measure, uom, unite, unite de vente",
@@ -139,6 +172,7 @@ NAMES = {
     "parent": "parent, parent sku, superior, produto ascendente, ascendente, ubergeordnetes produkt, genitore",
     "option": "variant, variation, variation name, variante, declinaison, size, taille, colour, color, couleur",
     "option_name": "",
+    "pack": "pack, pack size, packaging, format, conditionnement, presentacion, formato, embalagem",
     "goods_type": "",
     "order": (
         "invoice no, invoice number, invoice id, invoice, order number, order no, order id, receipt number, "
@@ -186,10 +220,11 @@ _CURRENCY = re.compile(
     r"\b(?:(?:in|en) )?(cad|euros?|eur|usd|gbp|chf|aud|nzd|jpy|cny|inr|mxn|brl|sek|nok|dkk|pln|zar|xof)\b"
 )
 _CURRENCY_SIGN = re.compile(r"US\$|\$ ?US\b|[$€£¥₹]|(?<=\()(?!TTC|RRP|MRP|NET|NEW|OLD)[A-Z]{3}(?=\))")
+_RATE = re.compile(r"\((\d{1,3}(?:[.,]\d{1,6})?) ?%\)$")
 _CENTS = re.compile(r"\b((in|en) )?(cents?|centimes|pence)\b")
 _COST = re.compile(
     r"\b(cost[eo]?|purchase|buy|buying|wholesale|supplier|achat|cout|coutant|fournisseur|compra|custo|acquisto"
-    r"|mayor|mayoreo|mayorista|atacado|proveedor|beli|modal|grosir)\b"
+    r"|trade|dealer|reseller|revendeur|mayor|mayoreo|mayorista|atacado|proveedor|beli|modal|grosir)\b"
 )
 _PRICE = re.compile(r"\b(prices?|prix|tarif|precio|preis|prezzo|preco|prijs|harga)\b")
 _OTHER_PRICE = re.compile(
@@ -216,11 +251,16 @@ def fold_name(text: str) -> str:
     return " ".join(_WORDS.findall(fold(text)))
 
 
+def words_of(header: str) -> str:
+    """Return the folded words of a header, also of one such as `unitPrice`."""
+    return fold_name(_CAMEL_CASE.sub(" ", mend(header)))
+
+
 @lru_cache(maxsize=4096)
 def read_header(text: str) -> Header:
     """Return what the name of a column says. Tax, currency and cents count the same inside and outside brackets."""
     spaced = _CAMEL_CASE.sub(" ", mend(text))
-    words = fold_name(spaced)
+    words = words_of(text)
     field, rank = _look_up(words)
     if not field and "?" not in text:
         field, rank = _look_up(fold_name(_REMARK.sub(" ", spaced)))
@@ -242,6 +282,12 @@ def read_header(text: str) -> Header:
         and bool(_PRICE.search(words))
         and not (_COST.search(words) or _OTHER_PRICE.search(words)),
     )
+
+
+def rate_in(header: str) -> Decimal | None:
+    """Return the percent in the name of a column such as `Tax - GST (5%)`."""
+    found = _RATE.search(header)
+    return Decimal(found[1].replace(",", ".")) if found else None
 
 
 def _look_up(words: str) -> tuple[str, int]:

@@ -28,7 +28,9 @@ class Program:
     continues_rows: bool = False
     """Whether a row without a name is a variant of the row above it."""
     tracker: str | None = None
-    """The column that is empty for a product whose stock is not tracked."""
+    """The columns that are empty for a product whose stock is not tracked."""
+    before_locations: str | None = None
+    """The first columns of an export of stock. Each further column is named after a location, and has its counts."""
     general_price: str | None = None
     """The column whose price holds at a location that has none of its own."""
     variant_type: str | None = None
@@ -50,11 +52,13 @@ PROGRAMS = (
             "description": "body html, body, description",
             "category": "type, custom product type, product category",
             "on_hand": "(variant )?inventory (qty|quantity)|on hand( current)?",
+            "new_count": "on hand new",
             "taxable": "variant taxable, charge tax",
             "id": "",
         },
         continues_rows=True,
         tracker="variant inventory tracker",
+        before_locations=r"handle|title|option ?\d (name|value)|sku|hs code|coo",
     ),
     Program(
         "Square",
@@ -65,11 +69,14 @@ PROGRAMS = (
             "option": "variation name",
             "category": "reporting category, categories, category",
             "on_hand": "current quantity.*",
+            "new_count": "new quantity.*",
             "low_stock_at": "stock alert count.*",
+            "unit": "unit and precision",
             "active": "",
         },
         category_list=",",
         general_price="price",
+        tracker="(current|new) quantity.*",
     ),
     Program(
         "WooCommerce",
@@ -116,6 +123,7 @@ PROGRAMS = (
             "low_stock_at": "(low stock|existencias bajas|stock faible).*",
             "tracked": "track stock, seguir el inventario, suivi du stock",
             "by_weight": "sold by weight, vendido por peso, vendu au poids",
+            "for_sale": "(available for sale|disponible para la venta|disponible a la vente).*",
         },
         continues_rows=True,
         general_price="default price|precio por defecto|prix par defaut",
@@ -151,6 +159,7 @@ PROGRAMS = (
             "goods_type": "product type, type",
             "active": "product online, status",
             "tracked": "",
+            "location": "",
         },
         category_list="[,\n]",
         category_path="/",

@@ -1,4 +1,4 @@
-"""Turns the rows of prices, counts and deliveries into lines. Products are in `product_reader`."""
+"""Turns the rows of prices and counts into lines, and has what all readers share."""
 
 from __future__ import annotations
 
@@ -9,11 +9,14 @@ from typing import TYPE_CHECKING
 
 from store_manager.models.exposure import exposure_of
 from store_manager.models.products import Product
+from store_manager.money import round_amount
 from store_manager.services.common import texts
 from store_manager.spreadsheets import numbers
 from store_manager.spreadsheets.faults import Fault
-from store_manager.spreadsheets.formats.cells import read_number
+from store_manager.spreadsheets.formats.cells import MAX_WORD, read_number
+from store_manager.spreadsheets.layout.guesses import NO_STOCK
 from store_manager.spreadsheets.layout.names import fold_name
+from store_manager.spreadsheets.readers import units
 from store_manager.spreadsheets.readers.rows import Row, Skip
 
 if TYPE_CHECKING:
@@ -26,16 +29,9 @@ if TYPE_CHECKING:
 NO_OPTION = frozenset({"default title", "default"})
 """What programs call the only variant of a product."""
 
-MEASURES = {"kg": "g", "l": "ml", "litre": "ml", "liter": "ml", "m": "mm", "metre": "mm", "meter": "mm"}
-"""The store counts each of these units in thousandths."""
-
-OTHER_MEASURES = frozenset({"g", "ml", "mm", "cl", "cm", "lb", "lbs", "oz"})
-"""The units that are never converted."""
-
 MAX_SKU = exposure_of(Product.column("sku")).limits["maxLength"]
 MAX_SKU_STEM = 24
 
-_NO_STOCK = frozenset({"not stocked", "OutOfStock", "OUT_OF_STOCK"})
 _IDENTITIES = {"barcode": texts.identity_of_barcode, "email": texts.identity_of_email}
 
 
@@ -123,29 +119,61 @@ class GoodsReader(LineReader):
         row.put(key, barcode if key == "barcode" else self.read_sku(row))
         return key
 
-    def put_units(self, row: Row, name: str, count: Decimal | None) -> None:
+    def put_units(self, row: Row, name: str, count: Decimal | None, *, are_cases: bool = False) -> None:
         """Give a line that names its product a count, converted from the unit of the row to that of the product."""
-        measure = row.word("unit")
-        if count is not None and (measure in MEASURES or measure in OTHER_MEASURES):
+        measure = units.unit_of(row)
+        if count is not None and (are_cases or units.is_case(row)):
+            count *= self._count_case(row, is_needed=are_cases)
+        elif count is not None and (measure in units.MEASURES or measure in units.OTHER_MEASURES):
             unit = self.target.find_unit({key: row.values[key] for key in ("sku", "barcode") if key in row.values})
             if unit is None:
                 row.notes.append(Fault("by_piece", unit=measure))
-            elif unit == MEASURES.get(measure):
+            elif unit == units.MEASURES.get(measure):
                 count *= 1000
             elif unit != measure:
                 row.report("unit", Fault("other_unit", text=row.raw("unit"), unit=unit))
         row.put(name, count)
+
+    def _count_case(self, row: Row, *, is_needed: bool) -> Decimal:
+        """Return the pieces of a case. If a file has no sizes, the shop may well sell the case as one piece."""
+        if size := units.read_case_size(row):
+            row.notes.append(Fault("by_case"))
+        elif "case_size" in self.layout.fields:
+            row.require("case_size")
+        elif is_needed:
+            row.report("cases", Fault("no_case_size"))
+        else:
+            row.notes.append(Fault("by_piece", unit=row.word("unit")))
+        return size or Decimal(1)
+
+    def fit_amount(self, row: Row, field: str, amount: str, product: Product, measure: str) -> str | None:
+        """Return an amount per measure as that for the units that the product's price is for."""
+        if measure in units.MEASURES and units.MEASURES[measure] == product.unit:
+            return self.round(Decimal(amount) * product.price_per / 1000)
+        if measure in units.MEASURES or measure in units.OTHER_MEASURES:
+            row.report(field, Fault("other_unit", sentence="other_price_unit", unit=measure))
+            return None
+        return amount
+
+    def round(self, amount: Decimal) -> str:
+        """Return a computed amount in the store's currency."""
+        return f"{round_amount(amount, self.target.currency):f}"
 
     def read_price(self, row: Row) -> None:
         """Give the line its price, unless the column of the currency names another one."""
         row.copy("price")
         if "price" in row.values and self._has_other_price(row):
             row.notes.append(Fault("first_price", columns=self.layout.header.describe(row.filled["price"][0])))
-        if "price" in row.values and (code := row.raw("currency")):
+        if "price" in row.values:
+            self.check_currency(row, "price")
+
+    def check_currency(self, row: Row, field: str) -> None:
+        """Report an amount if the column of the currency names another one than the store's."""
+        if code := row.raw("currency"):
             try:
                 numbers.check_unit(code.upper(), code, self.target.currency)
             except Fault:
-                row.report("price", Fault("other_currency", text=code, currency=self.target.currency))
+                row.report(field, Fault("other_currency", text=code, currency=self.target.currency))
 
     def _has_other_price(self, row: Row) -> bool:
         """Tell whether the columns of a program, such as those of its locations, leave a choice of prices."""
@@ -169,9 +197,8 @@ class GoodsReader(LineReader):
             if options != first_options:
                 self._shared_skus.setdefault(sku, (first_row, row.number))
         if {"location", "on_hand"} <= row.filled.keys():
-            self._locations.setdefault(self._key_of(row), {}).setdefault(
-                row.word("location"), (row.number, _count_in(row))
-            )
+            place = "\n".join(fold_name(str(row.cells[column])[:MAX_WORD]) for column in row.filled["location"])
+            self._locations.setdefault(self._key_of(row), {}).setdefault(place, (row.number, _count_in(row)))
 
     def _key_of(self, row: Row) -> str:
         code = next(filter(None, map(row.raw, ("sku", "id", "handle", "barcode", "name"))), "")
@@ -219,7 +246,10 @@ def options_in(row: Row) -> list[str]:
 
 
 def _count_in(row: Row) -> Decimal | None:
-    counts = [Decimal(0)] if row.raw("on_hand") in _NO_STOCK else row.get_all("on_hand")
+    counts = [
+        Decimal(0) if str(row.cells[column]).strip() in NO_STOCK else row.get("on_hand", column)
+        for column in row.filled.get("on_hand", ())
+    ]
     return sum(counts, Decimal(0)) if counts and None not in counts else None
 
 
@@ -230,6 +260,9 @@ class PriceReader(GoodsReader):
         """Read a product and its price."""
         key = self.name_product(row, "price")
         self.read_price(row)
+        measure = units.measure_of_amount(row, "price")
+        if measure and not row.line.refused and (product := self.target.find_products([{key: row.values[key]}])[0]):
+            row.put("price", self.fit_amount(row, "price", row.values["price"], product, measure))
         self.report_repeat(row, key)
 
 
@@ -242,13 +275,3 @@ class CountReader(GoodsReader):
         self.put_units(row, "quantity", self.read_count(row, negative_as_zero=self.hints.negative_as_zero))
         self.read_count_time(row)
         self.report_repeat(row, key)
-
-
-class DeliveryReader(GoodsReader):
-    """A delivery, in which a product may have several rows."""
-
-    def read(self, row: Row) -> None:
-        """Read a product and the units that arrived."""
-        self.name_product(row, "received")
-        self.put_units(row, "delta", row.get("received"))
-        row.put("reason", "RECEIVED")

@@ -11,10 +11,11 @@ import orjson
 
 from store_manager.services.common import texts
 from store_manager.spreadsheets.faults import Fault
-from store_manager.spreadsheets.formats.cells import is_empty
+from store_manager.spreadsheets.formats.cells import is_empty, read_code
 from store_manager.spreadsheets.layout.guesses import PARENT_TYPES, UNTRACKED_TYPES
-from store_manager.spreadsheets.layout.names import fold_name
-from store_manager.spreadsheets.readers.lines import MEASURES, NO_OPTION, OTHER_MEASURES, GoodsReader
+from store_manager.spreadsheets.layout.names import fold_name, rate_in
+from store_manager.spreadsheets.readers import units
+from store_manager.spreadsheets.readers.lines import NO_OPTION, GoodsReader
 from store_manager.spreadsheets.readers.markup import plain_text
 from store_manager.spreadsheets.readers.repeats import Repeats
 from store_manager.spreadsheets.readers.rows import NO_VALUE, Row, Skip
@@ -52,9 +53,8 @@ class ProductReader(GoodsReader):
         self._parents: dict[str, Shared] = {}
         self._seen: set[int] = set()
         self._repeats = None if layout.has_own_columns else Repeats(layout, target)
-        self._trackers = [
-            column for column, name in enumerate(layout.header.names) if fold_name(name) == layout.program.tracker
-        ]
+        tracker, names = layout.program.tracker, enumerate(layout.header.names)
+        self._trackers = [column for column, name in names if tracker and re.fullmatch(tracker, fold_name(name))]
         self._above: Shared = {}
         self._handles_with_variants: set[str] = set()
         self._has_variations = "parent" in layout.fields
@@ -64,6 +64,7 @@ class ProductReader(GoodsReader):
 
     def survey(self, row: Row) -> None:
         """Note the parents, which may stand below their variants."""
+        self._set_cells_aside(row)
         super().survey(row)
         if self._repeats:
             self._repeats.survey(row)
@@ -80,6 +81,7 @@ class ProductReader(GoodsReader):
 
     def read(self, row: Row) -> None:
         """Read a product."""
+        has_lost_code = self._set_cells_aside(row)
         inherited = self._parents.get(row.raw("parent")) or self._continued(row)
         shared = inherited | self._read_shared(row)
         if not self._is_typed_variant(row):
@@ -102,8 +104,38 @@ class ProductReader(GoodsReader):
         elif "sku" in row.values:
             self._repeats.settle(row)
             self._open_missing_price(row)
+        if has_lost_code and "sku" in row.values:
+            self._refuse_if_known(row)
         self._report_repeated_product(row)
         self._read_barcodes(row)
+
+    def _set_cells_aside(self, row: Row) -> bool:
+        """Leave out a pack that tells no variants apart, and damaged codes. Tell whether the row has lost a code."""
+        if "name" not in row.filled or self.layout.has_own_columns:
+            return False
+        packed = self.layout.packed_names
+        if packed is not None and texts.identity_of(row.raw("name")) not in packed:
+            row.filled.pop("option", None)
+        field = "sku" if "sku" in row.filled else "id"
+        while field in row.filled:
+            try:
+                read_code(row.cells[row.filled[field][0]])
+            except Fault as fault:
+                if fault.reason != "shortened":
+                    break
+                row.report("code", fault, row.filled[field].pop(0))
+                if not row.filled[field]:
+                    del row.filled[field]
+            else:
+                break
+        return bool(row.line.wrong)
+
+    def _refuse_if_known(self, row: Row) -> None:
+        """Refuse a row that has lost its code if the store has its product: another SKU would make a second one."""
+        sku = texts.identity_of(row.values["sku"])
+        namesakes = {texts.identity_of(one.sku) for one in self.target.find_by_name(row.values.get("name", ""))}
+        row.line.refused |= bool(namesakes) and not any(sku.startswith(one) for one in namesakes)
+        row.notes.append(Fault("code_lost"))
 
     def _read_shared(self, row: Row) -> Shared:
         shared = {field: row.get(field) for field in _SHARED if field in row.filled}
@@ -132,7 +164,8 @@ class ProductReader(GoodsReader):
                 if texts.identity_of(row.raw("handle")) == texts.identity_of(self._above.get("handle", ""))
                 else {}
             )
-        return self._above if self.layout.program.continues_rows and "name" not in row.filled else {}
+        is_variant = "option" in row.filled and row.filled.keys().isdisjoint(("sku", "barcode", "id"))
+        return self._above if (self.layout.program.continues_rows or is_variant) and "name" not in row.filled else {}
 
     def _skip_if_no_product(self, row: Row, shared: Shared, *, is_variant: bool) -> None:
         has_variants = row.raw("handle") in self._handles_with_variants and "name" in row.filled
@@ -148,6 +181,8 @@ class ProductReader(GoodsReader):
             raise Skip("heading")
         if shared.get("archived") or shared.get("active") is False:
             raise Skip("archived")
+        if set(row.get_all("for_sale")) == {False}:
+            raise Skip("not_for_sale")
 
     def _is_heading(self, row: Row) -> bool:
         """Tell whether a row says only one thing. A name beside several cells that are not read is a product."""
@@ -227,6 +262,9 @@ class ProductReader(GoodsReader):
         if "price" in row.values and (surcharge := row.get("surcharge")):
             row.put("price", f"{Decimal(row.values['price']) + Decimal(surcharge):f}")
         row.copy("open_price", "cost")
+        if not (self.layout.has_own_columns or Decimal(row.values.get("cost", 1))):
+            del row.values["cost"]  # programs write 0 for a cost that nobody has entered
+            row.notes.append(Fault("no_cost"))
         if not (self.layout.has_own_columns or row.values.get("open_price") or Decimal(row.values.get("price", 1))):
             row.notes.append(Fault("free"))
         self._read_sale(row)
@@ -272,10 +310,24 @@ class ProductReader(GoodsReader):
         row.put("supplier", shared.get("supplier"))
 
     def _read_tax_class(self, row: Row, name: str | None) -> None:
-        if row.get("taxable") is False:
+        taxes = {column: row.get("has_tax", column) for column in row.filled.get("has_tax", ())}
+        if row.get("taxable") is False or set(taxes.values()) == {False}:
             row.put("tax_class", self.target.untaxed_class)
             if self.target.untaxed_class is None:
                 row.notes.append(Fault("no_untaxed_class"))
+        elif taxes and None not in taxes.values():
+            rates = sorted(rate_in(self.layout.header.names[one]) or 0 for one, applies in taxes.items() if applies)
+            found = next(
+                (
+                    one
+                    for one, own in self.target.tax_rates.items()
+                    if sorted(filter(None, own)) == list(filter(None, rates))
+                ),
+                None,
+            )
+            row.put("tax_class", found)
+            if found is None:
+                row.notes.append(Fault("no_class_of_rates", rates=" + ".join(f"{rate}%" for rate in rates)))
         elif name and fold_name(name) in self._tax_classes:
             row.put("tax_class", self._tax_classes[fold_name(name)])
         elif name and fold_name(name) not in _DEFAULT_TAX_CLASSES:
@@ -283,15 +335,19 @@ class ProductReader(GoodsReader):
 
     def _read_unit(self, row: Row, shared: Shared) -> int:
         """Give the line its unit, and return how many of it the file counts as one."""
+        measure = units.unit_of(row) or units.measure_of_amount(row, "price")
+        measure = measure or ("kg" if shared.get("by_weight") else "")
+        for field in ("price", "cost", "sale_price"):
+            if (own := units.measure_of_amount(row, field)) and units.MEASURES[own] != units.MEASURES.get(measure):
+                row.report(field, Fault("other_unit", sentence="other_price_unit", unit=own))
         if "price_per" in row.filled:
             row.copy("unit", "price_per")
             return 1
-        measure = row.word("unit") or ("kg" if shared.get("by_weight") else "")
-        if measure not in MEASURES:
-            if measure in OTHER_MEASURES or shared.get("by_weight"):
+        if measure not in units.MEASURES:
+            if measure in units.OTHER_MEASURES or shared.get("by_weight"):
                 row.notes.append(Fault("by_piece", unit=measure))
             return 1
-        row.values |= {"unit": MEASURES[measure], "price_per": 1000}
+        row.values |= {"unit": units.MEASURES[measure], "price_per": 1000}
         row.notes.append(Fault("by_measure", unit=measure))
         return 1000
 
@@ -300,7 +356,8 @@ class ProductReader(GoodsReader):
         if (minimum := row.get("low_stock_at")) is not None:
             row.put("low_stock_at", minimum * scale)
         is_service = not UNTRACKED_TYPES.isdisjoint(row.word("goods_type").split())
-        has_no_tracker = any(all(map(is_empty, row.cells[column : column + 1])) for column in self._trackers)
+        trackers = [cell for column in self._trackers for cell in row.cells[column : column + 1]]
+        has_no_tracker = bool(self._trackers) and all(map(is_empty, trackers))
         if self.layout.program.name and row.raw("on_hand").replace("_", "").lower() == "instock":
             row.values.setdefault("tracked", False)  # the program only says that there are some
         elif (is_service or has_no_tracker) and (row.get("on_hand") or 0) <= 0:

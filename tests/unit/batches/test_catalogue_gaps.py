@@ -11,14 +11,14 @@ from store_manager.models.products import Product
 from store_manager.spreadsheets import corrections
 from store_manager.spreadsheets.formats import encodings
 from store_manager.spreadsheets.options import Target
-from tests.support.spreadsheets import read, refusal_of, values_of, wrong_of
+from tests.support.spreadsheets import read, refusal_of, store_of, values_of, wrong_of
 
 OTHER = "Codigo,Nombre,Precio,Stock¶"
 OWN = "SKU,Name,Price,Stock¶"
 
 
 def store_with(**values):
-    return Target("CAD", find_product=lambda sku: Product(sku=sku, **values) if sku == "A" else None)
+    return store_of(Product(sku="A", **values))
 
 
 def notes_of(content):
@@ -143,9 +143,9 @@ def test_variants_that_share_an_id_are_different_products():
 
 def test_ids_tell_apart_products_of_one_sku_and_name_in_any_order():
     first, second = values_of("id,sku,name,price¶1,A,Oil,5¶2,A,Oil,9")
-    store = {one["sku"]: Product(name="Oil") for one in (first, second)}
-    again = values_of("id,sku,name,price¶2,A,Oil,9¶1,A,Oil,5", target=Target("CAD", find_product=store.get))
-    assert (len(store), again) == (2, [second, first])
+    store = [Product(sku=one["sku"], name="Oil") for one in (first, second)]
+    again = values_of("id,sku,name,price¶2,A,Oil,9¶1,A,Oil,5", target=store_of(*store))
+    assert (len({one.sku for one in store}), again) == (2, [second, first])
 
 
 def test_namesakes_without_a_code_are_numbered_and_copies_are_not():

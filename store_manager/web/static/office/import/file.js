@@ -9,14 +9,14 @@ import { h, useEffect, useId, useRef, useState } from "../../ui/preact.js";
 import { may } from "../../ui/session.js";
 import { texts } from "../../ui/texts.js";
 import { countRows, findOvertaken, hasUndatedCounts, sendLines } from "./batches.js";
-import { ColumnChoices, kindFields, NO_OPTIONS, queryOf, rareFields } from "./options.js";
+import { ColumnChoices, kindFields, NO_OPTIONS, Question, queryOf, rareFields } from "./options.js";
 import { useProgress } from "./progress.js";
-import { Rows, Summary } from "./rows.js";
+import { Rows, Summary, Surprises } from "./rows.js";
 
 /** @import { Values } from "../../ui/form.js" */
 /** @import { ComponentChildren } from "../../ui/preact.js" */
 /** @import { Row, Sheet } from "./batches.js" */
-/** @import { Column, FileQuery } from "./options.js" */
+/** @import { Answer, Column, FileQuery } from "./options.js" */
 /**
  * @typedef {object} Preview
  * @property {File} file
@@ -52,30 +52,63 @@ export function FileImport({ undos, onImported }) {
   const [found, setFound] = useState({ columns: /** @type {Column[]} */ ([]), isAsked: false });
   const [assigned, setAssigned] = useState(/** @type {Record<string, string>} */ ({}));
   const [result, setResult] = useState(/** @type {{ inputs: string, preview: Preview } | null} */ (null));
+  const [question, setQuestion] = useState(/** @type {{ text: string, choices: Answer[] } | null} */ (null));
+  const [answers, setAnswers] = useState(0);
+  const top = useRef(/** @type {HTMLFieldSetElement | null} */ (null));
   const inputs = JSON.stringify([form.values, assigned, undos]);
   const preview = result?.inputs === inputs && result.preview.file === file ? result.preview : null;
+  // An answer fills in the form, so it is sent as if people had entered it there.
+  useEffect(() => {
+    if (answers > 0) {
+      top.current?.querySelector("form")?.requestSubmit();
+    }
+  }, [answers]);
 
   /** @param {File} chosen @param {FileQuery} query */
   async function look(chosen, query, isDated = false) {
     await progress.run("comparing", async (onProgress) => {
-      const sheet = await readFile(chosen, query).catch((error) => {
-        const { columns, reason } = /** @type {{ columns?: Column[], reason?: string }} */ (error.problem ?? {});
-        if (columns) {
-          setFound({ columns, isAsked: reason !== "unclear_kind" });
-        }
-        // The store has explained it in the page's language.
-        throw error instanceof Refused && error.code === "SPREADSHEET_UNREADABLE" ? new Mistake(error.message) : error;
-      });
-      setFound({ columns: sheet.columns, isAsked: false });
-      const rows = await sendLines(sheet, { isPreview: true, onProgress });
-      const needsTime = !isDated && rows.length > 0 && hasUndatedCounts(sheet);
-      setResult({ inputs, preview: { file: chosen, query, sheet, rows, needsTime } });
+      const sheet = await readFile(chosen, query).catch(explainRefusal);
+      if (sheet) {
+        setFound({ columns: sheet.columns, isAsked: false });
+        const rows = await sendLines(sheet, { isPreview: true, onProgress });
+        const needsTime = !isDated && rows.length > 0 && hasUndatedCounts(sheet);
+        setResult({ inputs, preview: { file: chosen, query, sheet, rows, needsTime } });
+      }
     });
+  }
+
+  /** Show the store's question about a file, or throw why it can't be read. @param {any} error */
+  function explainRefusal(error) {
+    /** @type {{ columns?: Column[], reason?: string, choices?: Answer[] }} */
+    const { columns, reason = "", choices } = error.problem ?? {};
+    if (columns) {
+      setFound({ columns, isAsked: !choices || reason.endsWith("_column") });
+    }
+    if (choices) {
+      setQuestion({ text: error.message, choices });
+      return null;
+    }
+    // The store has explained it in the page's language.
+    throw error instanceof Refused && error.code === "SPREADSHEET_UNREADABLE" ? new Mistake(error.message) : error;
+  }
+
+  /** @param {Omit<Answer, "label">} answer */
+  function onAnswer({ kind, columns }) {
+    form.set(kind ? { kind } : {});
+    setAssigned({ ...assigned, ...columns });
+    setAnswers(answers + 1);
+  }
+
+  /** The costs get a reference of their own, so that they and the delivery are undone separately. */
+  function seeCosts() {
+    form.set({ reference: "" });
+    onAnswer({ kind: "costs", columns: {} });
   }
 
   /** @param {Values} values */
   function onSubmit(values) {
     setResult(null);
+    setQuestion(null);
     if (!file || file.size > MAX_BYTES) {
       throw new Mistake(t(file ? "too_large" : "no_file"));
     }
@@ -114,12 +147,17 @@ export function FileImport({ undos, onImported }) {
     setFile(/** @type {HTMLInputElement} */ (event.target).files?.[0]);
     setFound({ columns: [], isAsked: false });
     setAssigned({});
+    setQuestion(null);
+    if (answers > 0) {
+      form.set({ kind: "" }); // an answer holds for one file
+      setAnswers(0);
+    }
   }
 
   return [
     h(
       "fieldset",
-      { class: "card stack", disabled: progress.isRunning, "aria-label": t("import") },
+      { ref: top, class: "card stack", disabled: progress.isRunning, "aria-label": t("import") },
       h("h2", null, t("import")),
       h("p", { class: "soft" }, t("intro")),
       h(
@@ -150,18 +188,20 @@ export function FileImport({ undos, onImported }) {
       ),
     ),
     !preview && progress.bar,
+    question && h(Question, { ...question, onAnswer }),
     preview &&
       h(Result, {
         preview,
         bar: progress.bar,
         onStart: () => start(preview),
+        onCosts: seeCosts,
         onDated: (counted_at) => look(preview.file, { ...preview.query, counted_at }, true),
       }),
   ];
 }
 
-/** @param {{ preview: Preview, bar: ComponentChildren, onStart: () => Promise<void>, onDated: (time: string | null) => Promise<void> }} props */
-function Result({ preview, bar, onStart, onDated }) {
+/** @param {{ preview: Preview, bar: ComponentChildren, onStart: () => Promise<void>, onCosts: () => void, onDated: (time: string | null) => Promise<void> }} props */
+function Result({ preview, bar, onStart, onCosts, onDated }) {
   const { file, query, sheet, rows, needsTime, overtaken = [], isDone = false } = preview;
   const title = useRef(/** @type {HTMLHeadingElement | null} */ (null));
   useEffect(() => {
@@ -188,6 +228,7 @@ function Result({ preview, bar, onStart, onDated }) {
     overtaken.length > 0 && h(Notice, { kind: "warn" }, t("overtaken", { count: overtaken.length, row: overtaken[0] })),
     isPartOfDelivery && h(Notice, { kind: "warn" }, t("delivery_whole")),
     !isDone && !hasWork && h(Notice, null, t("nothing_to_do")),
+    !isDone && h(Surprises, { sheet }),
     h(Summary, { sheet, rows }),
     needsTime && h(CountTime, { file, onDated }),
     bar,
@@ -195,6 +236,7 @@ function Result({ preview, bar, onStart, onDated }) {
       "div",
       { class: "buttons" },
       hasWork && !isDone && !isPartOfDelivery && !needsTime && h(Action, { run: onStart }, t("start")),
+      isDone && sheet.has_new_costs && may("batch_products") && h(Action, { run: onCosts }, t("see_costs")),
       (refused > 0 || sheet.wrong.length > 0) && h(Action, { class: "quiet", run: saveCorrections }, t("corrections")),
     ),
     !needsTime && h(Rows, { sheet, rows, isDone }),

@@ -2,7 +2,8 @@
 
 import { Choice } from "../../shared/orders/period.js";
 import { Field } from "../../ui/form.js";
-import { h } from "../../ui/preact.js";
+import { Action } from "../../ui/notice.js";
+import { h, useEffect, useRef } from "../../ui/preact.js";
 import { may } from "../../ui/session.js";
 import { language, texts } from "../../ui/texts.js";
 import { nameColumn } from "./rows.js";
@@ -11,6 +12,7 @@ import { nameColumn } from "./rows.js";
 /** @import { Values } from "../../ui/form.js" */
 /** @import { Operation, Options } from "../../ui/schema.js" */
 /** @typedef {Schema<"SpreadsheetColumn">} Column */
+/** @typedef {{ label: string, kind: string | null, columns: Record<string, string> }} Answer */
 /** @typedef {NonNullable<Options<"POST", "/spreadsheets">["query"]>} FileQuery */
 
 const t = texts("import");
@@ -19,6 +21,7 @@ const t = texts("import");
 const KINDS = [
   ["products", "batch_products"],
   ["prices", "batch_prices"],
+  ["costs", "batch_products"],
   ["stock", "batch_counts"],
   ["delivery", "batch_adjustments"],
   ["customers", "batch_customers"],
@@ -29,7 +32,8 @@ const FIELDS = `
   sku name price on_hand barcode barcodes category description cost supplier sale_price sale_from sale_until
   open_price currency tax_class taxable low_stock_at received quantity counted_at location tracked by_weight unit
   price_per option option_name handle parent id goods_type active archived first_name email phone tax_exemption
-  exempt_from order sold_at family options scale_code on_sale surcharge
+  exempt_from order sold_at family options scale_code on_sale surcharge case_size cases case_cost supplier_sku pack
+  new_count for_sale has_tax
   sold_time time_zone sale_status cancelled_at row_total row_discount row_tax order_subtotal order_discount
   order_shipping order_tax order_total order_refund tax_exempt
 `
@@ -81,6 +85,26 @@ export const kindFields = () => [
   }),
   h(Field, { name: "reference", label: t("reference"), hint: t("reference_hint"), maxLength: 100 }),
 ];
+
+/**
+ * A question about a file, with a button for each answer that the user's role allows.
+ * @param {{ text: string, choices: Answer[], onAnswer: (answer: Answer) => unknown }} props
+ */
+export function Question({ text, choices, onAnswer }) {
+  const title = useRef(/** @type {HTMLHeadingElement | null} */ (null));
+  useEffect(() => {
+    title.current?.focus({ preventScroll: true });
+    title.current?.parentElement?.scrollIntoView();
+  }, [choices]);
+  const allowed = choices.filter((one) => KINDS.every(([kind, needs]) => kind !== one.kind || may(needs)));
+  return h(
+    "section",
+    { class: "card stack" },
+    h("h2", { ref: title, tabIndex: -1, class: "lead" }, t("question")),
+    h("p", null, text),
+    allowed.map((one) => h(Action, { key: one.label, class: "quiet", run: () => onAnswer(one) }, one.label)),
+  );
+}
 
 export const rareFields = () =>
   h(

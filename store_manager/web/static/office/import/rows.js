@@ -80,6 +80,12 @@ function listRows(name, place, rows, isOpen = true) {
   );
 }
 
+/** What an owner would not expect of the file. @param {{ sheet: Sheet }} props */
+export function Surprises({ sheet }) {
+  const rows = sheet.surprises.map((one) => [String(one.row), one.message]);
+  return rows.length > 0 && h("div", { class: "notice warn" }, listRows("rows_surprising", "row", rows));
+}
+
 /** The counts, and how the columns were read. @param {{ sheet: Sheet, rows: Row[] }} props */
 export function Summary({ sheet, rows }) {
   const counts = Object.entries(countRows(sheet, rows)).filter(([, count]) => count > 0);

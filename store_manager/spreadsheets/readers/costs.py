@@ -1,0 +1,123 @@
+"""Reads what suppliers send: lists of costs, and deliveries."""
+
+from __future__ import annotations
+
+import re
+from collections import deque
+from decimal import Decimal
+from typing import TYPE_CHECKING
+
+from store_manager.services.common.texts import identity_of
+from store_manager.spreadsheets.faults import Fault
+from store_manager.spreadsheets.layout.doubts import names_pieces
+from store_manager.spreadsheets.readers import units
+from store_manager.spreadsheets.readers.lines import GoodsReader
+from store_manager.spreadsheets.readers.rows import Row, Skip
+
+if TYPE_CHECKING:
+    from store_manager.models.products import Product
+    from store_manager.spreadsheets.layout.columns import Layout
+    from store_manager.spreadsheets.options import Hints, Target
+
+ROWS_AT_ONCE = 100
+"""The products of so many rows are read together."""
+
+_CODE_IN_NAME = re.compile(r"\[(.+?)\] ")
+"""Odoo names a product as `[A1] Mug`."""
+
+
+class SupplierReader(GoodsReader):
+    """What the readers of a supplier's files share: they compare each row with its product."""
+
+    def __init__(self, layout: Layout, hints: Hints, target: Target) -> None:
+        super().__init__(layout, hints, target)
+        self._waiting: deque[tuple[int, list[dict[str, str]]]] = deque()
+        self._found: dict[int, dict[str, Product]] = {}
+
+    def survey(self, row: Row) -> None:
+        """Note the codes of a row."""
+        super().survey(row)
+        codes = [{key: code} for key in ("sku", "barcode") if (code := row.get(key))]
+        if in_name := _CODE_IN_NAME.match(row.raw("name")):
+            codes.append({"sku": in_name[1]})
+        self._waiting.append((row.number, codes))
+
+    def find_products(self, row: Row) -> list[Product]:
+        """Return the products that the codes of a row name. Rows have to ask in their order."""
+        while row.number not in self._found:
+            rows = [self._waiting.popleft() for _ in range(min(ROWS_AT_ONCE, len(self._waiting)))]
+            found = iter(self.target.find_products([code for _, codes in rows for code in codes]))
+            self._found = {number: {one.sku: one for _ in codes if (one := next(found))} for number, codes in rows}
+        return list(self._found[row.number].values())
+
+    def read_cost(self, row: Row, product: Product) -> str | None:
+        """Return the cost of what the product's price is for; None if the row has none, or a wrong one."""
+        field = "cost" if "cost" in row.filled else "case_cost"
+        self.check_currency(row, field)
+        if (cost := row.get(field)) is None or not Decimal(cost):
+            return None
+        column = row.filled[field][0]
+        is_of_piece = column in self.layout.assigned or (
+            "case_size" in row.filled and names_pieces(self.layout.header.names[column])
+        )
+        if field == "cost" and (is_of_piece or not units.is_case(row)):
+            return self.fit_amount(row, field, cost, product, units.measure_of_amount(row, field) or units.unit_of(row))
+        if (size := units.read_case_size(row)) is None or product.unit:
+            row.report(field, Fault("no_case_size"))
+            return None
+        row.notes.append(Fault("cost_of_case"))
+        return self.round(Decimal(cost) / size)
+
+
+class CostReader(SupplierReader):
+    """A supplier's list. It changes the costs of the products that the shop sells, and nothing else."""
+
+    def __init__(self, layout: Layout, hints: Hints, target: Target) -> None:
+        super().__init__(layout, hints, target)
+        self._costs: dict[str, Decimal] = {}
+
+    def read(self, row: Row) -> None:
+        """Read a product and its cost."""
+        if row.filled.keys().isdisjoint(("cost", "case_cost")):
+            raise Skip("no_value")
+        if (product := self._find_product(row)) is None:
+            return
+        cost = self.read_cost(row, product)
+        if row.line.refused:
+            return
+        if cost is None:
+            raise Skip("no_value")
+        first = self.first_row_of(row, "sku", product.sku)
+        if self._costs.setdefault(identity_of(product.sku), Decimal(cost)) == Decimal(cost) and first != row.number:
+            raise Skip("copy", sentence="same_product", row=first)
+        row.values |= {"sku": product.sku, "cost": cost}
+        self.report_repeat(row, "sku")
+
+    def _find_product(self, row: Row) -> Product | None:
+        """Return the product of a row; None for a wrong code. Raises Skip if the shop does not sell it."""
+        row.require("sku", "barcode", "handle", "id", "name")
+        found = self.find_products(row)
+        if not found and not any([row.get("sku"), row.get("barcode"), row.line.refused]):
+            made = self.target.find_product(self.read_sku(row.copy_aside(), name=row.raw("name")) or "")
+            found = [made] if made else self.target.find_by_name(row.raw("name"))
+        if len(found) > 1:
+            row.report("sku", Fault("several_products", names=", ".join(one.sku for one in found)))
+        if not (found or row.line.refused):
+            raise Skip("not_sold")
+        return None if row.line.refused else found[0]
+
+
+class DeliveryReader(SupplierReader):
+    """A delivery, in which a product may have several rows. Its costs are only offered."""
+
+    def read(self, row: Row) -> None:
+        """Read a product and the units that arrived."""
+        field = "cases" if "cases" in row.filled and "received" not in row.filled else "received"
+        self.name_product(row, field)
+        self.put_units(row, "delta", row.get(field), are_cases=field == "cases")
+        row.put("reason", "RECEIVED")
+        if self.target.shows_costs and row.filled.keys() & {"cost", "case_cost"}:
+            for product in self.find_products(row)[:1]:
+                cost = self.read_cost(row.copy_aside(), product)
+                if cost is not None and Decimal(cost) != product.cost:
+                    row.notes.append(Fault("new_cost"))
