@@ -40,12 +40,12 @@ if TYPE_CHECKING:
 
 NAMESPACES = (
     products.ns,
-    copies.ns,
     stocks.ns,
-    batches.ns,
-    spreadsheets.ns,
     order_changes.ns,
     sales.ns,
+    copies.ns,
+    batches.ns,
+    spreadsheets.ns,
     receipts.ns,
     tills.ns,
     gift_cards.ns,
