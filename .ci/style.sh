@@ -3,6 +3,7 @@
 
 job_style() {
     say 'Style, and whether the Postman collection matches Swagger'
+    [ -z "$(git ls-files 'store_manager/*/my_*')" ] || fail 'files named my_* are for practice: the tests pass over them'
     begin_aside check_postman
     make --no-print-directory lint
     end_aside

@@ -21,8 +21,20 @@ if TYPE_CHECKING:
 DESCRIPTION = """\
 The products, stock, orders, payments and customers of a store on Apache Cassandra.
 
-To start: create a product, set its stock, create a user, place an order. Errors are `application/problem+json`
-with a stable `code`. Ids are UUIDs, times are UTC, amounts of money are decimal strings.
+**Make a first sale.** Open each step, press *Try it out*, paste the body, and press *Execute*. If the store has access
+keys, first enter one under *Authorize*.
+
+1. Create a product: [POST /products](#/products/create_product) with
+   `{"sku": "FIRST-1", "name": "Green tea", "price": "5"}`. Copy the `product_id` of the response.
+2. Put ten on the shelf: [PUT /stocks/{product_id}](#/stocks/count_stock) with `{"quantity": 10}`.
+3. Sell two, with that id for PRODUCT_ID: [POST /sales](#/sales/make_sale) with
+   `{"items": [{"product_id": "PRODUCT_ID", "quantity": 2}], "payments": [{"method": "CARD"}]}`.
+4. See that eight are left: [GET /stocks/{product_id}](#/stocks/get_stock).
+
+A *sale* is paid and handed over at once. An *order* reserves the goods, and is paid and handed over later.
+
+Errors are `application/problem+json` with a stable `code`. Ids are UUIDs, times are UTC, amounts of money are decimal
+strings.
 
 [Watch your data on the ring](ring): see which nodes hold a product, and which of them respond.
 """

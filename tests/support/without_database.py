@@ -4,13 +4,14 @@ from __future__ import annotations
 
 import time
 from typing import TYPE_CHECKING
-from unittest.mock import create_autospec
+from unittest.mock import create_autospec, patch
 
 import pytest
 
 from store_manager.app import create_app
 from store_manager.database.connections import Database
 from store_manager.settings import Settings
+from tests.support import shipped
 
 if TYPE_CHECKING:
     from flask import Flask
@@ -27,8 +28,9 @@ def clock(monkeypatch: pytest.MonkeyPatch) -> list[float]:
 
 @pytest.fixture(scope="session")
 def store_app() -> Flask:
-    """The application on a database that is never asked."""
-    return create_app(Settings(), create_autospec(Database, instance=True, raw=None, keyspace="store"))
+    """The application on a database that is never asked, with the endpoints of the project itself."""
+    with patch("store_manager.app.NAMESPACES", shipped.NAMESPACES):
+        return create_app(Settings(), create_autospec(Database, instance=True, raw=None, keyspace="store"))
 
 
 @pytest.fixture

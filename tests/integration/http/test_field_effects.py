@@ -14,12 +14,13 @@ from urllib.parse import parse_qsl
 import pytest
 from flask import Flask
 
-from store_manager.app import NAMESPACES, create_app
+from store_manager.app import create_app
 from store_manager.http import apis
 from store_manager.services.customers import users
 from tests.support import effects
 from tests.support.effects import CASES, Call, Refused
 from tests.support.effects.shop import Shop
+from tests.support.shipped import NAMESPACES
 
 for module in iter_modules(effects.__path__):
     import_module(f"{effects.__name__}.{module.name}")

@@ -24,6 +24,7 @@ from store_manager.schema.errors import NodeAway, SchemaRefused, SchemaStepFaile
 from store_manager.schema.steps import Plan, Step
 from store_manager.schema.syncs import SyncResult, describe_progress, sync
 from store_manager.schema.tables import declared_tables
+from tests.support import shipped
 from tests.support.schemas import SMALL, find_ids, new_keyspace, sync_at_once, write_and_read_every_column
 
 if TYPE_CHECKING:
@@ -81,7 +82,7 @@ def test_an_empty_cluster_gets_every_table_and_then_nothing_is_left_to_do(own: S
         *(f"create table {table.name}" for table in tables),
     ]
     assert synced.was_empty
-    for table in tables:
+    for table in declared_tables(shipped.MODELS):
         write_and_read_every_column(cluster, own.cassandra_keyspace, table.name)
     assert plan(cluster, own) == Plan()
     assert sync(cluster, own) == SyncResult()

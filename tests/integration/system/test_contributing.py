@@ -30,8 +30,10 @@ if TYPE_CHECKING:
 ROOT = Path(__file__).parents[3]
 PAGE = (ROOT / "docs" / "contributing.md").read_text(encoding="utf-8")
 TUTORIAL = (ROOT / "docs" / "tutorials" / "first-hour.md").read_text(encoding="utf-8")
-EDITS = PAGE + TUTORIAL
-COPIED = ("store_manager", "tests", "migrations", "docs", "pyproject.toml", "setup.cfg", "README.md", ".env.sample")
+COPIED = (
+    *("store_manager", "tests", "migrations", "docs", "benchmarks"),
+    *("pyproject.toml", "setup.cfg", "README.md", ".env.sample"),
+)
 STORE_MANAGER = str(Path(sys.executable).with_name("store-manager"))
 TESTS = (
     "tests/integration/test_aisles.py",
@@ -41,6 +43,18 @@ TESTS = (
 )
 CHOSEN = "aisles or prices or models or reference or sample"
 """Of those, the ones that the page's changes may break: the others take long."""
+GUARDS = (
+    "tests/tools/benchmarks/test_partition_sizes.py",
+    "tests/tools/docs/test_docs.py::test_the_architecture_documents_name_every_table",
+    "tests/tools/docs/test_docs.py::test_the_tables_of_the_api_have_every_call",
+    "tests/tools/docs/test_postman.py",
+    "tests/unit/access/test_access.py::test_every_role_may_use_what_the_page_says_and_nothing_else",
+    "tests/unit/access/test_access.py::test_a_store_without_keys_asks_nobody",
+    "tests/unit/http/test_swagger.py",
+    "tests/unit/test_design_card.py",
+    "tests/unit/test_layers.py",
+)
+"""The tests that look at every Model or endpoint."""
 EXISTING_STORE = '''
 """A store that exists already, to which a sync adds what the page declares."""
 
@@ -101,23 +115,33 @@ def test_the_endpoint_of_the_tutorial_stores_validates_and_lists(settings, datab
 """
 
 
-@pytest.fixture(scope="module")
-def project(tmp_path_factory: pytest.TempPathFactory) -> Path:
-    """A copy of the project with all changes that the page and the developer's tutorial show."""
-    copy = tmp_path_factory.mktemp("project")
+def copy_with_tutorial(copy: Path) -> Path:
     ignored = shutil.ignore_patterns("node_modules")  # what is compiled saves seconds
     for name in COPIED:
         if (ROOT / name).is_dir():
             shutil.copytree(ROOT / name, copy / name, ignore=ignored)
         else:
             shutil.copy(ROOT / name, copy / name)
-    for name, text in re.findall(r"^Create `([^`]+)`:\n\n```python\n(.*?)^```", EDITS, re.DOTALL | re.MULTILINE):
+    if not (copy / "store_manager" / "models" / "my_ratings.py").exists():  # its reader may be running this test
+        follow(TUTORIAL, copy)
+    return copy
+
+
+def follow(page: str, copy: Path) -> None:
+    for name, text in re.findall(r"^Create `([^`]+)`:\n\n```python\n(.*?)^```", page, re.DOTALL | re.MULTILINE):
         assert not (copy / name).exists()
         (copy / name).write_text(text, encoding="utf-8")
-    for name, before, after in changes():
+    for name, before, after in changes(page):
         text = (copy / name).read_text(encoding="utf-8")
         assert text.count(before) == 1, f"{name} has no, or more than one:\n{before}"
         (copy / name).write_text(text.replace(before, after), encoding="utf-8")
+
+
+@pytest.fixture(scope="module")
+def project(tmp_path_factory: pytest.TempPathFactory) -> Path:
+    """A copy of the project with all changes that the page and the developer's tutorial show."""
+    copy = copy_with_tutorial(tmp_path_factory.mktemp("project"))
+    follow(PAGE, copy)
     for name, neighbour, entry, statement in REGISTERED:
         path = copy / "store_manager" / name
         text = path.read_text(encoding="utf-8").replace(neighbour, neighbour + entry)
@@ -129,9 +153,9 @@ def project(tmp_path_factory: pytest.TempPathFactory) -> Path:
     return copy
 
 
-def changes() -> Iterator[tuple[str, str, str]]:
+def changes(page: str) -> Iterator[tuple[str, str, str]]:
     """Each diff of the page: the file, what it has, and what stands there afterwards."""
-    for name, diff in re.findall(r"^```diff\n\+\+\+ (\S+)\n(.*?)^```", EDITS, re.DOTALL | re.MULTILINE):
+    for name, diff in re.findall(r"^```diff\n\+\+\+ (\S+)\n(.*?)^```", page, re.DOTALL | re.MULTILINE):
         lines = diff.splitlines(keepends=True)
         before, after = ("".join(line[1:] or "\n" for line in lines if line[0] != sign) for sign in "+-")
         yield name, before, after
@@ -148,6 +172,10 @@ def run(copy: Path, *command: str, **variables: str) -> bytes:
 def test_the_changes_that_the_page_shows_pass_its_tests(project: Path, settings: Settings) -> None:
     (project / "tests" / "integration" / "conftest.py").write_text(EXISTING_STORE, encoding="utf-8")
     run(project, "-m", "pytest", "-p", "no:cacheprovider", "-k", CHOSEN, *TESTS, **to_environment(settings))
+
+
+def test_the_result_of_the_tutorial_passes_the_tests_that_look_at_everything(tmp_path: Path) -> None:
+    run(copy_with_tutorial(tmp_path), "-m", "pytest", "-p", "no:cacheprovider", *GUARDS)
 
 
 def test_the_changes_that_the_page_shows_are_clean(project: Path) -> None:

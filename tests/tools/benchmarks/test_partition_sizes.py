@@ -7,7 +7,7 @@ import pytest
 
 from benchmarks import partition_sizes
 from benchmarks.partition_sizes import BOUNDS, MAX_BYTES
-from store_manager.models import MODELS
+from tests.support.shipped import MODELS
 
 RESULT = Path(partition_sizes.__file__).parent / "results" / "partition_sizes.json"
 

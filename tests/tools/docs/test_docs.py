@@ -18,11 +18,11 @@ from store_manager import __version__, metrics
 from store_manager.cli import main
 from store_manager.database.statements import Kind
 from store_manager.lab.nodes import initial_nodes
-from store_manager.models import MODELS
 from store_manager.services.access.callers import AccessKeys
 from store_manager.services.upkeep.jobs import list_jobs
 from store_manager.settings import Settings
 from tests.support.documents import read_blocks
+from tests.support.shipped import MODELS
 
 if TYPE_CHECKING:
     from collections.abc import Iterator

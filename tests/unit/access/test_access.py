@@ -91,9 +91,9 @@ def read(monkeypatch: pytest.MonkeyPatch) -> Mock:
 
 
 @pytest.fixture(scope="module")
-def calls(app: Flask) -> dict[str, tuple[str, str]]:
+def calls(store_app: Flask) -> dict[str, tuple[str, str]]:
     """The method and the address of every operation, with a parameter that none has: who is let in gets 400."""
-    swagger: Any = app.test_client().get("/swagger.json").json
+    swagger: Any = store_app.test_client().get("/swagger.json").json
     return {
         operation["operationId"]: (method, re.sub(r"{\w+}", ID, path) + "?nonsense=1")
         for path, item in swagger["paths"].items()
