@@ -70,6 +70,10 @@ def _find_entry(order: Order, number: int | None) -> Entry:
         taken = "This payment was taken from a gift card or from store credit, so it can only be refunded."
         given = "This refund went onto a gift card or into store credit, so it can only be paid out."
         raise OrderStateConflict(given if number in refunds else taken, order_status=order.head.status)
+    reverses = payments.get(found[number].payment or 0)
+    if reverses and takings.is_uncovered(order, reverses):
+        message = f"This refund only reverses payment {reverses.number}, which no card covered. Correct that first."
+        raise OrderStateConflict(message, order_status=order.head.status)
     return found[number]
 
 

@@ -100,7 +100,7 @@ def _make_stamp(sale: OfflineSale, now: datetime, flags: list[Flag]) -> entries.
     except RequestInvalid:
         flags.append(Flag(Difference.TILL, actual=sale.till))
         stamp = entries.make_stamp(at, None)
-    if at < (earliest := _find_earliest(stamp, now)):
+    if (stamp.till or not sale.may_discount) and at < (earliest := _find_earliest(stamp, now)):
         flags.append(Flag(Difference.TIME, None, _write_time(earliest), _write_time(at)))
     return stamp
 

@@ -1,7 +1,8 @@
 """Offline sales and corrections that arrive after a stock or a drawer was counted."""
 
 from datetime import timedelta
-from uuid import UUID
+from decimal import Decimal
+from uuid import uuid4
 
 import pytest
 
@@ -13,7 +14,7 @@ from store_manager.errors import DatabaseUnavailable
 from store_manager.services.common import clocks
 from store_manager.services.money import shifts
 from store_manager.services.orders import offline
-from tests.support.counters import CARD, Counter, balance_of, new_item, pick, stock_of
+from tests.support.counters import CARD, Counter, as_clerk, balance_of, new_item, pick, stock_of
 from tests.support.tills import configured_shop
 from tests.support.waiting import until
 
@@ -88,8 +89,17 @@ def test_an_interrupted_sale_finds_the_counted_units_once(api, monkeypatch):
     assert (flags_of(sale), stock_of(item)) == ([("STOCK", None, "3")], (7, 0))
 
 
+def test_a_count_that_is_sent_later_includes_a_sale_that_arrived_in_between(api):
+    item = new_item(quantity=3, on_hand=10)
+    sold_at, counted_at = moment(), moment()
+    api.sell(item, sold_at=sold_at)
+    api.sell(item | {"quantity": 1}, sold_at=moment())
+    api.call("POST", "/batches/counts", lines=[item | {"quantity": 7, "counted_at": counted_at}])
+    assert stock_of(item) == (6, 0)
+
+
 def test_a_first_count_includes_an_earlier_sale(api):
-    product = api.call("POST", "/products", sku=UUID(new_item()["product_id"]).hex[::-1], name="Tea", price=1)
+    product = api.call("POST", "/products", sku=uuid4().hex, name="Tea", price=1)
     item, before = {"product_id": product["product_id"], "quantity": 3}, moment()
     count(api, item, 7)
     api.sell(item, sold_at=before)
@@ -113,7 +123,7 @@ def test_a_card_without_an_amount_leaves_the_rest_to_the_next_payment(api, balan
     assert balance_of(code) == (74 if balance == "99.00" else 0)
 
 
-def test_a_time_before_the_previous_shift_is_flagged(api, till):
+def test_a_time_before_the_previous_shift_is_flagged(api, till, monkeypatch):
     def kinds(sold_at, **body):
         sale = api.sell(item, sold_at=sold_at, **body)
         assert sale["created_at"] == sold_at
@@ -121,6 +131,8 @@ def test_a_time_before_the_previous_shift_is_flagged(api, till):
 
     item = new_item()
     assert (kinds(moment(days=29), till=till), kinds(moment(hours=1), till=till)) == (["TIME"], [])
+    assert kinds(moment(days=29)) == []
+    as_clerk(monkeypatch)
     assert (kinds(moment(days=29)), kinds(moment(days=2))) == (["TIME"], [])
     in_first = moment()
     close(api, till, 1, 0)
@@ -175,6 +187,21 @@ def test_a_correction_after_a_closing_reverses_the_difference_and_leaves_the_dra
     own = [line for line in lines if till in line["document"] or sale["number"] in line["document"]]
     differences = [float(one["debit"]) - float(one["credit"]) for one in own if one["account"] == "cash_differences"]
     assert sorted(differences) == [-40, 40]
+
+
+def test_a_correction_that_a_closing_overtakes_is_late_cash(api, till, before):
+    sale = api.sell(new_item(), payments=[CASH], till=till)
+    moment()
+    before(order_rows, "add_entries", lambda: shifts.close(till, 1, None, counted=Decimal(0)))
+    api.on(sale, "payment", "PATCH", **CARD)
+    assert shifts_of(api, till, "late_cash late_cash_in_next_shift") == [("0.00", "-10.00"), ("-10.00", "0.00")]
+
+
+def test_a_customer_who_later_pays_what_a_card_lacked_puts_cash_into_the_present_drawer(api, till):
+    sale = api.sell(new_item(), payments=[{"gift_card": "none"}], till=till, sold_at=moment())
+    close(api, till, 1, 0)
+    api.on(sale, "payment", "PATCH", **CASH)
+    assert shifts_of(api, till, "expected differences_reversed late_cash")[1] == ("10.00", "0.00", "0.00")
 
 
 def test_a_corrected_refund_leaves_a_counted_drawer_too(api, till):

@@ -98,7 +98,7 @@ def test_a_sale_happens_whole_or_not_at_all(shop):
 
 def test_an_offline_sale_is_booked_once_with_its_flag(shop):
     none = shops.new_product(price=Decimal("10.00")).product_id
-    sale = OfflineSale(Basket([Item(none, 1)], "CAD"), [CASH], clocks.now() - timedelta(days=2), shop.till)
+    sale = OfflineSale(Basket([Item(none, 1)], "CAD"), [CASH], clocks.now() - timedelta(hours=20), shop.till)
     requests = shop.crash(lambda: partial(sales.book_offline, sale, new_key()))
     booked = [request() for request in requests]
     assert [[flag.kind for flag in one.terms.flags] for one in booked] == [["STOCK"]] * len(booked)

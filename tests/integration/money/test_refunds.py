@@ -88,6 +88,8 @@ def test_what_a_gift_card_did_not_cover_is_never_paid_out(api):
     item = new_item()
     sale = sell_offline(api, item, "10.00", payments=[{"gift_card": api.new_card("4.00")}])
     assert money_of(api.on(sale, "returns", items=[item], method="CASH")) == {"GIFT_CARD": "4.00", "CASH": "-4.00"}
+    [reversal] = [entry for entry in api.on(sale, verb="GET")["entries"] if entry["payment"] == 2]
+    api.on(sale, "payment", "PATCH", entry=reversal["number"], method="CASH", status=409)
 
 
 @pytest.mark.usefixtures("till")
