@@ -168,9 +168,7 @@ def _judge_sums(day: Period) -> list[Finding]:
         for length in (Length.QUARTER_HOUR, Length.DAY)
         for row in journal_rows.find_sums(length, day.start, day.end)
     ]
-    stored = {
-        Period(Length(row.length), row.start): Figures.decode(row.figures) for row in rows if journal.is_valid(row)
-    }
+    stored = {Period(Length(row.length), row.start): journal.read_sum(row) for row in rows if journal.is_valid(row)}
     right = {day: Figures()}
     for period, figures in journal.sum_bookings(day.split()) if stored else ():
         right[period] = figures

@@ -27,6 +27,8 @@ class Figure(StrEnum):
     TAX_REFUNDED = auto()
     TAXABLE = auto()
     EXEMPT = auto()
+    # Sales less returns to which no tax applies. Only sums have this figure, and no booking.
+    UNTAXED = auto()
     # Of orders. Deposits are payments for orders that are not fully paid.
     SALES = auto()
     RETURNS = auto()
@@ -110,3 +112,6 @@ class JournalSum(StoreModel):
     figures = columns.Text()
     summed_at = columns.DateTime()
     changed_at = columns.DateTime()
+    untaxed = columns.Decimal()
+    untaxed_at = columns.DateTime()
+    """Equals `summed_at`, unless a server of version 1.0.0 has stored the sum, without `untaxed`."""

@@ -13,6 +13,7 @@ list is made from that, so that no order waits for it:
   the stock tell of it.
 - So are the note, the pick-up time and the items of an order. Nothing else tells who changed them.
 - So is a new or revoked access key, which `GET /keys` shows, too, and a change of the staff.
+- So are a cash movement, a closing and a payout, which their shift or card shows, too.
 """
 
 from __future__ import annotations
@@ -21,14 +22,15 @@ from contextlib import suppress
 from datetime import timedelta
 from functools import lru_cache
 from operator import attrgetter
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Any
 
 from store_manager.dao import changes as change_rows
 from store_manager.dao import listings, orders
 from store_manager.errors import DatabaseUnavailable, OutcomeUnknown
-from store_manager.models.changes import CHANGED, KEPT_DAYS, KINDS, ORDER, Change
+from store_manager.models.changes import CHANGED, GIFT_CARD, KEPT_DAYS, KINDS, ORDER, Change
+from store_manager.models.handovers import HANDED_OVER
 from store_manager.models.order_money import CORRECTION, PAYMENT
-from store_manager.models.orders import CANCELLED, CONFIRMED, FULFILLED, PAID
+from store_manager.models.orders import CANCELLED, CONFIRMED, FULFILLED, PAID, PENDING
 from store_manager.services.common import clocks, signatures
 from store_manager.services.common.pages import Page, decode_cursor, encode_cursor
 from store_manager.services.common.texts import identity_of
@@ -37,6 +39,7 @@ from store_manager.services.indexes import busy_days
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterable, Iterator
     from datetime import datetime
+    from decimal import Decimal
     from uuid import UUID
 
     from store_manager.database.queries import BatchPart
@@ -44,6 +47,15 @@ if TYPE_CHECKING:
 
 LISTED_STATUSES = (CONFIRMED, PAID, FULFILLED, CANCELLED)
 """An order that was refused has changed nothing."""
+
+SELECTIONS: dict[str, Callable[[Change], bool]] = {
+    "discounts": lambda change: bool(change.discount),
+    "refunds": lambda change: change.kind in (ORDER, GIFT_CARD) and (change.amount or 0) < 0,
+}
+
+MAX_EXAMINED = 1_000
+ROWS_PER_READ = 200
+"""A selection has no index. So it reads many rows together, and ends a page after about `MAX_EXAMINED` of them."""
 
 
 def additions_of(change: Change) -> Iterator[BatchPart]:
@@ -78,7 +90,18 @@ def add_fields_of_order(order: Order, *names: str, at: datetime, made_by: str | 
     add(_change_of(order, at, CHANGED, made_by, details="; ".join(names)))
 
 
-def _change_of(order: Order, at: datetime, action: str, made_by: str | None, **more: str) -> Change:
+def add_items_of_order(order: Order, discount: Decimal, *, at: datetime, made_by: str | None) -> None:
+    """List that an order has got these items, with what the discounts take off that were given for them."""
+    amounts = {"amount": order.head.order_total, "discount": discount or None}
+    add(_change_of(order, at, CHANGED, made_by, details="items", **amounts))
+
+
+def add_money(kind: str, key: UUID, at: datetime, action: str, **values: Any) -> None:
+    """List what was done with a drawer or a card, if the database answers. `values` are other columns. Idempotent."""
+    add(Change(kind=kind, key=key, position=listings.position_of(key, at), action=action, **values))
+
+
+def _change_of(order: Order, at: datetime, action: str, made_by: str | None, **more: Any) -> Change:
     order_id = order.head.order_id
     position = listings.position_of(order_id, at)
     return Change(
@@ -94,14 +117,19 @@ def find_page(
     by: str | None = None,
     thing_id: UUID | None = None,
     since: datetime | None = None,
+    only: str | None = None,
 ) -> Page[Change]:
-    """Return a page of the changes that all filters accept, newest first; `since` is naive UTC."""
+    """Return a page of the changes that all filters accept, newest first; `since` is naive UTC.
+
+    `only` is one of `SELECTIONS`. With it, a page that is not the last may be short.
+    """
 
     def keep(change: Change) -> bool:
         return (
             kind in (None, change.kind)
             and (by is None or set(_identities_in(by)) <= set(_identities_in(change.made_by)))
             and (since is None or change.at >= since)
+            and (only is None or SELECTIONS[only](change))
         )
 
     now = clocks.now()
@@ -109,24 +137,33 @@ def find_page(
     first = now - timedelta(days=KEPT_DAYS)
     after = listings.time_of(max(since or first, first))
     scopes = [str(thing_id)] if thing_id else [_scopes_of(one, by)[-1] for one in KINDS if kind in (None, one)]
-    found = _find(scopes, after=after, before=before, wanted=limit + 1, keep=keep)
+    is_sparse = only is not None and thing_id is None
+    found, stopped_at = _find(scopes, after=after, before=before, wanted=limit + 1, keep=keep, is_sparse=is_sparse)
     order = orders.find(thing_id) if thing_id else None
     if order is not None:
         found += [change for change in _changes_of(order) if change.position < before and keep(change)]
         found.sort(key=attrgetter("position"), reverse=True)
     page = found[:limit]
-    return Page(page, encode_cursor(page[-1].position) if len(found) > limit else None)
+    last = page[-1].position if len(found) > limit else stopped_at
+    return Page(page, encode_cursor(last) if last else None)
 
 
-def _find(scopes: list[str], *, after: str, before: str, wanted: int, keep: Callable[[Change], bool]) -> list[Change]:
-    """Return the newest changes of these scopes that `keep` accepts: fewer than `wanted` only if there are no more."""
-    found: list[Change] = []
+def _find(
+    scopes: list[str], *, after: str, before: str, wanted: int, keep: Callable[[Change], bool], is_sparse: bool
+) -> tuple[list[Change], str | None]:
+    """Return the newest changes of these scopes that `keep` accepts, and the position at which a search gave up.
+
+    Only a sparse search gives up. Otherwise there are fewer than `wanted` only if there are no more.
+    """
+    found, examined, portion = list[Change](), 0, min(ROWS_PER_READ, MAX_EXAMINED) if is_sparse else wanted
     while True:
-        rows = change_rows.find(scopes, after=after, before=before, limit=wanted)
+        rows = change_rows.find(scopes, after=after, before=before, limit=portion)
         found += filter(keep, _confirm(rows))
-        if len(rows) < wanted or len(found) >= wanted:
-            return found
-        before = rows[-1].position
+        if len(rows) < portion or len(found) >= wanted:
+            return found, None
+        before, examined = rows[-1].position, examined + portion
+        if is_sparse and examined >= MAX_EXAMINED:
+            return found, before
 
 
 def _confirm(rows: Iterable[Change]) -> Iterator[Change]:
@@ -142,15 +179,25 @@ def _confirm(rows: Iterable[Change]) -> Iterator[Change]:
 
 def _changes_of(order: Order) -> list[Change]:
     """Return what was done with an order. It counts as confirmed when it was placed."""
-    made = [
-        (order.head.created_at if one.status == CONFIRMED else one.at, one.status, one.by)
-        for one in order.history
-        if one.status in LISTED_STATUSES
-    ]
-    made += [(handover.at, handover.kind, handover.by) for handover in order.handovers]
-    return [_change_of(order, at, action, made_by) for at, action, made_by in made] + [
+    head, made = order.head, []
+    for one in order.history:
+        if one.status in LISTED_STATUSES:
+            at = head.created_at if one.status == CONFIRMED else one.at
+            amount = (order.refunded - order.paid_back or None) if one.status == CANCELLED else head.order_total
+            is_placing = one.status == CONFIRMED or (order.terms.is_sale and one.status == FULFILLED)
+            discount = _sum_first_discounts(order) if is_placing else None
+            made.append(_change_of(order, at, one.status, one.by, amount=amount, discount=discount))
+    for moved in order.handovers:
+        refund = None if moved.kind == HANDED_OVER else 0 - moved.refund
+        made.append(_change_of(order, moved.at, moved.kind, moved.by, amount=refund))
+    return made + [
         _change_of(order, at, CHANGED, made_by, details=details) for at, made_by, details in _money_changes_of(order)
     ]
+
+
+def _sum_first_discounts(order: Order) -> Decimal | None:
+    """Return what the discounts take off that have the name of who placed the order."""
+    return sum(one.applied for one in order.terms.discounts if one.by == order.name_for(PENDING)) or None
 
 
 def _money_changes_of(order: Order) -> Iterator[tuple[datetime, str | None, str]]:

@@ -12,11 +12,13 @@ from uuid import UUID, uuid4
 
 from store_manager.dao import intents as intent_rows
 from store_manager.errors import FieldError, InsufficientBalance, KeyReused, RequestInvalid
+from store_manager.models.changes import GIFT_CARD, PAID_OUT
 from store_manager.models.gift_cards import CardOperation, GiftCard
 from store_manager.models.order_money import PAYMENT, REFUND, Entry
 from store_manager.money import ZERO
 from store_manager.services.access import callers
 from store_manager.services.common import clocks, outcomes
+from store_manager.services.indexes import changes
 from store_manager.services.money import bookings, books, gift_cards, methods, pricing, shifts
 from store_manager.services.shop import shop
 
@@ -96,6 +98,7 @@ def pay_out(
         raise KeyReused("This idempotency key was used for another payout; use a new key.")
     with outcomes.unknown_at(f"/gift-cards/{card_id}"):
         posting = books.record_booking(booking_of(known, debit))
+    changes.add_money(GIFT_CARD, card_id, entry.at, PAID_OUT, made_by=entry.by, label=known.last4, amount=-entry.amount)
     return Payout(key, entry, posting, entry.operation != str(call_id))
 
 

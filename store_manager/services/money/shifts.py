@@ -38,7 +38,7 @@ from store_manager.models.tills import CASH_MOVEMENT, HEAD, MAX_POSTINGS, RECEIP
 from store_manager.money import ZERO
 from store_manager.services.access import callers
 from store_manager.services.common import clocks, outcomes, upgrades, versions
-from store_manager.services.money import journal, summaries
+from store_manager.services.money import drawer_changes, journal, summaries
 from store_manager.services.money.bookings import TILL, Booking, Position
 from store_manager.services.shop import shop
 
@@ -285,6 +285,7 @@ def move_cash(
         if key and (found := shifts.find_posting(till, number, CASH_MOVEMENT, position, serial=True)):
             key.require_same_request(found.request_digest)
             key.mark_replayed()
+            drawer_changes.add_movement(found)
             return found
         if shift.closed_at:
             raise _closed_error(shift)
@@ -293,6 +294,7 @@ def move_cash(
         posting = Posting(section=CASH_MOVEMENT, position=position, kind=kind, amount=signed, note=note)
         posting.at, posting.made_by, posting.request_digest = clocks.now(), callers.caller_name(), key and key.digest
         if _add(shift, posting, Figures().add(MOVEMENTS[kind], amount)):
+            drawer_changes.add_movement(posting)
             return posting
         time.sleep(pause_s)
     raise _contended_error(till)
@@ -327,6 +329,7 @@ def close(
             raise _closed_error(shift)
         with suppress(DatabaseUnavailable, OutcomeUnknown):  # the shift is closed, and the till's next use does this
             _remember(open_next(shift))
+        drawer_changes.add_closing(shift, expected_cash(shift))
         return shift
     raise _contended_error(till)
 

@@ -235,9 +235,9 @@ def test_a_closing_that_crashes_is_finished_by_the_next_sale(counter, database, 
             yield partial(close, counter.till)
 
     with at(noon):
-        assert crash_at_each_write(database, closings()) == 3
-    assert read_till(counter) == (4, 46)
-    assert balances(counter, noon)["cash_differences"] == "46.00"
+        assert crash_at_each_write(database, closings()) == 4
+    assert read_till(counter) == (5, Decimal("57.50"))
+    assert balances(counter, noon)["cash_differences"] == "57.50"
 
 
 def test_recovery_books_a_payout_that_crashed(counter, database):

@@ -22,7 +22,7 @@ export function describeDifference(difference) {
   return Number(difference) === 0 ? t("exact") : t(Number(difference) > 0 ? "over" : "short", { amount });
 }
 
-/** @param {Shift} shift */
+/** @param {Pick<Shift, "difference">} shift */
 export const differenceMark = ({ difference }) =>
   difference !== null &&
   h("span", { class: Number(difference) ? "mark warn" : "mark good" }, describeDifference(difference));

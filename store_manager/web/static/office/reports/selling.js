@@ -139,6 +139,7 @@ export function Margins(props) {
     const [revenue, costed, margin] = /** @type {const} */ (["revenue", "costed_revenue", "margin"]).map((name) =>
       total(rows, (row) => row[name]),
     );
+    const writtenOff = total(rows, (row) => row.written_off);
     const overTime = () =>
       pointsOverTime(
         props.days,
@@ -150,6 +151,7 @@ export function Margins(props) {
         revenue: money(revenue),
         margin: money(margin),
         margin_rate: percent(Number(costed) ? (100 * Number(margin)) / Number(costed) : null),
+        ...(Number(writtenOff) > 0 && { written_off: money(writtenOff) }),
       }),
       revenue !== costed &&
         h(Notice, { kind: "warn" }, t("uncosted", { amount: money(Number(revenue) - Number(costed)) })),
@@ -168,6 +170,7 @@ export function Margins(props) {
           moneyColumn("cost", (row) => row.cost, true),
           moneyColumn("margin", (row) => row.margin),
           { title: t("margin_rate"), isNumber: true, cell: (row) => percent(row.percent) },
+          Number(writtenOff) > 0 && moneyColumn("written_off", (row) => row.written_off, true),
         ],
       }),
       rows.length > MAX_ROWS && cutNote(MAX_ROWS),
