@@ -16,6 +16,7 @@ from store_manager.models.journal import SHARDS, JournalDocument, JournalSum
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Iterator
+    from decimal import Decimal
 
 MAX_KEYS = 100
 """How many documents one statement reads by their positions."""
@@ -30,7 +31,9 @@ _WALK = prepare(
 
 _SUM_KEY = ("year", "length", "start")
 _ANNOUNCE = prepare(JournalSum.objects.insert(*_SUM_KEY))
-_STORE = prepare(JournalSum.objects.timestamp(param()).insert(*_SUM_KEY, "figures", "summed_at"))
+_STORE = prepare(
+    JournalSum.objects.timestamp(param()).insert(*_SUM_KEY, "figures", "untaxed", "summed_at", "untaxed_at")
+)
 _NOTE_CHANGE = prepare(JournalSum.objects.timestamp(param()).insert(*_SUM_KEY, "changed_at"))
 _FIND_SUMS = prepare(
     JournalSum.objects.filter(
@@ -106,15 +109,15 @@ def find_sums(length: str, start: datetime, end: datetime) -> list[JournalSum]:
     return sorted(_FIND_SUMS.all(years=years, length=length, start=start, end=end), key=attrgetter("start"))
 
 
-def store_sums(sums: Iterable[tuple[str, datetime, str]], summed_at: datetime) -> None:
-    """Write sums of one day, each as length, start and figures. The sum that was read last wins.
+def store_sums(sums: Iterable[tuple[str, datetime, str, Decimal]], summed_at: datetime) -> None:
+    """Write sums of one day, each as length, start, figures and untaxed sales. The sum that was read last wins.
 
     Consistency: the write level. Idempotent. Partition: (year).
     """
-    timestamp = microseconds_of(summed_at)
+    times: dict[str, Any] = {"summed_at": summed_at, "untaxed_at": summed_at, "timestamp": microseconds_of(summed_at)}
     run_batch(
-        _STORE.part(**_sum_key(length, start), figures=figures, summed_at=summed_at, timestamp=timestamp)
-        for length, start, figures in sums
+        _STORE.part(**_sum_key(length, start), figures=figures, untaxed=untaxed, **times)
+        for length, start, figures, untaxed in sums
     )
 
 

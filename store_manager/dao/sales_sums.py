@@ -11,7 +11,7 @@ from store_manager.dao import chunks, listings, orders
 from store_manager.dao.indexes import microseconds_of
 from store_manager.database.queries import BatchPart, param, params, prepare, run_batch
 from store_manager.models.orders import Order, OrderListing, OrderListingDirectory, OrderRow
-from store_manager.models.sales import MAX_SMALL_BYTES, PARTS_PER_GROUP, LargeSalesSum, SalesSum
+from store_manager.models.sales import LARGE, MAX_SMALL_BYTES, PARTS_PER_GROUP, LargeSalesSum, SalesSum
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Sequence
@@ -86,7 +86,7 @@ def find(
 ) -> dict[datetime, list[SalesSum]]:
     """Return the parts of the stored sums that start from `start` until before `end`, by their start (naive UTC).
 
-    A large sum has 0 `parts` and no tally: `find_large` reads it.
+    A large sum has the tally `LARGE`: `find_large` reads it.
     Consistency: the read level. Idempotent. Partitions: each (length, span).
     """
     rows = _FIND.rows(
@@ -114,7 +114,8 @@ def find_large(place: Place, summed_at: datetime) -> list[str]:
 
 
 def _large_key(place: Place, group: int) -> dict[str, Any]:
-    return {"length": place.length, "dimension": place.dimension, "start": place.start, "part_group": group}
+    dimension = f"{place.dimension} 2"  # servers of version 1.0.0 look under the plain name, and could not read these
+    return {"length": place.length, "dimension": dimension, "start": place.start, "part_group": group}
 
 
 def keep(sums: Iterable[tuple[Place, Sequence[str]]], *, summed_at: datetime) -> None:
@@ -126,9 +127,9 @@ def keep(sums: Iterable[tuple[Place, Sequence[str]]], *, summed_at: datetime) ->
     batch: list[BatchPart] = []
     size = 0
     for place, parts in sums:
-        row = SalesSum(**place._asdict(), part=0, parts=1, tally=parts[0], summed_at=summed_at)
+        row = SalesSum(**place._asdict(), part=0, parts=0, tally=parts[0], summed_at=summed_at)
         if len(parts) > 1 or len(parts[0].encode()) > MAX_SMALL_BYTES:
-            row.parts, row.tally = 0, ""
+            row.tally = LARGE
             for number, tally in enumerate(parts):
                 values: dict[str, Any] = {"part": number, "parts": len(parts), "tally": tally, "summed_at": summed_at}
                 _KEEP_LARGE.run(**_large_key(place, number // PARTS_PER_GROUP), **values, timestamp=written_us)

@@ -11,8 +11,8 @@ from store_manager.models.exposure import shown
 from store_manager.models.listings import Listing
 
 ACCESS_KEY, ORDER, STOCK, PRODUCT, USER = "ACCESS_KEY", "ORDER", "STOCK", "PRODUCT", "USER"
-STAFF = "STAFF"
-KINDS = (ACCESS_KEY, ORDER, PRODUCT, STAFF, STOCK, USER)
+STAFF, TILL, GIFT_CARD = "STAFF", "TILL", "GIFT_CARD"
+KINDS = (ACCESS_KEY, GIFT_CARD, ORDER, PRODUCT, STAFF, STOCK, TILL, USER)
 """The kinds of things whose changes are listed."""
 
 CREATED, CHANGED = "CREATED", "CHANGED"
@@ -23,6 +23,9 @@ REVOKED = "REVOKED"
 
 DELETED, LOCKED, UNLOCKED, RECOVERED = "DELETED", "LOCKED", "UNLOCKED", "RECOVERED"
 """What else happens to a member of staff."""
+
+CLOSED, PAID_OUT = "CLOSED", "PAID_OUT"
+"""What is done with the shift of a till, and with the balance of a card."""
 
 KEPT_DAYS = 400
 """How long a change is listed. What was changed keeps the names for as long as it exists."""
@@ -49,7 +52,8 @@ class Change(Listing):
     action = shown(
         columns.Text(),
         "What was done: the new status of an order, or HANDED_OVER (in part), GIVEN_UP or RETURNED; the `reason` of a "
-        "movement; CREATED, CHANGED, RETIRED, DELETED or REVOKED; for staff, also LOCKED, UNLOCKED or RECOVERED",
+        "movement; CREATED, CHANGED, RETIRED, DELETED or REVOKED; for staff, also LOCKED, UNLOCKED or RECOVERED; for a "
+        "till, FLOAT, IN, OUT or CLOSED; for a gift card or store credit, PAID_OUT",
         example=CHANGED,
     )
     made_by = shown(
@@ -61,7 +65,8 @@ class Change(Listing):
     )
     label = shown(
         columns.Text(),
-        "The number of the order, the SKU of the product, or the name of the access key or member of staff",
+        "The number of the order, the SKU of the product, the code of the till, the end of a gift card's code, or the "
+        "name of the access key or member of staff",
         example="MOUSE-7",
     )
     details = shown(
@@ -70,6 +75,13 @@ class Change(Listing):
         "access key, its kind and role",
         example="price: 29.99 -> 24.99",
     )
+    amount = shown(
+        columns.Decimal(),
+        "The total of an order, a cash movement, or the difference of a closing; negative for a refund, for cash that "
+        "was taken out, and for a shortage",
+        example="-15.00",
+    )
+    discount = shown(columns.Decimal(), "What the discounts that were given with this change take off", example="2.00")
 
     @property
     def at(self) -> datetime:

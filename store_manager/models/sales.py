@@ -10,6 +10,9 @@ MAX_SMALL_BYTES = 100_000
 
 PARTS_PER_GROUP = 16
 
+LARGE = "large"
+"""The `tally` of a sum whose parts are in `LargeSalesSum`."""
+
 
 class SalesSum(StoreModel):
     """The sales of one period by time, product or customer. Serves: the sales reports. Plain, idempotent writes.
@@ -17,8 +20,8 @@ class SalesSum(StoreModel):
     The quarter-hours of a day share a partition, and so do the days of a month; a month has one of its own. A sum of
     many entries is cut into parts. It is valid if its orders were read, from `summed_at` on, after `changed_at`.
 
-    A large sum has only a row with 0 `parts` here, and the rest in `LargeSalesSum`. Servers of version 0.1.0
-    take it for missing, and store its parts here.
+    A sum has one row here, with 0 `parts` and a `tally`. The parts of a large one are in `LargeSalesSum`. Servers up to
+    version 1.0.0 count by other rules, and never store both. So each side takes the other's sums for missing.
 
     Partition size: at most 288 rows of `MAX_SMALL_BYTES`, one for each period and dimension.
     """
@@ -33,7 +36,7 @@ class SalesSum(StoreModel):
     part = columns.SmallInt(primary_key=True)
     parts = columns.SmallInt()
     tally = columns.Text()
-    """Columns of a table as JSON: keys, numbers of orders, units, amounts, and labels."""
+    """Columns of a table as JSON: keys, numbers of orders, units, amounts, and labels. Or else `LARGE`."""
     summed_at = columns.DateTime()
     changed_at = columns.DateTime()
     """When a sale of the period changed although it may have been summed; in the first part alone."""

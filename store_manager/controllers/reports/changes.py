@@ -31,10 +31,11 @@ CHANGE = Representation(
         "by": StaffField(attribute="made_by", description=str(exposure_of(Change.column("made_by")).description)),
         "id": IdField(
             attribute="key",
-            description="The order, product, user, access key or member of staff; for a stock, its product",
+            description="The order, product, user, card, access key or member of staff; for a stock, its product; "
+            "for a till, the event itself",
             required=True,
         ),
-        **shown_fields(Change, only=("label", "details")),
+        **shown_fields(Change, only=("label", "details", "amount", "discount")),
     },
 )
 CHANGE_PAGE = page_of("ChangePage", "changes", CHANGE)
@@ -50,6 +51,11 @@ CHANGE_QUERY = page_query(
             attribute="thing_id", description="The order, product, user, access key or member of staff that was changed"
         ),
         "since": DayField(description="The first day, in the store's time zone"),
+        "only": TextField(
+            description="Only the changes that gave a discount, or paid money back. A page may then be short or empty, "
+            "and still have a `next`",
+            limits={"enum": list(changes.SELECTIONS)},
+        ),
     },
 )
 
@@ -71,7 +77,7 @@ class Changes(StoreResource):
     def get(self, query: dict[str, Any]) -> Response:
         """List who changed what, newest first.
 
-        Filter by `by`, `kind`, `id` and `since`, alone or together. Changes are listed for 400 days.
+        Filter by `by`, `kind`, `id`, `since` and `only`, alone or together. Changes are listed for 400 days.
         """
         if query["by"] is not None and not STAFF_IS_SHOWN.get():
             raise OperationNotAllowed(f"Your role lacks {SEES_PEOPLE}, so it can't filter by a name.")

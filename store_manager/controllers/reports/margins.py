@@ -33,6 +33,7 @@ MARGIN = Representation(
         "cost": amount("The cost of that part, as it was when it was ordered"),
         "margin": amount("`costed_revenue` less `cost`"),
         "percent": PercentField(description="`margin` as a share of `costed_revenue`", example=58.3, **OPTIONAL),
+        "written_off": amount("The known cost of returned units that were not restocked; `margin` leaves it out"),
     },
 )
 MARGINS = report_of("Margins", "margins", MARGIN, "Periods in their order, others with the highest margin first")

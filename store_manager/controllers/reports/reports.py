@@ -118,7 +118,11 @@ SALES_BY_DAY = report_of("SalesByDay", "days", DAY_SALES, "Each day with sales, 
 HIGHEST_SPENDERS = report_of("HighestSpenders", "highest_spenders", SPENDER)
 TAXES = Representation(
     "TaxReport",
-    {**{name: SALES_BY_DAY.model[name] for name in ("from", "to", "currency")}, **summary_fields("entries.")},
+    {
+        **{name: SALES_BY_DAY.model[name] for name in ("from", "to", "currency")},
+        **summary_fields("entries."),
+        "untaxed": amount("The sales to which no tax applies, less returns", attribute="entries.untaxed"),
+    },
     rows=("taxes",),
 )
 JOURNAL_LINE = Representation(

@@ -32,6 +32,7 @@ from store_manager.dao.sales_sums import MAX_DAYS, NO_LIMIT, Place
 from store_manager.database import context
 from store_manager.errors import DatabaseUnavailable, OutcomeUnknown, ReportNotReady
 from store_manager.models.orders import SALE_STATUSES
+from store_manager.models.sales import LARGE
 from store_manager.services.common import clocks, leases, parallel
 from store_manager.services.indexes import periods, tallies
 from store_manager.services.indexes.periods import Length, Period
@@ -312,19 +313,18 @@ def _midnight(day: date) -> datetime:
 
 
 def _is_valid(stored: list[SalesSum]) -> bool:
-    """Tell whether a sum has all its rows in `sales_sums`, and none is older than the last change."""
-    if not stored or stored[0].parts is None or len(stored) < stored[0].parts:
+    """Tell whether a sum was made by the present rules, and after the last change."""
+    if not stored or stored[0].parts != 0 or not stored[0].tally:
         return False
-    changed_at = stored[0].changed_at or EPOCH
-    return all(row.summed_at and row.summed_at > changed_at for row in stored[: stored[0].parts or 1])
+    return bool(stored[0].summed_at > (stored[0].changed_at or EPOCH))
 
 
 def _read_parts(period: Period, dimension: Dimension, stored: list[SalesSum]) -> list[str]:
     """Return the parts of a stored sum, none if it is not valid."""
     if not _is_valid(stored):
         return []
-    if stored[0].parts:
-        return [row.tally for row in stored[: stored[0].parts]]
+    if stored[0].tally != LARGE:
+        return [stored[0].tally]
     return sales_sums.find_large(_place_of(period, dimension), stored[0].summed_at)
 
 

@@ -6,16 +6,18 @@ from collections import defaultdict
 from datetime import datetime
 from decimal import Decimal
 from enum import StrEnum
-from itertools import repeat
+from itertools import repeat, zip_longest
 from typing import TYPE_CHECKING, Any, TypeAlias
 
 import orjson
 
+from store_manager.models.handovers import RETURNED
 from store_manager.services.indexes import periods
 
 if TYPE_CHECKING:
     from collections.abc import Iterable
 
+    from store_manager.models.order_money import LinePricing
     from store_manager.models.orders import Order
 
 EPOCH = datetime(1970, 1, 1)  # noqa: DTZ001 - naive UTC
@@ -42,7 +44,8 @@ class Dimension(StrEnum):
 Tally: TypeAlias = dict[Any, list[Any]]
 """By key: the number of orders, the units, the amount in 1/10,000, and the latest SKU, name and any unit of a product.
 
-Where a cost is known, two more amounts follow: the revenue that has a cost, and that cost.
+Where a cost is known, two more amounts follow: the revenue that has a cost, and that cost. If returned units
+were written off, their cost is a third.
 """
 
 
@@ -60,36 +63,52 @@ def tally_order(order: Order, placed_at: datetime) -> dict[Dimension, Tally]:
     """Return what an order sold, by each dimension, less what came back. An order that came back whole sold nothing.
 
     Taxes and gift cards are not revenue. In sums over several products, a weighed or measured line counts as one unit.
+    A return without an order and an imported credit note take units off, but count as no order.
     """
     head = order.head
     products: Tally = {}
     pieces = 0
     taxes_refunded: dict[int, Decimal] = defaultdict(Decimal)
+    written_off: dict[int, int] = defaultdict(int)
     for handover in order.returns:
         for item in handover.items:
             taxes_refunded[item.line] += sum(item.taxes.values())
+            written_off[item.line] += item.quantity if handover.kind == RETURNED and not item.restock else 0
     for line in order.present_lines:
         if line.pricing.card_id:
             continue
         row = line.row
         taxes = sum(line.pricing.taxes.values()) - taxes_refunded[row.line]
         units, amount = row.quantity - line.returned - line.given_up, _to_number(line.payable - line.refunded - taxes)
-        if units or amount:
-            unit, cost = line.pricing.unit, line.pricing.cost
-            costs = [] if cost is None else [amount, _to_number(cost * units / line.pricing.price_per)]
+        unit, costs = line.pricing.unit, _list_costs(line.pricing, units, amount, written_off[row.line])
+        if units or amount or any(costs):
+            is_sold = row.quantity > 0 and bool(units or amount)
             label = [row.sku, row.name, unit] if unit else [row.sku, row.name]
-            add(products, {row.product_id.hex: [0, units, amount, label, *costs]})
+            add(products, {row.product_id.hex: [int(is_sold), units, amount, label, *costs]})
             pieces += max(-1, min(units, 1)) if unit else units
     if not products:
         return {dimension: {} for dimension in Dimension}
     amount = sum(sold[2] for sold in products.values())
     costed = (sold[COSTS:] for sold in products.values() if len(sold) > COSTS)
-    sale = [1, pieces, amount, None, *map(sum, zip(*costed, strict=True))]
     for sold in products.values():
-        sold[0] = 1
+        sold[0] = min(sold[0], 1)
+    sale = [max(sold[0] for sold in products.values()), pieces, amount, None, *_add_costs(*costed)]
     number = (placed_at - EPOCH) // periods.QUARTER_HOUR
     customers: Tally = {head.user_id.hex: sale} if head.user_id else {}
     return {Dimension.TIME: {number: sale}, Dimension.PRODUCT: products, Dimension.CUSTOMER: customers}
+
+
+def _list_costs(pricing: LinePricing, units: int, amount: int, not_restocked: int) -> list[int]:
+    if pricing.cost is None:
+        return []
+    costs = [amount, _to_number(pricing.cost * units / pricing.price_per)]
+    if not_restocked and pricing.tracked:  # a product without a stock is never restocked
+        costs.append(_to_number(pricing.cost * not_restocked / pricing.price_per))
+    return costs
+
+
+def _add_costs(*costs: list[int]) -> list[int]:
+    return list(map(sum, zip_longest(*costs, fillvalue=0)))
 
 
 def _to_number(amount: Decimal) -> int:
@@ -103,8 +122,8 @@ def decode(parts: Iterable[str]) -> Tally:
         names, orders, units, amounts, labels, *costed = orjson.loads(part)
         rows = zip(orders, units, map(int, amounts), labels or repeat(None), strict=False)
         tally.update(zip(names, map(list, rows), strict=True))
-        for name, revenue, cost in costed:
-            tally[name] += [int(revenue), int(cost)]
+        for name, *costs in costed:
+            tally[name] += map(int, costs)
     return tally
 
 
@@ -134,5 +153,4 @@ def add(tally: Tally, more: Tally) -> None:
             sum_[2] += sold[2]
             sum_[3] = sold[3]
             if len(sold) > COSTS:
-                revenue, cost = sum_[COSTS:] or (0, 0)
-                sum_[COSTS:] = revenue + sold[COSTS], cost + sold[COSTS + 1]
+                sum_[COSTS:] = _add_costs(sum_[COSTS:], sold[COSTS:])

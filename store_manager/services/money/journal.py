@@ -19,15 +19,17 @@ from typing import TYPE_CHECKING
 from store_manager.dao import journal
 from store_manager.database import context
 from store_manager.errors import DatabaseUnavailable, OutcomeUnknown, ReportNotReady
-from store_manager.models.journal import Figures
+from store_manager.models.journal import Figure, Figures
 from store_manager.services.common import clocks, leases
 from store_manager.services.indexes import periods
 from store_manager.services.indexes.periods import Length, Period
 from store_manager.services.indexes.sales_sums import CLOSED_AFTER, LAST_S, MAX_CLOCK_SKEW, SAFE_LEVELS
+from store_manager.services.money import untaxed
 from store_manager.services.money.bookings import Position
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
+    from decimal import Decimal
 
     from store_manager.models.journal import JournalSum
 
@@ -78,7 +80,7 @@ def total(start: datetime, end: datetime) -> Figures:
         day = Period(Length.DAY, row.start)
         is_whole_day = start <= day.start and day.end <= end
         if is_whole_day and is_valid(row):
-            whole.add_all(Figures.decode(row.figures))
+            whole.add_all(read_sum(row))
             continue
         figures = _sum_quarter_hours([one for one in day.split() if start <= one.start < end], began_at)
         if is_whole_day:
@@ -88,15 +90,27 @@ def total(start: datetime, end: datetime) -> Figures:
 
 
 def is_valid(row: JournalSum) -> bool:
-    """Tell whether a row has a sum that no later booking has changed."""
-    return row.summed_at is not None and (row.changed_at is None or row.summed_at > row.changed_at)
+    """Tell whether a row has a complete sum that no later booking has changed."""
+    is_complete = row.summed_at is not None and row.summed_at == row.untaxed_at
+    return is_complete and (row.changed_at is None or row.summed_at > row.changed_at)
+
+
+def read_sum(row: JournalSum) -> Figures:
+    """Return the figures of a valid sum."""
+    return Figures.decode(row.figures).add(Figure.UNTAXED, row.untaxed)
+
+
+def _encode_sum(figures: Figures) -> tuple[str, Decimal]:
+    """Return the figures that bookings have, as every release stores them, and the untaxed sales."""
+    amount = figures.of(Figure.UNTAXED)
+    return Figures(figures).add(Figure.UNTAXED, -amount).encode(), amount
 
 
 def _sum_quarter_hours(wanted: list[Period], began_at: datetime) -> Figures:
     """Return the sum of consecutive quarter-hours of one day, and store the sums that were missing."""
     whole, made = Figures(), dict[Period, Figures]()
     rows = journal.find_sums(Length.QUARTER_HOUR, wanted[0].start, wanted[-1].end) if wanted else []
-    stored = {row.start: Figures.decode(row.figures) for row in rows if is_valid(row)}
+    stored = {row.start: read_sum(row) for row in rows if is_valid(row)}
     gaps = [list(run) for is_stored, run in groupby(wanted, key=lambda one: one.start in stored) if not is_stored]
     try:
         for gap in gaps:
@@ -111,7 +125,7 @@ def _sum_quarter_hours(wanted: list[Period], began_at: datetime) -> Figures:
 
 def sum_bookings(quarter_hours: list[Period]) -> Iterator[tuple[Period, Figures]]:
     """Yield each of these consecutive quarter-hours of one day with the sum of its bookings."""
-    bookings = _walk_day(quarter_hours[0].start, quarter_hours[-1].end)
+    bookings = untaxed.add_to(_walk_day(quarter_hours[0].start, quarter_hours[-1].end))
     booking = next(bookings, None)
     for period in quarter_hours:
         figures, end = Figures(), period.end
@@ -129,7 +143,7 @@ def _closed_until(now: datetime) -> datetime:
 
 def _store(sums: dict[Period, Figures], began_at: datetime) -> None:
     until = _closed_until(began_at)
-    closed = [(*period, figures.encode()) for period, figures in sums.items() if period.end <= until]
+    closed = [(*period, *_encode_sum(figures)) for period, figures in sums.items() if period.end <= until]
     if closed and context.current().read_level in SAFE_LEVELS:
         with suppress(DatabaseUnavailable, OutcomeUnknown):  # the next report makes them again
             journal.store_sums(closed, began_at)

@@ -78,6 +78,7 @@ class Summary:
     def __init__(self, figures: Figures) -> None:
         self.sales = figures.of(Figure.SALES)
         self.returns = figures.of(Figure.RETURNS)
+        self.untaxed = figures.of(Figure.UNTAXED)
         self.discounts = figures.of(Figure.DISCOUNTS)
         self.gift_cards_sold = figures.of(Figure.CARDS_SOLD)
         self.deposits = figures.of(Figure.DEPOSITS)

@@ -75,7 +75,8 @@ def change(
         if order.head.settled:
             planned = _plan(order, items, discounts, timezone)
             baskets.check_total(planned, expected_total)
-            if discounts is None and (extended := concessions.find_extended_discounts(order, planned)):
+            extended = concessions.find_extended_discounts(order, planned) if discounts is None else []
+            if extended:
                 require_price_change("increase a discount or its share of the price, or move it to other goods")
                 planned = concessions.sign(planned, extended, callers.caller_name())
             if concessions.extends_withdrawn_exemption(order, planned):
@@ -84,6 +85,8 @@ def change(
                 return order
             changed = _change_lines(order, list(planned.lines), items)
             if changed is not None:
+                given = changed.discount if discounts else sum((one.applied for one in extended), ZERO)
+                changes.add_items_of_order(changed, given, at=changed.head.updated_at, made_by=callers.caller_name())
                 return changed
         elif clocks.now() - order.head.updated_at > CONCURRENT_CHANGE_WAIT:
             settling.ensure_settled(order)
@@ -125,7 +128,6 @@ def _change_lines(order: Order, lines: list[OrderRow], items: list[Item]) -> Ord
         )
         order_rows.mark_settled(changed)
     parallel.run_in_background(intent.withdraw)
-    changes.add_fields_of_order(changed, "items", at=at, made_by=made_by)
     return changed
 
 

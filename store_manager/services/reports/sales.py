@@ -109,7 +109,12 @@ def find_highest_spenders(days: DayRange, *, limit: int) -> list[Spender]:
 
 
 def sum_sales(dimension: Dimension, days: DayRange) -> Tally:
-    """Return what was sold on these days."""
+    """Return what was sold on these days, without the entries that have nothing but a write-off."""
+    return {key: sold for key, sold in sum_with_write_offs(dimension, days).items() if sold[0] or sold[1] or sold[2]}
+
+
+def sum_with_write_offs(dimension: Dimension, days: DayRange) -> Tally:
+    """Return what was sold on these days, or sold and then written off."""
     start, _ = clocks.bounds_of_day(days.start, days.timezone)
     _, end = clocks.bounds_of_day(days.end, days.timezone)
     return sales_sums.find(dimension, start, end)

@@ -246,7 +246,7 @@ def read_stored(period: periods.Period) -> tallies.Tally:
     return tallies.decode(sales_sums._read_parts(period, Dimension.PRODUCT, stored))
 
 
-def test_large_sums_of_both_releases_replace_each_other_and_never_mix(
+def test_a_large_sum_is_whole_or_missing_and_one_of_an_older_release_is_missing(
     year: int, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(tallies, "ENTRIES_PER_PART", 1)
@@ -261,7 +261,7 @@ def test_large_sums_of_both_releases_replace_each_other_and_never_mix(
             sum_rows._KEEP.run(row, timestamp=microseconds_of(at))
 
     keep_as_before(0)
-    assert read_stored(day) == sums[0]
+    assert read_stored(day) == {}
     sum_rows.keep([(place, tallies.encode(sums[1]))], summed_at=times[1])
     assert read_stored(day) == sums[1]
     with monkeypatch.context() as crash:  # the parts are written, but not the row that names them
@@ -269,7 +269,7 @@ def test_large_sums_of_both_releases_replace_each_other_and_never_mix(
         sum_rows.keep([(place, tallies.encode(sums[2]))], summed_at=times[2])
     assert read_stored(day) == {}
     keep_as_before(3)
-    assert read_stored(day) == sums[3]
+    assert read_stored(day) == {}
     sum_rows.keep([(place, tallies.encode(sums[0]))], summed_at=times[4])
     sum_rows.note_change([place], changed_at=times[4])
     assert read_stored(day) == {}

@@ -40,7 +40,8 @@ def takings(shop):
 @case("list_changes")
 def list_changes(shop):
     shop.user()
-    return shop.pages("/changes", {"?id": shop.product(), "?by": shop.word, "?kind": "USER", "?since": FAR_AHEAD})
+    vary = {"?id": shop.product(), "?by": shop.word, "?kind": "USER", "?since": FAR_AHEAD, "?only": "refunds"}
+    return shop.pages("/changes", vary)
 
 
 @case("trace_product")

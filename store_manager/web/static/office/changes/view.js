@@ -1,16 +1,17 @@
 // Who did what: the list of changes, newest first.
 
 import { roleName } from "../../session/pins.js";
+import { differenceMark } from "../../shared/shift-report.js";
 import { call, download } from "../../ui/api.js";
 import { SearchField } from "../../ui/form.js";
-import { dateTime, today } from "../../ui/formats.js";
+import { dateTime, money, today } from "../../ui/formats.js";
 import { Heading } from "../../ui/heading.js";
 import { useDebounced, usePages } from "../../ui/loading.js";
 import { Action, Empty } from "../../ui/notice.js";
 import { h, useId, useState } from "../../ui/preact.js";
 import { href } from "../../ui/routes.js";
 import { may } from "../../ui/session.js";
-import { readSignature } from "../../ui/shop-names.js";
+import { readSignature, tillName } from "../../ui/shop-names.js";
 import { pagedTable } from "../../ui/table.js";
 import { hasText, texts } from "../../ui/texts.js";
 
@@ -20,10 +21,18 @@ import { hasText, texts } from "../../ui/texts.js";
 
 const t = texts("changes");
 
-const KINDS = /** @type {const} */ (["ORDER", "PRODUCT", "STOCK", "USER", "STAFF", "ACCESS_KEY"]);
+const KINDS = /** @type {const} */ (["ORDER", "TILL", "GIFT_CARD", "PRODUCT", "STOCK", "USER", "STAFF", "ACCESS_KEY"]);
+const SELECTIONS = /** @type {const} */ (["discounts", "refunds"]);
+const MONEY_FIELDS = ["expected", "counted", "left_in_drawer", "discount"];
 
 /** The view that shows each kind of thing. @type {Record<string, string>} */
-const VIEW_OF_KIND = { ORDER: "sales", PRODUCT: "products", STOCK: "products", USER: "customers" };
+const VIEW_OF_KIND = {
+  ORDER: "sales",
+  PRODUCT: "products",
+  STOCK: "products",
+  USER: "customers",
+  GIFT_CARD: "gift-cards",
+};
 
 /** Return a text if there is one, or else the API's own word. @param {string} name @param {string} word */
 const translate = (name, word) => (hasText("changes", name) ? t(name) : word);
@@ -36,6 +45,7 @@ export function View({ query: route }) {
   const query = {
     by: useDebounced(by).trim().slice(0, 60),
     kind: KINDS.find((one) => one === kind),
+    only: SELECTIONS.find((one) => one === kind),
     since: days && today(1 - Number(days)),
     id: route.get("id"),
   };
@@ -57,7 +67,11 @@ export function View({ query: route }) {
       "div",
       { class: "toolbar" },
       may("list_users") && h(SearchField, { label: t("person"), value: by, onInput: setBy }),
-      h(Filter, { label: t("what"), options: KINDS.map((one) => [one, t(`kind_${one}`)]), onChoose: setKind }),
+      h(Filter, {
+        label: t("what"),
+        options: [...SELECTIONS, ...KINDS].map((one) => [one, t(`kind_${one}`)]),
+        onChoose: setKind,
+      }),
       h(Filter, {
         label: t("when"),
         options: ["1", "7", "30"].map((one) => [one, t(`days_${one}`)]),
@@ -69,9 +83,12 @@ export function View({ query: route }) {
       pages,
       empty: h(Empty, { title: t(isFiltered ? "no_match" : "none"), text: t(query.by ? "whole_name" : "none_text") }),
       columns: [
-        { title: t("when"), cell: (change) => dateTime(change.at) },
-        { title: t("who"), cell: describePerson },
+        {
+          title: t("who"),
+          cell: (change) => [h("div", { class: "soft small" }, dateTime(change.at)), describePerson(change)],
+        },
         { title: t("what"), cell: describeChange },
+        { title: t("amount"), isNumber: true, cell: describeAmount },
       ],
     }),
   ];
@@ -96,15 +113,21 @@ function describePerson({ by }) {
 }
 
 /** @param {Change} change */
-function describeChange({ kind, action, id, label, details }) {
+function describeChange({ kind, action, id, label, details, discount }) {
   const view = action === "DELETED" ? undefined : VIEW_OF_KIND[kind ?? ""];
-  const name = label || (view && t("open"));
+  const name = kind === "TILL" ? tillName(label ?? "") : label || (view && t("open"));
+  const fields = [...(details?.split("; ") ?? []), ...(discount ? [`discount: ${discount}`] : [])];
   return [
     translate(`${kind}_${action}`, `${translate(`kind_${kind}`, kind ?? "")} · ${action}`),
     " ",
     view ? h("a", { href: href(view, id) }, name) : name && h("strong", null, name),
-    details && h("div", { class: "soft small details" }, details.split("; ").map(describeField).join(" · ")),
+    fields.length > 0 && h("div", { class: "soft small details" }, fields.map(describeField).join(" · ")),
   ];
+}
+
+/** @param {Change} change */
+function describeAmount({ action, amount }) {
+  return amount && (action === "CLOSED" ? differenceMark({ difference: amount }) : money(amount));
 }
 
 /** Return `price: 5.00 -> 4.50` in the page's language. @param {string} text */
@@ -116,6 +139,7 @@ function describeField(text) {
   if (!name || values === undefined) {
     return translate(`field_${name}`, text);
   }
-  const shown = values.split(/ (?:->|→) /).map((value) => (name === "role" ? roleName(value) : value));
+  const write = name === "role" ? roleName : MONEY_FIELDS.includes(name) ? money : String;
+  const shown = values.split(/ (?:->|→) /).map((value) => write(value));
   return t("field", { name: translate(`field_${name}`, name), values: shown.join(" → ") });
 }

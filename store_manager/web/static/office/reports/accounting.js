@@ -46,23 +46,36 @@ export function Takings(props) {
   ]);
 }
 
+/** @param {string} taxable */
+const untaxedRow = (taxable) => ({
+  name: t("untaxed"),
+  taxable,
+  exempt: "0",
+  collected: "0",
+  refunded: "0",
+  total: "0",
+});
+
 /** @param {ReportProps} props */
 export function Taxes({ days }) {
   const load = useLoad(() => call("GET", "/orders/reports/taxes", { query: days }), [days.from, days.to]);
-  return loaded(load, ({ taxes, sales, returns, discounts, gift_cards_sold }) => [
+  return loaded(load, ({ taxes, untaxed, sales, returns, discounts, gift_cards_sold }) => [
     tiles({
       net_sales: money(sales),
       returns: money(returns),
       discounts: money(discounts),
       gift_cards_sold: money(gift_cards_sold),
     }),
-    taxes.length === 0
+    taxes.length === 0 && !Number(untaxed)
       ? h(Empty, { title: t("no_taxes") })
       : table({
           label: t("report_taxes"),
-          rows: taxes,
+          rows: [
+            ...taxes.map((tax) => ({ ...tax, name: taxName(tax) })),
+            ...(Number(untaxed) ? [untaxedRow(untaxed)] : []),
+          ],
           columns: [
-            { title: t("tax"), cell: taxName },
+            { title: t("tax"), cell: (row) => row.name },
             moneyColumn("taxable", (row) => row.taxable),
             moneyColumn("exempt", (row) => row.exempt, true),
             moneyColumn("collected", (row) => row.collected, true),

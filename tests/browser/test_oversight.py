@@ -1,0 +1,70 @@
+"""What an owner sees of the drawer, discounts, write-offs and untaxed sales, and a receipt for a business."""
+
+from decimal import Decimal
+
+from store_manager.services.access import keys
+from tests.support.order_pages import items_of, printed
+from tests.support.sites import unique_word
+
+
+def test_an_owner_sees_the_drawer_and_finds_discounts_and_refunds(page, site, seller):
+    product, shift, name = (
+        site.product(price="20.00", tax_class="zero"),
+        f"/tills/{seller.till}/shifts/1",
+        unique_word(),
+    )
+    site.patch("/shop", {"tills": [{"till": seller.till, "name": "Front"}]})
+    page.sign_in("owner", "Marie")
+    ada = site.app.test_client()
+    ada.environ_base["HTTP_AUTHORIZATION"] = f"Bearer {keys.create(name, 'manager').secret}"
+    sale = {"items": items_of(product), "payments": [{"method": "CARD"}]}
+    ada.post(f"{shift}/cash-movements", json={"kind": "FLOAT", "amount": 100})
+    ada.post(f"{shift}/cash-movements", json={"kind": "OUT", "amount": 15, "note": "Window cleaner"})
+    reduced = ada.post("/sales", json=sale | {"discounts": [{"percent": 10, "reason": "Dent"}]}).json
+    returned = ada.post("/sales", json=sale).json
+    ada.post(f"/orders/{returned['order_id']}/returns", json={"items": items_of(product)})
+    ada.post(f"{shift}/closing", json={"counted": 80})
+
+    page.open("/office#/changes")
+    page.fill("Person", name)
+    page.see_no("Product created")
+    page.see("Till closed")
+    assert "$100.00" in page.row("Float added Front")
+    assert "Note: Window cleaner -$15.00" in page.row("Cash taken out")
+    assert "Expected: $85.00 · Counted: $80.00 · Left in the drawer: $80.00 $5.00 short" in page.row("Till closed")
+    assert "Discount: $2.00 $18.00" in page.row(reduced["number"])
+    page.check("changes-money")
+    page.fill("What", "Discounts")
+    page.see_no("Till closed")
+    page.see(reduced["number"])
+    assert returned["number"] not in page.text()
+    page.fill("What", "Refunds")
+    page.see("Items returned", "-$20.00")
+    assert reduced["number"] not in page.text()
+    page.resize(390)
+    page.fill("What", "Cash drawer")
+    page.see("Till closed")
+    page.check("changes-money-phone")
+
+
+def test_reports_show_write_offs_and_untaxed_sales(page, site, seller):
+    product = site.product(price="20.00", cost="7.35", tax_class="zero")
+    untaxed = Decimal(site.get("/orders/reports/taxes")["untaxed"]) + 40
+    order = seller.sell(product, 3)
+    site.post(f"/orders/{order['order_id']}/returns", {"items": [items_of(product)[0] | {"restock": False}]})
+    page.open("/office#/reports/margins")
+    page.see("Written-off returns")
+    assert page.row(product["name"]).endswith("$7.35")
+    page.check("report-write-offs")
+    page.click("Taxes")
+    assert f"${untaxed:,}" in page.row("Untaxed sales")
+    page.check("report-untaxed")
+
+
+def test_a_clerk_prints_a_receipt_that_names_the_buyer(page, site, seller):
+    order = seller.sell(site.product())
+    page.open(f"/counter#/orders/{order['number']}")
+    page.fill("Buyer to name on the receipt (optional)", "Garage Roy inc.")
+    page.check("order-buyer")
+    page.click("Print receipt 1")
+    assert "Sold to: Garage Roy inc." in printed(page)
