@@ -97,9 +97,11 @@ async function bookAsFound(till, shortages) {
 const shortagesOf = (refusal) => /** @type {Shortage[]} */ (refusal.problem.lines ?? []);
 
 /** Return what a manager approves of a sale. @param {Till} till @param {Sale["slip"]} slip */
-const summaryOf = ({ money }, { discounts, total }) => [
+const summaryOf = ({ money }, { discounts, cards, payments, total }) => [
   ...discounts.map(({ reason, amount }) => `${t("discount_for", { reason })} ${money(`-${amount}`)}`),
+  ...cards.map(({ amount }) => `${t("sell_gift_card")} ${money(amount)}`),
   `${t("total")} ${money(total)}`,
+  ...(cards.length > 0 ? payments.map(({ method, amount }) => `${t(method)} ${money(amount)}`) : []),
 ];
 
 /** Read again everything that the total depends on. @param {Till} till */

@@ -14,6 +14,7 @@ import { roundCash } from "./basket/pricing.js";
 import { applyTenders, MAX_TENDERS, paymentOf, roundSums } from "./basket/tenders.js";
 import { iconButton } from "./icons.js";
 import { focusField } from "./input-guards.js";
+import { usableCodeOf } from "./new-code.js";
 import { GiftCardCode } from "./sale-dialogs.js";
 import { isGiftCardCode } from "./scan/codes.js";
 import { NumberInput } from "./scan/number-input.js";
@@ -159,18 +160,20 @@ export function PaymentStep({ till, total, creditOwner, allowsPart, isBlocked, o
       throw new Mistake(t("balance_is", { balance: format(balance) }));
     }
     const offered = min(wanted ?? balance, due);
-    return put({ method, offered, cardId: card.card_id, source: Object.values(body)[0] });
+    const source = await usableCodeOf(card, Object.values(body)[0]);
+    return put({ method, offered, cardId: card.card_id, source });
   }
 
   /** @param {string} code A gift card's code, or the number of a return's receipt for its store credit. */
   async function payByCode(code, typed = text) {
-    if (isGiftCardCode(code) || code.length > 9) {
-      return payFromBalance("GIFT_CARD", { code }, typed);
-    }
-    const { orders } = await call("GET", "/orders", { query: { search: code } });
+    const mayBeOrder = /^[0-9A-Z]{8}$/i.test(code.replace(/[\s-]/g, ""));
+    const { orders } = mayBeOrder ? await call("GET", "/orders", { query: { search: code } }) : { orders: [] };
     const order = orders.find(({ number }) => number.replace("-", "") === code.replace(/[\s-]/g, "").toUpperCase());
     if (!order) {
-      throw new Mistake(t("no_such_card"));
+      return payFromBalance("GIFT_CARD", { code }, typed);
+    }
+    if (order.user_id && creditOwner && order.user_id !== creditOwner) {
+      throw new Mistake(t("credit_of_another"));
     }
     return payFromBalance(
       "STORE_CREDIT",

@@ -15,6 +15,7 @@ import { texts } from "../ui/texts.js";
 import { priceBasket, setDiscount } from "./basket/basket.js";
 import { nameOf } from "./catalogue.js";
 import { iconButton } from "./icons.js";
+import { usableCodeOf } from "./new-code.js";
 import { now } from "./offline/connection.js";
 
 /** @typedef {{till: import("./till.js").Till, onClose: () => void}} Props */
@@ -168,10 +169,9 @@ export function SellGiftCard({ till, onClose }) {
       return form.fail("amount", t(Number(amount) ? "too_many_cards" : "not_a_price"));
     }
     const known = typed && likeliest(till.keys.readings(typed)).toUpperCase();
-    if (known) {
-      await call("POST", "/gift-cards/lookup", { body: { code: known } });
-    }
-    const code = known || (await call("POST", "/gift-cards")).code;
+    const code = known
+      ? await usableCodeOf(await call("POST", "/gift-cards/lookup", { body: { code: known } }), known)
+      : (await call("POST", "/gift-cards")).code;
     cart.set({ ...cart.basket, cards: [...cart.basket.cards, { code, amount }] });
     onClose();
   }

@@ -7,6 +7,7 @@ import { loadShop, useSession } from "../ui/session.js";
 import { texts } from "../ui/texts.js";
 import { icon } from "./icons.js";
 import { focusField } from "./input-guards.js";
+import { NewCode } from "./new-code.js";
 import { Notices } from "./notices.js";
 import { OrdersView } from "./orders/view.js";
 import { SaleView } from "./sale-view.js";
@@ -96,5 +97,6 @@ export function Shell({ till }) {
       h(Notices, { till }),
       h("div", { class: `view view-${current.name}` }, h(current.View, { key: current.name, till, path })),
     ),
+    h(NewCode, null),
   );
 }

@@ -3,7 +3,6 @@
 import { beep } from "../shared/beep.js";
 import { Keystrokes } from "../shared/keystrokes.js";
 import { newKey, ROOT } from "../ui/api.js";
-import { confirm } from "../ui/dialog.js";
 import { Mistake } from "../ui/errors.js";
 import { money } from "../ui/formats.js";
 import { go } from "../ui/routes.js";
@@ -12,6 +11,7 @@ import { texts } from "../ui/texts.js";
 import { EMPTY } from "./basket/basket.js";
 import { Cart } from "./basket/cart.js";
 import { readBasketOfOrder } from "./basket/order-basket.js";
+import { confirmLeavingCard } from "./new-code.js";
 import { Connection } from "./offline/connection.js";
 import { CatalogueCopy } from "./offline/copy.js";
 import { adoptBasket, adoptSales } from "./offline/former-page.js";
@@ -287,13 +287,7 @@ export class Till {
     if (!sale?.isUnprinted) {
       return true;
     }
-    this.#leavingSlip ??= confirm({
-      title: t("unprinted_question"),
-      text: t("unprinted_text"),
-      cancel: t("back_to_slip"),
-      action: t("leave_unprinted"),
-      isDanger: true,
-    });
+    this.#leavingSlip ??= confirmLeavingCard();
     const isConfirmed = await this.#leavingSlip;
     this.#leavingSlip = undefined;
     if (isConfirmed) {

@@ -37,6 +37,8 @@ export function Sale({ id }) {
         order.user_id &&
           may("get_user") &&
           h("a", { href: href("customers", order.user_id) }, h(CustomerName, { id: order.user_id })),
+        may("get_gift_card") &&
+          order.lines.map(({ card_id, name }) => card_id && h("a", { href: href("gift-cards", card_id) }, name)),
       ),
       order.flags.length > 0 && h(Flags, { order, onReviewed: load.reload }),
       h(OrderDetails, { order }),

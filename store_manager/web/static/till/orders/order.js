@@ -15,6 +15,7 @@ import { may } from "../../ui/session.js";
 import { texts } from "../../ui/texts.js";
 import { focusField } from "../input-guards.js";
 import { useScanField } from "../scan/scan-field.js";
+import { OrderCards } from "./cards.js";
 import { Exchange } from "./goods.js";
 import { drawOutcome, outcomeOf } from "./outcome.js";
 import { OrderPayment } from "./payment.js";
@@ -133,6 +134,7 @@ export function OrderPage({ till, id }) {
     return [
       outcome && drawOutcome(outcome),
       h(Steps, { till, order, onStep: setStep }),
+      h(OrderCards, { till, order }),
       h(OrderDetails, { order }),
       step &&
         h(

@@ -1,0 +1,52 @@
+// The gift cards that an order has loaded. A manager can replace the code of a lost one, or void it.
+
+import { callOnce } from "../../ui/api.js";
+import { confirm } from "../../ui/dialog.js";
+import { money } from "../../ui/formats.js";
+import { Action } from "../../ui/notice.js";
+import { h } from "../../ui/preact.js";
+import { texts } from "../../ui/texts.js";
+import { replaceCode } from "../new-code.js";
+
+const t = texts("counter");
+
+/** @param {{ till: import("../till.js").Till, order: import("../../shared/orders/refunds.js").Order }} props */
+export function OrderCards({ till, order }) {
+  const mayReplace = till.mayAsk("replace_gift_card_code");
+  const mayVoid = till.mayAsk("void_gift_card");
+
+  /** @param {string} card_id @param {string} name */
+  function drawCard(card_id, name) {
+    async function replace() {
+      if (await confirm({ title: t("replace_question"), text: t("replace_text"), action: t("replace_code") })) {
+        await replaceCode(card_id, name);
+      }
+    }
+    async function voidCard() {
+      const question = {
+        title: t("void_question"),
+        text: t("void_text"),
+        cancel: t("keep_card"),
+        action: t("void_card"),
+      };
+      if (await confirm({ ...question, isDanger: true })) {
+        await callOnce("POST", "/gift-cards/{card_id}/voids", { path: { card_id }, body: {}, summary: [name] });
+        till.say(t("voided"));
+      }
+    }
+    return h(
+      "div",
+      { class: "card stack" },
+      h("strong", null, name),
+      h(
+        "div",
+        { class: "buttons" },
+        mayReplace && h(Action, { class: "quiet", run: replace }, t("replace_code")),
+        mayVoid && h(Action, { class: "quiet", run: voidCard }, t("void_card")),
+      ),
+    );
+  }
+
+  const lines = order.status === "FULFILLED" && (mayReplace || mayVoid) ? order.lines : [];
+  return lines.map(({ card_id, name, total }) => card_id && drawCard(card_id, `${name} · ${money(total)}`));
+}
