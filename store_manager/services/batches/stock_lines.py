@@ -12,7 +12,7 @@ from itertools import takewhile
 from typing import TYPE_CHECKING
 from uuid import UUID, uuid4, uuid5
 
-from store_manager.dao import conditional, stocks
+from store_manager.dao import conditional, orders, stocks
 from store_manager.errors import (
     Conflict,
     Contended,
@@ -32,6 +32,8 @@ from store_manager.services.stock.balances import UnitsChange
 from store_manager.services.stock.rules import Action, Operation
 
 if TYPE_CHECKING:
+    from datetime import datetime
+
     from store_manager.models.products import Product
     from store_manager.models.stocks import MovementColumns
 
@@ -128,12 +130,20 @@ def _operation_of(line: Line, operation_id: UUID) -> Operation:
         raise RequestInvalid("The time of the count is in the future.", [FieldError("counted_at", "is in the future")])
     stock = stocks.find(line.planned_id, serial=True)
     later = _standing([one for one in balances.read_back(stock, since=counted_at) if one.created_at > counted_at])
-    quantity = given["quantity"] + sum(one.delta for one in later if one.reason != Action.COUNT)
+    moved = [one for one in _without_earlier_sales(later, counted_at) if one.reason != Action.COUNT]
+    quantity = given["quantity"] + sum(one.delta for one in moved)
     if stock is not None and quantity != stock.on_hand:
         _require_no_count(later)
     if quantity < 0:
         raise Conflict("More units have left since the count than were counted. Count this product again.")
     return Operation(Action.COUNT, operation_id, quantity, expected_version=stock.version if stock else ABSENT)
+
+
+def _without_earlier_sales(movements: list[MovementColumns], counted_at: datetime) -> list[MovementColumns]:
+    """Leave out the offline sales that were made before a count and arrived after it: the count includes them."""
+    found = orders.find_many({one.order_id for one in movements if one.order_id and one.reason == Action.FULFIL})
+    earlier = {key for key, order in found.items() if order.terms.received_at and order.head.created_at < counted_at}
+    return [one for one in movements if one.order_id not in earlier or one.reason == Action.RETURN]
 
 
 def undo_units(batch: Batch, line: Line, *, must_be_unused: bool = False) -> bool:

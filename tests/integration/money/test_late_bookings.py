@@ -94,7 +94,7 @@ def test_a_count_that_is_sent_later_includes_a_sale_that_arrived_in_between(api)
     sold_at, counted_at = moment(), moment()
     api.sell(item, sold_at=sold_at)
     api.sell(item | {"quantity": 1}, sold_at=moment())
-    api.call("POST", "/batches/counts", lines=[item | {"quantity": 7, "counted_at": counted_at}])
+    api.send("POST", "/batches/counts", lines=[item | {"quantity": 7, "counted_at": counted_at}])
     assert stock_of(item) == (6, 0)
 
 
