@@ -2,13 +2,14 @@
 
 from __future__ import annotations
 
+from functools import partial
 from typing import Any
 
 from flask_restx import fields as restx
 
 from store_manager.controllers.catalogue.product_fields import DETAILS
 from store_manager.errors import GiftCardNotFound, InsufficientBalance
-from store_manager.http.access import CHANGES_PRICES, may, require_price_change
+from store_manager.http.access import CHANGES_PRICES, may, require_operation, require_price_change
 from store_manager.http.contexts import store
 from store_manager.http.fields import FlagField, IdField, MoneyField, PercentField, TextField, WholeField
 from store_manager.http.representations import Input, given_field
@@ -23,6 +24,9 @@ from store_manager.services.orders.entries import MAX_PAYMENTS, Tender
 MAX_LINES = 1_500
 MAX_DISCOUNTS = 100
 MAX_GIFT_CARDS = 20
+
+PAYS_OUT = "pay_out_gift_card"
+"""The operation that a role needs to load a gift card from a customer's store credit."""
 
 CARD_ERRORS = (GiftCardNotFound, InsufficientBalance)
 
@@ -123,7 +127,9 @@ TENDER = Input(
         "amount": _amount_field("The part of the total that this pays; by default, as much as possible"),
         "tendered": _amount_field("The cash that the customer gave, for rounding and change"),
         "gift_card": _code_field("The code of the gift card that pays"),
-        "store_credit": IdField(description="The customer, or the order without a customer, whose store credit pays"),
+        "store_credit": IdField(
+            description="The customer whose store credit pays, or an order whose refund made the credit"
+        ),
     },
     example={"method": "CARD"},
 )
@@ -196,7 +202,13 @@ def read_tender(given: dict[str, Any], place: str = "", *, is_offline: bool = Fa
         method = methods.card_method(method) or method or _METHOD_OF[name]
         if methods.key(method) != _METHOD_OF[name]:
             raise field_error(place + name, f"goes only with the method {_METHOD_OF[name]}")
-    return Tender(method, given.get("payment_reference"), given.get("amount"), **sources)
+    return Tender(
+        method,
+        given.get("payment_reference"),
+        given.get("amount"),
+        **sources,
+        require_payout_right=partial(require_operation, PAYS_OUT),
+    )
 
 
 def read_tenders(body: dict[str, Any]) -> list[Tender]:

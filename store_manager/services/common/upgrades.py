@@ -7,6 +7,8 @@ background job reads it again. So for a few seconds, some servers may see the ga
 
 from __future__ import annotations
 
+from datetime import datetime
+
 from store_manager.dao import facts
 from store_manager.dao.keyspaces import current_keyspace
 from store_manager.errors import UpgradeUnfinished
@@ -37,6 +39,12 @@ def require_finished(what: str) -> None:
             f"{what} is not possible until the upgrade is finished: stop all servers of the previous version, then "
             "run `store-manager audit --finish-upgrade`"
         )
+
+
+def was_unfinished_at(moment: datetime) -> bool:
+    """Tell whether old servers may have run at this time (naive UTC)."""
+    finished_at = facts.find(FINISHED)
+    return moment <= datetime.fromisoformat(finished_at) if finished_at else not is_finished()
 
 
 def read() -> bool:

@@ -7,7 +7,7 @@ planned from one version of the order and stored by a conditional write on that 
 from __future__ import annotations
 
 from collections import defaultdict
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 from store_manager.errors import InsufficientBalance
@@ -15,12 +15,12 @@ from store_manager.models.order_money import PAYMENT, REFUND, Entry, sum_taxes
 from store_manager.money import ZERO, share
 from store_manager.services.access import callers
 from store_manager.services.money import gift_cards, methods, pricing, shifts
-from store_manager.services.orders import takings
+from store_manager.services.orders import store_credit, takings
 from store_manager.services.orders.baskets import field_error
 from store_manager.services.shop import shop
 
 if TYPE_CHECKING:
-    from collections.abc import Sequence
+    from collections.abc import Callable, Sequence
     from datetime import datetime
     from decimal import Decimal
     from uuid import UUID
@@ -44,6 +44,8 @@ class Tender:
     tendered: Decimal | None = None
     gift_card: str | None = None
     store_credit: UUID | None = None
+    require_payout_right: Callable[[], None] = field(default=lambda: None, compare=False, repr=False)
+    """Raises unless the caller may turn a customer's credit into a gift card."""
 
 
 class Stamp(NamedTuple):
@@ -98,12 +100,15 @@ def plan_payment(order: Order, earlier: Sequence[Entry], tender: Tender, stamp: 
     due = order.due - sum(one.amount for one in earlier)
     if tender.amount is not None and (tender.amount > due or (due and not tender.amount)):
         raise field_error(f"{place}amount", f"must be more than 0 and at most {due}, which is due")
-    entry = with_tender(stamp.entry(order, earlier, PAYMENT, tender.amount or due), tender)
-    if entry.card_id:
-        balance = gift_cards.balance(entry.card_id) - sum(one.amount for one in earlier if one.card_id == entry.card_id)
-        if not balance or balance < (tender.amount or 0):
-            raise InsufficientBalance(f"The balance is {balance}; nothing was paid.", balance=str(balance))
-        entry.amount = min(entry.amount, balance)
+    entry = stamp.entry(order, earlier, PAYMENT, tender.amount or due)
+    if tender.store_credit:
+        owner_id, card = store_credit.find(tender.store_credit)
+        store_credit.require_owner(order, owner_id, f"{place}store_credit")
+        entry = _limit_to(card.balance, with_tender(entry, replace(tender, store_credit=owner_id)), earlier, tender)
+        if store_credit.is_payout(order, [*earlier, entry], owner_id):
+            tender.require_payout_right()
+    elif (entry := with_tender(entry, tender)).card_id is not None:
+        entry = _limit_to(gift_cards.balance(entry.card_id), entry, earlier, tender)
     elif tender.tendered is not None:
         step = shop.current().cash_step
         if step and entry.amount < due and entry.amount % step:
@@ -116,6 +121,14 @@ def plan_payment(order: Order, earlier: Sequence[Entry], tender: Tender, stamp: 
     if not entry.completes and len(takings.present_payments(order)) + len(earlier) + 1 >= MAX_PAYMENTS:
         raise field_error(f"{place}amount", f"must be {due}: an order has at most {MAX_PAYMENTS} payments")
     return entry
+
+
+def _limit_to(balance: Decimal, entry: Entry, earlier: Sequence[Entry], tender: Tender) -> Entry:
+    """Return a payment by card with at most what the earlier payments leave of the balance."""
+    balance -= sum(one.amount for one in earlier if one.card_id == entry.card_id)
+    if not balance or balance < (tender.amount or 0):
+        raise InsufficientBalance(f"The balance is {balance}; nothing was paid.", balance=str(balance))
+    return replace(entry, amount=min(entry.amount, balance))
 
 
 def as_sale(order: Order, payments: Sequence[Entry], **terms: Any) -> Order:

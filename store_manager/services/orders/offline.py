@@ -21,7 +21,7 @@ from store_manager.services.catalogue.products import is_on_sale
 from store_manager.services.common import clocks
 from store_manager.services.indexes import order_listings, sales_sums
 from store_manager.services.money import gift_cards, methods, shifts
-from store_manager.services.orders import baskets, entries
+from store_manager.services.orders import baskets, entries, store_credit, unpaid_loads
 from store_manager.services.shop import shop
 from store_manager.services.stock import reservations
 
@@ -54,6 +54,7 @@ class Difference(StrEnum):
     CARD = "CARD"
     TILL = "TILL"
     TIME = "TIME"
+    UNPAID_LOAD = unpaid_loads.UNPAID_LOAD
 
 
 @dataclass(frozen=True)
@@ -65,6 +66,7 @@ class OfflineSale:
     sold_at: datetime
     till: str | None = None
     may_discount: bool = False
+    may_pay_out: bool = False
 
 
 def draft(sale: OfflineSale, order_id: UUID, now: datetime) -> baskets.Draft:
@@ -174,7 +176,7 @@ def _plan_payments(order: Order, sale: OfflineSale, stamp: entries.Stamp, flags:
     """
     total, step = order.head.order_total, shop.current().cash_step
     charged = total if sale.basket.expected_total is None else sale.basket.expected_total
-    tenders, covered = sale.tenders or [entries.Tender(amount=ZERO)], 0 * total
+    tenders, covered = list(map(_with_owner, sale.tenders)) or [entries.Tender(amount=ZERO)], 0 * total
     payments: list[Entry] = []
     for number, tender in enumerate(tenders, 1):
         is_last = number == len(tenders)
@@ -195,19 +197,43 @@ def _plan_payments(order: Order, sale: OfflineSale, stamp: entries.Stamp, flags:
             payments.append(entries.with_tender(entry, tender))
         except GiftCardNotFound:
             payments.append(replace(entry, method=methods.GIFT_CARD))
-        if methods.card_method(payments[-1].method) and payments[-1].card_id is None:
+        if tender.store_credit and not _may_spend(order, payments, tender.store_credit, sale):
+            payments[-1] = replace(payments[-1], card_id=None, operation=None)
+        if methods.claims_card(payments[-1].method) and payments[-1].card_id is None:
             flags.append(Flag(Difference.CARD, actual=str(collected)))
     if total != covered or total != charged:
         flags.append(Flag(Difference.TOTAL, None, str(total), str(charged if covered == total else covered)))
     return payments
 
 
+def _with_owner(tender: entries.Tender) -> entries.Tender:
+    """Return a tender that names the owner of its store credit, in place of an order that only leads to it."""
+    named_id = tender.store_credit
+    return replace(tender, store_credit=store_credit.find(named_id).owner_id) if named_id else tender
+
+
+def _may_spend(order: Order, payments: Sequence[Entry], owner_id: UUID, sale: OfflineSale) -> bool:
+    """Tell whether the last payment could have been taken from this credit online."""
+    try:
+        store_credit.require_owner(order, owner_id)
+    except RequestInvalid:
+        return False
+    return sale.may_pay_out or not store_credit.is_payout(order, payments, owner_id)
+
+
 def _find_share_of_card(
     card: entries.Tender, due: Decimal, earlier: Sequence[Entry], later: Sequence[entries.Tender]
 ) -> Decimal:
     """Return what a card without an amount has paid: its balance, as online, unless the later payments tell more."""
-    card_id = gift_cards.credit_id(card.store_credit) if card.store_credit else gift_cards.id_of(card.gift_card or "")
-    balance = gift_cards.balance(card_id) - sum(one.collected for one in earlier if one.card_id == card_id)
+    try:
+        found = (
+            gift_cards.get_credit(card.store_credit)
+            if card.store_credit
+            else gift_cards.get_by_code(card.gift_card or "")
+        )
+        balance = found.balance - sum(one.collected for one in earlier if one.card_id == found.card_id)
+    except GiftCardNotFound:
+        balance = ZERO
     amount = max(min(balance, due - sum(one.amount or ZERO for one in later)), ZERO)
     least = due - sum(one.amount if one.amount is not None else one.tendered or due for one in later)
     return least if least - amount >= (shop.current().cash_step or ZERO) else amount
@@ -227,7 +253,9 @@ def complete(order: Order) -> Order | None:
             flags.append(Flag(Difference.STOCK, row.line, available, str(sold)))
     for planned in order.stored_entries:
         for payment in _debit_card(order, planned, flags):
-            payments.append(replace(payment, number=len(payments) + 1, version=head.version + 1))
+            method = payment.method if payment.card_id else methods.without_card(payment.method)
+            payments.append(replace(payment, number=len(payments) + 1, version=head.version + 1, method=method))
+    flags += unpaid_loads.list_flags(order, payments)
     order_listings.add(order)
     sales_sums.note_change(head.created_at)
     return order_rows.complete_sale(order, payments, replace(terms, flags=tuple(flags)), at=clocks.now())

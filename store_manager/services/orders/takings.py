@@ -57,8 +57,7 @@ def differs_from_total(order: Order) -> bool:
 
 def is_uncovered(order: Order, payment: Entry) -> bool:
     """Tell whether an offline till accepted a gift card or store credit for this payment, and no card gave it."""
-    method = methods.key(payment.method).removeprefix("UNVERIFIED")
-    return differs_from_total(order) and payment.card_id is None and methods.card_method(method) is not None
+    return differs_from_total(order) and payment.card_id is None and methods.claims_card(payment.method)
 
 
 def _find_unrefunded(order: Order) -> dict[int, Part]:

@@ -1,11 +1,13 @@
 // Offline sales that differ from what the store expected, and a manager's review of them.
 
-import { call } from "../../ui/api.js";
+import { decimalOf, unitsOf } from "../../shared/orders/labels.js";
+import { call, callOnce } from "../../ui/api.js";
+import { confirm } from "../../ui/dialog.js";
 import { Field, Form, useForm } from "../../ui/form.js";
 import { dateTime, money } from "../../ui/formats.js";
 import { Heading } from "../../ui/heading.js";
-import { usePages } from "../../ui/loading.js";
-import { Empty, notify } from "../../ui/notice.js";
+import { useLoad, usePages } from "../../ui/loading.js";
+import { Action, Empty, notify } from "../../ui/notice.js";
 import { h } from "../../ui/preact.js";
 import { href } from "../../ui/routes.js";
 import { may } from "../../ui/session.js";
@@ -26,7 +28,9 @@ function explainFlag(order, { kind, line, expected, actual }) {
     if (kind === "TIME" && value) {
       return dateTime(value);
     }
-    return ["PRICE", "DISCOUNT", "TOTAL", "CARD"].includes(kind) ? money(value ?? 0, order.currency) : value;
+    return ["PRICE", "DISCOUNT", "TOTAL", "CARD", "UNPAID_LOAD"].includes(kind)
+      ? money(value ?? 0, order.currency)
+      : value;
   }
   /** @type {Record<string, string | false | null>} */
   const variants = {
@@ -72,6 +76,35 @@ export function FlaggedSales() {
   ];
 }
 
+/** Offers to void what a sale has loaded without payment. @param {{ order_id: string, card_id: string }} props */
+function UnpaidLoad({ order_id, card_id }) {
+  const path = { card_id };
+  const load = useLoad(() => call("GET", "/gift-cards/{card_id}", { path }), [card_id]);
+  const own = load.data?.operations.filter((one) => one.order_id === order_id) ?? [];
+  const held = own.reduce((sum, one) => sum + unitsOf(one.held), 0n);
+  const values = { amount: money(decimalOf(held)), last4: load.data?.last4 };
+  async function run() {
+    const question = { title: t("void_unpaid", values), text: t("void_unpaid_text"), action: t("void_unpaid_now") };
+    if (await confirm({ ...question, isDanger: true })) {
+      await callOnce("POST", "/gift-cards/{card_id}/voids", { path, body: { order_id } });
+      await load.reload();
+    }
+  }
+  if (held > 0n) {
+    const action = may("void_gift_card") && h(Action, { class: "danger", run }, t("void_unpaid", values));
+    return h("p", null, t("review_releases", values), " ", action);
+  }
+  return own.some((one) => one.kind === "VOID") ? h("p", null, t("unpaid_voided", values)) : null;
+}
+
+/** @param {Order} order */
+const unpaidCards = ({ lines, flags }) =>
+  new Set(
+    flags.flatMap(
+      ({ kind, line }) => (kind === "UNPAID_LOAD" && lines.find((one) => one.line === line)?.card_id) || [],
+    ),
+  );
+
 /** @param {{ order: Order, onReviewed: () => unknown }} props */
 export function Flags({ order, onReviewed }) {
   const form = useForm({ note: "" });
@@ -87,6 +120,10 @@ export function Flags({ order, onReviewed }) {
     { class: review ? "notice stack" : "notice warn stack" },
     h("h2", null, t(review ? "flags_reviewed" : "flags")),
     listFlags(order),
+    may("get_gift_card") &&
+      [...unpaidCards(order)].map((card_id) =>
+        h(UnpaidLoad, { key: `${card_id} ${review?.at}`, order_id: order.order_id, card_id }),
+      ),
     review && h("p", null, [dateTime(review.at), signedBy(review.by), review.note].filter(Boolean).join(" · ")),
     !review &&
       may("clear_flags") &&

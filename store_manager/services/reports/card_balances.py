@@ -1,0 +1,64 @@
+"""What the shop owes on gift cards and as store credit, card by card, beside what the journal says."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from typing import TYPE_CHECKING
+
+from store_manager.dao import gift_cards as card_rows
+from store_manager.database import context
+from store_manager.money import ZERO
+from store_manager.services.common import clocks
+from store_manager.services.indexes import periods
+from store_manager.services.money import journal
+from store_manager.services.reports import accounting
+
+if TYPE_CHECKING:
+    from decimal import Decimal
+    from uuid import UUID
+
+    from store_manager.models.gift_cards import GiftCard
+    from store_manager.models.journal import Figures
+
+CARDS_PER_READ = 1_000
+MAX_CARDS = 5_000
+"""A response ends with the read that reaches so many cards with money."""
+
+
+@dataclass(frozen=True)
+class Balances:
+    """The cards that have money. With `next`, more cards follow, and `gift_cards` and `store_credit` are partial."""
+
+    currency: str
+    cards: list[GiftCard]
+    gift_cards: Decimal
+    store_credit: Decimal
+    journal_gift_cards: Decimal
+    journal_store_credit: Decimal
+    next: UUID | None
+
+
+def read(currency: str, after: UUID | None = None) -> Balances:
+    """Return the cards that follow this one, highest amount first. Raises `ReportNotReady`."""
+    allowed_s, cards = context.require_time(), []
+    booked = owed_by(journal.total(journal.FIRST_TIME, periods.containing(clocks.now() + periods.DAY)[1].end))
+    while True:
+        found = card_rows.list_cards(after, CARDS_PER_READ)
+        cards += [card for card in found if card.owed]
+        after = found[-1].card_id if len(found) == CARDS_PER_READ else None
+        if after is None or len(cards) >= MAX_CARDS or context.require_time() < allowed_s / 4:
+            break
+    cards.sort(key=lambda card: card.owed, reverse=True)
+    return Balances(currency, cards, *sum_by_kind([(card, card.owed) for card in cards]), *booked, after)
+
+
+def owed_by(figures: Figures) -> tuple[Decimal, Decimal]:
+    """Return what figures of the journal add to the gift cards and to the store credit that the shop owes."""
+    debits = accounting.debits_of(figures)
+    return ZERO - debits.get("gift_cards", ZERO), ZERO - debits.get("store_credit", ZERO)
+
+
+def sum_by_kind(amounts: list[tuple[GiftCard, Decimal]]) -> tuple[Decimal, Decimal]:
+    """Return the sum of the amounts that belong to gift cards, and that of the others."""
+    of_gift_cards = sum((amount for card, amount in amounts if card.is_gift_card), ZERO)
+    return of_gift_cards, sum((amount for _, amount in amounts), ZERO) - of_gift_cards
