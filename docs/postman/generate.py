@@ -483,6 +483,7 @@ FOLDERS: dict[str, tuple[Step, ...]] = {
         Step("find_gift_card", 200, body={"code": "{{card_code}}"}, checks=("Number(answer.balance) === 0",)),
         Step("get_gift_card", 200, path=THE_CARD),
         Step("pay_out_gift_card", 409, name="Pay out an empty card", path=THE_CARD, body={"method": "CASH"}),
+        Step("report_card_balances", 200),
         Step("replace_gift_card_code", 200, path=THE_CARD),
         Step("void_gift_card", 409, name="Void an empty card", path=THE_CARD),
         Step("get_payout_receipt", 404, name="Read the receipt of an unknown payout", path=NO_PAYOUT),

@@ -6,7 +6,8 @@ from functools import partial
 from typing import TYPE_CHECKING
 from uuid import UUID
 
-from store_manager.audit.findings import Check, Code, Finding, inspect_repeatedly
+from store_manager.audit import liabilities
+from store_manager.audit.findings import Check, Code, Finding, GracePeriod, Severity, inspect_repeatedly
 from store_manager.dao import gift_cards as card_rows
 from store_manager.dao import journal as journal_rows
 from store_manager.dao import orders, scans
@@ -22,6 +23,7 @@ from store_manager.services.orders import effects
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
+    from decimal import Decimal
 
     from store_manager.dao.scans import ScanPage
     from store_manager.models.orders import Order
@@ -31,6 +33,10 @@ class BookingCheck(Check[OrderRow, UUID]):
     """Checks that journal, tills and cards have followed each settled order. `OrderCheck` reports unsettled ones."""
 
     name = "payments"
+
+    def __init__(self, grace: GracePeriod) -> None:
+        super().__init__(grace)
+        self._old_shortfalls: dict[UUID, tuple[Decimal, ...]] = {}
 
     def pages(self) -> Iterator[ScanPage[OrderRow]]:
         """Yield the ids of the orders."""
@@ -44,7 +50,7 @@ class BookingCheck(Check[OrderRow, UUID]):
         return [
             key
             for key, some in booked.items()
-            if some and (any(judge_booking(some, stored)) or any(_judge_cards(found[key])))
+            if some and (any(judge_booking(some, stored)) or any(self._judge_cards(found[key], some)))
         ]
 
     def inspect(self, key: UUID) -> list[Finding]:
@@ -52,7 +58,20 @@ class BookingCheck(Check[OrderRow, UUID]):
         order = orders.find(key, serial=True)
         if order is None or not order.head.settled:
             return []
-        return [*judge_booking(_list_bookings(order)), *_judge_cards(order)]
+        booked = _list_bookings(order)
+        return [*judge_booking(booked), *self._judge_cards(order, booked)]
+
+    def _judge_cards(self, order: Order, booked: list[Booking]) -> Iterator[Finding]:
+        yield from _judge_operations(order)
+        if booked and any(shortfall := liabilities.find_shortfall(order, booked)):
+            if liabilities.is_from_before_the_upgrade(order):
+                self._old_shortfalls[order.head.order_id] = shortfall
+            else:
+                yield liabilities.describe({order.head.order_id: shortfall})
+
+    def finish(self) -> list[Finding]:
+        """Return one note for all orders that an earlier version booked differently from their cards."""
+        return [liabilities.describe(self._old_shortfalls, Severity.NOTE)] if self._old_shortfalls else []
 
 
 def _list_bookings(order: Order) -> list[Booking]:
@@ -91,7 +110,7 @@ def judge_copy(position: Position, figures: Figures, stored: dict[str, str]) -> 
         yield Finding(Code.JOURNAL_WRONG, "The journal's amounts differ from those of the source", where, repair=repair)
 
 
-def _judge_cards(order: Order) -> Iterator[Finding]:
+def _judge_operations(order: Order) -> Iterator[Finding]:
     for credit in effects.credits_of(order):
         found = card_rows.find_operation(credit.card_id, credit.key)
         amount, held = (0, 0) if found is None or found.undone else (found.amount, found.held or 0)

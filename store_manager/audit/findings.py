@@ -71,6 +71,7 @@ class Code(StrEnum):
     RECEIPT_NUMBER_WRONG = "RECEIPT_NUMBER_WRONG"
     CARD_BALANCE_WRONG = "CARD_BALANCE_WRONG"
     CARD_OPERATION_WRONG = "CARD_OPERATION_WRONG"
+    CARDS_DIFFER = "CARDS_DIFFER"
 
 
 class Severity(StrEnum):
@@ -78,6 +79,8 @@ class Severity(StrEnum):
 
     WRONG = "wrong"
     IN_FLIGHT = "in flight"
+    NOTE = "note"
+    """It was right by the rules of the version that stored it."""
 
 
 @dataclass(frozen=True)

@@ -5,8 +5,11 @@ from __future__ import annotations
 from operator import attrgetter
 from typing import TYPE_CHECKING
 
+from cassandra.cqlengine.connection import get_session
+
 from store_manager.dao import conditional
 from store_manager.database.queries import param, params, prepare, run_batch
+from store_manager.database.statements import Statement
 from store_manager.models.gift_cards import HEAD, CardOperation, GiftCard
 
 if TYPE_CHECKING:
@@ -20,6 +23,10 @@ _CHANGE = prepare(_CARD.iff(version=param()).update(**params("balance", "version
 _FIND_OPERATION = prepare(CardOperation.objects.filter(**params("card_id", "operation")))
 _LIST_OPERATIONS = prepare(CardOperation.objects.filter(card_id=param(), operation__gt=HEAD))
 _WRITE_OPERATION = prepare(CardOperation.objects.insert())
+# CQL text, because cqlengine has no PER PARTITION LIMIT. The row with the balance is the first of its partition.
+_CARDS = f"SELECT {', '.join(GiftCard.columns_except())} FROM {{keyspace}}.gift_cards"
+_LIST_FIRST = Statement(f"{_CARDS} PER PARTITION LIMIT 1 LIMIT ?")
+_LIST_AFTER = Statement(f"{_CARDS} WHERE token(card_id) > token(?) PER PARTITION LIMIT 1 LIMIT ?")
 
 _effect_of = attrgetter("amount", "undone", "payout", "held", "import_id")
 
@@ -38,6 +45,15 @@ def find(card_id: UUID, *, serial: bool = False) -> GiftCard | None:
     Consistency: the read level, or SERIAL when asked. Idempotent. Partition: (card_id).
     """
     return _FIND.one(card_id=card_id, level=conditional.SERIAL if serial else None)
+
+
+def list_cards(after: UUID | None, limit: int) -> list[GiftCard]:
+    """Return the cards that follow this one in the order of their tokens.
+
+    Consistency: the read level. Idempotent. Partitions: up to `limit`.
+    """
+    statement, values = (_LIST_AFTER, [after, limit]) if after else (_LIST_FIRST, [limit])
+    return [GiftCard.from_row(row) for row in get_session().execute(statement, values, fetch_size=limit).current_rows]
 
 
 def find_operation(card_id: UUID, operation: str) -> CardOperation | None:

@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, Any
 from store_manager.dao import chunks, conditional
 from store_manager.dao.versioned import VersionedRows
 from store_manager.database.queries import param, prepare
+from store_manager.models.gift_cards import UNVERIFIED
 from store_manager.models.orders import CONFIRMED, FULFILLED, PAID, PENDING, Order, OrderRow
 
 if TYPE_CHECKING:
@@ -235,7 +236,8 @@ def _advance(
     """
     head = order.head
     if entries and entries[-1].completes:
-        changed = changed | {"payment_method": entries[-1].method, "payment_reference": entries[-1].reference}
+        method = entries[-1].method and entries[-1].method.removeprefix(UNVERIFIED)  # as the caller has named it
+        changed = changed | {"payment_method": method, "payment_reference": entries[-1].reference}
     after = order.replace(**changed, **{name: getattr(head, name) | items for name, items in added.items()})
     unstored = tuple(entries) if head.entries else (*order.entries, *entries)
     if head.entries or unstored != after.entries:

@@ -19,6 +19,9 @@ HEAD = ""
 GIFT_CARD, STORE_CREDIT = "GIFT_CARD", "STORE_CREDIT"
 """The kinds of cards."""
 
+UNVERIFIED = "UNVERIFIED_"
+"""Begins the method of an entry that names a kind of card, although no card of the store was debited."""
+
 OPENING, VOID, NEW_CODE = "OPENING", "VOID", "NEW_CODE"
 """The kinds of operations that neither an order nor a payout makes."""
 

@@ -32,6 +32,11 @@ class Books:
         sums.subtract(self.before)
         return {account: amount for account, amount in sums.items() if amount}
 
+    def owed(self):
+        """Return what was added to the gift cards and to the store credit that the journal owes."""
+        debits = self.debits()
+        return [-debits.get(account, 0) for account in ("gift_cards", "store_credit")]
+
 
 def look_up(counter, *, status=None, **body):
     return counter.post("/gift-cards/lookup", body, status=status)

@@ -17,20 +17,30 @@ from store_manager.errors import (
     InsufficientBalance,
     NotFound,
     OrderNotFound,
+    ReportNotReady,
     RequestInvalid,
     UpgradeUnfinished,
     UserNotFound,
 )
 from store_manager.http.contexts import store
 from store_manager.http.fields import FlagField, IdField, TextField, TimeField, WholeField
-from store_manager.http.operations import READS_OTHER, Answer, Contract, StoreResource, answer, operation, path_id
+from store_manager.http.operations import (
+    READS_OTHER,
+    READS_REPORT,
+    Answer,
+    Contract,
+    StoreResource,
+    answer,
+    operation,
+    path_id,
+)
 from store_manager.http.representations import Fields, Input, Query, Representation, shown_fields
 from store_manager.models.gift_cards import GIFT_CARD, NEW_CODE, OPENING, STORE_CREDIT, VOID, CardOperation, GiftCard
 from store_manager.money import ZERO
 from store_manager.services.access.roles import CLERK, MANAGER
-from store_manager.services.customers import users
 from store_manager.services.money import gift_cards, payouts, receipts, voids
-from store_manager.services.orders import lifecycle
+from store_manager.services.orders import lifecycle, store_credit
+from store_manager.services.reports import card_balances
 
 if TYPE_CHECKING:
     from flask import Response
@@ -110,6 +120,24 @@ LOOKUP = Input(
     min_fields=1,
     example={"code": _CODE},
 )
+BALANCES = Representation(
+    "CardBalances",
+    {
+        "cards": list_of(CARD, "The cards with a balance or with held money, highest amount first"),
+        "gift_cards": amount("What these gift cards have, including `held`"),
+        "store_credit": amount("What this store credit has"),
+        "journal_gift_cards": amount("What the journal owes for all gift cards"),
+        "journal_store_credit": amount("What the journal owes for all store credit"),
+        "currency": text("ISO 4217 code of the currency", "CAD", required=True),
+        "next": IdField(
+            description="The `cursor` for more cards; add their `gift_cards` and `store_credit` to these",
+            required=True,
+            nullable=True,
+        ),
+    },
+    rows=("cards",),
+)
+BALANCE_QUERY = Query("CardBalanceQuery", {"cursor": IdField(description="The `next` of the previous response")})
 VOID_NEW = Input(
     "GiftCardVoidNew",
     {
@@ -195,8 +223,32 @@ class GiftCardLookup(StoreResource):
             raise RequestInvalid("Name only one card.", [FieldError(name, "can't be combined") for name in body])
         if "code" in body:
             return answer(CARD, gift_cards.look_up(body["code"]))
-        owner = users.get(body["user_id"]) if "user_id" in body else lifecycle.get(body["order_id"]).head
-        return answer(CARD, gift_cards.get_credit(owner.user_id or body["order_id"]))
+        if "user_id" in body:
+            return answer(CARD, store_credit.get_of_customer(body["user_id"]))
+        return answer(CARD, store_credit.find(lifecycle.get(body["order_id"]).head.order_id).card)
+
+
+@ns.route("/reports/balances")
+class BalanceReport(StoreResource):
+    """What the shop owes."""
+
+    @operation(
+        ns,
+        Contract(
+            "report_card_balances",
+            {200: Answer("The cards that have money", BALANCES)},
+            query=BALANCE_QUERY,
+            needs=MANAGER,
+            refuses=(ReportNotReady,),
+            reads=READS_REPORT,
+        ),
+    )
+    def get(self, query: dict[str, Any]) -> Response:
+        """List what the shop owes on gift cards and as store credit, beside the journal's totals.
+
+        It reads every card. Sales that are made meanwhile can make the totals differ.
+        """
+        return answer(BALANCES, card_balances.read(store().settings.store_currency, query.get("cursor")))
 
 
 @ns.route("/<card_id>")

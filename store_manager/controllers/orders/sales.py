@@ -18,6 +18,7 @@ from store_manager.errors import (
     StockShort,
     TotalChanged,
 )
+from store_manager.http.access import may
 from store_manager.http.fields import MoneyField, TextField, TimeField, WholeField
 from store_manager.http.operations import READS_OTHER, Answer, Contract, StoreResource, answer, operation, path_id
 from store_manager.http.pagination import page_of, page_query
@@ -135,7 +136,9 @@ class Sales(StoreResource):
         basket = inputs.read_basket(body, is_offline="sold_at" in body)
         tenders, till = inputs.read_tenders(body), body.get("till")
         if "sold_at" in body:
-            reported = OfflineSale(basket, tenders, body["sold_at"], till, may_discount)
+            reported = OfflineSale(
+                basket, tenders, body["sold_at"], till, may_discount, may_discount and may(inputs.PAYS_OUT)
+            )
             sale = sales.book_offline(reported, key)
         else:
             sale = sales.sell(basket, tenders, till, key)

@@ -1,11 +1,9 @@
 """Payment methods. A method is any text; the store gives a meaning to the three that are named here."""
 
+from store_manager.models.gift_cards import UNVERIFIED
 from store_manager.services.common import texts
 
 CASH, GIFT_CARD, STORE_CREDIT = "CASH", "GIFT_CARD", "STORE_CREDIT"
-
-UNVERIFIED = "UNVERIFIED_"
-"""Begins the method of a payment that names GIFT_CARD or STORE_CREDIT, but that no card of the store has made."""
 
 
 def key(method: str | None) -> str:
@@ -25,7 +23,7 @@ def card_method(method: str | None) -> str | None:
 
 def without_card(method: str | None) -> str | None:
     """Return the method for a payment that debits no card, so that the journal goes on owing what the cards hold."""
-    return UNVERIFIED + key(method) if key(method) in (GIFT_CARD, STORE_CREDIT) else method
+    return f"{UNVERIFIED}{method}" if key(method) in (GIFT_CARD, STORE_CREDIT) else method
 
 
 def claims_card(method: str | None) -> bool:

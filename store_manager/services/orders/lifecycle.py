@@ -37,6 +37,7 @@ from store_manager.services.access import callers
 from store_manager.services.common import clocks, outcomes, parallel
 from store_manager.services.common.versions import check_version
 from store_manager.services.indexes import changes, order_listings
+from store_manager.services.money import methods
 from store_manager.services.orders import effects, entries, settling
 from store_manager.services.orders.entries import Tender
 from store_manager.services.orders.intents import ADVANCING, CHANGING, Intent
@@ -168,6 +169,8 @@ def pay(
 
     Raises as `advance` and `entries.plan_payment`.
     """
+    if not (details.get("gift_card") or details.get("store_credit")):
+        method = methods.without_card(method)
     tender = Tender(method, reference, **details)
 
     def step(order: Order) -> Order | None:

@@ -163,6 +163,11 @@ def pay_out(shop):
     ]
 
 
+@case("report_card_balances")
+def report_card_balances(shop):
+    return Call("/gift-cards/reports/balances", vary={"?cursor": gift_card(shop, 9)["card_id"]})
+
+
 @case("void_gift_card")
 def void_gift_card(shop):
     url = f"/gift-cards/{gift_card(shop, 9)['card_id']}"

@@ -10,6 +10,7 @@ import { href } from "../../ui/routes.js";
 import { may, shop } from "../../ui/session.js";
 import { texts } from "../../ui/texts.js";
 import { Closing, Closings, Journal, journalCursor, Takings, Taxes } from "./accounting.js";
+import { Balances } from "./balances.js";
 import { BestSellers, HighestSpenders, Margins, SalesByDay, StockValue } from "./selling.js";
 
 /** @import { ComponentType } from "../../ui/preact.js" */
@@ -82,6 +83,13 @@ const REPORTS = [
     path: "/orders/reports/journal",
     covers: "period",
     option: { name: "per", values: named("day", "document") },
+  },
+  {
+    name: "balances",
+    needs: "report_card_balances",
+    component: Balances,
+    path: "/gift-cards/reports/balances",
+    covers: "now",
   },
   {
     name: "closings",

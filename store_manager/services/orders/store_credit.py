@@ -1,0 +1,84 @@
+"""Whose store credit an id spends, and what it may pay for.
+
+A customer's credit pays for the goods of that customer, or of a sale that names none. Credit without a customer, or of
+one who was erased, is a credit note: the number of a receipt finds it, and anybody can spend it.
+"""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, NamedTuple
+from uuid import UUID
+
+from store_manager.dao import orders as order_rows
+from store_manager.dao import users as user_rows
+from store_manager.models.claims import ACTIVE
+from store_manager.models.order_money import REFUND
+from store_manager.services.customers import users
+from store_manager.services.money import gift_cards, methods
+from store_manager.services.orders.baskets import field_error
+
+if TYPE_CHECKING:
+    from collections.abc import Iterator, Sequence
+
+    from store_manager.models.gift_cards import GiftCard
+    from store_manager.models.order_money import Entry
+    from store_manager.models.orders import Order
+
+
+class Credit(NamedTuple):
+    """Store credit, and the customer or order that it belongs to."""
+
+    owner_id: UUID
+    card: GiftCard
+
+
+def find(named_id: UUID) -> Credit:
+    """Return the credit of a customer or an order. An order that has none leads to where its refunds went."""
+    own = Credit(named_id, gift_cards.get_credit(named_id))
+    order = None if own.card.balance else order_rows.find(named_id)
+    if order is None:
+        return own
+    others = [Credit(owner_id, gift_cards.get_credit(owner_id)) for owner_id in dict.fromkeys(_list_owners(order))]
+    return next((one for one in others if one.card.balance), others[0] if others else own)
+
+
+def _list_owners(order: Order) -> Iterator[UUID]:
+    """Yield the owners of the credit to which the refunds of an order went, newest first, and then its customer."""
+    for entry in reversed(order.entries):
+        if entry.kind == REFUND and entry.card_id and entry.method == methods.STORE_CREDIT:
+            try:
+                owner_id = UUID(entry.reference or "")
+            except ValueError:  # an exchange, or the caller's own reference
+                continue
+            if gift_cards.credit_id(owner_id) == entry.card_id:
+                yield owner_id
+    if order.head.user_id:
+        yield order.head.user_id
+
+
+def get_of_customer(user_id: UUID) -> GiftCard:
+    """Return a customer's credit. It outlasts the customer's erasure. Raises `UserNotFound`."""
+    card = gift_cards.get_credit(user_id)
+    if not card.balance:
+        users.get(user_id)
+    return card
+
+
+def require_owner(order: Order, owner_id: UUID, param: str = "store_credit") -> None:
+    """Raise `RequestInvalid` if the credit belongs to another customer than the order's."""
+    if order.head.user_id not in (None, owner_id) and _is_customer(owner_id):
+        raise field_error(param, "belongs to another customer than the one of this sale")
+
+
+def is_payout(order: Order, payments: Sequence[Entry], owner_id: UUID) -> bool:
+    """Tell whether the last payment of a sale moves a customer's credit onto a gift card, which anybody can spend."""
+    if not order.cards_sold:
+        return False
+    from_credit = (one for one in payments if one.card_id and one.method == methods.STORE_CREDIT)
+    goods = order.head.order_total - order.cards_sold
+    return bool(sum(one.collected for one in from_credit) > goods) and _is_customer(owner_id)
+
+
+def _is_customer(owner_id: UUID) -> bool:
+    user = user_rows.find(owner_id)
+    return user is not None and user.state == ACTIVE
