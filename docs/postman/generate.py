@@ -236,6 +236,13 @@ FOLDERS: dict[str, tuple[Step, ...]] = {
             checks=("answer.lines[0].values.price === '1234.50'",),
         ),
         Step(
+            "batch_balances",
+            200,
+            query={"preview": "true"},
+            body={"lines": [{"code": "{{$guid}}", "balance": "20.00"}]},
+            checks=("answer.lines[0].outcome === 'created'",),
+        ),
+        Step(
             "batch_history",
             200,
             query={"preview": "true"},

@@ -130,7 +130,7 @@ def _read_named(_context: click.Context, _option: click.Parameter, given: tuple[
     "--refused", type=click.Path(dir_okay=False, path_type=Path), help="Write the rows to correct to this CSV file."
 )
 def import_(file: Path | None, *, preview: bool, undo: bool, yes: bool, show_all: bool, **options: Any) -> None:
-    """Import FILE (CSV, .xlsx, .xls or .ods): products, prices, costs, stock, deliveries, customers or past sales.
+    """Import FILE (CSV, .xlsx, .xls or .ods): products, prices, costs, stock, deliveries, customers, sales, balances.
 
     First it shows what will change. The same file can be imported again after an interruption: nothing is done twice.
     It exits with 1 if a row is wrong or refused.
@@ -367,7 +367,7 @@ def _undo(reference: str) -> None:
 def _name_of(line: runs.Line) -> str:
     """Return the SKU of the product of a line; without a product that is on sale, the id."""
     found = products.find_named([{"product_id": line.product_id}])[0] if line.product_id else []
-    return found[0].sku if found else str(line.product_id or line.user_id)
+    return found[0].sku if found else str(line.planned_id)
 
 
 def _undo_one(batch_id: Any) -> Batch:

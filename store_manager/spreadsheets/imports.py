@@ -16,7 +16,7 @@ from store_manager.errors import ReferenceTaken, RequestInvalid
 from store_manager.models.batches import MAX_LINES
 from store_manager.services.batches import column_choices, runs
 from store_manager.services.catalogue import products
-from store_manager.services.common import clocks
+from store_manager.services.common import clocks, upgrades
 from store_manager.services.common.texts import identity_of
 from store_manager.services.shop import shop
 from store_manager.spreadsheets.faults import Fault
@@ -63,6 +63,7 @@ def target_of(settings: Settings, check: Check) -> Target:
         untaxed_class=next((one.name for one in current.tax_classes if not one.taxes), None),
         tax_rates={name: list(current.rates(name, today).values()) for name in classes},
         recall=lambda headers: column_choices.recall(original_headers(headers)),
+        takes_balances=upgrades.is_finished(),
         check=check,
         find_products=_find_products,
         find_by_name=_find_by_name,

@@ -12,6 +12,7 @@ from itertools import filterfalse
 from typing import TYPE_CHECKING
 
 from store_manager.services.common.texts import identity_of
+from store_manager.spreadsheets.balance_columns import recognise as recognise_balances
 from store_manager.spreadsheets.faults import Fault
 from store_manager.spreadsheets.layout import guesses, kinds, programs
 from store_manager.spreadsheets.layout.doubts import Doubts, column_question
@@ -63,7 +64,10 @@ class Layout:
         """If the only option is a pack: the names that have several. Any other pack only describes its product."""
         try:
             self.assigned = self._read_choices(hints)
-            self.program = recognise_sales(header, self.assigned, hints.kind) or self.program
+            for recognise in (recognise_balances, recognise_sales):
+                if program := recognise(header, self.assigned, hints.kind):
+                    self.program = program
+                    break
             self._match_declared()
             self._find_locations()
             self._declared = set(self.fields)

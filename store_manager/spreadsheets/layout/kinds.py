@@ -12,7 +12,7 @@ if TYPE_CHECKING:
 
 PRODUCTS, PRICES, STOCK, DELIVERY, CUSTOMERS = "products", "prices", "stock", "delivery", "customers"
 COSTS = "costs"
-HISTORY = "history"
+HISTORY, GIFT_CARDS = "history", "gift_cards"
 
 
 @dataclass(frozen=True)
@@ -43,6 +43,8 @@ _PRODUCT_FIELDS = (
 )
 _COUNT_FIELDS = (*_CODES, "option", "on_hand", "new_count", "unit", "case_size", "location", "counted_at")
 _SUPPLIER_FIELDS = (*_CODES, "option", "cost", "case_cost", "currency", "unit", "case_size")
+_CUSTOMER_FIELDS = ("name", "first_name", "email", "phone", "tax_exemption", "exempt_from", "tax_exempt", "taxable")
+_CARD_FIELDS = ("card_code", "opening_balance", "currency", "card_status", "expires_at")
 KINDS = {
     kind.name: kind
     for kind in (
@@ -55,9 +57,10 @@ KINDS = {
         Kind(
             CUSTOMERS,
             "customers",
-            ("name", "first_name", "email", "phone", "tax_exemption", "exempt_from", "tax_exempt", "taxable"),
-            (("email", "phone"),),
+            (*_CUSTOMER_FIELDS, "opening_balance", "currency"),
+            (("email", "phone", "opening_balance"), ("name", "first_name", "email", "phone")),
         ),
+        Kind(GIFT_CARDS, "balances", _CARD_FIELDS, (("card_code",), ("opening_balance",))),
     )
 }
 

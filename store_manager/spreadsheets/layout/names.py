@@ -182,6 +182,8 @@ NAMES = {
     **dict.fromkeys(("sold_time", "time_zone", "sale_status", "cancelled_at"), ""),
     **dict.fromkeys(("row_total", "row_discount", "row_tax", "order_subtotal", "order_discount"), ""),
     **dict.fromkeys(("order_shipping", "order_tax", "order_total", "order_refund"), ""),
+    "card_code": "gift card number, gift card code",
+    **dict.fromkeys(("opening_balance", "card_status", "expires_at"), ""),
     "tax_exempt": "tax exempt, is tax exempt, vat exempt, exempt, tax free, exonere, exonere de tva",
     "tax_exemption": "tax exemption, exemption de taxe",
     "exempt_from": "exempt from, exempte de",

@@ -53,6 +53,14 @@ class LineReader(ABC):
         """Yield the lines of the rows that were read, by default one a row."""
         return (row.line for row in rows)
 
+    def check_currency(self, row: Row, field: str) -> None:
+        """Report an amount if the column of the currency names another one than the store's."""
+        if code := row.raw("currency"):
+            try:
+                numbers.check_unit(code.upper(), code, self.target.currency)
+            except Fault:
+                row.report(field, Fault("other_currency", text=code, currency=self.target.currency))
+
     def first_row_of(self, row: Row, name: str, text: str) -> int:
         """Return the first row that has this value, which may be this row."""
         return self._first_rows.setdefault(f"{name} {_IDENTITIES.get(name, texts.identity_of)(text)}", row.number)
@@ -166,14 +174,6 @@ class GoodsReader(LineReader):
             row.notes.append(Fault("first_price", columns=self.layout.header.describe(row.filled["price"][0])))
         if "price" in row.values:
             self.check_currency(row, "price")
-
-    def check_currency(self, row: Row, field: str) -> None:
-        """Report an amount if the column of the currency names another one than the store's."""
-        if code := row.raw("currency"):
-            try:
-                numbers.check_unit(code.upper(), code, self.target.currency)
-            except Fault:
-                row.report(field, Fault("other_currency", text=code, currency=self.target.currency))
 
     def _has_other_price(self, row: Row) -> bool:
         """Tell whether the columns of a program, such as those of its locations, leave a choice of prices."""

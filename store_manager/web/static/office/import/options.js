@@ -26,6 +26,7 @@ const KINDS = [
   ["delivery", "batch_adjustments"],
   ["customers", "batch_customers"],
   ["history", "batch_history"],
+  ["gift_cards", "batch_balances"],
 ];
 
 const FIELDS = `
@@ -36,6 +37,7 @@ const FIELDS = `
   new_count for_sale has_tax
   sold_time time_zone sale_status cancelled_at row_total row_discount row_tax order_subtotal order_discount
   order_shipping order_tax order_total order_refund tax_exempt
+  card_code opening_balance card_status expires_at
 `
   .trim()
   .split(/\s+/);

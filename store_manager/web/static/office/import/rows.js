@@ -16,7 +16,7 @@ const t = texts("import");
 
 const MAX_SHOWN_ROWS = 200;
 const MAX_VALUE_LENGTH = 60;
-const AMOUNTS = ["price", "sale_price", "cost"];
+const AMOUNTS = ["price", "sale_price", "cost", "store_credit"];
 
 /** @type {Record<string, string>} */
 const MARKS = { created: "good", changed: "good", refused: "bad" };
@@ -26,7 +26,7 @@ export const nameColumn = ({ letter, header }) => t("column", { letter, header }
 
 /** @param {Row} row */
 const nameRow = ({ values }) =>
-  values.sku ?? values.barcode ?? values.email ?? values.phone ?? values.number ?? values.name;
+  values.sku ?? values.barcode ?? values.email ?? values.phone ?? values.number ?? values.name ?? t("gift_card");
 
 /** @param {string} field @param {unknown} value */
 function brief(field, value) {
@@ -43,7 +43,8 @@ function describeChange(sheet, row) {
   const to = row.to ?? {};
   if (from === null) {
     const stock = "quantity" in to && t("in_stock", { units: number(to.quantity) });
-    const shown = [to.name, decimalInput(to.price), to.category, to.phone, values.sold_at, stock].filter(Boolean);
+    const amount = decimalInput(to.price ?? to.balance ?? to.store_credit);
+    const shown = [to.name, amount, to.category, to.phone, values.sold_at, stock].filter(Boolean);
     return `${nameRow(row)} · ${t("new_row", { values: shown.join(", ") })}`;
   }
   const changes = Object.keys(to).map((name) => {
