@@ -17,7 +17,8 @@ if TYPE_CHECKING:
 
 out = Console(highlight=False, soft_wrap=True, markup=False, emoji=False)
 
-_NAMING = ("sku", "barcode", "email", "phone", "number", "name")
+_NAMING = ("sku", "barcode", "email", "phone", "number", "name", "code")
+_OF_NEW = ("name", "price", "category", "phone", "balance", "store_credit")
 _MAX_VALUE = 60
 
 
@@ -73,7 +74,7 @@ def _list_cells(sheet: Sheet, shown: int, *, refused: bool) -> None:
 def describe_outcome(sheet: Sheet, line: Line, done: runs.Line) -> str:
     """Return what becomes of a row, in one line."""
     key = next(key for key in _NAMING if key in line.values)
-    name = line.values[key]
+    name = "gift card" if key == "code" else line.values[key]  # a code is a secret
     if done.problem is not None:
         details = done.problem.details
         param = (details.get("errors") or [details])[0].get("param", key)
@@ -82,7 +83,7 @@ def describe_outcome(sheet: Sheet, line: Line, done: runs.Line) -> str:
     if done.before is None:
         if after.get("open_price") and not after.get("price"):
             after = after | {"price": "open price"}
-        values = [_show(after[field]) for field in ("name", "price", "category", "phone") if field in after]
+        values = [_show(after[field]) for field in _OF_NEW if field in after]
         if "items" in line.values:
             values = [line.values["sold_at"], count_rows(len(line.values["items"]))]
         stock = [f"{after['quantity']} in stock"] if "quantity" in after else []

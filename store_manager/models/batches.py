@@ -9,8 +9,8 @@ from store_manager.models.changes import CHANGE_OPTIONS
 from store_manager.models.exposure import hidden, shown, staff_name, writable
 
 PRODUCTS, PRICES, ADJUSTMENTS, COUNTS, CUSTOMERS = "products", "prices", "adjustments", "counts", "customers"
-HISTORY = "history"
-KINDS = (PRODUCTS, PRICES, ADJUSTMENTS, COUNTS, CUSTOMERS, HISTORY)
+HISTORY, BALANCES = "history", "balances"
+KINDS = (PRODUCTS, PRICES, ADJUSTMENTS, COUNTS, CUSTOMERS, HISTORY, BALANCES)
 """What the lines of a batch can be."""
 
 CREATED, CHANGED, UNCHANGED, REFUSED, UNKNOWN = "created", "changed", "unchanged", "refused", "unknown"

@@ -59,6 +59,8 @@ class Target:
     """Returns the fields that a user has assigned to these headers before, by column."""
     may: Callable[[str], bool] = lambda _operation: True
     """Tells whether the person who imports has this permission."""
+    takes_balances: bool = True
+    """False until the upgrade is finished."""
     check: Check = lambda _batch, _values: ()
     find_products: Callable[[list[dict[str, str]]], list[Product | None]] = lambda codes: [None] * len(codes)
     """Returns the product with each `sku` or `barcode`, or None."""

@@ -23,6 +23,7 @@ from store_manager.spreadsheets.options import COMMAND_LIMITS, Hints, Limits, Ta
 from store_manager.spreadsheets.readers import lines as line_readers
 from store_manager.spreadsheets.readers.costs import CostReader, DeliveryReader
 from store_manager.spreadsheets.readers.customers import CustomerReader
+from store_manager.spreadsheets.readers.gift_cards import GiftCardReader
 from store_manager.spreadsheets.readers.history import HistoryReader
 from store_manager.spreadsheets.readers.products import ProductReader
 from store_manager.spreadsheets.readers.rows import Row, Skip
@@ -46,6 +47,7 @@ _READERS: dict[str, type[line_readers.LineReader]] = {
     kinds.COSTS: CostReader,
     kinds.DELIVERY: DeliveryReader,
     kinds.CUSTOMERS: CustomerReader,
+    kinds.GIFT_CARDS: GiftCardReader,
 }
 
 _TOGETHER = {

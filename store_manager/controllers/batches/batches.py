@@ -9,7 +9,7 @@ from flask_restx import fields as restx
 
 from store_manager.controllers.catalogue.product_fields import DETAILS
 from store_manager.controllers.orders.order_inputs import items_field
-from store_manager.errors import BatchNotFound, FieldError, RequestInvalid
+from store_manager.errors import BatchNotFound, FieldError, RequestInvalid, StoreError, UpgradeUnfinished
 from store_manager.http import problems
 from store_manager.http.access import require_exemption_allowed, require_operation
 from store_manager.http.contexts import store
@@ -49,6 +49,7 @@ from store_manager.models import BatchLine, LedgerMovement, Product, User
 from store_manager.models.base import MAX_QUANTITY
 from store_manager.models.batches import (
     ADJUSTMENTS,
+    BALANCES,
     CHANGED,
     COUNTS,
     CREATED,
@@ -61,8 +62,10 @@ from store_manager.models.batches import (
     UNCHANGED,
     UNKNOWN,
 )
-from store_manager.services.access.roles import CLERK, MANAGER
+from store_manager.services.access.roles import CLERK, MANAGER, OWNER
 from store_manager.services.batches import runs
+from store_manager.services.batches.balance_lines import CREDIT, has_balances
+from store_manager.services.money.opening_balances import MAX_CODE_LENGTH
 
 if TYPE_CHECKING:
     from uuid import UUID
@@ -239,7 +242,31 @@ COUNT_BATCH = _input_of(
     },
     example={"sku": "MOUSE-7", "quantity": 42},
 )
-CUSTOMER_BATCH = _input_of("Customer", fields_on_change(User))
+CUSTOMER_BATCH = _input_of(
+    "Customer",
+    {
+        **fields_on_change(User),
+        CREDIT: MoneyField(
+            description="The store credit that the customer has in the former program. It comes in once, and needs "
+            "`batch_balances`",
+            limits=_PRICE.limits,
+            example="20.00",
+        ),
+    },
+    example={"name": "Jane Doe", "email": "jd@example.ca"},
+)
+BALANCE_BATCH = _input_of(
+    "Balance",
+    {
+        "code": TextField(
+            description="The code of the gift card. The store does not keep it",
+            limits={"minLength": 1, "maxLength": MAX_CODE_LENGTH},
+            required=True,
+            example="7783 3200 4711 0815",
+        ),
+        "balance": MoneyField(description="What is left on it", limits=_PRICE.limits, required=True, example="20.00"),
+    },
+)
 PAST_ITEM = Input(
     "PastItem",
     {
@@ -274,13 +301,14 @@ HISTORY_BATCH = _input_of(
 )
 
 
-def _contract(name: str, body: Input, needs: str) -> Contract:
+def _contract(name: str, body: Input, needs: str, *refuses: type[StoreError]) -> Contract:
     return Contract(
         name,
         {200: Answer("A preview", BATCH), 207: Answer("The outcome of each line", BATCH, located=True)},
         body=body,
         query=PREVIEW_QUERY,
         needs=needs,
+        refuses=refuses,
         writes=True,
         keyed=True,
     )
@@ -390,7 +418,7 @@ class CountBatches(StoreResource):
 class CustomerBatches(StoreResource):
     """Batches of customers."""
 
-    @operation(ns, _contract("batch_customers", CUSTOMER_BATCH, CLERK))
+    @operation(ns, _contract("batch_customers", CUSTOMER_BATCH, CLERK, UpgradeUnfinished))
     def post(self, body: dict[str, Any], query: dict[str, Any], key: IdempotencyKey | None) -> Response:
         """Create or change up to 100 customers.
 
@@ -399,7 +427,23 @@ class CustomerBatches(StoreResource):
         """
         for line in body["lines"]:
             require_exemption_allowed(line)
+            if line.get(CREDIT) is not None:
+                require_operation("batch_balances")
         return _run(CUSTOMERS, body, query, key)
+
+
+@ns.route("/balances")
+class BalanceBatches(StoreResource):
+    """Batches of gift cards from another program."""
+
+    @operation(ns, _contract("batch_balances", BALANCE_BATCH, OWNER, UpgradeUnfinished))
+    def post(self, body: dict[str, Any], query: dict[str, Any], key: IdempotencyKey | None) -> Response:
+        """Import up to 100 gift cards from another program, with their codes and balances.
+
+        Each balance comes in once, and gets an opening entry in the journal. A code that collides with another card's
+        is refused. The first use of a code that is short enough to guess needs a manager, who replaces it.
+        """
+        return _run(BALANCES, body, query, key)
 
 
 @ns.route("/history")
@@ -449,8 +493,11 @@ class OneBatch(StoreResource):
         ),
     )
     def get(self, batch_id: UUID) -> Response:
-        """Read a batch with its lines."""
-        return answer(BATCH, runs.get(batch_id))
+        """Read a batch with its lines. A batch of gift cards needs `batch_balances`."""
+        batch = runs.get(batch_id)
+        if batch.head.kind == BALANCES:  # the id of a card gives away a short code
+            require_operation("batch_balances")
+        return answer(BATCH, batch)
 
     @operation(
         ns,
@@ -467,6 +514,9 @@ class OneBatch(StoreResource):
 
         Stock gets the opposite movement, unless it was counted later. A price or another value is restored if nobody
         has changed it since. A new product is retired and a new customer deleted, unless others have changed or used
-        them. A repeated request finishes the rest.
+        them. A balance is taken off unless it was used, which needs `batch_balances`. A repeated request finishes the
+        rest.
         """
+        if has_balances(runs.get(batch_id)):
+            require_operation("batch_balances")
         return answer(BATCH, runs.undo(batch_id), status=207)

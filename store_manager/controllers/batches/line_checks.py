@@ -11,13 +11,14 @@ import orjson
 
 from store_manager.controllers.batches.batches import (
     ADJUSTMENT_BATCH,
+    BALANCE_BATCH,
     COUNT_BATCH,
     CUSTOMER_BATCH,
     HISTORY_BATCH,
     PRICE_BATCH,
     PRODUCT_BATCH,
 )
-from store_manager.models.batches import ADJUSTMENTS, COUNTS, CUSTOMERS, HISTORY, PRICES, PRODUCTS
+from store_manager.models.batches import ADJUSTMENTS, BALANCES, COUNTS, CUSTOMERS, HISTORY, PRICES, PRODUCTS
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
@@ -32,6 +33,7 @@ BODIES: dict[str, Input] = {
     ADJUSTMENTS: ADJUSTMENT_BATCH,
     COUNTS: COUNT_BATCH,
     CUSTOMERS: CUSTOMER_BATCH,
+    BALANCES: BALANCE_BATCH,
 }
 """What each call of `/batches` takes."""
 

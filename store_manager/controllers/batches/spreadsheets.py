@@ -174,7 +174,7 @@ _QUERY = Query(
 
 
 def _show(sheet: Sheet, plan: Plan) -> dict[str, Any]:
-    in_lines: dict[str | None, str] = {"on_hand": "quantity", "received": "delta"}
+    in_lines: dict[str | None, str] = {"on_hand": "quantity", "received": "delta", "card_code": "code"}
     return {
         "kind": sheet.kind.name,
         "batch": sheet.kind.batch_kind,

@@ -57,9 +57,10 @@ class Line:
 
     @property
     def planned_id(self) -> UUID:
-        """The id of the product, customer or order that a planned line is about."""
-        if self.after and "order_id" in self.after:
-            return UUID(self.after["order_id"])
+        """The id of the product, customer, order or gift card that a planned line is about."""
+        after = self.after or {}
+        if text := after.get("order_id") or after.get("card_id"):
+            return UUID(text)
         key = self.product_id or self.user_id
         if key is None:
             raise ValueError("the line was not planned")

@@ -208,7 +208,8 @@ class CustomerKind(ResourceKind):
 
     def create(self, line: Line, batch: Batch, key: IdempotencyKey) -> None:  # noqa: ARG002 - as other kinds
         """Create a customer."""
-        users.create({name: value for name, value in _named(line.given).items() if value is not None}, key)
+        given = _named(line.given).items()
+        users.create({name: value for name, value in given if value is not None and name not in self.foreign}, key)
 
     def undo(self, batch: Batch, line: Line) -> str:
         """Delete a new customer; what others had before is not known."""

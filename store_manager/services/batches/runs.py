@@ -33,6 +33,7 @@ from store_manager.errors import (
 )
 from store_manager.models.batches import (
     ADJUSTMENTS,
+    BALANCES,
     CHANGED,
     COUNTS,
     CREATED,
@@ -49,11 +50,11 @@ from store_manager.models.changes import KEPT_DAYS
 from store_manager.money import round_amount
 from store_manager.services.access import callers
 from store_manager.services.batches import categories, records
+from store_manager.services.batches.balance_lines import CustomerWithCreditKind, GiftCardKind
 from store_manager.services.batches.history_lines import HistoryKind
 from store_manager.services.batches.lines import Batch, Kind, Line, Problem
 from store_manager.services.batches.product_lines import PriceKind, ProductKind
 from store_manager.services.batches.records import scopes_of
-from store_manager.services.batches.resources import CustomerKind
 from store_manager.services.batches.stock_lines import StockKind
 from store_manager.services.common import clocks, parallel
 from store_manager.services.common.idempotency_keys import IdempotencyKey, derive_id
@@ -312,7 +313,8 @@ KINDS: dict[str, Kind] = {
     COUNTS: StockKind(),
     PRODUCTS: ProductKind(),
     PRICES: PriceKind(),
-    CUSTOMERS: CustomerKind(),
+    CUSTOMERS: CustomerWithCreditKind(),
     HISTORY: HistoryKind(),
+    BALANCES: GiftCardKind(),
 }
 """How the lines of each kind are done."""

@@ -2,23 +2,41 @@
 
 from __future__ import annotations
 
+from decimal import Decimal
 from typing import TYPE_CHECKING
 
+from store_manager.spreadsheets import balance_columns
 from store_manager.spreadsheets.faults import Fault
+from store_manager.spreadsheets.header_patterns import Headers
 from store_manager.spreadsheets.readers.lines import LineReader
 
 if TYPE_CHECKING:
+    from store_manager.spreadsheets.layout.columns import Layout
+    from store_manager.spreadsheets.options import Hints, Target
     from store_manager.spreadsheets.readers.rows import Row
 
 IMPORTED_EXEMPTION = "Imported as exempt"
 """The reason of an exemption for which the file has only a yes."""
 
-_GRANTS_EXEMPTIONS = "batch_prices"
+_GRANTS_EXEMPTIONS, _BRINGS_BALANCES = "batch_prices", "batch_balances"
 _NO_EXEMPTION = frozenset({"no", "n", "false", "0", "none", "non", "faux"})
 
 
 class CustomerReader(LineReader):
     """Customers, known by their e-mail address, or else by their name and phone."""
+
+    def __init__(self, layout: Layout, hints: Hints, target: Target) -> None:
+        super().__init__(layout, hints, target)
+        headers = Headers(layout.header, layout.assigned)
+        is_credit = "opening_balance" in layout.assigned.values() or bool(headers.find(balance_columns.CREDIT))
+        self._obstacle = ""
+        """The reason why no balance of this file comes in."""
+        if not target.may(_BRINGS_BALANCES):
+            self._obstacle = "credit_not_allowed"
+        elif not target.takes_balances:
+            self._obstacle = "credit_waits"
+        elif not is_credit and headers.find(balance_columns.OF_DEBTORS):
+            self._obstacle = "may_be_debt"
 
     def read(self, row: Row) -> None:
         """Read a customer; first and last name become one name."""
@@ -30,6 +48,8 @@ class CustomerReader(LineReader):
             if "email" not in row.values:  # with an address, the batch names only a customer who is new
                 row.put("name", row.values.get("phone"))
         self._read_exemption(row)
+        if "opening_balance" in row.filled:
+            self._read_credit(row)
         self.report_repeat(row, "email")
 
     def _read_exemption(self, row: Row) -> None:
@@ -41,3 +61,15 @@ class CustomerReader(LineReader):
             row.copy("exempt_from")
         elif reason or "exempt_from" in row.filled:
             row.notes.append(Fault("exemption_not_allowed"))
+
+    def _read_credit(self, row: Row) -> None:
+        if self._obstacle:
+            row.notes.append(Fault(self._obstacle))
+            return
+        balance = row.get("opening_balance")
+        if Decimal(balance or 0) < 0:
+            row.notes.append(Fault("debt_not_kept"))
+        elif Decimal(balance or 0) > 0:
+            row.put("store_credit", balance)
+            self.check_currency(row, "opening_balance")
+            row.notes.append(Fault("read_as_credit"))

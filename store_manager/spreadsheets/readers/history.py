@@ -12,7 +12,6 @@ from typing import TYPE_CHECKING, Any
 
 from store_manager.money import ZERO, round_amount
 from store_manager.services.common.texts import identity_of
-from store_manager.spreadsheets import numbers
 from store_manager.spreadsheets.faults import Fault
 from store_manager.spreadsheets.layout.names import fold_name
 from store_manager.spreadsheets.readers.lines import GoodsReader, make_sku, options_in
@@ -106,7 +105,7 @@ class HistoryReader(GoodsReader):
         order = OrderAmounts.read(row)
         if not (quantity or amount or order or row.line.refused):
             raise Skip("no_value")
-        self._check_currency(row)
+        self.check_currency(row, "price" if "price" in row.filled else "row_total")
         sign = -1 if quantity < 0 or amount < 0 or status is Status.RETURN else 1
         units = round(abs(quantity), 3) if self.layout.program.name else abs(quantity)
         is_measured = units % 1 and self.layout.program.name
@@ -126,14 +125,6 @@ class HistoryReader(GoodsReader):
         if name := row.get("name"):
             product["name"] = " ".join([name, *(one for one in options_in(row) if fold_name(one) not in _ONLY_VARIANT)])
         return product
-
-    def _check_currency(self, row: Row) -> None:
-        code = row.raw("currency")
-        try:
-            numbers.check_unit(code.upper(), code, self.target.currency)
-        except Fault:
-            field = "price" if "price" in row.filled else "row_total"
-            row.report(field, Fault("other_currency", text=code, currency=self.target.currency))
 
     def _describe(self, item: _Item) -> dict[str, Any]:
         """Return an item as a batch takes it. It has a total only where its unit price would give another one."""

@@ -24,14 +24,15 @@ if TYPE_CHECKING:
 AMOUNTS = (
     *("price", "cost", "case_cost", "sale_price", "surcharge", "row_total", "row_discount", "row_tax"),
     *("order_subtotal", "order_discount", "order_shipping", "order_tax", "order_total", "order_refund"),
+    "opening_balance",
 )
 COUNTS = ("on_hand", "received", "quantity", "low_stock_at", "price_per", "new_count", "cases", "case_size")
-TIMES = ("sale_from", "sale_until", "counted_at", "sold_at")
+TIMES = ("sale_from", "sale_until", "counted_at", "sold_at", "expires_at")
 FLAGS = (
     *("active", "archived", "tracked", "by_weight", "open_price", "on_sale", "for_sale"),
     *("taxable", "has_tax", "tax_exempt"),
 )
-CODES = ("sku", "barcode", "id", "parent", "order")
+CODES = ("sku", "barcode", "id", "parent", "order", "card_code")
 _MENDED = ("name", "description", "category", "supplier", "option", "option_name")
 """The texts of a product that are better taken with a damaged letter than lost."""
 
@@ -146,7 +147,7 @@ class ValueReader:
             if moment.tzinfo is None:
                 if moment.time() == time() and field == "counted_at":
                     raise Fault("no_hour", text=moment.date())
-                is_last_day = field == "sale_until" and moment.time() == time()
+                is_last_day = field in ("sale_until", "expires_at") and moment.time() == time()
                 moment = moment.replace(tzinfo=self._target.timezone) + timedelta(days=is_last_day)
             return moment.astimezone(UTC).isoformat()
         except (ValueError, OverflowError) as error:

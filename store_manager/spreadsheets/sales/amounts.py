@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING
 
 from store_manager.money import ZERO, minor_unit, round_amount, share
 from store_manager.spreadsheets.faults import Fault
+from store_manager.spreadsheets.header_patterns import squeeze
 from store_manager.spreadsheets.layout.names import read_header
 from store_manager.spreadsheets.sales import columns
 
@@ -35,8 +36,8 @@ class RowAmounts:
             layout.header.names[layout.fields[field][0]] if field in layout.fields else ""
             for field in ("row_total", "row_discount")
         )
-        self._is_gross = bool(re.fullmatch(columns.GROSS, columns.squeeze(total)))
-        self._is_net = bool(re.fullmatch(columns.NET, columns.squeeze(total))) or (
+        self._is_gross = bool(re.fullmatch(columns.GROSS, squeeze(total)))
+        self._is_net = bool(re.fullmatch(columns.NET, squeeze(total))) or (
             "row_total" in layout.assigned.values() and not self._is_gross
         )
         self._is_percentage = bool(_PERCENTAGE.search(discount))

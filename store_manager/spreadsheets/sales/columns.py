@@ -1,6 +1,6 @@
 """Recognises a file of past sales, and finds the columns that only such a file has.
 
-All patterns are regular expressions on folded headers without spaces. Commas separate them, the best one first.
+The patterns are those of `header_patterns`.
 """
 
 from __future__ import annotations
@@ -8,9 +8,9 @@ from __future__ import annotations
 import re
 from typing import TYPE_CHECKING
 
+from store_manager.spreadsheets.header_patterns import Headers, squeeze
 from store_manager.spreadsheets.layout.doubts import DOCUMENT_KINDS, kind_question
 from store_manager.spreadsheets.layout.kinds import HISTORY
-from store_manager.spreadsheets.layout.names import fold_name, read_header
 from store_manager.spreadsheets.layout.programs import Program
 
 if TYPE_CHECKING:
@@ -85,11 +85,6 @@ _PROGRAMS: dict[str, tuple[str, dict[str, str]]] = {
 """By program: the headers that it must have, and its own columns. An empty text says that no column is this field."""
 
 
-def squeeze(header: str) -> str:
-    """Return a header as the patterns see it, without a remark in brackets."""
-    return fold_name(re.sub(r"\([^)]*\)", "", header)).replace(" ", "")
-
-
 def recognise(header: HeaderRow, assigned: Mapping[int, str], kind: str | None) -> Program | None:
     """Return how to read a file of sales; None for any other file. `kind` is what the user says that it is.
 
@@ -97,37 +92,23 @@ def recognise(header: HeaderRow, assigned: Mapping[int, str], kind: str | None) 
     """
     if kind not in (None, HISTORY):
         return None
-    names = {column: squeeze(name) for column, name in enumerate(header.names) if column not in assigned}
-    usual = {assigned.get(column, read_header(name).field): column for column, name in enumerate(header.names)}
+    headers = Headers(header, assigned)
+    usual = headers.usual
     program, own = next(
-        (
-            (name, own)
-            for name, (marks, own) in _PROGRAMS.items()
-            if all(_find(one, names) for one in marks.split(", "))
-        ),
+        ((name, own) for name, (marks, own) in _PROGRAMS.items() if all(map(headers.find, marks.split(", ")))),
         ("", {"option": ""}),
     )
     patterns = {field: forms for field, forms in _COLUMNS.items() if field not in usual} | own
-    found = {field: _find(forms, names) for field, forms in patterns.items()}
+    found = {field: headers.find(forms) for field, forms in patterns.items()}
     columns = usual | {field: of_field[0] for field, of_field in found.items() if of_field}
     if not (program or kind or _are_sales(header, columns, usual=set(usual))):
         return None
-    declared = {
-        field: ", ".join(re.escape(fold_name(header.names[column])) for column in of_field)
-        for field, of_field in found.items()
-        if of_field or field in own
-    }
+    declared = {field: headers.declare(of_field) for field, of_field in found.items() if of_field or field in own}
     if "row_total" in columns and not usual.keys() & {"price", "unit_price"}:
         declared["price"] = ""
         if not program and "description" in usual and "name" not in columns:
-            declared["name"] = re.escape(fold_name(header.names[usual["description"]]))
+            declared["name"] = headers.declare([usual["description"]])
     return Program(program, (), declared, kind=HISTORY)
-
-
-def _find(patterns: str, names: Mapping[int, str]) -> list[int]:
-    """Return the columns of the first pattern that has any."""
-    found = ([one for one, name in names.items() if name and re.fullmatch(form, name)] for form in patterns.split(", "))
-    return next(filter(None, found), [])
 
 
 def _are_sales(header: HeaderRow, columns: Mapping[str, int], usual: set[str]) -> bool:

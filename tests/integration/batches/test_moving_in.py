@@ -2,15 +2,11 @@
 
 import csv
 import io
-from unittest.mock import create_autospec
 from uuid import uuid4
 
 import pytest
-from click.testing import CliRunner
 
 from store_manager.app import create_app
-from store_manager.cli import main
-from store_manager.database import connections
 from tests.support.counters import Counter
 from tests.support.tills import configured_shop
 
@@ -22,23 +18,7 @@ def api(settings, database):
     return Counter(create_app(settings, database))
 
 
-@pytest.fixture
-def run(monkeypatch, tmp_path):
-    """Run a command on the connection of this process. `content` becomes the file that is its last argument."""
-    monkeypatch.setattr(connections, "connect", lambda _: create_autospec(connections.Database, instance=True))
-
-    def run(*verb, content=None, status=0):
-        if content is not None:
-            (tmp_path / "file.csv").write_text(content.replace("¶", "\n"))
-            verb += (str(tmp_path / "file.csv"),)
-        done = CliRunner().invoke(main, verb, catch_exceptions=False)
-        assert done.exit_code == status, done.output
-        return done.output
-
-    return run
-
-
-def test_the_revenue_of_shopify_orders_is_what_they_charged_less_refunds(run, api):
+def test_the_revenue_of_shopify_orders_is_what_they_charged_less_refunds(command, api):
     key, day = uuid4().hex, "2006-04-11"
     content = (
         "Name,Financial Status,Subtotal,Total,Discount Amount,Created at,Lineitem quantity,Lineitem name,"
@@ -51,23 +31,23 @@ def test_the_revenue_of_shopify_orders_is_what_they_charged_less_refunds(run, ap
     def revenue():
         return [one["revenue"] for one in api.call("GET", f"/orders/reports/sales-by-day?from={day}&to={day}")["days"]]
 
-    assert "Done: 3 new, 1 skipped" in run("import", "--yes", content=content)
-    assert "3 unchanged" in run("import", "--yes", content=content)
+    assert "Done: 3 new, 1 skipped" in command("import", "--yes", content=content)
+    assert "3 unchanged" in command("import", "--yes", content=content)
     assert revenue() == ["26.50"]
-    run("import", "--undo", content=content)
+    command("import", "--undo", content=content)
     assert revenue() == []
 
 
-def test_an_address_names_only_a_customer_who_is_new(run, api):
+def test_an_address_names_only_a_customer_who_is_new(command, api):
     known, new = (f"{uuid4().hex}@example.com" for _ in range(2))
     api.call("POST", "/users", name="Ann Example", email=known)
-    run("import", "--yes", content=f"First Name,Last Name,Email¶,,{known}¶,,{new}")
+    command("import", "--yes", content=f"First Name,Last Name,Email¶,,{known}¶,,{new}")
     names = [api.call("GET", f"/users?email={email}")["users"][0]["name"] for email in (known, new)]
     assert names == ["Ann Example", new]
 
 
 @pytest.mark.parametrize("by", ["command", "page"])
-def test_exported_customers_come_back_equal(run, api, settings, database, by):
+def test_exported_customers_come_back_equal(command, api, settings, database, by):
     key, names = uuid4().hex, ("name", "email", "phone", "tax_exemption", "exempt_from")
 
     def find():
@@ -80,7 +60,7 @@ def test_exported_customers_come_back_equal(run, api, settings, database, by):
         api.call("POST", "/users", name=f"Bo {key}")
         before = find()
         if by == "command":
-            exported = run("export", "customers")
+            exported = command("export", "customers")
         else:
             client = create_app(settings, database).test_client()
             exported = client.get(f"/users?search={key}", headers={"Accept": "text/csv"}).text
@@ -89,5 +69,5 @@ def test_exported_customers_come_back_equal(run, api, settings, database, by):
         header, *rows = csv.reader(io.StringIO(exported))
         own = io.StringIO()
         csv.writer(own).writerows([header, *(row for row in rows if key in str(row))])
-        run("import", "--yes", content=own.getvalue())
+        command("import", "--yes", content=own.getvalue())
         assert sorted(find().values()) == sorted(before.values())

@@ -1,0 +1,127 @@
+"""The lines of a batch that bring in what the shop owes from another program: gift cards, and customers' credit.
+
+A code is a secret. It stays in `Line.given`, which is never recorded; the record names the card by its id.
+"""
+
+from __future__ import annotations
+
+from contextlib import contextmanager
+from dataclasses import replace
+from typing import TYPE_CHECKING, Any
+
+from store_manager.errors import Conflict, FieldError, RequestInvalid, VersionStale
+from store_manager.models.batches import BALANCES, CHANGED, CREATED, UNCHANGED
+from store_manager.services.batches.lines import Batch, Kind, Line, refuse_repeated
+from store_manager.services.batches.resources import CustomerKind
+from store_manager.services.common import upgrades
+from store_manager.services.money import gift_cards, opening_balances
+from store_manager.services.money.opening_balances import Opening
+
+if TYPE_CHECKING:
+    from collections.abc import Iterator
+
+CREDIT = "store_credit"
+"""The value of a customer's line that is a balance."""
+
+
+def has_balances(batch: Batch) -> bool:
+    """Tell whether a recorded batch has brought in money, or may have."""
+    return batch.head.kind == BALANCES or any(CREDIT in (line.after or {}) for line in batch.lines)
+
+
+@contextmanager
+def _explained(amount_field: str) -> Iterator[None]:
+    """Put the cause of a refusal into its message, which is all that people see of a line."""
+    try:
+        yield
+    except RequestInvalid as error:
+        [cause] = error.fields
+        param = amount_field if cause.param == "balance" else cause.param
+        raise RequestInvalid(f"The {cause.param} {cause.message}.", [FieldError(param, cause.message)]) from error
+
+
+class GiftCardKind(Kind):
+    """Gift cards with their codes and balances. A line whose balance came in before has an empty `before`."""
+
+    def plan(self, lines: list[Line]) -> None:
+        """Find which balances are new, and which codes collide."""
+        upgrades.require_finished("An opening balance")
+        for line in lines:
+            opening = Opening(line.given["balance"], line.given["code"])
+            line.after = {"card_id": str(opening.card_id), "balance": opening.amount}
+            try:
+                with _explained("balance"):
+                    line.before = None if opening_balances.is_new(opening) else {}
+            except RequestInvalid as error:
+                line.note_error(error)
+        refuse_repeated(lines, lambda line: [line.planned_id])
+
+    def preview(self, lines: list[Line]) -> None:
+        """Tell which cards are new."""
+        for line in lines:
+            line.outcome = CREATED if line.before is None else UNCHANGED
+
+    def do(self, batch: Batch, line: Line) -> str:
+        """Bring in a new card."""
+        opening = Opening(line.given["balance"], line.given["code"])
+        with _explained("balance"):
+            is_new = line.before is None and opening_balances.bring_in(opening, batch.operation_id_of(line))
+        return CREATED if is_new else UNCHANGED
+
+    def undo(self, batch: Batch, line: Line) -> str:
+        """Take the balance off a card that was not used since."""
+        if line.before is not None:
+            return UNCHANGED
+        if not opening_balances.undo(line.planned_id, batch.operation_id_of(line)):
+            raise Conflict("This gift card was used or got a new code since; its balance stays.")
+        return CHANGED
+
+
+class CustomerWithCreditKind(CustomerKind):
+    """Customers, who may bring store credit. A line's `after` has that credit only if it has yet to come in."""
+
+    foreign = (CREDIT,)
+
+    def plan(self, lines: list[Line]) -> None:
+        """Compare each customer with the store, and find whose credit is new."""
+        super().plan(lines)
+        for line in lines:
+            if line.problem is None and line.given.get(CREDIT) is not None:
+                try:
+                    with _explained(CREDIT):
+                        is_new = opening_balances.is_new(Opening(line.given[CREDIT], user_id=line.planned_id))
+                except RequestInvalid as error:
+                    line.note_error(error)
+                    continue
+                if is_new:
+                    line.before = None if line.before is None else line.before | {CREDIT: None}
+                    line.after = (line.after or {}) | {CREDIT: line.given[CREDIT]}
+
+    def do(self, batch: Batch, line: Line) -> str:
+        """Create or change a customer, and then add the credit: a refused line has brought in no money."""
+        if CREDIT not in (line.after or {}):
+            return super().do(batch, line)
+        outcome = super().do(batch, _without_credit(line))
+        with _explained(CREDIT):
+            opening = Opening(line.given[CREDIT], user_id=line.planned_id)
+            is_new = opening_balances.bring_in(opening, batch.operation_id_of(line))
+        return CHANGED if is_new and outcome == UNCHANGED else outcome
+
+    def undo(self, batch: Batch, line: Line) -> str:
+        """Take off credit that was not used since, and then undo the rest of the line."""
+        if CREDIT not in (line.after or {}):
+            return super().undo(batch, line)
+        if not opening_balances.undo(gift_cards.credit_id(line.planned_id), batch.operation_id_of(line)):
+            raise Conflict("This customer has used the store credit since; nothing was changed.")
+        try:
+            super().undo(batch, _without_credit(line))
+        except (Conflict, VersionStale) as error:
+            raise Conflict(f"Only the store credit was taken off. {error.message}") from error
+        return CHANGED
+
+
+def _without_credit(line: Line) -> Line:
+    def strip(values: dict[str, Any] | None) -> dict[str, Any] | None:
+        return None if values is None else {name: value for name, value in values.items() if name != CREDIT}
+
+    return replace(line, before=strip(line.before), after=strip(line.after))

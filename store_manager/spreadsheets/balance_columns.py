@@ -1,0 +1,89 @@
+"""Recognises a file of gift cards, or of customers with balances. The patterns are those of `header_patterns`."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from store_manager.spreadsheets.faults import Choice, Fault, Question
+from store_manager.spreadsheets.header_patterns import Headers
+from store_manager.spreadsheets.layout.kinds import CUSTOMERS, GIFT_CARDS, STOCK
+from store_manager.spreadsheets.layout.names import letter_of
+from store_manager.spreadsheets.layout.programs import Program
+
+if TYPE_CHECKING:
+    from collections.abc import Mapping
+
+    from store_manager.spreadsheets.layout.headers import HeaderRow
+
+CREDIT = "storecredit(balance|amount)?|(available|credit)(credit|balance)|wallet(balance)?|avoirs?|guthaben"
+"""The balances that are surely owed by the shop."""
+OF_DEBTORS = "creditlimit|(payment)?terms|(amount|balance)?(due|overdue)|duedate"
+"""What stands beside a balance that a customer owes."""
+
+_GIFT_CARD = "(e?gift(card|certificate|voucher)|voucher|certificate|gc)"
+_BALANCE = (
+    f"(current|remaining)(balance|value|amount)|(available|card|{_GIFT_CARD})balance"
+    "|(balance|amount|value)?(remaining|left)|solde(actuel|restant)|restwert, "
+    f"{CREDIT}, (account|customer)?balance|solde|saldo"
+)
+_AMOUNT = f"({_GIFT_CARD}|card)?(amount|value)|montant|valeur|importe|betrag|wert"
+_SPENT = ".*(used|redeemed|spent|utilise).*"
+_SURE_CODE = (
+    f"{_GIFT_CARD}(code|number|no|num)|gan|(numero|no|code)(de)?(la)?cartecadeau|gutschein(code|nummer), "
+    "giftcard|cartecadeau"
+)
+_CARD_NUMBER = "card(code|number|no|num)|(numero|no)decarte|kartennummer"
+_ANY_CODE = f"{_SURE_CODE}, {_CARD_NUMBER}, code|codigo, number|numero|serial(number|no)?"
+_LAST_CHARACTERS = "last(characters|4|four)(digits|characters)?"
+_EXPIRY = "(date)?(ofexpiry|expiry|expires|expiration|dexpiration)(date|on|at)?|valid(until|to)"
+_FIRST_VALUE = "(initial|original|starting)(balance|value|amount)?"
+_STATUS = "(card)?(status|state)|enabled|(is)?active|statut|etat"
+
+_OF_GOODS = frozenset({"price", "unit_price", "cost", "quantity", "on_hand", "received"})
+
+
+def recognise(header: HeaderRow, assigned: Mapping[int, str], kind: str | None) -> Program | None:
+    """Return how to read a file with balances; None for any other file. `kind` is what the user says that it is.
+
+    Raises Fault if it is not clear whose the balances are.
+    """
+    headers = Headers(header, assigned)
+    balance = headers.find(_BALANCE)[:1]
+    kind = kind or _find_kind(headers, balance)
+    if kind == CUSTOMERS and (balance or "opening_balance" in headers.usual):
+        return Program("", (), {"opening_balance": headers.declare(balance)}, kind=CUSTOMERS)
+    if kind != GIFT_CARDS:
+        return None
+    found = {
+        "card_code": headers.find(_ANY_CODE)[:1],
+        "opening_balance": balance or ([] if headers.find(_SPENT) else headers.find(_AMOUNT)[:1]),
+        "card_status": headers.find(_STATUS)[:1],
+        "expires_at": headers.find(_EXPIRY)[:1],
+    }
+    return Program("", (), {field: headers.declare(columns) for field, columns in found.items()}, kind=GIFT_CARDS)
+
+
+def _find_kind(headers: Headers, balance: list[int]) -> str | None:
+    usual = headers.usual.keys()
+    has_balance, has_contact = bool(balance or "opening_balance" in usual), bool(usual & {"email", "phone"})
+    is_of_cards = bool("card_code" in usual or headers.find(_SURE_CODE))
+    if is_of_cards and (has_balance or (headers.find(_AMOUNT) and not usual & {*_OF_GOODS, "order"})):
+        return GIFT_CARDS
+    if not has_balance or usual & _OF_GOODS:
+        return None
+    code, has_lifetime = headers.find(_ANY_CODE), bool(headers.find(f"{_EXPIRY}, {_FIRST_VALUE}"))
+    if code and (has_lifetime or (headers.find(_CARD_NUMBER) and not has_contact)):
+        return GIFT_CARDS
+    if headers.find(_LAST_CHARACTERS):
+        raise Fault("no_card_codes")
+    if "order" in usual or ("sold_at" in usual and not (has_contact or code)):
+        return None  # invoices, or the statement of an account
+    if not headers.find(_CARD_NUMBER) and (has_contact or usual & {"full_name", "first_name", "last_name"}):
+        return CUSTOMERS
+    if not code and usual & {"sku", "barcode"}:
+        return None
+    choices = [Choice("as_gift_cards", GIFT_CARDS)] if code else []
+    choices.append(Choice("as_customers", CUSTOMERS))
+    if balance and "sku" in usual:
+        choices.append(Choice("as_stock", STOCK, {f"@{letter_of(balance[0])}": "on_hand"}))
+    raise Question("unclear_kind", choices, names=", ".join(str(one.kind) for one in choices))

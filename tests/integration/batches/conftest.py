@@ -1,0 +1,25 @@
+"""The command line, for tests of imports."""
+
+from unittest.mock import create_autospec
+
+import pytest
+from click.testing import CliRunner
+
+from store_manager.cli import main
+from store_manager.database import connections
+
+
+@pytest.fixture
+def command(monkeypatch, tmp_path):
+    """Run a command on the connection of this process. `content` becomes the file that is its last argument."""
+    monkeypatch.setattr(connections, "connect", lambda _: create_autospec(connections.Database, instance=True))
+
+    def run(*verb, content=None, status=0):
+        if content is not None:
+            (tmp_path / "file.csv").write_text(content.replace("¶", "\n"))
+            verb += (str(tmp_path / "file.csv"),)
+        done = CliRunner().invoke(main, verb, catch_exceptions=False)
+        assert done.exit_code == status, done.output
+        return done.output
+
+    return run

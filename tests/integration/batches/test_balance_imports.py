@@ -1,0 +1,126 @@
+"""Gift cards and store credit of another program come in once, only by an owner, and leave no code behind."""
+
+from decimal import Decimal
+from uuid import UUID, uuid4
+
+import pytest
+
+from store_manager.app import create_app
+from store_manager.errors import DatabaseUnavailable
+from store_manager.http import access
+from store_manager.services.access.callers import AccessKeys, Caller
+from store_manager.services.common import upgrades
+from store_manager.services.money import gift_cards, opening_balances
+from tests.support.backups import dump
+from tests.support.counters import Counter, balance_of, new_item
+
+pytestmark = pytest.mark.usefixtures("database")
+
+
+@pytest.fixture(scope="module")
+def api(settings, database):
+    return Counter(create_app(settings, database))
+
+
+def new_code():
+    return uuid4().hex[:20].upper()
+
+
+def credit_of(api, email):
+    [user] = api.call("GET", f"/users?email={email}")["users"]
+    return gift_cards.get(gift_cards.credit_id(UUID(user["user_id"]))).balance
+
+
+def send(api, kind, *lines, **options):
+    batch = api.call("POST", f"/batches/{kind}", lines=lines, status=207, **options)
+    return batch["batch_id"], [line["outcome"] for line in batch["lines"]]
+
+
+def undo(api, batch_id):
+    return [line["taken_back"] for line in api.call("DELETE", f"/batches/{batch_id}", status=207)["lines"]]
+
+
+def test_cards_come_in_once_pay_for_a_sale_and_are_undone_unless_they_were_used(
+    command, api, database, settings, caplog
+):
+    used, unused = new_code(), new_code()
+    content = f"Gift card number,Name,Balance¶{used},Ann,$20.00¶{unused},Bo,5.50"
+    said = command("import", "--preview", content=content)
+    assert "Would be 2 new" in said
+    assert opening_balances.is_new(opening_balances.Opening(Decimal(1), used))
+    said += command("import", "--yes", content=content)
+    api.call("POST", "/sales", items=[new_item("8.00")], payments=[{"gift_card": used}])
+    assert "2 unchanged" in command("import", "--yes", content=content)
+    refusal = command("import", "--yes", content=content.replace("5.50", "55.00"), status=1)
+    assert "came in before as 5.50" in refusal
+    assert (balance_of(used), balance_of(unused)) == (12, Decimal("5.50"))
+    said += command("import", "--undo", content=content, status=1)
+    assert "1 row undone, 1 refused" in said
+    assert (balance_of(used), balance_of(unused)) == (12, 0)
+    stored = str(dump(database, settings, ("batches", "changes", "gift_cards", "journal")))
+    assert str(gift_cards.id_of(used)) in stored
+    assert [code for code in (used, unused) if code in f"{stored}{said}{refusal}{caplog.text}".upper()] == []
+
+
+def test_a_batch_refuses_a_code_that_collides_with_another_line_or_card(api):
+    code, sold = new_code(), api.call("POST", "/gift-cards")["code"]
+    lines = [{"code": one, "balance": 5} for one in (f"{code}0", f"{code}O", sold)]
+    assert send(api, "balances", *lines)[1] == ["created", "refused", "refused"]
+    assert balance_of(sold) == 0
+
+
+def test_customers_get_their_credit_once_and_lose_it_by_an_undo(command, api):
+    known, new = (f"{uuid4().hex}@example.com" for _ in range(2))
+    api.call("POST", "/users", name="Ann", email=known)
+    content = f"Customer Name,Email,Balance¶Ann,{known},20.00¶Bo,{new},7.00"
+    assert "store_credit (none) -> 20.00" in command("import", "--yes", content=content)
+    assert "2 unchanged" in command("import", "--yes", content=content)
+    assert (credit_of(api, known), credit_of(api, new)) == (20, 7)
+    assert "2 rows undone" in command("import", "--undo", content=content)
+    assert (credit_of(api, known), api.call("GET", f"/users?email={new}")["users"]) == (0, [])
+
+
+@pytest.mark.parametrize("kind", ["balances", "customers"])
+@pytest.mark.parametrize("was_written", [True, False])
+def test_a_balance_whose_request_failed_comes_in_once_when_it_is_sent_again(api, monkeypatch, kind, was_written):
+    code, bring_in = new_code(), opening_balances.bring_in
+    email = f"{code}@example.com"
+    line = {"code": code, "balance": 9} if kind == "balances" else {"email": email, "store_credit": 9}
+
+    def fail(*arguments):
+        if was_written:
+            bring_in(*arguments)
+        raise DatabaseUnavailable("The node is gone.")
+
+    with monkeypatch.context() as patch:
+        patch.setattr(opening_balances, "bring_in", fail)
+        assert send(api, kind, line, key=code)[1] == ["unknown"]
+    batch_id, outcomes = send(api, kind, line, key=code)
+    assert (outcomes, balance_of(code) if kind == "balances" else credit_of(api, email)) == (["created"], 9)
+    assert undo(api, batch_id) == ["changed"]
+
+
+def test_a_manager_neither_brings_in_nor_undoes_a_balance(api, monkeypatch):
+    card, customer = {"code": new_code(), "balance": 5}, {"email": f"{new_code()}@example.com", "store_credit": 5}
+    batches = [send(api, "balances", card)[0], send(api, "customers", customer)[0]]
+    monkeypatch.setattr(AccessKeys, "are_needed", property(lambda _: True, lambda *_: None), raising=False)
+    monkeypatch.setattr(access, "_identify", lambda _: Caller("Max", "manager", UUID(int=1)))
+    api.call("POST", "/batches/balances", lines=[card | {"code": new_code()}], status=403)
+    api.call("POST", "/batches/customers", lines=[customer], status=403)
+    api.call("GET", f"/batches/{batches[0]}", status=403)
+    for batch_id in batches:
+        api.call("DELETE", f"/batches/{batch_id}", status=403)
+    assert (balance_of(card["code"]), credit_of(api, customer["email"])) == (5, 5)
+
+
+def test_until_the_upgrade_is_finished_customers_come_in_and_balances_wait(command, api, monkeypatch):
+    monkeypatch.setattr(upgrades, "is_finished", lambda: False)
+    monkeypatch.setattr(upgrades, "read", lambda: False)
+    email = f"{uuid4().hex}@example.com"
+    said = command("import", "--yes", content=f"Name,Email,Balance¶Ann,{email},20.00")
+    assert ("upgrade" in said, "Done: 1 new" in said) == (True, True)
+    for kind, line in (
+        ("balances", {"code": new_code(), "balance": 5}),
+        ("customers", {"email": email, "store_credit": 5}),
+    ):
+        assert api.call("POST", f"/batches/{kind}", lines=[line], status=409)["code"] == "UPGRADE_UNFINISHED"

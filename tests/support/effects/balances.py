@@ -1,0 +1,20 @@
+"""Gift cards and store credit from another program."""
+
+from tests.support.effects import Call, case
+
+
+@case("batch_balances")
+def gift_card(shop):
+    url, body = "/batches/balances", {"lines": [{"code": shop.word, "balance": 5}]}
+    taken = shop.send("POST", "/gift-cards")["code"]
+    return [
+        Call(url, body, {"reference": "Old cards", "note": "From the old till"}, only=("reference", "note")),
+        Call(url, body, {"?preview": "true"}, only=("created_at",)),
+        Call(f"{url}?preview=true", body, {"lines.code": taken, "lines.balance": 6}, only=("lines",)),
+    ]
+
+
+@case("batch_customers")
+def store_credit(shop):
+    body = {"lines": [{"name": "Ada", "email": f"ada@{shop.word}.example"}]}
+    return Call("/batches/customers", body, {"lines.store_credit": 5})
