@@ -120,6 +120,7 @@ def test_an_imported_card_with_a_short_code_pays_once_a_manager_has_replaced_it(
         page.fill("Code", short + Keys.ENTER)
         page.see(f"The code {short} is easy to guess")
         page.screenshot("till-short-code")
+        page.click("Marie")
         page.fill("PIN of Marie", PIN + Keys.ENTER)
         code = print_new_code(page)
         page.see("Paid and handed over")
