@@ -2,9 +2,14 @@
 
 from decimal import Decimal
 
+from selenium.webdriver import Keys
+
 from store_manager.services.access import keys
-from tests.support.order_pages import items_of, printed
+from tests.support.clerks import total_is
+from tests.support.order_pages import items_of, printed, scan
 from tests.support.sites import unique_word
+from tests.support.staff import PIN, Team, reopen
+from tests.support.tills import configured_shop
 
 
 def test_an_owner_sees_the_drawer_and_finds_discounts_and_refunds(page, site, seller):
@@ -68,3 +73,40 @@ def test_a_clerk_prints_a_receipt_that_names_the_buyer(page, site, seller):
     page.check("order-buyer")
     page.click("Print receipt 1")
     assert "Sold to: Garage Roy inc." in printed(page)
+
+
+def test_an_exemption_from_the_whole_hst_comes_with_a_warning(page):
+    with configured_shop("ontario"):
+        page.open("/office#/customers")
+        page.click("Add a customer")
+        page.click("Exempt from tax")
+        page.see("This removes the whole HST")
+        page.click("Pays no HST")
+        page.see_no("This removes the whole HST")
+
+
+def test_a_manager_at_the_till_approves_more_units_under_a_discount_at_todays_taxes(page, site):
+    with configured_shop("sales-tax", percent=Decimal(10)):
+        tea = site.product(price="10.00", tax_class="zero")
+        order = site.post("/orders", {"items": items_of(tea), "discounts": [{"percent": 10, "reason": "Regular"}]})
+        site.patch(f"/products/{tea['product_id']}", {"tax_class": None})
+        try:
+            team = Team(site.app, "Marie")
+            cookies = team.till_of(team.add("Ada"))
+            for name in ("store_device", "store_session"):
+                cookie = {"name": name, "value": cookies.get_cookie(name).value, "url": site.address}
+                page.driver.execute_cdp_cmd("Network.setCookie", cookie)
+            page.open(f"/counter#/orders/{order['number']}")
+            page.click("Change the items")
+            total_is(page, "$9.00")
+            scan(page, tea["barcode"])
+            total_is(page, "$18.90")
+            page.click("Save the order")
+            page.see("Ada wants to give a discount", "Total $18.90")
+            page.click("Marie")
+            page.field("PIN of Marie")
+            page.type(PIN, Keys.ENTER)
+            page.see(f"{order['number']} is changed. Total: $18.90")
+        finally:
+            page.driver.get("about:blank")
+            reopen(site.app)
