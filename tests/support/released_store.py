@@ -45,7 +45,8 @@ def fill(client):
 
 def fill_shop(client):
     def call(verb, path, **body):
-        response = client.open(path, method=verb, json=body or None)
+        data = json.dumps(body) if body else None  # the client would sort the options
+        response = client.open(path, method=verb, data=data, content_type=data and "application/json")
         assert response.status_code in (200, 201), response.text
         return response.json
 
@@ -65,7 +66,7 @@ def fill_shop(client):
         "/sales",
         items=[{"product_id": brie, "quantity": 333, "unit": "g"}, {"product_id": shirt, "quantity": 2}],
         discounts=[{"percent": 10, "reason": "Regular"}],
-        payments=[{"method": "GIFT_CARD", "code": code, "amount": 15}, {"method": "CASH"}],
+        payments=[{"method": "GIFT_CARD", "gift_card": code, "amount": 15}, {"method": "CASH"}],
         till="front",
     )
     call("POST", f"/orders/{sale['order_id']}/returns", items=[{"product_id": shirt, "quantity": 1}])
