@@ -26,6 +26,9 @@ class Limits:
     elements: int = 12_000_000
 
 
+DAY_FIRST = "day-first"
+DATE_ORDERS = (DAY_FIRST, "month-first")
+
 COMMAND_LIMITS = Limits(rows=200_000, file_bytes=100 << 20, unpacked_bytes=400 << 20)
 
 
@@ -36,6 +39,8 @@ class Hints:
     kind: str | None = None
     encoding: str | None = None
     decimal_sign: str | None = None
+    dates: str | None = None
+    """One of `DATE_ORDERS`."""
     sheet: str | None = None
     named: Mapping[str, str] = field(default_factory=dict)
     replace_stock: bool = False

@@ -72,7 +72,7 @@ def read(
         layout = Layout(find_header(tables, hints), hints, target)
         with ExitStack() as on_failure:
             sheet = on_failure.enter_context(Sheet(layout, encoding, language))
-            values = ValueReader(layout, target, hints.decimal_sign)
+            values = ValueReader(layout, target, hints)
             _copy_rows(sheet, values, limits)
             reader = _READERS[layout.kind.name](layout, hints, target)
             for line in reader.combine(_read_rows(sheet, values, reader), sheet):

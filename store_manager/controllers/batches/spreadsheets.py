@@ -30,7 +30,7 @@ from store_manager.spreadsheets.formats.encodings import ENCODINGS
 from store_manager.spreadsheets.layout import kinds
 from store_manager.spreadsheets.layout.names import NAMES
 from store_manager.spreadsheets.numbers import DECIMAL_SIGNS
-from store_manager.spreadsheets.options import Hints, Limits
+from store_manager.spreadsheets.options import DATE_ORDERS, Hints, Limits
 
 if TYPE_CHECKING:
     from flask import Flask, Response
@@ -147,6 +147,9 @@ _QUERY = Query(
         "decimal": TextField(
             description="The decimal sign, if `1,234` is unclear", limits={"enum": list(DECIMAL_SIGNS)}
         ),
+        "dates": TextField(
+            description="The order of day and month, if `01/02/2026` is unclear", limits={"enum": list(DATE_ORDERS)}
+        ),
         "encoding": TextField(
             description="The encoding of a CSV file, if it can't be detected", limits={"enum": list(ENCODINGS)}
         ),
@@ -253,6 +256,7 @@ class Spreadsheets(StoreResource):
             require_operation("batch_products")
         hints = Hints(
             decimal_sign=query["decimal"],
+            dates=query["dates"],
             named=_read_columns(query),
             **{
                 name: query[name]

@@ -14,12 +14,14 @@ from store_manager.spreadsheets.faults import Fault
 from store_manager.spreadsheets.formats import cells, encodings
 from store_manager.spreadsheets.layout import kinds
 from store_manager.spreadsheets.layout.names import read_header
-from store_manager.spreadsheets.readers import months, units
+from store_manager.spreadsheets.measures import split_amount
+from store_manager.spreadsheets.options import DAY_FIRST
+from store_manager.spreadsheets.readers import months
 
 if TYPE_CHECKING:
     from store_manager.spreadsheets.formats.cells import Cell
     from store_manager.spreadsheets.layout.columns import Layout
-    from store_manager.spreadsheets.options import Target
+    from store_manager.spreadsheets.options import Hints, Target
 
 AMOUNTS = (
     *("price", "cost", "case_cost", "sale_price", "surcharge", "row_total", "row_discount", "row_tax"),
@@ -54,20 +56,21 @@ _BY_LOCATION = re.compile(r"[\w -]+=(-?\d{1,9})(?:,|$)")
 class ValueReader:
     """Reads the cells of one file, once it has observed all its rows."""
 
-    def __init__(self, layout: Layout, target: Target, decimal_sign: str | None) -> None:
-        self._layout, self._target, self._given_sign = layout, target, decimal_sign
+    def __init__(self, layout: Layout, target: Target, hints: Hints) -> None:
+        self._layout, self._target, self._given_sign = layout, target, hints.decimal_sign
         self._numbers = [column for field in AMOUNTS + COUNTS for column in layout.fields.get(field, ())]
         self._times = [column for field in TIMES for column in layout.fields.get(field, ())]
         self._mends = layout.kind.name == kinds.PRODUCTS and not layout.has_own_columns
         self._signs: set[str] = set()
         self._day_first: set[bool] = set()
+        self._given_day_first = {hints.dates == DAY_FIRST} if hints.dates else None
 
     def observe(self, row: list[Cell]) -> None:
         """Note which decimal sign, and which order of day and month, a row proves."""
         for column in self._numbers:
             if column < len(row) and row[column]:
                 with suppress(Fault):
-                    number = cells.read_number(units.without_unit(row[column]), self._target.currency)
+                    number = cells.read_number(split_amount(row[column])[0], self._target.currency)
                     if isinstance(number, numbers.Number) and number.sign:
                         self._signs.add(number.sign)
         for column in self._times:
@@ -115,7 +118,7 @@ class ValueReader:
 
     def _read_amount(self, column: int, cell: Cell, notes: list[Fault]) -> str:
         currency, header = self._target.currency, read_header(self._layout.header.names[column])
-        number = cells.read_number(self._without_tax_remark(column, units.without_unit(cell), notes), currency)
+        number = cells.read_number(self._without_tax_remark(column, split_amount(cell)[0], notes), currency)
         is_unclear = isinstance(number, numbers.UnclearNumber)
         amount = self._settle(number, decimal_places(currency))
         if header.currency:
@@ -159,9 +162,10 @@ class ValueReader:
             year, month, day = map(int, found.groups()[:3])
         elif found := _LOCAL_TIME.fullmatch(text):
             month, day, year = map(int, found.groups()[:3])
-            if month != day and len(self._day_first) != 1:
+            day_first = self._given_day_first or self._day_first
+            if month != day and len(day_first) != 1:
                 raise Fault("unclear_day", text=text)
-            if self._day_first == {True}:
+            if day_first == {True}:
                 month, day = day, month
             year += 0 if found[3][2:] else 2000
         else:
