@@ -36,7 +36,7 @@ from store_manager.spreadsheets.formats.encodings import ENCODINGS
 from store_manager.spreadsheets.layout.kinds import COSTS, DELIVERY, KINDS
 from store_manager.spreadsheets.layout.names import NAMES
 from store_manager.spreadsheets.numbers import DECIMAL_SIGNS
-from store_manager.spreadsheets.options import Hints
+from store_manager.spreadsheets.options import DATE_ORDERS, Hints
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterator
@@ -116,6 +116,7 @@ def _read_named(_context: click.Context, _option: click.Parameter, given: tuple[
     help="Assign a field to a column; @C names column C. An import remembers it.",
 )
 @click.option("--decimal", type=click.Choice(DECIMAL_SIGNS), help="The decimal sign, if 1,234 is unclear.")
+@click.option("--dates", type=click.Choice(DATE_ORDERS), help="The order of day and month, if 01/02/2026 is unclear.")
 @click.option("--encoding", type=click.Choice(ENCODINGS), help="The encoding of a CSV file, if it can't be detected.")
 @click.option("--sheet", help="Which sheet of a workbook to read, if several have a table.")
 @click.option("--replace-stock", is_flag=True, help="Let the stock in a file of products replace existing counts.")
@@ -195,6 +196,7 @@ def _hints_of(options: dict[str, Any], settings: Settings) -> Hints:
     local = options["counted_at"]
     return Hints(
         decimal_sign=options["decimal"],
+        dates=options["dates"],
         counted_at=local and local.replace(tzinfo=settings.timezone).astimezone(UTC).replace(tzinfo=None),
         **{name: options[name] for name in ("kind", "encoding", "sheet", "named", "replace_stock", "negative_as_zero")},
     )

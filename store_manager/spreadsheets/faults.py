@@ -58,8 +58,8 @@ class Choice:
 class Question(Fault):
     """A file can be read in several ways, and the user has to choose."""
 
-    def __init__(self, reason: str, choices: Sequence[Choice], **values: str) -> None:
-        super().__init__(reason, **values)
+    def __init__(self, reason: str, choices: Sequence[Choice], *, sentence: str = "", **values: str) -> None:
+        super().__init__(reason, sentence=sentence, **values)
         self._choices = choices
 
     def as_error(self, language: str) -> SpreadsheetUnreadable:

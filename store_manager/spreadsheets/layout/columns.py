@@ -43,6 +43,8 @@ _OWN_NAMES = frozenset(
 """The names that the store writes, and those that the guide gives for a plain list of products."""
 
 _MODEL = re.compile("model(e|l|l?o)?")
+_OF_PRODUCTS = re.compile(r"\b(variant|metafields|google|seo|price|incoming|committed|(un)?available)\b")
+"""Words that are not in the name of a location."""
 _TAX = re.compile("(tax|taxe|impuesto|imposto|imposta|steuer|pajak) ")
 _PACK_SIZE = re.compile("^(net |pack )?(weight|size|volume|poids|contenance)")
 _NOT_KEPT = re.compile(r"\b(weight|grams|poids|images?|photos?|tax|vat|tva|discount(value)?)\b")
@@ -158,14 +160,13 @@ class Layout:
         if pattern is None or self.fields.keys() & {"price", "on_hand"} or "sku" not in self._folded:
             return
         columns = [one for one in self._unread() if not re.fullmatch(pattern, self._folded[one])]
-        if columns and all(
-            one > self._folded.index("sku")
-            and read_header(self.header.names[one]).field in ("", "location")
-            and not _NOT_KEPT.search(self._folded[one])
-            and guesses.are_counts(self.header.values_of(one))
+        counts = [one for one in columns if guesses.may_be_counts(self.header.values_of(one))]
+        if counts and all(
+            read_header(self.header.names[one]).field in ("", "location")
+            and not (_NOT_KEPT.search(self._folded[one]) or _OF_PRODUCTS.search(self._folded[one]))
             for one in columns
         ):
-            self.fields["on_hand"] = columns
+            self.fields["on_hand"] = counts
 
     def _find_taxes(self) -> None:
         """Find the columns that say whether a tax applies, such as `Tax - GST (5%)`."""
@@ -197,6 +198,8 @@ class Layout:
         found = self.fields.pop("unit_price", [])
         if not (found or unknown) and "name" in self.fields:
             found = self.fields.pop("sale_price", [])
+            if not found and not self.fields.keys() & {"sku", "barcode", "supplier_sku", "case_size", "advised_price"}:
+                unknown = [one for one in self.fields.pop("case_cost", ()) if "cost" not in self._folded[one]]
         if found := [*(found or self.fields.pop("advised_price", [])), *unknown]:
             self.fields["price"] = found
         if found and found == unknown:
@@ -245,7 +248,11 @@ class Layout:
             if self.kind.name == kinds.COSTS and "cost" not in self.fields:
                 self._require_one("cost", costs)
             self.fields["cost"] = costs
-        packs = [one for one in self.fields.get("pack", ()) if guesses.are_counts(self.header.values_of(one))]
+        packs = [
+            one
+            for one in self.fields.get("pack", ())
+            if all(str(cell).strip().isdigit() for cell in self.header.values_of(one))
+        ]
         if packs and "unit" not in self.fields:
             self.fields.setdefault("case_size", packs)
         if self.kind.name == kinds.DELIVERY:
@@ -352,7 +359,9 @@ class Layout:
     def _require_one(self, field: str, columns: list[int]) -> None:
         if len(columns) > 1:
             is_same = len({self._folded[column] for column in columns}) == 1
-            raise column_question(self.header, "same_column" if is_same else "unclear_column", field, columns)
+            or_costs = field == "price" and self.kind.name != kinds.HISTORY and self._doubts.may_be_costs()
+            reason = "same_column" if is_same else "unclear_column"
+            raise column_question(self.header, reason, field, columns, or_costs=or_costs)
 
     def _require_fields(self) -> None:
         found = self.header.describe(*(column for column, name in enumerate(self.header.names) if name))

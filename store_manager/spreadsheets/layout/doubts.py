@@ -6,6 +6,7 @@ A supplier's list or an order has the columns of a catalogue. Read as one, it wo
 from __future__ import annotations
 
 import re
+from decimal import Decimal
 from functools import cached_property
 from typing import TYPE_CHECKING
 
@@ -29,6 +30,11 @@ MAX_LOOKED_UP = 5_000
 DOCUMENT_KINDS = (kinds.HISTORY, kinds.DELIVERY, kinds.STOCK, kinds.PRODUCTS, kinds.COSTS)
 """What a file with the date or the number of an order can be."""
 
+MIN_COMPARED = 3
+"""With fewer known products, the store's prices tell nothing about a column."""
+
+_DEEP_CUT, _NEAR_COST = Decimal("0.75"), Decimal("1.1")
+
 _SELLING = re.compile(
     r"\b(sell|selling|sales?|retail|our|regular|final|shelf|web|vente|venta|venda|vendita|pub+lico?|pvp?|vk|jual|ttc)\b"
     r"|verk(auf|oop)"
@@ -39,7 +45,7 @@ _TRADE = re.compile(
 )
 _TERMS = re.compile(
     r"\b(lead (time|days)|leadtime|moq|min(imum)? order|order multiple|delai|minimum de commande|pedido minimo"
-    r"|lieferzeit|mindestbestell|mindestabnahme)"
+    r"|lieferzeit|mindestbestell|mindestabnahme)|^map( price)?$"
 )
 _ORDERED = re.compile(
     r"((qty|quantity|units) )?(ordered|sold|expected|invoiced)|(order|ordered|sold) (qty|quantity)"
@@ -49,7 +55,8 @@ _DOCUMENT = re.compile(
     r"(po|purchase order|supply order|delivery|delivery note)( (no|number|id|ref|reference|date))|po|purchase order"
     r"|customer( id| name)?|payment( method| type)?|(line|extended|ext) (total|price|cost|amount)"
 )
-_DAY = re.compile("fecha|data|datum|tanggal|(purchase|ship|due) date")
+_DAY = re.compile("fecha|data|datum|tanggal|(purchase|ship|due|received) date|date (received|delivered|purchased)")
+_SUPPLIER = re.compile("(supplier|vendor|fournisseur|proveedor|fornecedor|lieferant)( (id|name|code|no))?")
 _TOTAL = re.compile(r"\b(total|amount|montant|importe|betrag)\b")
 _PIECES = re.compile(r"\b(units?|each|pieces?|pcs|item|bottles?|unites?|unitaire|pu|unitario|unidad(es)?)\b|stuck|stuk")
 
@@ -80,9 +87,11 @@ class Doubts:
         if kind.name in (kinds.PRODUCTS, kinds.PRICES):
             if not given and self._is_document():
                 raise self._kind_question(DOCUMENT_KINDS)
-            self._require_clear_price(None)
+            self._require_clear_price(None, is_cut=not given and self._cuts_most_prices())
         if not given and kind.name in (kinds.PRODUCTS, kinds.STOCK) and self._has_only_costs():
             return self._settle_costs(kind)
+        if not given and kind.name == kinds.PRODUCTS and self._has_trade_price() and self._renames_most():
+            raise kind_question([kinds.COSTS, kinds.PRODUCTS])
         return kind
 
     def _settle_quantity(self) -> kinds.Kind:
@@ -115,11 +124,14 @@ class Doubts:
         is_dated = self._filled("sold_at") or self._matching(_DAY, whole=True)
         if is_dated and ("quantity" in self._fields or 2 * len(set(names)) < len(names)):
             return True
+        if "quantity" in self._fields and "category" not in self._fields and self._matching(_TOTAL):
+            return True
         return bool(self._matching(_DOCUMENT, whole=True) or self._matching(_ORDERED, whole=True))
 
-    def _require_clear_price(self, kind: str | None) -> None:
+    def _require_clear_price(self, kind: str | None, *, is_cut: bool = False) -> None:
         """Ask if the price may be the cost. `kind` is what the file is if it is not."""
-        if not (sign := self._find_sign_of_cost()):
+        sign = self._find_sign_of_cost()
+        if not (sign or is_cut):
             return
         [price], advised = self._filled("price"), self._filled("advised_price")[:1]
         values = {"columns": self._header.describe(price), "sign": sign}
@@ -130,14 +142,32 @@ class Doubts:
             choices.append(
                 Choice("price_is_cost", kinds.PRODUCTS, columns, values | {"advised": self._header.describe(*advised)})
             )
-        raise Question("unclear_price", choices, **values)
+        raise Question("unclear_price", choices, sentence="" if sign else "prices_cut", **values)
+
+    def _cuts_most_prices(self) -> bool:
+        """Tell whether most known products would get a far lower price, which is their cost or has a new name."""
+        if (price := self._find_plain_price()) is None:
+            return False
+        cuts = [self._is_cut(cells, price, product) for cells, product in self._known if price < len(cells)]
+        return len(cuts) >= MIN_COMPARED and 3 * sum(cuts) > 2 * len(cuts)
+
+    def _is_cut(self, cells: list[Cell], price: int, product: Product) -> bool:
+        amount = guesses.estimate_amount(cells[price])
+        is_cost = self._target.shows_costs and amount <= (product.cost or 0) * _NEAR_COST
+        return 0 < amount <= product.price * _DEEP_CUT and (is_cost or self._renames(cells, product))
+
+    def _find_plain_price(self) -> int | None:
+        """Return the only price, if nothing says that it is the selling price."""
+        prices = self._filled("price")
+        if len(prices) != 1 or "price" in self._settled or self._filled("cost") or self._is_selling(prices[0]):
+            return None
+        return prices[0]
 
     def _find_sign_of_cost(self) -> str:
         """Return what suggests that the only price is what the shop pays, as messages name it; or an empty text."""
-        prices = self._filled("price")
-        if len(prices) != 1 or "price" in self._settled or self._filled("cost") or self._is_selling(prices[0]):
+        if (price := self._find_plain_price()) is None:
             return ""
-        advised = [one for one in self._filled("advised_price") if self._is_above(one, prices[0])]
+        advised = [one for one in self._filled("advised_price") if self._is_above(one, price)]
         return self._header.describe(*advised) or self._find_sign_of_supplier()
 
     def _is_selling(self, column: int) -> bool:
@@ -157,6 +187,8 @@ class Doubts:
         if self._has_pictures or self._fields.keys() & _OF_A_SHOP:
             return ""
         columns = [*self._matching(_TERMS), *self._filled("case_size", "case_cost")]
+        if _SUPPLIER.fullmatch(self._words[0]) and not self._fields.keys() & {"category", "on_hand"}:
+            columns.insert(0, 0)  # the rows are offers, by supplier
         return self._header.describe(*columns or ([] if "sku" in self._fields else self._filled("supplier_sku")))
 
     def _has_only_costs(self) -> bool:
@@ -166,22 +198,31 @@ class Doubts:
 
     def _settle_costs(self, kind: kinds.Kind) -> kinds.Kind:
         """Return the kind of a file that has costs, and no selling price of the shop."""
-        is_trade = any(_TRADE.search(self._words[column]) for column in self._filled("cost"))
-        is_supplier_s = bool(is_trade or self._filled("price") or self._find_sign_of_supplier())
+        is_supplier_s = bool(self._has_trade_price() or self._filled("price") or self._find_sign_of_supplier())
         if not self._filled("name", "description", "price", "on_hand"):
             return kinds.KINDS[kinds.COSTS] if is_supplier_s or "sku" not in self._fields else kind
-        known = list(self._find_known(self._filled("sku", "barcode", "supplier_sku"), self._header.sample))
-        named = (self._filled("name") or self._filled("description"))[:1] if kind.name == kinds.PRODUCTS else []
-        renames = any(
-            identity_of(str(name)) != identity_of(product.name)
-            for cells, product in known
-            for column in named
-            for name in cells[column : column + 1]
-            if not is_empty(name)
-        )
-        if known and (is_supplier_s or renames):
+        renames = kind.name == kinds.PRODUCTS and any(self._renames(*pair) for pair in self._known)
+        if self._known and (is_supplier_s or renames):
             raise kind_question([kinds.COSTS, kind.name])
         return kind
+
+    def _has_trade_price(self) -> bool:
+        return any(_TRADE.search(self._words[column]) for column in self._filled("cost"))
+
+    def _renames(self, cells: list[Cell], product: Product) -> bool:
+        names = [
+            cell
+            for one in self._fields.get("name", self._fields.get("description", []))[:1]
+            for cell in cells[one : one + 1]
+        ]
+        return any(not is_empty(name) and identity_of(str(name)) != identity_of(product.name) for name in names)
+
+    def _renames_most(self) -> bool:
+        return 2 * sum(self._renames(*pair) for pair in self._known) > len(self._known)
+
+    def may_be_costs(self) -> bool:
+        """Tell whether a file with several prices could change the costs of the store's products."""
+        return not self._filled("cost") and bool(self.find_costs() and self._known)
 
     def find_costs(self) -> list[int]:
         """Return the columns that may be the cost, in a file that is known to come from a supplier."""
@@ -219,6 +260,14 @@ class Doubts:
             yield from ((cells, product) for cells, product in zip(filled, found, strict=True) if product)
 
     @cached_property
+    def _known(self) -> list[tuple[list[Cell], Product]]:
+        """The products of the sample that the store has, each with its row."""
+        found = self._find_known(
+            self._filled("sku", "barcode", "supplier_sku") or self._filled("id"), self._header.sample
+        )
+        return list({product.sku: (cells, product) for cells, product in found}.values())
+
+    @cached_property
     def _has_pictures(self) -> bool:
         return any(map(guesses.PICTURE.search, self._words))
 
@@ -242,12 +291,13 @@ def kind_question(names: Sequence[str], of_orders: dict[str, str] | None = None)
     return Question("unclear_kind", choices, names=", ".join(names))
 
 
-def column_question(header: HeaderRow, reason: str, field: str, columns: list[int]) -> Question:
+def column_question(header: HeaderRow, reason: str, field: str, columns: list[int], *, or_costs: bool) -> Question:
     """Return the question which of these columns is a field."""
     choices = [
         Choice("is_field", None, _assign([one], field), {"columns": header.describe(one), "field": field})
         for one in columns
     ]
+    choices += [Choice("as_costs", kinds.COSTS)] if or_costs else []
     return Question(reason, choices, columns=header.describe(*columns), field=field)
 
 

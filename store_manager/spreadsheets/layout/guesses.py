@@ -71,9 +71,10 @@ def are_amounts(values: list[Cell]) -> bool:
     return 2 * sum(bool(_AMOUNT.fullmatch(str(value).strip()[:200])) for value in values) > len(values)
 
 
-def are_counts(values: list[Cell]) -> bool:
-    """Tell whether all these values are whole numbers of stock."""
-    return all(text in NO_STOCK or re.fullmatch(r"-?\d{1,9}", text) for text in (str(one).strip() for one in values))
+def may_be_counts(values: list[Cell]) -> bool:
+    """Tell whether at least half of these values are counts of stock."""
+    texts = [str(value).strip()[:200] for value in values]
+    return 0 < len(texts) <= 2 * sum(bool(text in NO_STOCK or re.fullmatch(r"-?\d[\d.,\s]*", text)) for text in texts)
 
 
 def estimate_amount(cell: Cell) -> Decimal:

@@ -95,7 +95,7 @@ NAMES = {
         "unit price, price per unit, price each, list price, base price, public price, original price, "
         "prix unitaire, prix public, pu, p u, tarif, current price, precio unitario, precio unidad, precio de lista, "
         "precio lista, preco unitario, valor unitario, valor, prezzo unitario, einzelpreis, stuckpreis, stukprijs, "
-        "harga satuan, net price, prix net"
+        "harga satuan, net price, prix net, pu net"
     ),
     "advised_price": (
         "rrp, msrp, mrp, prix conseille, srp, rsp, suggested retail, suggested retail price, suggested price, "
@@ -109,7 +109,7 @@ NAMES = {
         "coste, costo, einkaufspreis, custo, kosten, precio costo, precio de costo, precio de coste, precio compra, "
         "precio de compra, preco de custo, preco de compra, prezzo di acquisto, prezzo d acquisto, inkoopprijs, "
         "costo unitario, preco custo, preco compra, ek, ek preis, harga beli, harga modal, harga pokok, "
-        "trade price, trade, dealer price, dealer cost, distributor price, reseller price, vendor price, "
+        "trade price, trade, dealer price, dealer net, dealer cost, distributor price, reseller price, vendor price, "
         "supplier cost, vendor cost, net cost, your cost, wholesale, wholesale cost, cost each, cost per unit, "
         "prix fournisseur, prix revendeur, prix de gros, handlerpreis"
     ),
@@ -288,7 +288,7 @@ def read_header(text: str) -> Header:
 
 def rate_in(header: str) -> Decimal | None:
     """Return the percent in the name of a column such as `Tax - GST (5%)`."""
-    found = _RATE.search(header)
+    found = _RATE.search(fold(header))
     return Decimal(found[1].replace(",", ".")) if found else None
 
 

@@ -16,6 +16,7 @@ from store_manager.spreadsheets.faults import Fault
 from store_manager.spreadsheets.formats.cells import MAX_WORD, read_number
 from store_manager.spreadsheets.layout.guesses import NO_STOCK
 from store_manager.spreadsheets.layout.names import fold_name
+from store_manager.spreadsheets.measures import MEASURES, OTHER_MEASURES
 from store_manager.spreadsheets.readers import units
 from store_manager.spreadsheets.readers.rows import Row, Skip
 
@@ -132,14 +133,16 @@ class GoodsReader(LineReader):
         measure = units.unit_of(row)
         if count is not None and (are_cases or units.is_case(row)):
             count *= self._count_case(row, is_needed=are_cases)
-        elif count is not None and (measure in units.MEASURES or measure in units.OTHER_MEASURES):
+        elif count is not None and (measure in MEASURES or measure in OTHER_MEASURES):
             unit = self.target.find_unit({key: row.values[key] for key in ("sku", "barcode") if key in row.values})
             if unit is None:
                 row.notes.append(Fault("by_piece", unit=measure))
-            elif unit == units.MEASURES.get(measure):
+            elif unit == MEASURES.get(measure):
                 count *= 1000
             elif unit != measure:
                 row.report("unit", Fault("other_unit", text=row.raw("unit"), unit=unit))
+        elif "case_size" in row.filled and measure not in units.PIECES:
+            row.notes.append(Fault("by_piece", unit=measure))
         row.put(name, count)
 
     def _count_case(self, row: Row, *, is_needed: bool) -> Decimal:
@@ -156,9 +159,9 @@ class GoodsReader(LineReader):
 
     def fit_amount(self, row: Row, field: str, amount: str, product: Product, measure: str) -> str | None:
         """Return an amount per measure as that for the units that the product's price is for."""
-        if measure in units.MEASURES and units.MEASURES[measure] == product.unit:
+        if measure in MEASURES and MEASURES[measure] == product.unit:
             return self.round(Decimal(amount) * product.price_per / 1000)
-        if measure in units.MEASURES or measure in units.OTHER_MEASURES:
+        if measure in MEASURES or measure in OTHER_MEASURES:
             row.report(field, Fault("other_unit", sentence="other_price_unit", unit=measure))
             return None
         return amount

@@ -14,6 +14,7 @@ from store_manager.spreadsheets.faults import Fault
 from store_manager.spreadsheets.formats.cells import is_empty, read_code
 from store_manager.spreadsheets.layout.guesses import PARENT_TYPES, UNTRACKED_TYPES
 from store_manager.spreadsheets.layout.names import fold_name, rate_in
+from store_manager.spreadsheets.measures import MEASURES, OTHER_MEASURES
 from store_manager.spreadsheets.readers import units
 from store_manager.spreadsheets.readers.lines import NO_OPTION, GoodsReader
 from store_manager.spreadsheets.readers.markup import plain_text
@@ -338,16 +339,16 @@ class ProductReader(GoodsReader):
         measure = units.unit_of(row) or units.measure_of_amount(row, "price")
         measure = measure or ("kg" if shared.get("by_weight") else "")
         for field in ("price", "cost", "sale_price"):
-            if (own := units.measure_of_amount(row, field)) and units.MEASURES[own] != units.MEASURES.get(measure):
+            if (own := units.measure_of_amount(row, field)) and MEASURES[own] != MEASURES.get(measure):
                 row.report(field, Fault("other_unit", sentence="other_price_unit", unit=own))
         if "price_per" in row.filled:
             row.copy("unit", "price_per")
             return 1
-        if measure not in units.MEASURES:
-            if measure in units.OTHER_MEASURES or shared.get("by_weight"):
+        if measure not in MEASURES:
+            if measure in OTHER_MEASURES or shared.get("by_weight"):
                 row.notes.append(Fault("by_piece", unit=measure))
             return 1
-        row.values |= {"unit": units.MEASURES[measure], "price_per": 1000}
+        row.values |= {"unit": MEASURES[measure], "price_per": 1000}
         row.notes.append(Fault("by_measure", unit=measure))
         return 1000
 

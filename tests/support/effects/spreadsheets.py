@@ -16,5 +16,11 @@ def catalogue(_shop):
 
 
 @case("read_spreadsheet")
+def dates(_shop):
+    content = b"sku,stock,counted at\nA,2,01/02/2026 10:00"
+    return Call("/spreadsheets", content, {"?dates": "day-first"}, ignore=("key", "reference"))
+
+
+@case("read_spreadsheet")
 def counts(_shop):
     return Call("/spreadsheets", b"sku,stock\nA,-2", {"?negative_as_zero": "true"}, ignore=("key", "reference"))

@@ -18,7 +18,7 @@ OWN = "SKU,Name,Price,Stock¶"
 
 
 def store_with(**values):
-    return store_of(Product(sku="A", **values))
+    return store_of(Product(sku="A", **{"name": "Sal", "price": Decimal(2)} | values))
 
 
 def notes_of(content):
@@ -143,7 +143,7 @@ def test_variants_that_share_an_id_are_different_products():
 
 def test_ids_tell_apart_products_of_one_sku_and_name_in_any_order():
     first, second = values_of("id,sku,name,price¶1,A,Oil,5¶2,A,Oil,9")
-    store = [Product(sku=one["sku"], name="Oil") for one in (first, second)]
+    store = [Product(sku=one["sku"], name="Oil", price=Decimal(5)) for one in (first, second)]
     again = values_of("id,sku,name,price¶2,A,Oil,9¶1,A,Oil,5", target=store_of(*store))
     assert (len({one.sku for one in store}), again) == (2, [second, first])
 

@@ -71,6 +71,9 @@ def test_a_supplier_s_minimum_order_is_no_stock():
         "Wholesale price list 2026,,¶SKU,Name,Price¶A1,MUG,3.20",
         "Supplier SKU,Description,Price¶A1,MUG,3.20",
         "SKU,Description,Trade price¶A1,MUG WHT,3.20",
+        "Supplier,SKU,Product,Unit price,Valid from¶Atelier,A1,Mug,3.20,2026-01-01",
+        "Part number,Description,MAP,Price¶A1,Mug,9,3.20",
+        "SKU,Description,Wholesale,Retail¶A1,MUG WHT,3.20,10",
         "SKU,Description,Cost,MSRP¶A1,Mug,3.20,12",
     ],
 )
@@ -78,6 +81,25 @@ def test_a_supplier_s_list_is_asked_about_and_changes_only_costs(content):
     choices = question_of(content)["choices"]
     assert choices[0]["kind"] == "costs"
     assert values_of(content, target=STORE, kind="costs") == [{"sku": "A1", "cost": "3.20"}]
+
+
+def test_a_file_with_two_prices_may_be_a_supplier_s_list():
+    content = "Part number,Description,List price,Net price¶A1,Mug,9,3.20"
+    assert [one["kind"] for one in question_of(content)["choices"]] == [None, None, "costs"]
+    assert picked(content, "cost", kind="costs", named={"Net price": "cost"}) == "3.20"
+
+
+@pytest.mark.parametrize(
+    ("name", "price", "is_asked"), [("MUG WHT", 5, True), ("Mug", 3, True), ("Mug", 4, False), ("MUG WHT", 8, False)]
+)
+def test_a_file_that_cuts_most_prices_to_the_cost_or_under_new_names_is_asked_about(name, price, is_asked):
+    store = store_of(*(MUG.replace(sku=sku) for sku in "ABC"))
+    content = "SKU,Name,Price" + "".join(f"¶{sku},{name},{price}" for sku in "ABCN")
+    if is_asked:
+        assert question_of(content, store)["reason"] == "unclear_price"
+        assert len(values_of(content, target=store, kind="prices")) == 4
+    else:
+        assert len(values_of(content, target=store)) == 4
 
 
 @pytest.mark.parametrize("kind", ["products", "prices"])
@@ -95,6 +117,8 @@ def test_the_kind_of_a_file_does_not_say_what_its_price_means(kind):
         ("SKU,Name,Price,MRP¶A1,Mug,8,9", "8"),
         ("SKU,Name,Price,Supplier,Supplier SKU¶A1,Mug,8,Atelier,X", "8"),
         ("SKU,Name,Cost,RRP¶N,Cup,3,8", "8"),
+        ("SKU,Name,Wholesale,Retail¶A1,Mug,3,8", "8"),
+        ("Name,Case price¶Rioja,100", "100"),
         ("SKU,Name,Cost¶A1,Mug,4", "-"),
     ],
 )
@@ -138,6 +162,8 @@ def test_a_quantity_beside_the_size_of_a_case_is_asked_about():
     assert [lines[0]["delta"] for lines in answers_to("SKU,Qty shipped,Units per case¶A1,2,12")] == [2, 24]
     assert wrong_of("SKU,Received,Unit,Case size¶A1,2,case,", target=STORE) == [("D2", "missing")]
     assert "not converted" in said_of("SKU,Received,Unit¶A1,2,case")
+    assert "“bundle” is not converted" in said_of("SKU,Received,Unit,Case size¶A1,2,bundle,6")
+    assert said_of("SKU,Received,Unit,Case size¶A1,2,EA,6") == ""
 
 
 @pytest.mark.parametrize(("cost", "is_offered"), [("3.40", True), ("3.00", False), ("ask", False)])
@@ -174,6 +200,8 @@ def test_products_that_the_store_does_not_know_come_in_with_their_stock():
         "PO Number,SKU,Name,Category,Price,Qty¶7,A1,Mug,Cups,3,24",
         "Invoice no,SKU,Description,Price¶7,A1,Mug,3",
         "Product,Category,Price,Quantity,Payment method¶Mug,Cups,9,2,Cash",
+        "Item,Qty,Price,Amount¶Mug,4,3,12",
+        "SKU,Product,Category,Qty,Price,Date received¶A1,Mug,Cups,4,3,2026-01-01",
         "Product,Price,Units sold¶Mug,9,2",
     ],
 )
@@ -186,6 +214,7 @@ def test_the_rows_of_an_order_are_not_taken_for_a_catalogue(content):
     [
         "Handle,Title,Option1 Value,SKU,Front,Depot¶mug,Mug,Default Title,A1,2,30",
         "Handle,Title,Option1 Value,SKU,HS Code,COO,Shop,Warehouse,Van¶mug,Mug,S,A1,6912,CA,not stocked,30,2",
+        "Depot,Handle,Title,Option1 Value,SKU,Front,Remark¶30.0,mug,Mug,S,A1,2,counted",
         "SKU,Store,Stock¶A1,Front,2¶A1,Depot,30",
         "Réf;Magasin;Emplacement;Stock¶A1;Nord;Rayon;2¶A1;Sud;Rayon;30",
         "Handle,Option1 Value,SKU,Location,On hand (current),On hand (new)¶m,S,A1,Front,2,¶m,S,A1,Depot,9,30",
@@ -286,6 +315,15 @@ def test_a_damaged_code_is_reported_and_its_product_comes_in():
 )
 def test_a_date_may_name_its_month(day, form):
     assert picked(f"SKU;Price;Sale price;Sale start¶A1;9;5;{day:{form}}", "sale_from")[:10] == day.isoformat()
+
+
+def test_people_can_name_the_order_of_day_and_month():
+    content = "SKU;Price;Sale price;Sale start¶A1;9;5;9/10/26"
+    assert [picked(content, "sale_from", dates=one)[:10] for one in ("day-first", "month-first")] == [
+        "2026-10-09",
+        "2026-09-10",
+    ]
+    assert wrong_of(content.replace("9/10", "13/10"), dates="month-first") == [("D2", "not_a_time")]
 
 
 @pytest.mark.parametrize(

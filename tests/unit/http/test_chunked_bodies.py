@@ -17,6 +17,7 @@ from store_manager.server import sockets
 from store_manager.server.buffering import take_turns
 from store_manager.settings import Settings
 from store_manager.spreadsheets import imports, reading
+from store_manager.spreadsheets.options import Target
 
 MAX_BODY_BYTES = Settings().max_body_bytes
 
@@ -35,7 +36,7 @@ def test_a_file_as_large_as_its_limit_arrives_whole(store_app, monkeypatch, path
         sizes.append(len(file.read()))
         raise ProductNotFound("The test ends here.")
 
-    monkeypatch.setattr(imports, "target_of", Mock())
+    monkeypatch.setattr(imports, "target_of", lambda *_: Target("CAD"))
     monkeypatch.setattr(reading, "read", read)
     post(store_app, path, BytesIO(bytes(LIMITS.file_bytes)))
     assert sizes == [LIMITS.file_bytes]

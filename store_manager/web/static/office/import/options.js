@@ -55,12 +55,14 @@ export const NO_OPTIONS = {
   replace_stock: false,
   negative_as_zero: false,
   decimal: "",
+  dates: "",
   encoding: "",
   sheet: "",
 };
 
 /** @param {Values} values @param {Record<string, string>} assigned Fields by `@` and a column's letter. @returns {FileQuery} */
-export function queryOf({ kind, reference, replace_stock, negative_as_zero, decimal, encoding, sheet }, assigned) {
+export function queryOf(values, assigned) {
+  const { kind, reference, replace_stock, negative_as_zero, decimal, dates, encoding, sheet } = values;
   const columns = Object.keys(assigned).length ? JSON.stringify(assigned) : null;
   return {
     kind,
@@ -68,6 +70,7 @@ export function queryOf({ kind, reference, replace_stock, negative_as_zero, deci
     replace_stock,
     negative_as_zero,
     decimal,
+    dates,
     encoding,
     sheet,
     columns,
@@ -131,6 +134,16 @@ export const rareFields = () =>
             ["", t("automatic")],
             [",", t("comma")],
             [".", t("point")],
+          ],
+        }),
+        h(Field, {
+          name: "dates",
+          label: t("dates"),
+          kind: "select",
+          options: [
+            ["", t("automatic")],
+            ["day-first", t("day_first")],
+            ["month-first", t("month_first")],
           ],
         }),
         h(Field, {
