@@ -24,6 +24,8 @@ class Limits:
     file_bytes: int
     unpacked_bytes: int
     elements: int = 12_000_000
+    in_child_process: bool = False
+    """Whether a workbook is parsed in a process of its own, whose memory is limited."""
 
 
 DAY_FIRST = "day-first"

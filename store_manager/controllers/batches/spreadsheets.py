@@ -41,7 +41,7 @@ if TYPE_CHECKING:
 
 ns = Namespace("spreadsheets", description="Files of products, prices, costs, stock, customers or past sales")
 
-LIMITS = Limits(rows=5_000, file_bytes=2_000_000, unpacked_bytes=50_000_000, elements=400_000)
+LIMITS = Limits(rows=5_000, file_bytes=2_000_000, unpacked_bytes=50_000_000, elements=400_000, in_child_process=True)
 """How large a file one call reads; the command line reads larger ones."""
 
 
