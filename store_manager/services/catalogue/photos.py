@@ -5,9 +5,7 @@ Invariant: a photo is stored before a product names it, and expires after. A cra
 
 from __future__ import annotations
 
-import threading
 from contextlib import suppress
-from io import BytesIO
 from typing import TYPE_CHECKING
 from uuid import UUID, uuid4
 
@@ -23,39 +21,24 @@ from store_manager.errors import (
 )
 from store_manager.models.photos import ProductPhoto
 from store_manager.services.catalogue import products
-from store_manager.services.common import outcomes
+from store_manager.services.common import child_processes, outcomes
 
 if TYPE_CHECKING:
     from store_manager.models.products import Product
 
-FORMATS = ("JPEG", "PNG", "WEBP")
 MAX_BYTES = 10_000_000
-MAX_PIXELS = 25_000_000
-MAX_SIDE = 800
-
-_decoding = threading.Lock()
-"""A decoded image takes up to 100 MB, so a process decodes one at a time."""
 
 
 def resize(file: bytes) -> bytes:
     """Return an image as an upright JPEG without metadata, such as where it was taken. Raises `RequestInvalid`."""
-    from PIL import Image, ImageOps  # noqa: PLC0415 - most processes never need it
+    from store_manager.services.catalogue import images  # noqa: PLC0415 - most processes never need Pillow
 
     try:
-        with _decoding, Image.open(BytesIO(file), formats=FORMATS) as image:
-            image.draft("RGB", (MAX_SIDE, MAX_SIDE))  # a large JPEG is decoded at a fraction of its size
-            if image.width * image.height > MAX_PIXELS:
-                raise _photo_error(f"must have at most {MAX_PIXELS:,} pixels")
-            image.thumbnail((MAX_SIDE, MAX_SIDE))
-            upright = ImageOps.exif_transpose(image).convert("RGBA")
-    except (Image.DecompressionBombError, Image.DecompressionBombWarning) as error:
-        raise _photo_error(f"must have at most {MAX_PIXELS:,} pixels") from error
-    except (OSError, SyntaxError, ValueError) as error:
-        raise _photo_error("must be a complete JPEG, PNG or WebP image") from error
-    canvas, output = Image.new("RGB", upright.size, "white"), BytesIO()
-    canvas.paste(upright, mask=upright)
-    canvas.save(output, "JPEG", quality=85)
-    return output.getvalue()
+        return child_processes.call(images.make_small_jpeg, file)
+    except images.ImageRefused as refusal:
+        raise _photo_error(str(refusal)) from refusal
+    except MemoryError as error:
+        raise _photo_error("must need less memory: save it as a smaller JPEG") from error
 
 
 def _photo_error(message: str) -> RequestInvalid:

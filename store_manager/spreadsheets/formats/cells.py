@@ -27,9 +27,10 @@ class Amount:
 
 @dataclass(frozen=True)
 class Formula:
-    """A formula whose result the workbook does not contain."""
+    """A formula whose result the workbook does not contain. If it `fails`, the text is its error."""
 
     text: str
+    fails: bool = False
 
     def __str__(self) -> str:
         return self.text
@@ -113,7 +114,7 @@ def _read_text(cell: Cell) -> tuple[str, bool]:
     if isinstance(cell, Decimal | Amount):
         return f"{cell.value if isinstance(cell, Amount) else cell:f}", False
     if isinstance(cell, Formula):
-        raise Fault("no_result", text=cell)
+        raise Fault("formula_error" if cell.fails else "no_result", text=cell)
     if isinstance(cell, date | time | timedelta):
         raise Fault("date", text=_describe_time(cell))
     if isinstance(cell, bool):

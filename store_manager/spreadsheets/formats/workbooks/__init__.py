@@ -2,10 +2,13 @@
 
 from __future__ import annotations
 
+import io
 import zipfile
 from typing import TYPE_CHECKING, BinaryIO
 
+from store_manager.services.common import child_processes
 from store_manager.spreadsheets.faults import Fault
+from store_manager.spreadsheets.formats.workbooks import stored
 from store_manager.spreadsheets.formats.workbooks.guards import check_size, refusing_damage
 
 if TYPE_CHECKING:
@@ -19,6 +22,20 @@ ZIP, XLS = b"PK\x03\x04", b"\xd0\xcf\x11\xe0"
 
 def find_tables(file: BinaryIO, limits: Limits) -> Sequence[Table]:
     """Return the visible sheets of a workbook. Raises Fault; for a zipped one that is too large, before parsing it."""
+    if not limits.in_child_process:
+        return _open(file, limits)
+    file.seek(0)
+    try:
+        return child_processes.call(_read_whole, file.read(), limits)
+    except MemoryError as error:
+        raise Fault("no_memory") from error
+
+
+def _read_whole(content: bytes, limits: Limits) -> Sequence[Table]:
+    return stored.store(((table.name, table.read_rows()) for table in _open(io.BytesIO(content), limits)), limits)
+
+
+def _open(file: BinaryIO, limits: Limits) -> Sequence[Table]:
     file.seek(0)
     if file.read(len(XLS)) == XLS:
         from store_manager.spreadsheets.formats.workbooks import xls  # noqa: PLC0415
@@ -34,5 +51,6 @@ def find_tables(file: BinaryIO, limits: Limits) -> Sequence[Table]:
         if "content.xml" in archive.namelist():
             from store_manager.spreadsheets.formats.workbooks import ods  # noqa: PLC0415
 
-            return ods.find_tables(archive.read("content.xml"), limits)
+            with archive.open("content.xml") as content:
+                return ods.find_tables(content, limits)
     raise Fault("other_program")

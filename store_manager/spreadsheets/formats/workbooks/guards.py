@@ -21,7 +21,7 @@ MAX_EMPTY_ROWS = 100_000
 """How many rows of a sheet may have a format and no value."""
 
 MAX_PART_ELEMENTS = {"xl/styles.xml": 150_000, "content.xml": 400_000}
-"""The limits of the parts that a library holds in memory as a whole."""
+"""The limits of the parts whose content is held in memory as a whole."""
 
 _CHUNK = 1 << 20
 _ROW = re.compile(rb"<(?:row|\w++:(?:table-)?row)[ >/]")

@@ -55,8 +55,11 @@ class XlsxTable:
 
     def _read_cell(self, cell: dict[str, Any]) -> Any:
         value = cell["value"]
+        if cell["data_type"] == "e" and isinstance(value, str):
+            return Formula(value, fails=True)
         if isinstance(value, str) and "_x" in value:
-            return _ESCAPED.sub(lambda found: chr(int(found[1], 16)), value)
+            text = _ESCAPED.sub(lambda found: chr(int(found[1], 16)), value)
+            return text.encode("utf-16", "surrogatepass").decode("utf-16", "replace")  # an emoji has two escapes
         if type(value) in (int, float):
             shown = ReadOnlyCell(self.sheet, **cell).number_format
             # The dollar sign of a built-in format stands for the currency of whichever computer opens the file.

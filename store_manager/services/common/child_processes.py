@@ -1,0 +1,68 @@
+"""Calls a function in a child process with little memory, for the libraries that parse callers' files.
+
+A small file can make such a library allocate gigabytes, in more ways than a check could foresee. The kernel refuses
+them to the child, and takes all memory back when the child ends.
+"""
+
+from __future__ import annotations
+
+import gc
+import os
+import pickle
+import subprocess
+import sys
+import tempfile
+import threading
+from typing import TYPE_CHECKING, Any, TypeVar, cast
+
+if TYPE_CHECKING:
+    from collections.abc import Callable
+
+MAX_MEMORY_BYTES = 160_000_000
+MAX_CPU_S = 60
+
+T = TypeVar("T")
+
+_running = threading.Lock()
+"""A process has one child at a time."""
+
+
+def call(function: Callable[..., T], *arguments: Any) -> T:
+    """Return or raise what a function of a module does. Raises `MemoryError` if the child exceeds a limit."""
+    command = [sys.executable, "-P", "-m", __name__]
+    environment = os.environ | {"PYTHONPATH": os.pathsep.join(sys.path)}
+    with _running, tempfile.TemporaryFile() as output:
+        request = pickle.dumps((function, arguments))
+        child = subprocess.run(command, input=request, stdout=output, env=environment, check=False)  # noqa: S603
+        if child.returncode:  # C code crashes when it gets no memory. The child's own message is in the log
+            raise MemoryError(f"The child process ended with status {child.returncode}")
+        output.seek(0)
+        result = pickle.load(output)  # noqa: S301 - `_serve` wrote it
+    if isinstance(result, Exception):
+        raise result
+    return cast("T", result)
+
+
+def _serve() -> None:
+    import resource  # noqa: PLC0415 - Windows, where only the command line runs, has no such module
+
+    function, arguments = pickle.load(sys.stdin.buffer)  # noqa: S301 - `call` wrote it
+    for kind, limit in (
+        (resource.RLIMIT_DATA, MAX_MEMORY_BYTES),
+        (resource.RLIMIT_CPU, MAX_CPU_S),
+        (resource.RLIMIT_CORE, 0),
+    ):
+        resource.setrlimit(kind, (limit, limit))
+    output, sys.stdout = sys.stdout.buffer, sys.stderr
+    try:
+        result = function(*arguments)
+    except Exception as error:  # noqa: BLE001 - the parent raises it
+        error.__traceback__ = error.__cause__ = error.__context__ = None  # their frames may hold all the memory
+        gc.collect()
+        result = error
+    pickle.dump(result, output)
+    output.flush()
+
+
+if __name__ == "__main__":
+    _serve()
