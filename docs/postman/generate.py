@@ -76,7 +76,7 @@ THE_USER = {"user_id": "{{user_id}}"}
 THE_CARD = {"card_id": "{{card_id}}"}
 NO_PAYOUT = {**THE_CARD, "payout_id": "{{card_id}}"}
 NO_SHIFT = {"till": "no-such-till", "shift": "1"}
-"""The collection may run against a shop in use, so it closes no till and changes no setting."""
+"""The collection must be repeatable, so it closes no till and changes no setting."""
 TWO_UNITS = {"user_id": "{{user_id}}", "items": [{"product_id": "{{product_id}}", "quantity": 2}]}
 
 FOLDERS: dict[str, tuple[Step, ...]] = {
