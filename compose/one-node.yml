@@ -6,7 +6,7 @@ services:
     volumes: ["one-node:/var/lib/cassandra"]
 
   schema:
-    extends: &store { file: services.yml, service: store }
+    extends: { file: services.yml, service: store-with-build }
     command: [schema, sync]
     environment: &settings
       CASSANDRA_HOSTS: cassandra
@@ -15,7 +15,7 @@ services:
       cassandra: { condition: service_healthy }
 
   store:
-    extends: *store
+    extends: &store { file: services.yml, service: store }
     restart: unless-stopped
     environment: *settings
     depends_on:

@@ -47,16 +47,10 @@ services:
       start_period: 300s
       retries: 30
 
-  store:
+  store: &store
     image: ${STORE_IMAGE:-store-manager}
     # Requests under way are finished: REQUEST_TIMEOUT_S, and five seconds.
     stop_grace_period: 20s
-    build:
-      context: ..
-      dockerfile: compose/Dockerfile
-      args:
-        BASE_IMAGE: ${BASE_IMAGE:-python:3.11-slim}
-        PIP_NO_INDEX: ${PIP_NO_INDEX:-}
     environment:
       HTTP_HOST: 0.0.0.0
       HTTP_PUBLISHED_ON_LOOPBACK: "true"
@@ -67,3 +61,13 @@ services:
       STORE_TIMEZONE: ${STORE_TIMEZONE:-UTC}
       LOG_FORMAT: ${LOG_FORMAT:-json}
       LOG_LEVEL: ${LOG_LEVEL:-INFO}
+
+  # Only one service of a file builds the image. Several that build one tag at once can fail with "already exists".
+  store-with-build:
+    <<: *store
+    build:
+      context: ..
+      dockerfile: compose/Dockerfile
+      args:
+        BASE_IMAGE: ${BASE_IMAGE:-python:3.11-slim}
+        PIP_NO_INDEX: ${PIP_NO_INDEX:-}

@@ -16,7 +16,7 @@ services:
     networks: [inside]
 
   schema:
-    extends: &store { file: services.yml, service: store }
+    extends: { file: services.yml, service: store-with-build }
     command: [schema, sync]
     environment: &settings
       CASSANDRA_HOSTS: cassandra
@@ -27,7 +27,7 @@ services:
 
   # It starts when somebody has an access key; until then it tries again.
   store:
-    extends: *store
+    extends: &store { file: services.yml, service: store }
     restart: unless-stopped
     logging: *logging
     environment:

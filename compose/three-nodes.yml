@@ -32,7 +32,7 @@ services:
       cassandra-2: { condition: service_healthy }
 
   schema:
-    extends: &store { file: services.yml, service: store }
+    extends: { file: services.yml, service: store-with-build }
     command: [schema, sync]
     environment: &settings
       CASSANDRA_HOSTS: cassandra-1,cassandra-2,cassandra-3
@@ -42,7 +42,7 @@ services:
 
   # Cassandra's own keyspaces have fewer copies by default; so they get as many as the store's.
   replication:
-    extends: *store
+    extends: &store { file: services.yml, service: store }
     command: [cluster, replicate-system]
     environment: *settings
     depends_on:

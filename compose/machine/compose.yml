@@ -11,10 +11,6 @@ x-store: &store
   <<: *common
   extends: { file: ../services.yml, service: store }
   image: ${MACHINE_IMAGE:-store-manager-machine}
-  build:
-    context: ../..
-    args:
-      DEBIAN_PACKAGES: curl default-jre-headless iproute2 keepalived
   volumes: ["./private/store:/private:ro"]
   environment: &settings
     CASSANDRA_HOSTS: &machines ${MACHINE_ADDRESS:?copy the files of this machine here first},${FIRST_PEER},${SECOND_PEER}
@@ -58,6 +54,11 @@ services:
 
   schema:
     <<: *store
+    extends: { file: ../services.yml, service: store-with-build }
+    build:
+      context: ../..
+      args:
+        DEBIAN_PACKAGES: curl default-jre-headless iproute2 keepalived
     command: [schema, sync]
     healthcheck: { disable: true }
     depends_on:

@@ -51,7 +51,7 @@ def test_each_fault_fires_its_alert_and_no_other(tmp_path):
 
 
 def test_the_scrape_example_and_the_queries_of_the_dashboard_are_valid(tmp_path):
-    promtool("check", "config", "--syntax-only", FILES / "prometheus.yml")
+    promtool("check", "config", "--syntax-only", FILES / "prometheus.yml", FILES / "three-machines.yml")
     panels = json.loads((FILES / "dashboard.json").read_text())["panels"]
     rules = [
         {"record": f"{one['refId']}{panel['id']}", "expr": one["expr"]} for panel in panels for one in panel["targets"]
