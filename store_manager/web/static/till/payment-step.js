@@ -175,11 +175,7 @@ export function PaymentStep({ till, total, creditOwner, allowsPart, isBlocked, o
     if (order.user_id && creditOwner && order.user_id !== creditOwner) {
       throw new Mistake(t("credit_of_another"));
     }
-    return payFromBalance(
-      "STORE_CREDIT",
-      order.user_id ? { user_id: order.user_id } : { order_id: order.order_id },
-      typed,
-    );
+    return payFromBalance("STORE_CREDIT", { order_id: order.order_id }, typed);
   }
 
   /** @param {string} scanned @param {string} typed */
