@@ -9,8 +9,9 @@ from store_manager.app import create_app
 from store_manager.audit.books import BookingCheck
 from store_manager.audit.findings import Finding
 from store_manager.audit.runs import run
+from store_manager.backups.rolling_forward import roll_forward
 from store_manager.services.common import clocks, upgrades
-from store_manager.services.money import methods
+from store_manager.services.money import gift_cards, methods
 from store_manager.services.reports import card_balances
 from tests.support.cards import NO_GRACE, Books, audit, look_up
 from tests.support.staff import PIN, Team, reopen
@@ -99,6 +100,23 @@ def test_a_manager_voids_an_unpaid_load_and_the_review_releases_nothing(counter,
     assert state(counter, card) == [f"{left}.00", "0.00"]
     assert (books.owed(), books.debits()["voided_balances"]) == ([left, 0], left - 500)
     assert audit(card, sale) == []
+
+
+@pytest.mark.parametrize(("is_reviewed", "expected"), [(False, ["20.00", "480.00"]), (True, ["500.00", "0.00"])])
+def test_a_restore_holds_or_releases_a_load_that_the_copy_of_the_card_lacks(
+    counter, monkeypatch, is_reviewed, expected
+):
+    card = counter.post("/gift-cards")
+    with monkeypatch.context() as planted:
+        planted.setattr(gift_cards, "credit", lambda *_: None)
+        sale = sell(counter, CASH | {"amount": 20}, quantity=0, **load(card, 500), **offline())
+        if is_reviewed:
+            on(counter, sale, "review")
+    assert {one.code for one in audit(sale)} == {"CARD_OPERATION_WRONG"}
+
+    roll_forward([UUID(sale["order_id"])] * 2)
+
+    assert (state(counter, card), audit(card, sale)) == (expected, [])
 
 
 def test_cash_rounding_holds_nothing_back(counter):
