@@ -142,7 +142,8 @@ def _skip_if_no_data(row: Row, layout: Layout) -> None:
     if not row.filled:
         raise Skip("no_value")
     first = next((field for field in ("sku", "barcode", "id", "name") if field in row.filled), next(iter(row.filled)))
-    if "tot" in row.raw(first).lower() and row.word(first) in TOTALS:
+    labels = (first, "first_name", "email", "card_code", "order", "sold_at")
+    if any("tot" in row.raw(field).lower() and row.word(field) in TOTALS for field in labels):
         raise Skip("total")
     if all(row.raw(field).split() == layout.header.names[columns[0]].split() for field, columns in row.filled.items()):
         raise Skip("heading")  # some lists repeat the header on each page

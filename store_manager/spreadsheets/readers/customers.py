@@ -47,6 +47,8 @@ class CustomerReader(LineReader):
             row.notes.append(Fault("no_name"))
             if "email" not in row.values:  # with an address, the batch names only a customer who is new
                 row.put("name", row.values.get("phone"))
+        elif row.filled.keys().isdisjoint(("email", "phone")):
+            row.notes.append(Fault("only_name"))
         self._read_exemption(row)
         if "opening_balance" in row.filled:
             self._read_credit(row)

@@ -3,11 +3,13 @@
 from __future__ import annotations
 
 import hashlib
+import re
 from collections import Counter
 from contextlib import closing
 from dataclasses import dataclass, replace
 from datetime import datetime
 from decimal import Decimal
+from functools import lru_cache
 from typing import TYPE_CHECKING, Any
 
 from store_manager.money import ZERO, round_amount
@@ -55,6 +57,7 @@ class HistoryReader(GoodsReader):
     def __init__(self, layout: Layout, hints: Hints, target: Target) -> None:
         super().__init__(layout, hints, target)
         self._amounts = RowAmounts(layout, target)
+        self._find_by_name = lru_cache(maxsize=4096)(target.find_by_name)
         self._firsts: dict[str, tuple[datetime | None, Status | None]] = {}
         """By number: the time and the status of its first row."""
         self._number = ""
@@ -121,10 +124,15 @@ class HistoryReader(GoodsReader):
             row.notes.append(Fault("no_products"))
             return _stand_in("Sale")
         row.require(*_PRODUCT)
-        product = {"sku": self.read_sku(row, name=row.raw("name")) or ""}
+        product = {}
         if name := row.get("name"):
             product["name"] = " ".join([name, *(one for one in options_in(row) if fold_name(one) not in _ONLY_VARIANT)])
-        return product
+        if name and self.layout.program.name and row.filled.keys().isdisjoint(("sku", "id")):
+            # Its catalogue had a handle to make the SKU of. Shopify writes a variant as `Cap - Red / L`.
+            found = self._find_by_name(product["name"]) or self._find_by_name(re.sub(" [-/] ", " ", product["name"]))
+            if len(found) == 1:
+                return {"sku": found[0].sku, **product}
+        return {"sku": self.read_sku(row, name=row.raw("name")) or "", **product}
 
     def _describe(self, item: _Item) -> dict[str, Any]:
         """Return an item as a batch takes it. It has a total only where its unit price would give another one."""
@@ -171,6 +179,7 @@ class HistoryReader(GoodsReader):
             is_later = item.status is Status.RETURN and (is_square or (times and sold_at not in times))
             (returns.setdefault(sold_at, []) if is_later else sold).append(item)
         if order := next((item.order for item in sold if item.order), None):
+            sold = _without_tips(sold, notes)
             taken = sum((item.discount for item in sold), ZERO)
             amounts = order.spread([item.amount for item in sold], taken, self.target, notes)
             sold = [replace(item, amount=amount) for item, amount in zip(sold, amounts, strict=True)]
@@ -210,6 +219,14 @@ class HistoryReader(GoodsReader):
         ]
         wrong = [WrongCell(sheet.place_of(row, "order"), one.reason, one.say(sheet.language)) for row, one in faults]
         return Line(first.row, values, wrong, bool(wrong), tuple(row for row in rows if row != first.row))
+
+
+def _without_tips(items: list[_Item], notes: list[Fault]) -> list[_Item]:
+    """Return the goods of a Shopify order, which lists a tip among them."""
+    goods = [item for item in items if item.product != _stand_in("Tip")] or items
+    if len(goods) < len(items):
+        notes.append(Fault("tip"))
+    return goods
 
 
 def _stand_in(name: str) -> dict[str, str]:

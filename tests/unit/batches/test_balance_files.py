@@ -98,3 +98,16 @@ def test_a_customer_comes_without_a_balance_that_can_not_come_in_and_a_note_says
     with read(f"Customer Name,Email,Balance,{more}¶Ann,ann@example.com,20.00,500", target) as sheet:
         assert [line.values for line in sheet.lines] == [{"name": "Ann", "email": "ann@example.com"}]
         assert note in " ".join(sheet.notes())
+
+
+@pytest.mark.parametrize(
+    "content",
+    [
+        "First Name,Last Name,Email,Balance¶Ann,Example,ann@example.com,20.00¶Total,,,20.00",
+        "Gift card number,Balance¶7001,20.00¶TOTAL,20.00",
+        "Date,Receipt number,Item,Quantity,Net sales¶2026-03-02,1-1,Mug,2,18.00¶Total,,,2,18.00",
+    ],
+)
+def test_a_row_of_sums_brings_in_no_money(content):
+    with read(content) as sheet:
+        assert (sheet.lines.count, [one.reason for one in sheet.skipped]) == (1, ["total"])

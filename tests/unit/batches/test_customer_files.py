@@ -48,3 +48,8 @@ def test_an_e_mail_address_a_phone_or_a_name_is_enough_for_a_customer():
         {"name": "Di Example", "phone": "5145550104"},
         {"name": "Ed Example"},
     ]
+
+
+def test_a_row_with_only_a_name_is_named_because_it_may_be_a_footer():
+    with read("Name,Email¶Ann,ann@example.com¶Printed on Monday,") as sheet:
+        assert sheet.notes() == ["A customer has only a name. Check that the row is no heading or footer. Rows (1): 3"]

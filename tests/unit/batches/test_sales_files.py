@@ -98,6 +98,18 @@ def test_the_items_of_any_discounted_order_add_up_to_its_subtotal():
         assert sum(map(amount_of, sale["items"])) == gross - discount
 
 
+def test_a_shopify_item_without_a_sku_is_the_product_with_its_name():
+    shop = Target("CAD", find_by_name=lambda name: [Product().replace(sku="CAP-7")] if name == "Cap Red L" else [])
+    [sale] = values_of(shopify((1, "5.00", 0), (1, "2.00", 0)).replace("Mug 0", "Cap - Red / L"), target=shop)
+    assert [item["sku"][:5] for item in sale["items"]] == ["CAP-7", "MUG-1"]
+
+
+def test_a_tip_is_no_item_and_takes_no_part_of_the_discount():
+    content = shopify((1, "5.00", 0), (1, "20.00", 0), Subtotal="18.00", Discount_Amount="2.00").replace("Mug 0", "Tip")
+    assert sales_of(content) == {"#1": [(1, "18.00")]}
+    assert "tip is left out" in remarks_of(content)[0]
+
+
 def test_an_order_whose_rows_do_not_add_up_to_its_subtotal_is_named():
     assert "do not add up" in remarks_of(shopify((1, "9.00", 0), Subtotal="30.00"))[0]
 
