@@ -118,6 +118,11 @@ class RequestInvalid(StoreError):
         self.fields = fields
 
 
+def field_error(param: str, message: str) -> RequestInvalid:
+    """Return the error for one field of a request."""
+    return RequestInvalid("1 field is not valid", [FieldError(param, message)])
+
+
 class SpreadsheetUnreadable(StoreError):
     """The file can't be read as a table of products, prices, stock or customers; `details["reason"]` says why."""
 
@@ -291,7 +296,7 @@ class LastOwner(Conflict):
 
 
 class UpgradeUnfinished(Conflict):
-    """Servers of the previous version may still run, and would misread or erase what the request stores."""
+    """Servers of an older version may still run, and would misread or erase what the request stores."""
 
     code = "UPGRADE_UNFINISHED"
 

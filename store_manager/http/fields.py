@@ -134,7 +134,7 @@ def make_printable(text: str, length: int) -> str:
 
 
 class TextField(ColumnField):
-    """Text; not blank if it has a least length.
+    """Text. With `minLength`, blank text is refused.
 
     With the format `email`, `barcode` or `code` it is read without what a keyboard or a scanner adds to it. Where only
     some values are allowed, letter case makes no difference.

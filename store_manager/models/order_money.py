@@ -7,10 +7,12 @@ stores none of this.
 from __future__ import annotations
 
 from dataclasses import dataclass, field, fields
-from datetime import datetime
+from datetime import date, datetime
 from decimal import Decimal
 from functools import cached_property, lru_cache
-from typing import TYPE_CHECKING, Any, ClassVar, Self
+from inspect import get_annotations
+from types import UnionType
+from typing import TYPE_CHECKING, Any, ClassVar, Self, get_args, get_origin
 from uuid import UUID
 
 import orjson
@@ -42,8 +44,13 @@ def sum_taxes(parts: Iterable[Mapping[str, Decimal]]) -> dict[str, Decimal]:
 class JsonValue:
     """A value that is stored as a JSON object. Instances are shared, so `dataclasses.replace` is how one changes."""
 
-    readers: ClassVar[dict[str, Callable[[Any], Any]]] = {}
+    readers: ClassVar[dict[str, Callable[[Any], Any]]]
     """How to read the fields whose types JSON does not have."""
+
+    def __init_subclass__(cls) -> None:
+        """Derive the readers from the annotations, whose types must therefore be imported at run time."""
+        annotations = get_annotations(cls, eval_str=True)
+        cls.readers = {name: reader for name, kind in annotations.items() if (reader := _find_reader(kind))}
 
     def encode(self) -> str | None:
         """Return the JSON, or None if every field has its default."""
@@ -59,7 +66,32 @@ class JsonValue:
     def from_json(cls, stored: dict[str, Any]) -> Self:
         """Return the value of a JSON object, without the fields that only a later release knows."""
         known, readers = cls.__dataclass_fields__, cls.readers
-        return cls(**{key: readers[key](one) if key in readers else one for key, one in stored.items() if key in known})
+        return cls(
+            **{
+                key: readers[key](one) if key in readers and one is not None else one
+                for key, one in stored.items()
+                if key in known
+            }
+        )
+
+
+_READERS: dict[object, Callable[[Any], Any]] = {
+    Decimal: Decimal,
+    UUID: UUID,
+    datetime: datetime.fromisoformat,
+    date: lambda day: date.fromisoformat(str(day)),  # a request's day is a date already
+    dict[str, Decimal]: read_amounts,
+}
+
+
+def _find_reader(kind: Any) -> Callable[[Any], Any] | None:
+    """Return the function that makes a value of this type from JSON, or None if JSON has the type."""
+    if get_origin(kind) is UnionType:
+        return _find_reader(get_args(kind)[0])
+    if get_origin(kind) is tuple:
+        read = _find_reader(get_args(kind)[0])
+        return (lambda stored: tuple(map(read, stored))) if read else tuple
+    return getattr(kind, "from_json", None) or _READERS.get(kind)
 
 
 def _to_json(value: JsonValue | Decimal) -> dict[str, Any] | str:
@@ -79,8 +111,6 @@ class Discount(JsonValue):
     applied: Decimal = ZERO
     by: str | None = None
 
-    readers: ClassVar = {"percent": Decimal, "amount": Decimal, "applied": Decimal}
-
 
 @dataclass
 class Flag(JsonValue):
@@ -99,8 +129,6 @@ class Review(JsonValue):
     at: datetime
     by: str | None = None
     note: str | None = None
-
-    readers: ClassVar = {"at": datetime.fromisoformat}
 
 
 @dataclass
@@ -125,15 +153,6 @@ class Terms(JsonValue):
     review: Review | None = None
     imported_number: str | None = None
 
-    readers: ClassVar = {
-        "rates": read_amounts,
-        "exempt_from": tuple,
-        "discounts": lambda stored: tuple(map(Discount.from_json, stored)),
-        "received_at": datetime.fromisoformat,
-        "flags": lambda stored: tuple(map(Flag.from_json, stored)),
-        "review": Review.from_json,
-    }
-
 
 @dataclass
 class LinePricing(JsonValue):
@@ -152,14 +171,6 @@ class LinePricing(JsonValue):
     price_per: int = 1
     open_price: bool = False
     cost: Decimal | None = None
-
-    readers: ClassVar = {
-        "discount": Decimal,
-        "taxes": read_amounts,
-        "payable": Decimal,
-        "card_id": UUID,
-        "cost": Decimal,
-    }
 
     @cached_property
     def measure(self) -> Self | None:
@@ -215,16 +226,6 @@ class Entry(JsonValue):
     of_refund: bool = False
     moved_at: datetime | None = None
     was_counted: bool = False
-
-    readers: ClassVar = {
-        "at": datetime.fromisoformat,
-        "moved_at": datetime.fromisoformat,
-        "amount": Decimal,
-        "tendered": Decimal,
-        "rounding": Decimal,
-        "card_id": UUID,
-        "taxes": read_amounts,
-    }
 
     @property
     def change(self) -> Decimal | None:

@@ -5,12 +5,10 @@ change only the text. So `copied_json` has the text as it was when the columns w
 differ, the text is the truth.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from datetime import datetime
 from decimal import Decimal
-from typing import Any, ClassVar
+from typing import Any
 from uuid import UUID
 
 from store_manager.models.order_money import JsonValue
@@ -38,14 +36,6 @@ class ProductDetails(JsonValue):
     sale_until: datetime | None = None
     photo_id: UUID | None = None
     requested_claims: list[list[str]] | None = None
-
-    readers: ClassVar = {
-        "cost": Decimal,
-        "sale_price": Decimal,
-        "sale_from": datetime.fromisoformat,
-        "sale_until": datetime.fromisoformat,
-        "photo_id": UUID,
-    }
 
 
 DEFAULTS = vars(ProductDetails())

@@ -18,7 +18,12 @@ from store_manager.controllers.money.money_fields import (
     text,
 )
 from store_manager.controllers.shop.shop import TILL_CODE
-from store_manager.errors import FieldError, InsufficientBalance, RequestInvalid, ShiftClosed, ShiftNotFound
+from store_manager.errors import (
+    InsufficientBalance,
+    ShiftClosed,
+    ShiftNotFound,
+    field_error,
+)
 from store_manager.http.fields import MoneyField, WholeField
 from store_manager.http.operations import READS_OTHER, Answer, Contract, StoreResource, answer, operation
 from store_manager.http.pagination import page_of, page_query
@@ -106,13 +111,13 @@ _SHIFT_PATH = _TILL_PATH | {"shift": {**_IN_PATH, "type": "integer", "descriptio
 
 def _read_till(till: str) -> str:
     if not re.fullmatch(TILL_CODE, code := till.strip().lower()):
-        raise RequestInvalid("1 field is not valid", [FieldError("till", "must be a till's code, such as front")])
+        raise field_error("till", "must be a till's code, such as front")
     return code
 
 
 def _read_shift(till: str, shift: str) -> tuple[str, int]:
     if not re.fullmatch("[0-9]{1,9}", shift):
-        raise RequestInvalid("1 field is not valid", [FieldError("shift", "must be a shift's number, such as 1")])
+        raise field_error("shift", "must be a shift's number, such as 1")
     return _read_till(till), int(shift)
 
 

@@ -23,6 +23,7 @@ from store_manager.errors import (
     ReferenceInvalid,
     StockShort,
     TotalChanged,
+    field_error,
 )
 from store_manager.http.access import require_price_change
 from store_manager.http.fields import MoneyField, TextField
@@ -31,7 +32,6 @@ from store_manager.http.representations import Input
 from store_manager.services.access.roles import CLERK, MANAGER
 from store_manager.services.orders import handovers
 from store_manager.services.orders import items as order_items
-from store_manager.services.orders.baskets import field_error
 from store_manager.services.orders.refunds import ReturnedItem
 
 if TYPE_CHECKING:

@@ -8,7 +8,7 @@ from typing import Any
 from flask_restx import fields as restx
 
 from store_manager.controllers.catalogue.product_fields import DETAILS
-from store_manager.errors import GiftCardNotFound, InsufficientBalance
+from store_manager.errors import GiftCardNotFound, InsufficientBalance, field_error
 from store_manager.http.access import CHANGES_PRICES, may, require_operation, require_price_change
 from store_manager.http.contexts import store
 from store_manager.http.fields import FlagField, IdField, MoneyField, PercentField, TextField, WholeField
@@ -18,7 +18,7 @@ from store_manager.models.base import MAX_QUANTITY
 from store_manager.models.order_money import Discount
 from store_manager.services.access import callers
 from store_manager.services.money import methods
-from store_manager.services.orders.baskets import Basket, CardLoad, Item, field_error, have_open_prices
+from store_manager.services.orders.baskets import Basket, CardLoad, Item, have_open_prices
 from store_manager.services.orders.entries import MAX_PAYMENTS, Tender
 
 MAX_LINES = 1_500

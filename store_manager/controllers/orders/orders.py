@@ -34,6 +34,7 @@ from store_manager.errors import (
     StockShort,
     TotalChanged,
     UpgradeUnfinished,
+    field_error,
 )
 from store_manager.http import requests
 from store_manager.http.contexts import store
@@ -144,10 +145,10 @@ def _read_period(day: date | None, start: date | None, end: date | None) -> tupl
     if not (day or start or end):
         return None
     if day and (start or end):
-        raise baskets.field_error("day", "can't be combined with `from` or `to`")
+        raise field_error("day", "can't be combined with `from` or `to`")
     first, last, timezone = day or start or date.min, day or end or date.max, store().settings.timezone
     if last < first:
-        raise baskets.field_error("to", f"is before `from` ({first.isoformat()})")
+        raise field_error("to", f"is before `from` ({first.isoformat()})")
     return bounds_of_day(first, timezone)[0], bounds_of_day(last, timezone)[1]
 
 

@@ -17,6 +17,7 @@ from store_manager.errors import (
     ReferenceInvalid,
     StockShort,
     TotalChanged,
+    field_error,
 )
 from store_manager.http.access import may
 from store_manager.http.fields import MoneyField, TextField, TimeField, WholeField
@@ -27,7 +28,6 @@ from store_manager.models import OrderRow
 from store_manager.services.access import callers
 from store_manager.services.access.roles import CLERK, MANAGER
 from store_manager.services.orders import corrections, exchanges, sales
-from store_manager.services.orders.baskets import field_error
 from store_manager.services.orders.offline import OfflineSale
 from store_manager.services.orders.refunds import ReturnedItem
 

@@ -12,7 +12,6 @@ from __future__ import annotations
 import hashlib
 import secrets
 import textwrap
-import time
 from operator import attrgetter
 from typing import TYPE_CHECKING
 from uuid import UUID, uuid4, uuid5
@@ -192,14 +191,13 @@ def undo_debit(card_id: UUID, operation: str, order_id: UUID) -> None:
     key = operation_key(order_id, operation)
     if apply_once(card_id, key, lambda _: CardOperation(amount=ZERO, order_id=order_id, undone=True)).undone:
         return
-    for pause_s in conditional.attempts():
+    for _ in conditional.attempts(pause=True):
         card, found = _read(card_id, key)
         if found is None or found.undone:
             return
         found.undone = True
         if gift_cards.commit(card, card.balance - found.amount, found):
             return
-        time.sleep(pause_s)
     raise Contended("Other requests kept changing the gift card.")
 
 
@@ -208,7 +206,7 @@ def apply_once(card_id: UUID, key: str, build: Callable[[GiftCard], CardOperatio
 
     `changes` are columns of the card that change with the operation.
     """
-    for pause_s in conditional.attempts():
+    for _ in conditional.attempts(pause=True):
         card, found = _read(card_id, key)
         if found is not None:
             return found
@@ -220,7 +218,6 @@ def apply_once(card_id: UUID, key: str, build: Callable[[GiftCard], CardOperatio
         new.balance_after = card.balance + new.amount
         if gift_cards.commit(card.replace(held=held, **changes), new.balance_after, new):
             return new
-        time.sleep(pause_s)
     raise Contended("Other requests kept changing the gift card.")
 
 

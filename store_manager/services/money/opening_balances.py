@@ -10,7 +10,7 @@ from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
 from store_manager.dao import gift_cards as card_rows
-from store_manager.errors import FieldError, InsufficientBalance, RequestInvalid
+from store_manager.errors import InsufficientBalance, field_error
 from store_manager.models.gift_cards import OPENING, CardOperation, GiftCard
 from store_manager.services.common import upgrades
 from store_manager.services.money import card_bookings, gift_cards
@@ -118,24 +118,20 @@ def _is_standing(openings: list[CardOperation]) -> bool:
 def _require_valid(opening: Opening) -> None:
     upgrades.require_finished("An opening balance")
     if (opening.code is None) == (opening.user_id is None):
-        raise _line_error("code", "is required for a gift card, and must be left out for store credit")
+        raise field_error("code", "is required for a gift card, and must be left out for store credit")
     if opening.code is not None and not (
         gift_cards.characters_of(opening.code) and len(opening.code) <= MAX_CODE_LENGTH
     ):
-        raise _line_error("code", f"must have 1 to {MAX_CODE_LENGTH} characters")
+        raise field_error("code", f"must have 1 to {MAX_CODE_LENGTH} characters")
     if opening.amount <= 0:
-        raise _line_error("balance", "must be more than 0")
+        raise field_error("balance", "must be more than 0")
 
 
 def _require_same_card(card: GiftCard, opening: Opening) -> None:
     if card.imported_code_id != _build_card(opening).imported_code_id:
-        raise _line_error("code", "collides with the code of another card; O counts as 0, and I and L count as 1")
+        raise field_error("code", "collides with the code of another card; O counts as 0, and I and L count as 1")
 
 
 def _require_same_amount(first: CardOperation, opening: Opening) -> None:
     if first.amount != opening.amount:
-        raise _line_error("balance", f"came in before as {first.amount}; a balance comes in only once")
-
-
-def _line_error(param: str, message: str) -> RequestInvalid:
-    return RequestInvalid("1 field is not valid", [FieldError(param, message)])
+        raise field_error("balance", f"came in before as {first.amount}; a balance comes in only once")

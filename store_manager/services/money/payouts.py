@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, NamedTuple
 from uuid import UUID, uuid4
 
 from store_manager.dao import intents as intent_rows
-from store_manager.errors import FieldError, InsufficientBalance, KeyReused, RequestInvalid
+from store_manager.errors import InsufficientBalance, KeyReused, field_error
 from store_manager.models.changes import GIFT_CARD, PAID_OUT
 from store_manager.models.gift_cards import CardOperation, GiftCard
 from store_manager.models.order_money import PAYMENT, REFUND, Entry
@@ -62,7 +62,7 @@ def pay_out(
     Raises `GiftCardNotFound`, `InsufficientBalance`, `KeyReused`, `RequestInvalid`.
     """
     if methods.card_method(method):
-        raise RequestInvalid("1 field is not valid", [FieldError("method", "can't be a gift card or store credit")])
+        raise field_error("method", "can't be a gift card or store credit")
     known = gift_cards.get(card_id)
     shift = shifts.current_number(till) if till else None
     step = shop.current().cash_step if methods.is_cash(method) else None

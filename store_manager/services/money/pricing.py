@@ -10,7 +10,7 @@ from dataclasses import dataclass, field
 from fractions import Fraction
 from typing import TYPE_CHECKING, NamedTuple
 
-from store_manager.errors import FieldError, RequestInvalid
+from store_manager.errors import field_error
 from store_manager.money import ZERO, round_amount, round_to_step, share
 
 if TYPE_CHECKING:
@@ -182,7 +182,7 @@ def pay_cash(due: Decimal, tendered: Decimal, step: Decimal | None, *, param: st
         return Cash(due, collected - due, tendered - collected)
     if step and tendered % step:
         message = f"must be at least {collected}, or a multiple of {step}"
-        raise RequestInvalid("1 field is not valid", [FieldError(param, message)])
+        raise field_error(param, message)
     return Cash(tendered, 0 * due, 0 * due)
 
 

@@ -32,6 +32,7 @@ from store_manager.errors import (
     RequestInvalid,
     ShiftClosed,
     ShiftNotFound,
+    field_error,
 )
 from store_manager.models.journal import Figure, Figures
 from store_manager.models.tills import CASH_MOVEMENT, HEAD, MAX_POSTINGS, RECEIPT, Posting, Shift
@@ -280,7 +281,7 @@ def move_cash(
     Raises `ShiftNotFound`, `ShiftClosed`, `InsufficientBalance`, `KeyReused`.
     """
     position, signed = str(key.resource_id if key else uuid4()), -amount if kind == "OUT" else amount
-    for pause_s in conditional.attempts():
+    for _ in conditional.attempts(pause=True):
         shift = get(till, number, serial=True)
         if key and (found := shifts.find_posting(till, number, CASH_MOVEMENT, position, serial=True)):
             key.require_same_request(found.request_digest)
@@ -296,7 +297,6 @@ def move_cash(
         if _add(shift, posting, Figures().add(MOVEMENTS[kind], amount)):
             drawer_changes.add_movement(posting)
             return posting
-        time.sleep(pause_s)
     raise _contended_error(till)
 
 
@@ -315,15 +315,14 @@ def close(
     """
     left = counted if left_in_drawer is None else left_in_drawer
     if left > counted:
-        raise RequestInvalid("1 field is not valid", [FieldError("left_in_drawer", "must be at most `counted`")])
+        raise field_error("left_in_drawer", "must be at most `counted`")
     count = {"counted": counted, "left_in_drawer": left, "note": note}
-    for pause_s in conditional.attempts():
+    for _ in conditional.attempts(pause=True):
         shift = get(till, number, serial=True)
         if not shift.closed_at:
             versions.check_version(shift.version, version)
             shift = _next_version(shift, closed_at=clocks.now(), closed_by=callers.caller_name(), **count)
             if not shifts.commit(shift):
-                time.sleep(pause_s)
                 continue
         elif any(getattr(shift, name) != value for name, value in count.items()):
             raise _closed_error(shift)

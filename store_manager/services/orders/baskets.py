@@ -14,7 +14,7 @@ from typing import TYPE_CHECKING, NamedTuple
 from uuid import UUID, uuid4
 
 from store_manager.dao import products, users
-from store_manager.errors import FieldError, ReferenceInvalid, RequestInvalid, TotalChanged
+from store_manager.errors import FieldError, ReferenceInvalid, TotalChanged, field_error
 from store_manager.models.base import MAX_QUANTITY
 from store_manager.models.claims import ACTIVE
 from store_manager.models.order_money import LinePricing, Terms, read_pricing
@@ -295,8 +295,3 @@ def check_total(order: Order, expected: Decimal | None) -> None:
     total = order.head.order_total
     if expected is not None and expected != total:
         raise TotalChanged(f"The total is {total}, not {expected}; nothing was changed.", total=str(total))
-
-
-def field_error(param: str, message: str) -> RequestInvalid:
-    """Return the error for one field of a request."""
-    return RequestInvalid("1 field is not valid", [FieldError(param, message)])

@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING
 
 from store_manager.dao import listings
 from store_manager.dao import orders as order_rows
-from store_manager.errors import OrderStateConflict
+from store_manager.errors import OrderStateConflict, field_error
 from store_manager.models.order_money import CORRECTION, REFUND, Review
 from store_manager.models.orders import FLAGGED
 from store_manager.money import ZERO
@@ -18,7 +18,6 @@ from store_manager.services.common.pages import Page, read_page
 from store_manager.services.indexes import changes
 from store_manager.services.money import bookings, methods, shifts
 from store_manager.services.orders import entries, lifecycle, settling, takings
-from store_manager.services.orders.baskets import field_error
 
 if TYPE_CHECKING:
     from decimal import Decimal

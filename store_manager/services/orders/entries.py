@@ -10,13 +10,12 @@ from collections import defaultdict
 from dataclasses import dataclass, field, replace
 from typing import TYPE_CHECKING, Any, NamedTuple
 
-from store_manager.errors import InsufficientBalance
+from store_manager.errors import InsufficientBalance, field_error
 from store_manager.models.order_money import PAYMENT, REFUND, Entry, sum_taxes
 from store_manager.money import ZERO, share
 from store_manager.services.access import callers
 from store_manager.services.money import gift_cards, methods, pricing, shifts
 from store_manager.services.orders import store_credit, takings
-from store_manager.services.orders.baskets import field_error
 from store_manager.services.shop import shop
 
 if TYPE_CHECKING:

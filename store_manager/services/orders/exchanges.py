@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING, NamedTuple
 from uuid import uuid5
 
 from store_manager.dao import stocks
-from store_manager.errors import ReferenceInvalid, RequestInvalid, StockShort, StoreError
+from store_manager.errors import ReferenceInvalid, RequestInvalid, StockShort, StoreError, field_error
 from store_manager.models.handovers import RETURNED, Handover, HandoverItem
 from store_manager.models.orders import FULFILLED, PENDING, Order
 from store_manager.money import ZERO
@@ -95,7 +95,7 @@ def _check_sale(
     order = baskets.quote(basket)
     credit = min(order.due, refund)
     if tenders and credit == order.due:
-        raise baskets.field_error("payments", "must be left out: the returned units cover the total")
+        raise field_error("payments", "must be left out: the returned units cover the total")
     sales.plan_payments(order.replace(order_total=order.due - credit), tenders, stamp)
     heads, short = stocks.find_many(order.stock_demand), []
     for product_id, wanted in order.stock_demand.items():

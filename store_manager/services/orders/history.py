@@ -13,7 +13,7 @@ from typing import Any
 from uuid import UUID, uuid4, uuid5
 
 from store_manager.dao import orders
-from store_manager.errors import Contended
+from store_manager.errors import Contended, field_error
 from store_manager.models.order_money import LinePricing, Terms
 from store_manager.models.orders import FULFILLED, VOID, Order, OrderRow
 from store_manager.models.products import Product
@@ -24,7 +24,7 @@ from store_manager.services.common.idempotency_keys import IdempotencyKey, deriv
 from store_manager.services.indexes import order_listings, sales_sums
 from store_manager.services.indexes.tallies import EPOCH
 from store_manager.services.orders import placing, settling
-from store_manager.services.orders.baskets import FIRST_VERSION, Draft, field_error
+from store_manager.services.orders.baskets import FIRST_VERSION, Draft
 
 
 @dataclass(frozen=True)

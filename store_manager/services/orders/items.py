@@ -11,7 +11,6 @@ reserved at least these.
 
 from __future__ import annotations
 
-import time
 from collections import Counter
 from dataclasses import replace
 from datetime import UTC
@@ -26,6 +25,7 @@ from store_manager.errors import (
     OrderStateConflict,
     ReferenceInvalid,
     StockShort,
+    field_error,
 )
 from store_manager.models.order_money import read_pricing
 from store_manager.models.orders import CONFIRMED, MAX_ROWS, Order, OrderRow
@@ -68,7 +68,7 @@ def change(
     Raises `OrderNotFound`, `OrderStateConflict`, `ReferenceInvalid`, `VersionStale`, `TotalChanged`, and `StockShort`
     with each short item.
     """
-    for pause_s in conditional.attempts():
+    for _ in conditional.attempts(pause=True):
         order = lifecycle.get(order_id, serial=True)
         check_version(order.head.version, version)
         _require_confirmed(order)
@@ -90,7 +90,6 @@ def change(
                 return changed
         elif clocks.now() - order.head.updated_at > CONCURRENT_CHANGE_WAIT:
             settling.ensure_settled(order)
-        time.sleep(pause_s)
     raise Contended("Other requests keep changing this order; nothing was changed.")
 
 
@@ -261,7 +260,7 @@ def _on_line(discount: Discount, number: int, items: list[Item], lines: list[Ord
     ]
     if not fitting:
         message = "must name an item whose units make one line; list the product once for each `unit_price`"
-        raise baskets.field_error(f"discounts[{number}].line", message)
+        raise field_error(f"discounts[{number}].line", message)
     twins_before = items[: discount.line].count(item)
     return replace(discount, line=fitting[min(twins_before, len(fitting) - 1)].line)
 

@@ -10,12 +10,11 @@ from bisect import bisect_left
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, NamedTuple
 
-from store_manager.errors import FieldError, OrderStateConflict, ReferenceInvalid, RequestInvalid
+from store_manager.errors import FieldError, OrderStateConflict, ReferenceInvalid, RequestInvalid, field_error
 from store_manager.models.handovers import GIVEN_UP, HANDED_OVER, RETURNED, HandoverItem
 from store_manager.money import ZERO, split_refund
 from store_manager.services.money import pricing
 from store_manager.services.orders import takings
-from store_manager.services.orders.baskets import field_error
 
 if TYPE_CHECKING:
     from collections.abc import Sequence

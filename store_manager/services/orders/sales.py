@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING
 from uuid import uuid5
 
 from store_manager.dao import orders as order_rows
-from store_manager.errors import Contended, InsufficientBalance, KeyReused, KeySpent, StockShort
+from store_manager.errors import Contended, InsufficientBalance, KeyReused, KeySpent, StockShort, field_error
 from store_manager.models.orders import PENDING, REJECTED, VOID, Order
 from store_manager.money import ZERO
 from store_manager.services.common import outcomes, parallel
@@ -57,14 +57,14 @@ def sell(basket: Basket, tenders: Sequence[Tender], till: str | None = None, key
 def plan_payments(order: Order, tenders: Sequence[Tender], stamp: Stamp) -> list[Entry]:
     """Return payments that add up to what is due. Raises `RequestInvalid` if they don't, and as `plan_payment`."""
     if order.due and not tenders:
-        raise baskets.field_error("payments", f"must cover {order.due}")
+        raise field_error("payments", f"must cover {order.due}")
     payments: list[Entry] = []
     for number, tender in enumerate(tenders or [entries.Tender()]):
         if payments and payments[-1].completes:
-            raise baskets.field_error(f"payments[{number}]", "is too much: the earlier payments cover the total")
+            raise field_error(f"payments[{number}]", "is too much: the earlier payments cover the total")
         payments.append(entries.plan_payment(order, payments, tender, stamp, f"payments[{number}]."))
     if missing := order.due - sum(payment.amount for payment in payments):
-        raise baskets.field_error("payments", f"must cover {order.due}; {missing} is missing")
+        raise field_error("payments", f"must cover {order.due}; {missing} is missing")
     return payments
 
 

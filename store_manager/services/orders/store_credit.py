@@ -11,11 +11,11 @@ from uuid import UUID
 
 from store_manager.dao import orders as order_rows
 from store_manager.dao import users as user_rows
+from store_manager.errors import field_error
 from store_manager.models.claims import ACTIVE
 from store_manager.models.order_money import REFUND
 from store_manager.services.customers import users
 from store_manager.services.money import gift_cards, methods
-from store_manager.services.orders.baskets import field_error
 
 if TYPE_CHECKING:
     from collections.abc import Iterator, Sequence

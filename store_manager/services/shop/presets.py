@@ -7,7 +7,7 @@ from decimal import Decimal
 from typing import Any
 
 from store_manager import money
-from store_manager.errors import FieldError, RequestInvalid
+from store_manager.errors import field_error
 
 
 @dataclass(frozen=True)
@@ -91,10 +91,8 @@ def expand(changes: dict[str, Any], currency: str) -> dict[str, Any]:
     changes = dict(changes)
     preset, percent = PRESETS.get(changes.pop("preset", "")), changes.pop("percent", None)
     if (percent is not None) != bool(preset and preset.needs_percent):
-        raise RequestInvalid(
-            "1 field is not valid", [FieldError("percent", "must be given with the preset sales-tax, and only with it")]
-        )
+        raise field_error("percent", "must be given with the preset sales-tax, and only with it")
     changes = preset.settings(percent) | changes if preset else changes
     if (changes.get("cash_step") or 0) % money.minor_unit(currency):
-        raise RequestInvalid("1 field is not valid", [FieldError("cash_step", f"must be an amount in {currency}")])
+        raise field_error("cash_step", f"must be an amount in {currency}")
     return changes

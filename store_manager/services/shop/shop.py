@@ -7,8 +7,8 @@ from __future__ import annotations
 
 from dataclasses import dataclass, replace
 from datetime import date, datetime
-from decimal import Decimal
-from typing import TYPE_CHECKING, Any, ClassVar
+from decimal import Decimal  # noqa: TC003 - `JsonValue` reads the annotations
+from typing import TYPE_CHECKING, Any
 
 from store_manager.dao import conditional, scans, shop_versions
 from store_manager.dao.keyspaces import current_keyspace
@@ -27,18 +27,12 @@ if TYPE_CHECKING:
 REFRESH_S = 5.0
 
 
-def _each(kind: type[JsonValue]) -> Callable[[Any], Any]:
-    return lambda stored: tuple(map(kind.from_json, stored))
-
-
 @dataclass
 class Rate(JsonValue):
     """The percent of a tax from a local day on, or from the beginning."""
 
     percent: Decimal
     first_day: date | None = None
-
-    readers: ClassVar = {"percent": Decimal, "first_day": lambda day: day and date.fromisoformat(str(day))}
 
 
 @dataclass
@@ -50,8 +44,6 @@ class Tax(JsonValue):
     name: str | None = None
     name_fr: str | None = None
     number: str | None = None
-
-    readers: ClassVar = {"rates": _each(Rate)}
 
     def percent_on(self, day: date) -> Decimal | None:
         """Return the percent on a local day, or None before the first rate."""
@@ -65,8 +57,6 @@ class TaxClass(JsonValue):
 
     name: str
     taxes: tuple[str, ...] = ()
-
-    readers: ClassVar = {"taxes": tuple}
 
 
 @dataclass
@@ -107,15 +97,6 @@ class Shop(JsonValue):
     scale_label_value: str = scale_labels.QUANTITY
     updated_at: datetime | None = None
     updated_by: str | None = None
-
-    readers: ClassVar = {
-        "cash_step": lambda step: None if step is None else Decimal(step),
-        "taxes": _each(Tax),
-        "tax_classes": _each(TaxClass),
-        "tills": _each(Till),
-        "accounts": _each(Account),
-        "updated_at": datetime.fromisoformat,
-    }
 
     def find_class(self, name: str) -> TaxClass | None:
         """Return the tax class with this name. Names are compared as categories are."""

@@ -134,7 +134,7 @@ def test_every_answer_of_an_error_is_the_problem_and_every_answer_of_success_has
                 assert schema == "#/definitions/Problem", (name, status)
 
 
-def test_only_what_asks_the_database_answers_503_unless_it_tells_in_its_own_form_that_nothing_can_be_answered(
+def test_database_endpoints_document_503(
     operations: dict[str, Any],
 ) -> None:
     for name, operation in operations.items():
