@@ -13,7 +13,6 @@ All of them write the same rows by the same conditional batch.
 from __future__ import annotations
 
 import threading
-import time
 from collections import defaultdict
 from concurrent.futures import Future
 from dataclasses import dataclass, field
@@ -62,11 +61,10 @@ class CompareAndRetry(WithoutPrefetch):
         return _do(lambda: self._carry_out(product_id, operation))
 
     def _carry_out(self, product_id: UUID, operation: Operation) -> CompletedOperation:
-        for pause_s in conditional.attempts():
+        for _ in conditional.attempts(pause=True):
             attempt = try_once(product_id, operation, stocks.find(product_id))
             if attempt is not None:
                 return attempt.done
-            time.sleep(pause_s)
         raise Contended("Others were faster each time.")
 
 
@@ -91,12 +89,11 @@ class LockPerProduct(WithoutPrefetch):
     def _carry_out(self, product_id: UUID, operation: Operation) -> CompletedOperation:
         product = self._locks[product_id]
         with product.lock:
-            for pause_s in conditional.attempts():
+            for _ in conditional.attempts(pause=True):
                 attempt = try_once(product_id, operation, product.head or stocks.find(product_id))
                 product.head = None if attempt is None else attempt.head
                 if attempt is not None:
                     return attempt.done
-                time.sleep(pause_s)
         raise Contended("Other processes were faster each time.")
 
 

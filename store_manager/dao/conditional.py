@@ -37,10 +37,11 @@ MAX_RETRY_S = 30.0
 """How long to retry without a deadline."""
 
 
-def attempts() -> Iterator[float]:
+def attempts(*, pause: bool = False) -> Iterator[float]:
     """Yield once for each attempt, until the request's deadline leaves no time for another one.
 
-    The values are random, growing pauses in seconds, for callers that have to wait before the next attempt.
+    With `pause`, a random, growing wait follows each attempt. A caller that waits only after some attempts sleeps for
+    the yielded seconds itself.
     """
     end_s = time.monotonic() + MAX_RETRY_S
     longest_s = FIRST_PAUSE_S
@@ -50,6 +51,8 @@ def attempts() -> Iterator[float]:
         if left_s is not None and left_s <= pause_s:
             return
         yield pause_s
+        if pause:
+            time.sleep(pause_s)
         longest_s = min(2 * longest_s, MAX_PAUSE_S)
 
 
@@ -59,12 +62,11 @@ def retry_until_answered(send: Callable[[], T], transient: tuple[type[StoreError
     `transient` are the errors after which another attempt may succeed.
     """
     failed: StoreError | None = None
-    for pause_s in attempts():
+    for _ in attempts(pause=True):
         try:
             return send()
         except transient as error:
             failed = error
-        time.sleep(pause_s)
     raise failed or DatabaseUnavailable("The request timed out before the database was queried.")
 
 
@@ -77,7 +79,7 @@ def apply(write: Callable[[], bool], was_written: Callable[[], bool]) -> bool:
     """
     unanswered: OutcomeUnknown | None = None
     resends = Resends()
-    for pause_s in attempts():
+    for _ in attempts(pause=True):
         try:
             with statements(resends=resends):
                 if write():
@@ -96,7 +98,6 @@ def apply(write: Callable[[], bool], was_written: Callable[[], bool]) -> bool:
         outcome = _read_outcome(was_written, unanswered) if was_refused else None
         if outcome is not None:
             return outcome
-        time.sleep(pause_s)
     raise unanswered or DatabaseUnavailable("The request timed out before anything was written.")
 
 

@@ -11,9 +11,8 @@ from store_manager.errors import (
     AccessKeyNeeded,
     DatabaseUnavailable,
     DeviceNotEnrolled,
-    FieldError,
     OperationNotAllowed,
-    RequestInvalid,
+    field_error,
 )
 from store_manager.http import approvals, rates
 from store_manager.http.contexts import store
@@ -124,9 +123,9 @@ def require_grantable(role: str) -> None:
     if caller is None:
         if "create_key" not in roles.get(role, ()):  # everybody would be locked out, the caller included
             message = "must be owner for the first key: from then on, only a key with that permission can create others"
-            raise RequestInvalid("1 field is not valid", [FieldError("role", message)])
+            raise field_error("role", message)
     elif role not in roles:
-        raise RequestInvalid("1 field is not valid", [FieldError("role", f"must be one of {', '.join(roles)}")])
+        raise field_error("role", f"must be one of {', '.join(roles)}")
     elif not roles[role] <= roles[caller.role]:
         raise OperationNotAllowed(f"The role {caller.role} does not include all that {role} does.")
 

@@ -5,7 +5,6 @@ from __future__ import annotations
 import random
 from datetime import timedelta
 from decimal import Decimal
-from types import SimpleNamespace
 from typing import TYPE_CHECKING, Any
 from uuid import UUID
 
@@ -66,7 +65,7 @@ class MemoryStore:
         planted.setattr(shop_settings, "current", lambda **_: shop_settings.Shop())
         planted.setattr(changes, "add", lambda *_: None)
         planted.setattr(order_items, "CONCURRENT_CHANGE_WAIT", timedelta(-1))
-        planted.setattr(order_items, "time", SimpleNamespace(sleep=lambda _: None))
+        planted.setattr(conditional, "FIRST_PAUSE_S", 0.0)
         for name in ("change_status", "add_handover", "change_lines", "fence", "mark_settled"):
             planted.setattr(order_rows, name, self.on_version(getattr(order_rows, name)))
         planted.setattr(order_rows, "find", lambda order_id, **_: self.orders.get(order_id))

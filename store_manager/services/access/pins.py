@@ -9,7 +9,7 @@ from itertools import pairwise
 from cryptography.exceptions import InvalidKey
 from cryptography.hazmat.primitives.kdf.argon2 import Argon2id
 
-from store_manager.errors import FieldError, RequestInvalid
+from store_manager.errors import field_error
 
 MIN_DIGITS, MAX_DIGITS = 4, 8
 
@@ -22,7 +22,7 @@ def hash_pin(pin: str, param: str = "pin") -> str:
     """Return the salted hash of a new PIN. Raises `RequestInvalid` for a PIN that anybody would try first."""
     if {int(second) - int(first) for first, second in pairwise(pin)} in ({0}, {1}, {-1}):
         message = "is too easy to guess: it must not be a run such as 1111, 1234 or 4321"
-        raise RequestInvalid("1 field is not valid", [FieldError(param, message)])
+        raise field_error(param, message)
     # The lowest cost that OWASP recommends for Argon2id: a worker's memory is small.
     argon2 = Argon2id(salt=secrets.token_bytes(16), length=32, iterations=2, lanes=1, memory_cost=19 * 1024)
     return argon2.derive_phc_encoded(pin.encode())

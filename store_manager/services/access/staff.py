@@ -9,7 +9,6 @@ Every write is conditional on the version of the whole list. So these invariants
 
 from __future__ import annotations
 
-import time
 from datetime import timedelta
 from typing import TYPE_CHECKING, Any, NamedTuple
 from uuid import UUID, uuid4
@@ -243,7 +242,7 @@ def _update_all(values: dict[str, Any]) -> None:
 
 def _save(decide: Callable[[list[StaffMember]], StaffMember], *, may_leave_no_owner: bool = False) -> StaffMember:
     """Write the person that `decide` returns for the present staff; decide again if the staff has changed meanwhile."""
-    for pause_s in conditional.attempts():
+    for _ in conditional.attempts(pause=True):
         members, version = staff_rows.read()
         member = decide(members)
         others = [one for one in members if one.staff_id != member.staff_id]
@@ -256,7 +255,6 @@ def _save(decide: Callable[[list[StaffMember]], StaffMember], *, may_leave_no_ow
         with unknown_at("/staff", may_have_written=False):
             if staff_rows.save(member, version):
                 return member
-        time.sleep(pause_s)
     raise Contended("Other requests kept changing the staff.")
 
 

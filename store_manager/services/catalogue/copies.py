@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING
 
 from store_manager.dao import products as product_rows
 from store_manager.dao import stocks
-from store_manager.errors import FieldError, RequestInvalid
+from store_manager.errors import field_error
 from store_manager.models.changes import KEPT_DAYS, PRODUCT
 from store_manager.services.catalogue import products
 from store_manager.services.common import clocks, parallel
@@ -67,8 +67,7 @@ def find_page(*, limit: int, cursor: str | None, since: datetime | None) -> Cata
         page = products.find_page(limit=limit, cursor=cursor)
         return CataloguePage(page.items, [], page.next, now - OVERLAP)
     if since < now - timedelta(days=KEPT_DAYS):
-        problem = FieldError("since", f"must be at most {KEPT_DAYS} days ago; leave it out to read all products")
-        raise RequestInvalid("1 field is not valid", [problem])
+        raise field_error("since", f"must be at most {KEPT_DAYS} days ago; leave it out to read all products")
     changed = changes.find_page(limit=limit, cursor=cursor, kind=PRODUCT, since=since)
     return CataloguePage(*_read(change.key for change in changed.items), changed.next, now - OVERLAP)
 

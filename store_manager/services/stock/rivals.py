@@ -1,4 +1,4 @@
-"""Lets processes take turns on a hot product, without a word between them.
+"""Backs off when other processes write the same stock.
 
 A batch that loses a race costs as much as one that applies. So a process that has lost one reads the balance again
 before each batch. If it still loses, it pauses between its batches: they become larger, and rarely meet another.

@@ -833,7 +833,7 @@ def test_what_an_older_release_wrote_is_found_after_the_migration_though_the_sto
 def test_search_works_on_old_and_new_servers_until_the_upgrade_is_finished(
     database: Database, plants: Plants, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """`former_words.json` has the rows that the previous release wrote for a product and a user."""
+    """`former_words.json` has the rows that a release before 1.0.0 wrote for a product and a user."""
     recorded = json.loads((Path(__file__).parents[2] / "support" / "former_words.json").read_text(encoding="utf-8"))
     monkeypatch.setattr(former_words, "_upgrading", threading.Event())
 
