@@ -165,7 +165,7 @@ def test_a_sale_of_a_category_ends_for_the_prices_that_nobody_else_has_changed(m
 
 def test_the_record_of_a_batch_keeps_nothing_of_customers() -> None:
     jane, email = shops.new_user(), f"{shops.new_key()}@example.ca"
-    lines = [{"email": jane.email, "phone": "514 555-0199"}, {"email": email, "name": "John Roe"}, {"email": "x@y.ca"}]
+    lines = [{"email": jane.email, "phone": "514 555-0199"}, {"email": email, "name": "John Roe"}, {"email": email}]
     batch = runs.run("customers", lines)
     assert outcomes_of(batch) == ["changed", "created", "refused"]
     assert batch.lines[0].after == {"phone": "514 555-0199"}
