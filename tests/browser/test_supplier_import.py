@@ -1,6 +1,6 @@
 """A supplier's files in a real browser: the page asks what a price means, and leads with what surprises."""
 
-from tests.browser.test_import import find, on_hand, preview
+from tests.support.import_pages import find, on_hand, preview
 from tests.support.sites import unique_word
 
 

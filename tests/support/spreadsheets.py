@@ -1,15 +1,19 @@
 """Reads small spreadsheet files without a database."""
 
+import csv
 import io
 from typing import Any
 
 import pytest
 from openpyxl import Workbook
+from werkzeug.test import TestResponse
 
 from store_manager.errors import SpreadsheetUnreadable
 from store_manager.spreadsheets import reading
 from store_manager.spreadsheets.options import Hints, Target
 from store_manager.spreadsheets.sheets import Sheet
+
+CSV = {"Accept": "text/csv"}
 
 
 def store_of(*goods, **facts):
@@ -63,3 +67,8 @@ def workbook(*rows: list[Any], formats: dict[str, str] | None = None, others: tu
     file = io.BytesIO()
     book.save(file)
     return file.getvalue()
+
+
+def rows_of(response: TestResponse) -> list[dict[str, str]]:
+    assert response.content_type == "text/csv; charset=utf-8"
+    return list(csv.DictReader(io.StringIO(response.data.decode("utf-8-sig"), newline="")))

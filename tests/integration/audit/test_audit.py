@@ -64,7 +64,9 @@ from store_manager.services.stock import balances, drains, reservations
 from store_manager.services.unique import claims
 from store_manager.settings import to_environment
 from tests.support import rushes, shops
+from tests.support.crashes import crash_in
 from tests.support.keyspaces import clear, own_keyspace, used
+from tests.support.ledgers import balance
 from tests.support.schemas import migrate
 
 if TYPE_CHECKING:
@@ -99,14 +101,6 @@ FOUND_BY: dict[type[Check[Any, Any]], tuple[str, ...]] = {
     SalesSumCheck: ("SALES_",),
 }
 """How the codes begin that each check finds. Most tests run only the checks that matter, which takes much less time."""
-
-
-class CrashError(Exception):
-    """The process dies here."""
-
-
-def crash(*_: object, **__: object) -> None:
-    raise CrashError
 
 
 class Plants:
@@ -173,11 +167,6 @@ def place_one(quantity: int = 2, of: int = 5) -> tuple[UUID, UUID]:
     return place((product.product_id, quantity)).head.order_id, product.product_id
 
 
-def balance(product_id: UUID) -> tuple[int, int]:
-    stock = balances.get(product_id)
-    return stock.on_hand, stock.reserved
-
-
 def is_mended(*about: object, code: Code, also: Code | None = None) -> None:
     """The breach is found; reporting changes nothing; one repair mends it, and then there is none."""
     by = {code, also or code}
@@ -210,8 +199,10 @@ def use_everything(monkeypatch: pytest.MonkeyPatch) -> None:
         place((mouse.product_id, 1), (keys.product_id, 1_000))
     key = IdempotencyKey(uuid4(), "digest", timedelta(seconds=30))
     balances.count(keys.product_id, 50, None, key)
-    die_in(monkeypatch, reservations, "reserve", partial(place, (mouse.product_id, 1)))
-    die_in(monkeypatch, order_rows, "change_status", partial(place, (mouse.product_id, 1)))
+    with crash_in(reservations, "reserve"):
+        place((mouse.product_id, 1))
+    with crash_in(order_rows, "change_status"):
+        place((mouse.product_id, 1))
     list(recovery.recover(recovery.Limits(pending=AT_ONCE, unpaid=None)))
     products.change(mouse.product_id, {"category": "mice", "price": Decimal(7)}, None)
     products.retire(keys.product_id, None)
@@ -222,13 +213,6 @@ def use_everything(monkeypatch: pytest.MonkeyPatch) -> None:
     with pytest.raises(EmailTaken):
         users.change(jane.user_id, {"email": john.email.upper()}, None)
     users.delete(john.user_id, None)
-
-
-def die_in(monkeypatch: pytest.MonkeyPatch, where: object, name: str, act: Callable[[], object]) -> None:
-    with monkeypatch.context() as planted:
-        planted.setattr(where, name, crash)
-        with pytest.raises(CrashError):
-            act()
 
 
 def test_a_store_in_which_everything_was_done_audits_clean_however_small_its_pages(
@@ -562,11 +546,10 @@ def test_a_sale_without_a_customer_is_sound_and_one_that_lost_its_customer_is_no
 
 
 @pytest.mark.usefixtures("plants")
-def test_an_order_that_a_crash_left_is_in_flight_until_it_is_old_and_then_it_is_finished(
-    monkeypatch: pytest.MonkeyPatch,
-) -> None:
+def test_an_order_that_a_crash_left_is_in_flight_until_it_is_old_and_then_it_is_finished() -> None:
     product = shops.new_product(5)
-    die_in(monkeypatch, order_rows, "change_status", partial(place, (product.product_id, 2)))
+    with crash_in(order_rows, "change_status"):
+        place((product.product_id, 2))
     [order_id] = [one.order_id for one in held_rows(product.product_id)]
     found = find_about(order_id, by=[Code.ORDER_LEFT], limit=LONG, repair=True)
     assert [(one.code, one.severity, one.repaired) for one in found] == [(Code.ORDER_LEFT, Severity.IN_FLIGHT, False)]
@@ -582,11 +565,12 @@ def held_rows(product_id: UUID) -> list[Any]:
 @pytest.mark.usefixtures("plants")
 @pytest.mark.parametrize(("end", "left"), [(lifecycle.cancel, (5, 0)), (lifecycle.fulfil, (3, 0))])
 def test_an_order_whose_stock_has_not_followed_is_finished(
-    monkeypatch: pytest.MonkeyPatch, end: Callable[[UUID], object], left: tuple[int, int]
+    end: Callable[[UUID], object], left: tuple[int, int]
 ) -> None:
     order_id, product_id = place_one()
     lifecycle.pay(order_id, None, None)
-    die_in(monkeypatch, settling, "apply_effects", partial(end, order_id))
+    with crash_in(settling, "apply_effects"):
+        end(order_id)
     assert {one.severity for one in find_about(order_id, by=[Code.ORDER_LEFT], limit=LONG)} == {Severity.IN_FLIGHT}
     is_mended(order_id, code=Code.ORDER_LEFT)
     assert balance(product_id) == left
@@ -641,13 +625,14 @@ def test_orders_of_older_versions_are_found_after_the_migration(database: Databa
 
 
 def test_interrupted_orders_are_found_among_the_rejected_ones_and_refused_ones_in_no_list(
-    database: Database, plants: Plants, monkeypatch: pytest.MonkeyPatch
+    database: Database, plants: Plants
 ) -> None:
     """Those of older versions, too, which listed only what had come so far."""
     product = shops.new_product(9)
     with pytest.raises(StockShort):
         place((product.product_id, 10))
-    die_in(monkeypatch, order_listings, "add", partial(place, (product.product_id, 1)))
+    with crash_in(order_listings, "add"):
+        place((product.product_id, 1))
     [interrupted] = [one.order_id for one in recovery.recover(recovery.Limits(pending=AT_ONCE, unpaid=None))]
     head = lifecycle.get(interrupted).head
 
@@ -677,7 +662,8 @@ def test_a_refused_order_that_is_still_listed_is_taken_off(monkeypatch: pytest.M
             place((product.product_id, 2))
     [left] = finding.find_page(limit=9, cursor=None).items
     is_mended(left.head.order_id, code=Code.LISTING_DEAD)
-    die_in(monkeypatch, order_listings, "remove", partial(place, (product.product_id, 2)))
+    with crash_in(order_listings, "remove"):
+        place((product.product_id, 2))
     list(recovery.recover(recovery.Limits(pending=AT_ONCE, unpaid=None)))
     assert find() == []
     assert plants
@@ -924,11 +910,13 @@ def test_skus_that_an_older_release_told_apart_are_reported_and_left_to_people(p
 
 
 @pytest.mark.usefixtures("plants")
-def test_a_change_of_a_barcode_that_a_crash_left_is_finished_or_forgotten(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_change_of_a_barcode_that_a_crash_left_is_finished_or_forgotten() -> None:
     claimed, unclaimed = product_in(), product_in()
     give = partial(products.change, claimed.product_id, {"barcode": "4006"}, None)
-    die_in(monkeypatch, products.PRODUCTS, "update", give)
-    die_in(monkeypatch, claims, "acquire", lambda: products.change(unclaimed.product_id, {"barcode": "4007"}, None))
+    with crash_in(products.PRODUCTS, "update"):
+        give()
+    with crash_in(claims, "acquire"):
+        products.change(unclaimed.product_id, {"barcode": "4007"}, None)
     is_mended(claimed.product_id, unclaimed.product_id, code=Code.BARCODE_PENDING)
     assert [products.get(one.product_id).barcode for one in (claimed, unclaimed)] == ["4006", None]
 
@@ -961,12 +949,14 @@ def test_a_dead_claim_is_released_once_it_is_old(plants: Plants, monkeypatch: py
 @pytest.mark.usefixtures("plants")
 @pytest.mark.parametrize("create", [shops.new_product, shops.new_user])
 def test_what_was_left_half_made_is_finished_if_it_has_its_claim_and_refused_if_it_has_not(
-    monkeypatch: pytest.MonkeyPatch, create: Callable[..., Any]
+    create: Callable[..., Any],
 ) -> None:
     unclaimed, claimed = (f"{shops.new_key()}@example.ca" for _ in range(2))
     name = "email" if create is shops.new_user else "sku"
-    die_in(monkeypatch, claim_rows, "acquire", lambda: create(**{name: unclaimed}))
-    die_in(monkeypatch, indexes, "add", lambda: create(**{name: claimed}))
+    with crash_in(claim_rows, "acquire"):
+        create(**{name: unclaimed})
+    with crash_in(indexes, "add"):
+        create(**{name: claimed})
     found = find_about(unclaimed, claimed, by=[Code.DRAFT_ORPHANED], limit=LONG, repair=True)
     assert [(one.severity, one.repaired) for one in found] == [(Severity.IN_FLIGHT, False)] * 2
     is_mended(unclaimed, claimed, code=Code.DRAFT_ORPHANED, also=Code.DRAFT_UNFINISHED)
@@ -994,11 +984,13 @@ def test_a_product_that_was_given_up_while_it_was_created_is_not_answered(monkey
 
 
 @pytest.mark.usefixtures("plants")
-def test_a_change_of_an_email_that_a_crash_left_is_finished_or_forgotten(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_change_of_an_email_that_a_crash_left_is_finished_or_forgotten() -> None:
     claimed, unclaimed = shops.new_user(), shops.new_user()
     emails = [f"{shops.new_key()}@example.ca" for _ in range(2)]
-    die_in(monkeypatch, claims, "find_held", lambda: users.change(claimed.user_id, {"email": emails[0]}, None))
-    die_in(monkeypatch, claims, "acquire", lambda: users.change(unclaimed.user_id, {"email": emails[1]}, None))
+    with crash_in(claims, "find_held"):
+        users.change(claimed.user_id, {"email": emails[0]}, None)
+    with crash_in(claims, "acquire"):
+        users.change(unclaimed.user_id, {"email": emails[1]}, None)
     assert len(find_about(claimed.user_id, unclaimed.user_id, by=[Code.EMAIL_PENDING])) == 2
     is_mended(claimed.user_id, unclaimed.user_id, code=Code.EMAIL_PENDING)
     assert (users.get(claimed.user_id).email, users.get(unclaimed.user_id).email) == (emails[0], unclaimed.email)
@@ -1060,7 +1052,8 @@ def test_the_command_says_what_is_wrong_and_exits_1_until_it_is_mended(plants: P
 def test_an_order_that_a_crash_left_is_wrong_only_once_the_recovery_of_the_service_had_its_time(
     plants: Plants, monkeypatch: pytest.MonkeyPatch, interval_s: str, status: int, severity: str
 ) -> None:
-    die_in(monkeypatch, order_rows, "change_status", place_one)
+    with crash_in(order_rows, "change_status"):
+        place_one()
     monkeypatch.setenv("REQUEST_TIMEOUT_S", "0.1")
     monkeypatch.setenv("ORDER_PENDING_LIMIT_S", "0.2")
     monkeypatch.setenv("RECOVERY_INTERVAL_S", interval_s)

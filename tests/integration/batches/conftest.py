@@ -23,3 +23,11 @@ def command(monkeypatch, tmp_path):
         return done.output
 
     return run
+
+
+@pytest.fixture
+def run(monkeypatch, tmp_path):
+    """The command line, on the connection of this process and in an empty folder."""
+    monkeypatch.setattr(connections, "connect", lambda _: create_autospec(connections.Database, instance=True))
+    monkeypatch.chdir(tmp_path)
+    return lambda *verb, **options: CliRunner().invoke(main, list(verb), **options)

@@ -5,21 +5,15 @@ from uuid import UUID, uuid4
 
 import pytest
 
-from store_manager.app import create_app
 from store_manager.errors import DatabaseUnavailable
 from store_manager.http import access
 from store_manager.services.access.callers import AccessKeys, Caller
 from store_manager.services.common import upgrades
 from store_manager.services.money import gift_cards, opening_balances
 from tests.support.backups import dump
-from tests.support.counters import Counter, balance_of, new_item
+from tests.support.counters import balance_of, new_item
 
 pytestmark = pytest.mark.usefixtures("database")
-
-
-@pytest.fixture(scope="module")
-def api(settings, database):
-    return Counter(create_app(settings, database))
 
 
 def new_code():

@@ -7,15 +7,9 @@ from uuid import uuid4
 import pytest
 
 from store_manager.app import create_app
-from tests.support.counters import Counter
 from tests.support.tills import configured_shop
 
 pytestmark = pytest.mark.usefixtures("database")
-
-
-@pytest.fixture(scope="module")
-def api(settings, database):
-    return Counter(create_app(settings, database))
 
 
 def test_the_revenue_of_shopify_orders_is_what_they_charged_less_refunds(command, api):

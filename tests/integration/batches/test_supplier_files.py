@@ -9,13 +9,10 @@ import pytest
 from store_manager.app import create_app
 from store_manager.services.catalogue import products
 from store_manager.services.stock import balances
-from tests.integration.batches import test_imports
-from tests.integration.batches.test_imports import find, is_sold
 from tests.support import shops
+from tests.support.shops import find_product, is_sold
 
 pytestmark = pytest.mark.usefixtures("database")
-
-run = test_imports.run
 
 
 @pytest.fixture
@@ -32,7 +29,7 @@ def supplier_list(mug, tmp_path):
 
 
 def values_of(product):
-    now = find(product.sku)
+    now = find_product(product.sku)
     return now.name, now.price, now.cost
 
 
@@ -80,10 +77,10 @@ def test_a_delivery_adds_its_cases_and_offers_its_costs(run, mug, tmp_path):
     file = tmp_path / "note.csv"
     file.write_text(f"SKU,Qty,Unit,Units per case,Unit cost\n{mug.sku},2,case,12,3.40\n")
     done = run("import", str(file), input=f"2\n{shops.new_key()}\ny\n")
-    assert (balances.get(mug.product_id).on_hand, find(mug.sku).cost) == (29, 3), done.output
+    assert (balances.get(mug.product_id).on_hand, find_product(mug.sku).cost) == (29, 3), done.output
     offered = shlex.split(done.stdout.partition("To take its costs: store-manager ")[2].splitlines()[0])
     assert run(*offered, "--yes").exit_code == 0
-    assert (balances.get(mug.product_id).on_hand, find(mug.sku).cost) == (29, Decimal("3.40"))
+    assert (balances.get(mug.product_id).on_hand, find_product(mug.sku).cost) == (29, Decimal("3.40"))
 
 
 @pytest.mark.parametrize(

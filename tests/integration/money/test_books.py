@@ -14,7 +14,6 @@ from zoneinfo import ZoneInfo
 
 import pytest
 
-from store_manager.app import create_app
 from store_manager.audit import runs
 from store_manager.audit.findings import Finding, GracePeriod
 from store_manager.audit.gift_cards import CardCheck
@@ -40,11 +39,6 @@ from tests.support.tills import Counter, configured_shop, pick
 
 NO_GRACE = GracePeriod(timedelta(seconds=-1))
 _months = count(1)
-
-
-@pytest.fixture(scope="module")
-def app(settings, database):
-    return create_app(settings, database)
 
 
 @pytest.fixture

@@ -6,7 +6,6 @@ from uuid import uuid4
 
 import pytest
 
-from store_manager.app import create_app
 from store_manager.audit.tills import ShiftCheck
 from store_manager.dao import orders as order_rows
 from store_manager.dao import shifts as shift_rows
@@ -14,18 +13,13 @@ from store_manager.errors import DatabaseUnavailable
 from store_manager.services.common import clocks
 from store_manager.services.money import shifts
 from store_manager.services.orders import offline
-from tests.support.counters import CARD, Counter, as_clerk, balance_of, new_item, pick, stock_of
+from tests.support.counters import CARD, as_clerk, balance_of, new_item, pick, stock_of
 from tests.support.tills import configured_shop
 from tests.support.waiting import until
 
 pytestmark = pytest.mark.usefixtures("database")
 
 CASH = {"method": "CASH"}
-
-
-@pytest.fixture(scope="module")
-def api(settings, database):
-    return Counter(create_app(settings, database))
 
 
 @pytest.fixture

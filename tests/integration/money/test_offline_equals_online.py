@@ -11,13 +11,12 @@ from uuid import UUID, uuid4
 
 import pytest
 
-from store_manager.app import create_app
 from store_manager.audit.order_money import find_wrong_money
 from store_manager.services.common import clocks
 from store_manager.services.money import gift_cards
 from store_manager.services.orders import lifecycle
 from tests.support import shops
-from tests.support.counters import CARD, Counter, balance_of, new_item, pick, stock_of
+from tests.support.counters import CARD, balance_of, new_item, pick, stock_of
 from tests.support.tills import configured_shop
 
 pytestmark = pytest.mark.usefixtures("database")
@@ -28,11 +27,6 @@ SEEDS = range(8)
 CENT, CASH_STEP = Decimal("0.01"), Decimal("0.05")
 WAYS = [{}, {}, {"method": "CASH"}, {"method": "CHEQUE"}, {"method": "STORE_CREDIT"}]
 OF_SHIFT = "expected cash_taken difference differences_reversed late_cash receipts sales returns rounding methods taxes"
-
-
-@pytest.fixture(scope="module")
-def api(settings, database):
-    return Counter(create_app(settings, database))
 
 
 class Story:

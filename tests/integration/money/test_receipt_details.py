@@ -4,17 +4,11 @@ from decimal import Decimal
 
 import pytest
 
-from store_manager.app import create_app
 from tests.support import shops
-from tests.support.counters import CARD, Counter, new_item, one, taxes_of
+from tests.support.counters import CARD, new_item, one, taxes_of
 from tests.support.tills import configured_shop
 
 pytestmark = pytest.mark.usefixtures("database")
-
-
-@pytest.fixture(scope="module")
-def api(settings, database):
-    return Counter(create_app(settings, database))
 
 
 def printed(api, order, **query):

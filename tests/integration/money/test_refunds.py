@@ -4,20 +4,14 @@ from uuid import UUID
 
 import pytest
 
-from store_manager.app import create_app
 from store_manager.audit.order_money import find_wrong_money
 from store_manager.services.common import clocks
 from store_manager.services.money import gift_cards
 from store_manager.services.orders import lifecycle
-from tests.support.counters import CARD, Counter, balance_of, new_item, one, pick, stock_of, taxes_of
+from tests.support.counters import CARD, balance_of, new_item, one, pick, stock_of, taxes_of
 from tests.support.tills import configured_shop
 
 pytestmark = pytest.mark.usefixtures("database")
-
-
-@pytest.fixture(scope="module")
-def api(settings, database):
-    return Counter(create_app(settings, database))
 
 
 @pytest.fixture

@@ -5,10 +5,9 @@ from uuid import UUID
 
 import pytest
 
-from store_manager.app import create_app
 from store_manager.services.catalogue import products
 from tests.support import shops
-from tests.support.counters import Counter, as_clerk, new_item, one, pick, taxes_of
+from tests.support.counters import as_clerk, new_item, one, pick, taxes_of
 from tests.support.staff import PIN, Team, reopen
 from tests.support.tills import configured_shop
 
@@ -16,11 +15,6 @@ pytestmark = pytest.mark.usefixtures("database")
 
 OFF_ORDER, OFF_LINE = {"amount": 50, "reason": "Deal"}, {"amount": 50, "line": 0, "reason": "Deal"}
 PERCENT, LINE_PERCENT = {"percent": 10, "reason": "Deal"}, {"percent": 10, "line": 0, "reason": "Deal"}
-
-
-@pytest.fixture(scope="module")
-def api(settings, database):
-    return Counter(create_app(settings, database))
 
 
 @pytest.fixture(scope="module")

@@ -12,7 +12,7 @@ from store_manager.services.orders import entries, sales
 from store_manager.services.orders.entries import Tender
 from store_manager.services.orders.offline import OfflineSale
 from store_manager.services.stock import reservations
-from tests.integration.money.test_money_crashes import CASH, TOTAL, Shop, new_key
+from tests.support.money_shops import CASH, TOTAL, Shop, new_key
 from tests.support.tills import configured_shop
 
 

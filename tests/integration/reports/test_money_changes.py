@@ -4,20 +4,14 @@ from uuid import uuid4
 
 import pytest
 
-from store_manager.app import create_app
 from store_manager.services.access import callers
 from store_manager.services.indexes import changes
-from tests.support.counters import Counter, new_item, one, pick
+from tests.support.counters import new_item, one, pick
 from tests.support.tills import configured_shop
 
 pytestmark = pytest.mark.usefixtures("database")
 
 DISCOUNT = {"percent": 10, "reason": "Dent"}
-
-
-@pytest.fixture(scope="module")
-def api(settings, database):
-    return Counter(create_app(settings, database))
 
 
 @pytest.fixture

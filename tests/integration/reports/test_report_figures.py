@@ -7,7 +7,6 @@ from decimal import Decimal
 
 import pytest
 
-from store_manager.app import create_app
 from store_manager.dao import sales_sums as sum_rows
 from store_manager.dao.indexes import microseconds_of
 from store_manager.models import JournalSum
@@ -39,11 +38,6 @@ class Day(Counter):
         made, read = self.call("GET", url), self.call("GET", url)
         assert made == read
         return read
-
-
-@pytest.fixture(scope="module")
-def app(settings, database):
-    return create_app(settings, database)
 
 
 @pytest.fixture

@@ -5,15 +5,11 @@ from __future__ import annotations
 import json
 import time
 from functools import partial
-from typing import TYPE_CHECKING, Any
-from unittest.mock import patch
+from typing import TYPE_CHECKING
 
 import pytest
 from cassandra.cqlengine import columns
-from click.testing import CliRunner
 
-from store_manager.cli import main
-from store_manager.database.connections import Database, open_database
 from store_manager.database.keyspace_ages import read_keyspace_age
 from store_manager.models import MODELS
 from store_manager.models.base import TABLE_OPTIONS, StoreModel
@@ -25,11 +21,12 @@ from store_manager.schema.steps import Plan, Step
 from store_manager.schema.syncs import SyncResult, describe_progress, sync
 from store_manager.schema.tables import declared_tables
 from tests.support import shipped
-from tests.support.schemas import SMALL, find_ids, new_keyspace, sync_at_once, write_and_read_every_column
+from tests.support.schemas import SMALL, find_ids, new_keyspace, run_cli, sync_at_once, write_and_read_every_column
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
 
+    from store_manager.database.connections import Database
     from store_manager.schema.runner import SyncProgress
     from store_manager.settings import Settings
 
@@ -57,14 +54,6 @@ class Shelf(StoreModel):
     level = columns.Integer(primary_key=True, clustering_order="DESC")
     connector = columns.Text(static=True)
     label = columns.Text()
-
-
-@pytest.fixture(scope="module")
-def cluster(settings: Settings) -> Iterator[Database]:
-    """A connection that no Model uses."""
-    database = open_database(settings)
-    yield database
-    database.close()
 
 
 @pytest.fixture
@@ -194,17 +183,6 @@ def test_a_step_that_cassandra_refuses_ends_the_sync_and_names_the_step(own: Set
 
 def test_six_first_comers_at_once_make_each_table_once(own: Settings, cluster: Database) -> None:
     sync_at_once(cluster, [own] * 6)
-
-
-@patch("store_manager.cli.schema.connect", open_database)  # other tests may have connected the Models
-def run_cli(own: Settings, *arguments: str) -> Any:
-    environment = {
-        "CASSANDRA_HOSTS": ",".join(own.cassandra_hosts),
-        "CASSANDRA_PORT": str(own.cassandra_port),
-        "CASSANDRA_KEYSPACE": own.cassandra_keyspace,
-        "CASSANDRA_REPLICATION_FACTOR": str(own.cassandra_replication_factor),
-    }
-    return CliRunner().invoke(main, ["schema", *arguments], env=environment)
 
 
 def test_the_commands_print_the_exact_cql_then_run_it_then_have_nothing_to_do(

@@ -16,7 +16,7 @@ from hypothesis.internal.conjecture.providers import HypothesisProvider
 from hypothesis.stateful import RuleBasedStateMachine, initialize, invariant, rule, run_state_machine_as_test
 
 from store_manager.app import create_app
-from tests.integration.reports.test_changes import made, sign_in
+from tests.support.owners import made, sign_in
 from tests.support.stateful.model import CREDIT, GIFT_CARD, Product, RefusedError, Shop, cents
 from tests.support.tills import configured_shop
 

@@ -1,4 +1,4 @@
-"""Each call reaches its service with the right values, and what the service returns is answered as agreed."""
+"""Defaults, headers and spellings of requests, on mocked services. The integration tests show what each call does."""
 
 from __future__ import annotations
 
@@ -7,97 +7,34 @@ from dataclasses import replace
 from datetime import UTC, date, datetime, timedelta
 from decimal import Decimal
 from typing import TYPE_CHECKING, Any
-from unittest.mock import Mock, create_autospec
-from uuid import UUID
-from zoneinfo import ZoneInfo
 
 import pytest
 
 from store_manager.http.contexts import EXTENSION, StoreContext
-from store_manager.models import OrderRow, Product, Stock, StockMovement, User
+from store_manager.models import OrderRow, Stock, User
 from store_manager.models.handovers import RETURNED, Handover, HandoverItem
-from store_manager.models.orders import CONFIRMED, FULFILLED, Order
+from store_manager.models.orders import FULFILLED, Order
 from store_manager.services.catalogue import products
 from store_manager.services.common.idempotency_keys import derive_id
 from store_manager.services.common.pages import Page
-from store_manager.services.common.versions import ABSENT, EXISTING
+from store_manager.services.common.versions import EXISTING
 from store_manager.services.customers import users
-from store_manager.services.money.summaries import Takings
 from store_manager.services.orders import finding, handovers, lifecycle, placing
 from store_manager.services.orders import items as order_items
 from store_manager.services.orders.handovers import ReturnedItem
 from store_manager.services.orders.placing import Item
-from store_manager.services.reports import accounting, sales
-from store_manager.services.reports.sales import BestSeller, DayRange, DaySales, Spender
-from store_manager.services.stock import balances, stock_lists
-from store_manager.services.stock.stock_lists import StockLine
+from store_manager.services.reports import sales
+from store_manager.services.reports.sales import Spender
+from store_manager.services.stock import balances
+from tests.support.mocked_services import ID, NOW, ORDER, PRODUCT, ROW, serve
 
 if TYPE_CHECKING:
     from types import ModuleType
 
     from flask import Flask
 
-ID = UUID("0f8fad5b-d9cb-469f-a165-70867728950e")
-NOW = datetime(2026, 11, 22, 12)  # noqa: DTZ001 - the driver answers naive UTC
-PRODUCT = Product(
-    product_id=ID, sku="A", name="B", price=Decimal("29.99"), currency="CAD", created_at=NOW, updated_at=NOW, version=3
-)
 STOCK = Stock(product_id=ID, on_hand=56, reserved=2, version=17, updated_at=NOW)
-MOVEMENT = StockMovement(product_id=ID, movement_id=ID, sequence=18, delta=-2, reason="DAMAGED", created_at=NOW)
 USER = User(user_id=ID, name="Jane Doe", email="jd@example.ca", created_at=NOW, updated_at=NOW, version=5)
-ROW = OrderRow(
-    order_id=ID,
-    line=0,
-    user_id=ID,
-    status=CONFIRMED,
-    order_total=Decimal("59.98"),
-    currency="CAD",
-    created_at=NOW,
-    updated_at=NOW,
-    reached={CONFIRMED: NOW},
-    version=2,
-    product_id=ID,
-    sku="A",
-    name="B",
-    quantity=2,
-    unit_price=Decimal("29.99"),
-    total=Decimal("59.98"),
-)
-ORDER = Order((ROW,))
-
-
-def serve(monkeypatch: pytest.MonkeyPatch, service: ModuleType, name: str, returned: Any) -> Mock:
-    """Let a service's function return this, and remember how it was called."""
-    function: Mock = create_autospec(getattr(service, name), return_value=returned)
-    monkeypatch.setattr(service, name, function)
-    return function
-
-
-def test_creating_a_product_answers_201_with_its_address_and_its_version(
-    client: Any, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    create = serve(monkeypatch, products, "create", PRODUCT)
-
-    response = client.post("/products", json={"sku": "A", "name": "B", "price": 29.99})
-
-    assert (response.status_code, response.headers["Location"]) == (201, f"/products/{ID}")
-    assert response.headers["ETag"] == '"3"'
-    assert response.json["price"] == "29.99"
-    create.assert_called_once_with({"sku": "A", "name": "B", "price": Decimal("29.99")}, "CAD", None)
-
-
-def test_listing_products_passes_every_parameter_on_and_answers_a_page(
-    client: Any, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    find_page = serve(monkeypatch, products, "find_page", Page([PRODUCT], "abc"))
-
-    response = client.get("/products?limit=7&cursor=c&search=%C3%A9&category=k")
-
-    assert (response.status_code, response.json["next"]) == (200, "abc")
-    assert response.json["products"][0]["product_id"] == str(ID)
-    find_page.assert_called_once_with(
-        limit=7, cursor="c", search="é", sku=None, barcode=None, category="k", family=None
-    )
 
 
 def test_a_list_has_twenty_entries_unless_the_caller_says_otherwise(
@@ -137,47 +74,6 @@ def test_removing_answers_204_and_nothing(
     remove.assert_called_once_with(ID, 3)
 
 
-@pytest.mark.parametrize(("created", "status"), [(True, 201), (False, 200)])
-def test_setting_a_stock_answers_201_for_the_first_count_and_200_later(
-    client: Any, monkeypatch: pytest.MonkeyPatch, *, created: bool, status: int
-) -> None:
-    count = serve(monkeypatch, balances, "count", (STOCK, created))
-
-    response = client.post("/stocks", json={"product_id": str(ID), "quantity": 56})
-
-    assert (response.status_code, response.json["available"], response.headers["ETag"]) == (status, 54, '"17"')
-    assert response.headers.get("Location") == (f"/stocks/{ID}" if created else None)
-    count.assert_called_once_with(ID, 56, None, None)
-
-
-def test_counting_and_adjusting_a_stock_reach_the_service(client: Any, monkeypatch: pytest.MonkeyPatch) -> None:
-    count = serve(monkeypatch, balances, "count", (STOCK, False))
-    adjust = serve(monkeypatch, balances, "adjust", MOVEMENT)
-
-    counted = client.put(f"/stocks/{ID}", json={"quantity": 0}, headers={"If-Match": '"16"'})
-    adjusted = client.post(
-        f"/stocks/{ID}/adjustments", json={"delta": -2, "reason": "DAMAGED"}, headers={"If-Match": '"17"'}
-    )
-
-    assert (counted.status_code, adjusted.status_code, adjusted.json["version"]) == (200, 201, 18)
-    count.assert_called_once_with(ID, 0, 16)
-    adjust.assert_called_once_with(ID, {"delta": -2, "reason": "DAMAGED"}, 17, None)
-
-
-@pytest.mark.parametrize(("header", "version"), [("If-Match", EXISTING), ("If-None-Match", ABSENT)])
-def test_a_count_may_ask_for_a_stock_that_exists_or_for_none(
-    client: Any, monkeypatch: pytest.MonkeyPatch, header: str, version: int
-) -> None:
-    count = serve(monkeypatch, balances, "count", (STOCK, True))
-
-    for answered in (
-        client.put(f"/stocks/{ID}", json={"quantity": 5.0}, headers={header: "*"}),
-        client.post("/stocks", json={"product_id": str(ID), "quantity": 5}, headers={header: "*"}),
-    ):
-        assert (answered.status_code, answered.headers["Location"]) == (201, f"/stocks/{ID}")
-    assert [call.args[:3] for call in count.call_args_list] == [(ID, 5, version)] * 2
-
-
 @pytest.mark.parametrize("quantity", ["5", "5.0", "0.5e1", "50E-1", "5.000000000000000000000000"])
 def test_a_whole_number_is_whole_however_it_is_written(
     client: Any, monkeypatch: pytest.MonkeyPatch, quantity: str
@@ -215,18 +111,6 @@ def test_a_key_is_the_same_in_quotes_and_remembers_what_it_was_taken_for(
     assert len({plain.resource_id, inner.resource_id, open_ended.resource_id}) == 3
     # What version 0.1.0 derived from the quoted key.
     assert (plain.former_id, quoted.former_id) == (None, derive_id("POST /products", '"k-1"'))
-
-
-def test_the_reports_of_stocks_show_products_with_their_stock(client: Any, monkeypatch: pytest.MonkeyPatch) -> None:
-    serve(monkeypatch, stock_lists, "overview", Page([StockLine(PRODUCT, STOCK)], None))
-    find_low = serve(monkeypatch, stock_lists, "find_low", Page([StockLine(PRODUCT, STOCK)], "n"))
-
-    overview = client.get("/stocks/reports/overview-stocks").json["stocks"]
-    low = client.get("/stocks/reports/low-stock?below=100").json
-
-    assert overview == low["stocks"]
-    assert (overview[0]["sku"], overview[0]["quantity"]) == ("A", 56)
-    find_low.assert_called_once_with(below=100, limit=20, cursor=None)
 
 
 def test_placing_an_order_answers_201_with_its_lines_its_address_and_its_version(
@@ -296,18 +180,6 @@ def test_the_body_of_a_payment_is_optional(
     pay.assert_called_once_with(ID, method, reference, None, None)
 
 
-def test_fulfilling_and_cancelling_answer_the_order(client: Any, monkeypatch: pytest.MonkeyPatch) -> None:
-    fulfil, cancel = serve(monkeypatch, lifecycle, "fulfil", ORDER), serve(monkeypatch, lifecycle, "cancel", ORDER)
-
-    fulfilled = client.post(f"/orders/{ID}/fulfilment")
-    cancelled = client.delete(f"/orders/{ID}", headers={"If-Match": '"2"'})
-
-    assert fulfilled.json == cancelled.json
-    assert fulfilled.json["order_id"] == str(ID)
-    fulfil.assert_called_once_with(ID, None, None)
-    cancel.assert_called_once_with(ID, 2)
-
-
 def test_an_order_gets_these_items(client: Any, monkeypatch: pytest.MonkeyPatch) -> None:
     change = serve(monkeypatch, order_items, "change", ORDER)
     body = {"items": [{"product_id": str(ID), "quantity": 1}]}
@@ -360,22 +232,6 @@ def test_a_return_is_read_with_its_defaults_and_answered_in_the_order(
     assert f"2026-11-22T12:00:00.000Z Marie 29.99 Too small {ID} 1 True" in table
 
 
-def test_a_report_covers_the_days_that_it_is_asked_for(client: Any, monkeypatch: pytest.MonkeyPatch) -> None:
-    find = serve(monkeypatch, sales, "find_best_sellers", [BestSeller(ID, "A", "B", 2, Decimal("59.98"))])
-
-    answered = client.get("/orders/reports/best-sellers?from=2026-11-01&to=2026-11-22&limit=5").json
-
-    assert answered == {
-        "from": "2026-11-01",
-        "to": "2026-11-22",
-        "currency": "CAD",
-        "best_sellers": [
-            {"product_id": str(ID), "sku": "A", "name": "B", "quantity": 2, "revenue": "59.98", "unit": None}
-        ],
-    }
-    find.assert_called_once_with(DayRange(date(2026, 11, 1), date(2026, 11, 22), ZoneInfo("UTC")), limit=5)
-
-
 def test_a_report_covers_the_last_thirty_days_unless_it_is_told_otherwise(
     client: Any, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -387,31 +243,6 @@ def test_a_report_covers_the_last_thirty_days_unless_it_is_told_otherwise(
     [days] = find.call_args.args
     assert days.end - days.start == timedelta(days=29)
     assert abs(datetime.now(UTC).date() - days.end) <= timedelta(days=1)
-
-
-def test_the_sales_of_each_day_are_reported(client: Any, monkeypatch: pytest.MonkeyPatch) -> None:
-    serve(monkeypatch, sales, "sum_by_day", [DaySales(date(2026, 11, 22), 1, 2, Decimal("59.98"))])
-
-    answered = client.get("/orders/reports/sales-by-day?from=2020-01-01&to=2026-11-22").json
-
-    assert answered["days"] == [{"day": "2026-11-22", "orders": 1, "quantity": 2, "revenue": "59.98"}]
-
-
-def test_the_takings_of_a_day_are_reported(client: Any, monkeypatch: pytest.MonkeyPatch) -> None:
-    methods = [Takings("CASH", 2, Decimal(50), Decimal("9.5")), Takings(None, 0, Decimal(0), Decimal(0))]
-    find = serve(monkeypatch, accounting, "summarise", Mock(methods=methods))
-
-    answered = client.get("/orders/reports/takings?day=2026-11-22").json
-
-    assert answered == {
-        "day": "2026-11-22",
-        "currency": "CAD",
-        "methods": [
-            {"method": "CASH", "payments": 2, "paid": "50.00", "refunded": "9.50", "total": "40.50"},
-            {"method": None, "payments": 0, "paid": "0.00", "refunded": "0.00", "total": "0.00"},
-        ],
-    }
-    find.assert_called_once_with(DayRange(date(2026, 11, 22), date(2026, 11, 22), ZoneInfo("UTC")))
 
 
 def test_a_report_on_the_first_days_of_the_calendar_does_not_fail(client: Any, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -470,15 +301,6 @@ def test_a_list_that_has_changed_is_answered_in_full(client: Any, monkeypatch: p
     find_page.return_value = Page([], None)
 
     assert client.get("/products", headers={"If-None-Match": tag}).json["products"] == []
-
-
-def test_movements_and_stocks_are_listed(client: Any, monkeypatch: pytest.MonkeyPatch) -> None:
-    find = serve(monkeypatch, stock_lists, "find_movements", Page([MOVEMENT], None))
-    serve(monkeypatch, stock_lists, "find_page", Page([STOCK], None))
-
-    assert client.get(f"/stocks/{ID}/movements?limit=1").json["movements"][0]["delta"] == -2
-    assert client.get("/stocks").json["stocks"][0]["available"] == 54
-    find.assert_called_once_with(ID, limit=1, cursor=None)
 
 
 def test_users_are_created_and_changed(client: Any, monkeypatch: pytest.MonkeyPatch) -> None:

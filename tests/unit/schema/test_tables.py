@@ -196,8 +196,3 @@ def test_a_comment_that_cqlengine_cannot_parse_does_no_harm() -> None:
     table.options["comment"] = "a = {b"
     assert table_ddl("store", Shelf, table) == []
     assert table_ddl("store", CommentedShelf, table) == []
-
-
-def test_every_table_asks_a_second_replica_after_a_fixed_time():
-    """A percentile has no value before a node has read the table, and the node then waits longer than the store."""
-    assert {model.__options__["speculative_retry"] for model in MODELS} == {"5ms", "50ms"}
