@@ -6,21 +6,9 @@ from uuid import UUID
 
 from store_manager.http import csv as tables
 from store_manager.services.catalogue import products
+from tests.support.import_pages import find, on_hand, preview
 from tests.support.order_pages import items_of, save_file
 from tests.support.sites import unique_word
-
-
-def preview(page, file):
-    page.fill("File", file)
-    page.click("See what changes")
-
-
-def find(site, sku):
-    return next(iter(site.get(f"/products?sku={sku}")["products"]), None)
-
-
-def on_hand(site, product):
-    return site.get(f"/stocks/{product['product_id']}")["quantity"]
 
 
 def test_errand_06_a_catalogue_comes_in_once_with_its_stock_and_is_undone(page, site, tmp_path):

@@ -2,11 +2,8 @@
 
 from selenium.webdriver import Keys
 
+from tests.support.import_pages import on_hand
 from tests.support.sites import unique_barcode
-
-
-def on_hand(site, product):
-    return site.get(f"/stocks/{product['product_id']}")["quantity"]
 
 
 def scan(page, *codes):

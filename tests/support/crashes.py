@@ -33,6 +33,19 @@ class CrashError(Exception):
     """The process is dead."""
 
 
+def crash(*_: object, **__: object) -> None:
+    raise CrashError
+
+
+@contextmanager
+def crash_in(owner: object, name: str) -> Iterator[None]:
+    """Let the block die where it calls this function. Fails if the block never gets there."""
+    with pytest.MonkeyPatch.context() as planted:
+        planted.setattr(owner, name, crash)
+        with pytest.raises(CrashError):
+            yield
+
+
 class Process:
     """Sends statements until it dies, which is before its n-th write.
 

@@ -23,6 +23,7 @@ from store_manager.services.shop import shop as shop_settings
 from store_manager.services.stock import reservations, rules
 from store_manager.services.stock.rules import Balance, Operation, Reservation
 from store_manager.services.stock.writers import CompletedOperation
+from tests.support.crashes import CrashError
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterator, Mapping
@@ -32,10 +33,6 @@ if TYPE_CHECKING:
 order_settle = order_rows.mark_settled
 
 ON_HAND = 12
-
-
-class CrashError(Exception):
-    """The process dies here."""
 
 
 class MemoryStore:

@@ -10,8 +10,11 @@ from datetime import UTC, datetime
 from decimal import Decimal
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
-from unittest.mock import Mock
+from unittest.mock import Mock, patch
 
+from click.testing import CliRunner
+
+from store_manager.cli import main
 from store_manager.database.connections import Database, open_database
 from store_manager.models.claims import Claim
 from store_manager.models.stocks import Stock, StockMovement, StockOperation
@@ -121,3 +124,14 @@ def migrate(database: Database, settings: Settings, number: str) -> None:
     runner = Mock(database=database, settings=settings, options=SyncOptions())
     checkpoints = Mock(migration=migration.name, find_parts=lambda *_: {}, is_done=lambda _: False)
     migration.migrate(Migrating(migration.name, runner, checkpoints))
+
+
+@patch("store_manager.cli.schema.connect", open_database)  # other tests may have connected the Models
+def run_cli(own: Settings, *arguments: str) -> Any:
+    environment = {
+        "CASSANDRA_HOSTS": ",".join(own.cassandra_hosts),
+        "CASSANDRA_PORT": str(own.cassandra_port),
+        "CASSANDRA_KEYSPACE": own.cassandra_keyspace,
+        "CASSANDRA_REPLICATION_FACTOR": str(own.cassandra_replication_factor),
+    }
+    return CliRunner().invoke(main, ["schema", *arguments], env=environment)

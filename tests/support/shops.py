@@ -68,3 +68,12 @@ def at_once(times: int, act: Callable[[int], T], *, patience_s: float = PATIENCE
 
     with ThreadPoolExecutor(times) as pool:
         return list(pool.map(one, range(times)))
+
+
+def find_product(sku: str) -> Product:
+    [product] = products.find_page(limit=5, cursor=None, sku=sku).items
+    return product
+
+
+def is_sold(sku: str) -> bool:
+    return bool(products.find_page(limit=5, cursor=None, sku=sku).items)

@@ -8,8 +8,8 @@ from store_manager.app import create_app
 from store_manager.errors import FieldError
 from store_manager.http import requests
 from store_manager.http.operations import REPLAYED
-from tests.integration.reports.test_changes import sign_in
 from tests.support import shops
+from tests.support.owners import sign_in
 
 ID = "0f8fad5b-d9cb-469f-a165-70867728950e"
 ITEM = {"product_id": ID, "quantity": 2}

@@ -13,7 +13,6 @@ import pytest
 from benchmarks.histories.checks import Rule, check
 from benchmarks.histories.histories import OperationKind, Outcome
 from benchmarks.histories.money_checks import MoneyRule
-from store_manager.app import create_app
 from tests.support import planted_money_bugs as money
 from tests.support.planted_bugs import BUGS, Plant, act_at_random, act_by_script, record
 from tests.support.waiting import until
@@ -23,15 +22,8 @@ if TYPE_CHECKING:
 
     from flask import Flask
 
-    from store_manager.database.connections import Database
-    from store_manager.settings import Settings
 
 ORDERS = 12
-
-
-@pytest.fixture(scope="module")
-def app(settings: Settings, database: Database) -> Flask:
-    return create_app(settings, database)
 
 
 def nothing(_: pytest.MonkeyPatch) -> None:

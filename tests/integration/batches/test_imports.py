@@ -5,49 +5,21 @@ from __future__ import annotations
 import json
 from decimal import Decimal
 from pathlib import Path
-from typing import TYPE_CHECKING, Any
-from unittest.mock import create_autospec
+from typing import Any
 
 import click
 import pytest
-from click.testing import CliRunner
 
 from store_manager.app import create_app
-from store_manager.cli import main
-from store_manager.database import connections
-from store_manager.database.connections import Database
 from store_manager.errors import DatabaseUnavailable
 from store_manager.services.batches import runs
 from store_manager.services.catalogue import products
 from store_manager.services.stock import balances
 from store_manager.spreadsheets import imports
 from tests.support import shops
-
-if TYPE_CHECKING:
-    from collections.abc import Callable
-
-    from click.testing import Result
-
-    from store_manager.models import Product
+from tests.support.shops import find_product, is_sold
 
 pytestmark = pytest.mark.usefixtures("database")
-
-
-@pytest.fixture
-def run(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> Callable[..., Result]:
-    """The command line, on the connection of this process and in an empty folder."""
-    monkeypatch.setattr(connections, "connect", lambda _: create_autospec(Database, instance=True))
-    monkeypatch.chdir(tmp_path)
-    return lambda *verb, **options: CliRunner().invoke(main, list(verb), **options)
-
-
-def find(sku: str) -> Product:
-    [product] = products.find_page(limit=5, cursor=None, sku=sku).items
-    return product
-
-
-def is_sold(sku: str) -> bool:
-    return bool(products.find_page(limit=5, cursor=None, sku=sku).items)
 
 
 def test_a_file_is_looked_at_first_done_once_and_taken_back(run: Any, tmp_path: Path) -> None:
@@ -58,16 +30,20 @@ def test_a_file_is_looked_at_first_done_once_and_taken_back(run: Any, tmp_path: 
     assert f"row 2 {known.sku}: name Souris -> Rat, price 29.99 -> 31.99" in looked.stdout
     assert f"row 3 {new}: new, Lampe, 1234.50" in looked.stdout
     assert "C4: “5 €” is not in" in looked.stdout
-    assert (looked.exit_code, is_sold(new), find(known.sku).name) == (1, False, "Souris")
+    assert (looked.exit_code, is_sold(new), find_product(known.sku).name) == (1, False, "Souris")
 
     for said in ("import --undo --reference 'Printemps.csv ", "2 unchanged"):
         done = run("import", str(file), "--yes")
         assert said in done.stdout
-        assert (done.exit_code, find(new).price, find(known.sku).name) == (1, Decimal("1234.50"), "Rat"), done.output
+        assert (done.exit_code, find_product(new).price, find_product(known.sku).name) == (
+            1,
+            Decimal("1234.50"),
+            "Rat",
+        ), done.output
     assert run("import", str(file), "--undo").exit_code == 0
-    assert (is_sold(new), find(known.sku).name) == (False, "Souris")
+    assert (is_sold(new), find_product(known.sku).name) == (False, "Souris")
     assert run("import", str(file), "--yes").exit_code == 1
-    assert (is_sold(new), find(known.sku).name) == (True, "Rat")
+    assert (is_sold(new), find_product(known.sku).name) == (True, "Rat")
 
 
 @pytest.mark.parametrize(("agrees", "prices"), [(False, ["29.99", "11.11"]), (True, ["31.99", "29.99"])])
@@ -88,7 +64,7 @@ def test_an_import_asks_before_it_overwrites_a_change_since_its_preview(run, tmp
     assert f"row 3 {same.sku}: price 11.11 -> 29.99" in done.stdout
     assert "1 row would overwrite what somebody has changed" in done.stdout
     assert (len(questions), done.exit_code) == (2, int(not agrees))
-    assert [str(find(one.sku).price) for one in (dearer, same)] == prices
+    assert [str(find_product(one.sku).price) for one in (dearer, same)] == prices
 
 
 def test_an_import_asks_before_it_creates_a_product_that_was_retired_since_its_preview(run, tmp_path, monkeypatch):
@@ -147,7 +123,7 @@ def test_an_interrupted_import_goes_on(run: Any, tmp_path: Path, monkeypatch: py
     assert [is_sold(sku) for sku in skus] == [True, True, False, False, False]
     done = run("import", str(file), "--yes")
     assert (done.exit_code, all(is_sold(sku) for sku in skus)) == (0, True), done.output
-    assert len({find(sku).product_id for sku in skus}) == 5
+    assert len({find_product(sku).product_id for sku in skus}) == 5
 
 
 @pytest.mark.parametrize("form", ["csv", "xlsx"])
@@ -186,7 +162,7 @@ def test_an_earlier_price_list_is_compared_with_the_store_again(run):
     sku = shops.new_product().sku
     for price in (12, 8, 12):
         done = bring(run, f"SKU,Price¶{sku},{price}")
-        assert (done.exit_code, find(sku).price) == (0, price)
+        assert (done.exit_code, find_product(sku).price) == (0, price)
     assert "B “Price” -> price" in done.stdout
 
 
@@ -196,12 +172,16 @@ def test_missing_prices_and_shared_codes_come_in_once_and_are_undone(run):
     for said, order in (("Done: 1 unchanged, 3 new", rows), ("4 unchanged", rows[::-1])):
         done = bring(run, "¶".join(["Codigo,Nombre,Precio", *order]))
         assert (done.exit_code, said in done.stdout) == (0, True), done.output
-    assert (find(known.sku).price, find(known.sku).open_price, find(unpriced).open_price) == (known.price, False, True)
+    assert (find_product(known.sku).price, find_product(known.sku).open_price, find_product(unpriced).open_price) == (
+        known.price,
+        False,
+        True,
+    )
 
     bring(run, f"SKU,Price¶{unpriced},4")
-    assert (find(unpriced).price, find(unpriced).open_price) == (4, False)
+    assert (find_product(unpriced).price, find_product(unpriced).open_price) == (4, False)
     run("import", "file.csv", "--undo")
-    assert find(unpriced).open_price
+    assert find_product(unpriced).open_price
     assert "3 rows undone" in bring(run, "¶".join(["Codigo,Nombre,Precio", *rows]), "--undo").stdout
     assert not is_sold(unpriced)
 
@@ -220,7 +200,7 @@ def test_a_catalogue_replaces_a_count_only_on_request(run):
     steps = [(12, [], 12), (7, [], 12), (7, ["--replace-stock"], 7), (9, ["--counted-at", "2020-01-01 18:00"], 7)]
     for given, options, units in steps:
         done = bring(run, f"SKU,Name,Price,In stock¶{sku},Mug,9.50,{given}", *options)
-        assert balances.get(find(sku).product_id).on_hand == units
+        assert balances.get(find_product(sku).product_id).on_hand == units
     assert "counted later" in done.stdout
 
 
@@ -232,7 +212,7 @@ def test_refused_rows_come_back_as_a_file_that_keeps_the_assigned_columns(run):
     assert good not in refused
     assert f"{wrong},'=Cup,ask,C3: " in refused
     assert bring(run, refused.replace(",ask,", ",2,").replace(",,3", ",Pot,3")).exit_code == 0
-    assert [find(sku).name for sku in (good, wrong, nameless)] == ["Mug", "=Cup", "Pot"]
+    assert [find_product(sku).name for sku in (good, wrong, nameless)] == ["Mug", "=Cup", "Pot"]
 
 
 def test_the_api_lists_unknown_columns_and_remembers_their_fields_on_request(settings, database):
@@ -258,12 +238,12 @@ def test_a_catalogue_arrives_in_one_pass_survives_its_export_and_is_undone(run, 
     )
 
     def described():
-        brie = find(key)
+        brie = find_product(key)
         return brie.options, brie.cost, brie.unit, len(brie.barcodes), brie.sale_price, brie.sale_until.month
 
     expected = ({"Age": "Young"}, 6, "g", 1, 9, 2)
     assert "Done: 2 new" in bring(run, content).stdout
-    assert (described(), balances.get(find(key).product_id).on_hand) == (expected, 1500)
+    assert (described(), balances.get(find_product(key).product_id).on_hand) == (expected, 1500)
     table = create_app(settings, database).test_client().get(f"/products?sku={key}", headers={"Accept": "text/csv"})
     assert bring(run, table.text).stdout.endswith("Would be 1 unchanged\n")
     assert "Would be 2 unchanged" in bring(run, content).stdout
@@ -318,7 +298,7 @@ def test_counts_and_deliveries_in_kilograms_are_not_booked_as_grams(run):
     def on_hand_after(content):
         Path("file.csv").write_text(content)
         run("import", "file.csv", "--yes", "--reference", shops.new_key())
-        return [balances.get(one.product_id).on_hand for one in (find(flour), bag)]
+        return [balances.get(one.product_id).on_hand for one in (find_product(flour), bag)]
 
     assert on_hand_after(f"SKU,Received,Unit\n{flour},25,Kg\n{flour},300,g\n{bag.sku},2,kg") == [37_800, 3]
     assert on_hand_after(f"SKU,Stock,Unit\n{flour},11.25,kg") == [11_250, 3]

@@ -31,6 +31,7 @@ from store_manager.services.common.idempotency_keys import IdempotencyKey
 from store_manager.services.customers import users
 from store_manager.services.unique import claims
 from tests.support import shops
+from tests.support.crashes import CrashError, crash, crash_in
 from tests.support.statements import counted
 
 if TYPE_CHECKING:
@@ -42,14 +43,6 @@ pytestmark = pytest.mark.usefixtures("database")
 
 
 FIRST_DAY = datetime(2026, 1, 1, tzinfo=UTC).replace(tzinfo=None)
-
-
-class CrashError(Exception):
-    """The process dies here."""
-
-
-def crash(*_: object, **__: object) -> None:
-    raise CrashError
 
 
 def follow_once(monkeypatch: pytest.MonkeyPatch, module: Any, name: str, meanwhile: Callable[..., object]) -> None:
@@ -98,13 +91,11 @@ def test_a_crash_before_the_claim_leaves_nothing_to_see(monkeypatch: pytest.Monk
     assert shops.new_product(sku=sku).sku == sku
 
 
-def test_a_crash_after_the_claim_is_finished_by_whoever_meets_it(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_crash_after_the_claim_is_finished_by_whoever_meets_it() -> None:
     for meet in ("read", "claim"):
         sku = shops.new_key()
-        with monkeypatch.context() as planted:
-            planted.setattr(indexes, "add", crash)
-            with pytest.raises(CrashError):
-                shops.new_product(sku=sku)
+        with crash_in(indexes, "add"):
+            shops.new_product(sku=sku)
         claim = claim_rows.find(SKU, sku)
         assert claim is not None
         if meet == "claim":
@@ -362,12 +353,10 @@ def test_a_changed_email_is_taken_and_the_old_one_is_free() -> None:
     assert shops.new_user(email=user.email).email == user.email
 
 
-def test_a_crash_within_a_change_of_email_is_finished_or_undone(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_crash_within_a_change_of_email_is_finished_or_undone() -> None:
     user, new = shops.new_user(), f"{shops.new_key()}@example.ca"
-    with monkeypatch.context() as planted:
-        planted.setattr(claims, "find_held", crash)  # after the claim of the new address, before it takes its place
-        with pytest.raises(CrashError):
-            users.change(user.user_id, {"email": new}, None)
+    with crash_in(claims, "find_held"):  # after the claim of the new address, before it takes its place
+        users.change(user.user_id, {"email": new}, None)
     with pytest.raises(EmailTaken):
         shops.new_user(email=new)
     assert users.get(user.user_id).email == new
@@ -398,14 +387,10 @@ def test_an_email_that_a_user_no_longer_wants_when_it_is_claimed_has_one_owner(m
     assert [users.get(one.user_id).email for one in people].count(new) == 1
 
 
-def test_who_asks_for_the_email_that_there_is_does_not_get_one_later_that_was_given_up(
-    monkeypatch: pytest.MonkeyPatch,
-) -> None:
+def test_who_asks_for_the_email_that_there_is_does_not_get_one_later_that_was_given_up() -> None:
     user, new = shops.new_user(), f"{shops.new_key()}@example.ca"
-    with monkeypatch.context() as planted:
-        planted.setattr(claims, "find_held", crash)
-        with pytest.raises(CrashError):
-            users.change(user.user_id, {"email": new}, None)
+    with crash_in(claims, "find_held"):
+        users.change(user.user_id, {"email": new}, None)
     assert users.change(user.user_id, {"email": user.email}, None).email == user.email
     assert shops.new_user(email=new).email == new
     assert users.get(user.user_id).email == user.email

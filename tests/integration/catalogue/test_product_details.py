@@ -10,7 +10,6 @@ from uuid import UUID, uuid4
 import pytest
 from PIL import ExifTags, Image
 
-from store_manager.app import create_app
 from store_manager.audit.order_money import find_wrong_money
 from store_manager.errors import DatabaseUnavailable
 from store_manager.http import access
@@ -20,12 +19,7 @@ from store_manager.services.common import clocks
 from store_manager.services.indexes import tallies
 from store_manager.services.orders import lifecycle
 from store_manager.services.unique import claims
-from tests.support.counters import Counter, as_clerk, one, pick, stock_of
-
-
-@pytest.fixture(scope="module")
-def api(settings, database):
-    return Counter(create_app(settings, database))
+from tests.support.counters import as_clerk, one, pick, stock_of
 
 
 def code():

@@ -10,7 +10,6 @@ from uuid import UUID, uuid4
 
 import pytest
 
-from store_manager.app import create_app
 from store_manager.dao import claims as claim_rows
 from store_manager.dao import orders as order_rows
 from store_manager.dao import products as product_rows
@@ -22,19 +21,13 @@ from store_manager.services.orders import recovery
 from store_manager.services.stock import reservations
 from store_manager.services.unique import claims
 from tests.support import shops
+from tests.support.crashes import CrashError, crash
 
 if TYPE_CHECKING:
     from flask import Flask
 
-    from store_manager.database.connections import Database
-    from store_manager.settings import Settings
 
 REPLAYED = "Idempotency-Replayed"
-
-
-@pytest.fixture(scope="module")
-def app(settings: Settings, database: Database) -> Flask:
-    return create_app(settings, database)
 
 
 @pytest.fixture
@@ -45,14 +38,6 @@ def client(app: Flask) -> Any:
 @pytest.fixture
 def key() -> dict[str, str]:
     return {"Idempotency-Key": uuid4().hex}
-
-
-class CrashError(Exception):
-    """The process dies here."""
-
-
-def crash(*_: object, **__: object) -> None:
-    raise CrashError
 
 
 def order_body(quantity: int = 1, on_hand: int = 5) -> dict[str, Any]:

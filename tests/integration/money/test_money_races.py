@@ -7,20 +7,14 @@ from uuid import UUID, uuid4
 
 import pytest
 
-from store_manager.app import create_app
 from store_manager.dao import gift_cards as card_rows
 from store_manager.dao import orders as order_rows
 from store_manager.errors import DatabaseUnavailable, VersionStale
 from store_manager.services.common import clocks
 from store_manager.services.money import gift_cards
 from store_manager.services.orders import entries, lifecycle, recovery, refunds, settling
-from tests.support.counters import CARD, Counter, as_clerk, balance_of, new_item, one, pick, stock_of
+from tests.support.counters import CARD, as_clerk, balance_of, new_item, one, pick, stock_of
 from tests.support.tills import configured_shop
-
-
-@pytest.fixture(scope="module")
-def api(settings, database):
-    return Counter(create_app(settings, database))
 
 
 def elsewhere(act):

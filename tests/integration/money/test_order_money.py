@@ -6,22 +6,16 @@ from uuid import UUID, uuid4
 
 import pytest
 
-from store_manager.app import create_app
 from store_manager.services.common import clocks
 from store_manager.services.indexes import tallies
 from store_manager.services.money import gift_cards
 from store_manager.services.orders import lifecycle, recovery
 from store_manager.services.shop import shop
 from tests.support import shops
-from tests.support.counters import CARD, Counter, as_clerk, balance_of, new_item, one, pick, stock_of, taxes_of
+from tests.support.counters import CARD, as_clerk, balance_of, new_item, one, pick, stock_of, taxes_of
 from tests.support.tills import configured_shop
 
 pytestmark = pytest.mark.usefixtures("database")
-
-
-@pytest.fixture(scope="module")
-def api(settings, database):
-    return Counter(create_app(settings, database))
 
 
 @pytest.fixture

@@ -9,7 +9,6 @@ from uuid import uuid4
 
 import pytest
 
-from store_manager.app import create_app
 from store_manager.errors import DatabaseUnavailable, InsufficientBalance
 from store_manager.services.access import callers
 from store_manager.services.common import clocks
@@ -17,11 +16,6 @@ from store_manager.services.money import gift_cards, shifts
 from store_manager.services.shop import presets, shop
 from tests.support import shops
 from tests.support.tills import Counter, configured_shop, pick
-
-
-@pytest.fixture(scope="module")
-def app(settings, database):
-    return create_app(settings, database)
 
 
 @pytest.fixture

@@ -28,6 +28,7 @@ from store_manager.services.orders.handovers import ReturnedItem
 from store_manager.services.orders.placing import Item
 from store_manager.services.stock import balances, drains, reservations
 from tests.support import crashes, shops
+from tests.support.crashes import CrashError, crash_in
 from tests.support.dying_servers import AT_ONCE, Shop, place_in_dying_servers
 from tests.support.keyspaces import clear, own_keyspace, used
 
@@ -39,10 +40,6 @@ if TYPE_CHECKING:
     from store_manager.models.products import Product
     from store_manager.settings import Settings
     from tests.support.places import Place
-
-
-class CrashError(Exception):
-    """The work stops here."""
 
 
 @pytest.fixture(scope="module")
@@ -188,7 +185,7 @@ def test_whatever_becomes_of_orders_in_processes_that_die(shop: Shop, monkeypatc
             *[partial(handovers.hand_over, order_id, [item])] * 2,
             *[partial(handovers.return_items, order_id, [ReturnedItem(product_id, 1)])] * 2,
         ]
-        with crashes.running(shop.database, dice.randint(3, 15)), suppress(crashes.CrashError, StoreError):
+        with crashes.running(shop.database, dice.randint(3, 15)), suppress(CrashError, StoreError):
             dice.choice(acts)()
     assert all(one.finished for one in recovery.recover(recovery.Limits(pending=AT_ONCE, unpaid=None)))
     list(audit.run(audit.plan(GracePeriod(AT_ONCE)), repair=True))  # a crash may leave a row too many in a list
@@ -197,17 +194,12 @@ def test_whatever_becomes_of_orders_in_processes_that_die(shop: Shop, monkeypatc
 
 
 @pytest.mark.parametrize(("where", "name"), [(order_rows, "insert"), (order_rows, "change_status")])
-def test_recovering_an_order(shop: Shop, monkeypatch: pytest.MonkeyPatch, where: object, name: str) -> None:
-    def crash(*_: object, **__: object) -> None:
-        raise CrashError
-
+def test_recovering_an_order(shop: Shop, where: object, name: str) -> None:
     def recovering() -> Iterator[Callable[[], object]]:
         for _ in range(20):
             placing = shop.placing()
-            with monkeypatch.context() as planted:
-                planted.setattr(where, name, crash)
-                with pytest.raises(CrashError):
-                    placing()
+            with crash_in(where, name):
+                placing()
             yield partial(recovery.finish_placing, shop.last, pending_before=clocks.now() + timedelta(hours=1))
 
     shop.crash_at_each_write(recovering())

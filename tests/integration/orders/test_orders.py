@@ -47,6 +47,7 @@ from store_manager.services.reports.sales import DayRange
 from store_manager.services.stock import balances, reservations, stock_lists
 from store_manager.services.stock.writers import StockWriters
 from tests.support import shops
+from tests.support.ledgers import balance
 from tests.support.statements import counted
 
 if TYPE_CHECKING:
@@ -57,11 +58,6 @@ pytestmark = pytest.mark.usefixtures("database")
 
 def place(user_id: UUID, *items: tuple[UUID, int]) -> Order:
     return placing.place(user_id, [Item(product_id, quantity) for product_id, quantity in items], shops.CURRENCY)
-
-
-def balance(product_id: UUID) -> tuple[int, int]:
-    stock = balances.get(product_id)
-    return stock.on_hand, stock.reserved
 
 
 def test_an_order_holds_its_lines_prices_and_total() -> None:

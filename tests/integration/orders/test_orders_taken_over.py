@@ -17,15 +17,12 @@ from store_manager.services.orders import lifecycle, placing
 from store_manager.services.orders.placing import Item
 from store_manager.services.stock import balances, reservations
 from tests.support import shops
+from tests.support.crashes import crash_in
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Mapping
 
 pytestmark = pytest.mark.usefixtures("database")
-
-
-class CrashError(Exception):
-    """The first call stops here, and may go on."""
 
 
 class Placing:
@@ -42,16 +39,10 @@ class Placing:
     def place(self) -> Order:
         return placing.place(self._user_id, [Item(key, 1) for key in self.product_ids], shops.CURRENCY, self._key)
 
-    def stop_at(self, monkeypatch: pytest.MonkeyPatch, where: object, name: str) -> None:
+    def stop_at(self, where: object, name: str) -> None:
         """Call, and stop at this function."""
-
-        def crash(*_: object, **__: object) -> None:
-            raise CrashError
-
-        with monkeypatch.context() as planted:
-            planted.setattr(where, name, crash)
-            with pytest.raises(CrashError):
-                self.place()
+        with crash_in(where, name):
+            self.place()
 
     def read(self) -> Order:
         order = order_rows.find(self._key.resource_id, serial=True)
@@ -83,7 +74,7 @@ def confirm(order: Order) -> Any:
 
 def test_an_order_that_another_call_confirms_meanwhile_is_answered_as_it_is(monkeypatch: pytest.MonkeyPatch) -> None:
     placing = Placing(5)
-    placing.stop_at(monkeypatch, reservations, "reserve")
+    placing.stop_at(reservations, "reserve")
     meanwhile(monkeypatch, lambda: confirm(placing.read()))
     assert placing.place().head.status == CONFIRMED
     assert placing.reserved() == [1]
@@ -93,7 +84,7 @@ def test_who_finds_too_little_answers_an_order_that_another_call_has_confirmed(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     placing = Placing(5, 0)
-    placing.stop_at(monkeypatch, reservations, "reserve")
+    placing.stop_at(reservations, "reserve")
 
     def restock_and_place() -> None:
         balances.count(placing.product_ids[1], 5, None)
@@ -106,11 +97,11 @@ def test_who_finds_too_little_answers_an_order_that_another_call_has_confirmed(
 
 def test_what_one_call_reserves_while_another_rejects_is_given_back(monkeypatch: pytest.MonkeyPatch) -> None:
     placing = Placing(5, 0)
-    placing.stop_at(monkeypatch, reservations, "reserve")
+    placing.stop_at(reservations, "reserve")
 
     def restock_and_reserve() -> None:
         balances.count(placing.product_ids[1], 5, None)
-        placing.stop_at(monkeypatch, order_rows, "change_status")  # it has reserved both
+        placing.stop_at(order_rows, "change_status")  # it has reserved both
 
     meanwhile(monkeypatch, restock_and_reserve)
     with pytest.raises(StockShort):
@@ -126,7 +117,7 @@ def test_a_first_call_that_found_too_little_does_not_reject_what_another_has_tak
 
     def restock_and_reserve() -> None:
         balances.count(placing.product_ids[1], 5, None)
-        placing.stop_at(monkeypatch, order_rows, "change_status")  # it has reserved both
+        placing.stop_at(order_rows, "change_status")  # it has reserved both
 
     meanwhile(monkeypatch, restock_and_reserve)
     assert placing.place().head.status == CONFIRMED
@@ -134,11 +125,9 @@ def test_a_first_call_that_found_too_little_does_not_reject_what_another_has_tak
 
 
 @pytest.mark.parametrize("on_hand", [0, None])
-def test_what_a_first_call_reserves_after_another_has_rejected_holds_nothing(
-    monkeypatch: pytest.MonkeyPatch, on_hand: int | None
-) -> None:
+def test_what_a_first_call_reserves_after_another_has_rejected_holds_nothing(on_hand: int | None) -> None:
     placing = Placing(5, on_hand)
-    placing.stop_at(monkeypatch, reservations, "reserve")
+    placing.stop_at(reservations, "reserve")
     with pytest.raises(StockShort):
         placing.place()
     balances.count(placing.product_ids[1], 5, None)
@@ -150,7 +139,7 @@ def test_who_confirms_what_was_rejected_meanwhile_gives_back_and_tells_what_was_
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     call = Placing(5, 0)
-    call.stop_at(monkeypatch, reservations, "reserve")
+    call.stop_at(reservations, "reserve")
     short = reservations.reserve(call.read().head.order_id, dict.fromkeys(call.product_ids, 1))
     balances.count(call.product_ids[1], 5, None)
 

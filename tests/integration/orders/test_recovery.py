@@ -24,6 +24,8 @@ from store_manager.services.orders.intents import ADVANCING, PLACING, Intent
 from store_manager.services.orders.placing import Item
 from store_manager.services.stock import balances, reservations
 from tests.support import shops
+from tests.support.crashes import crash_in
+from tests.support.ledgers import balance
 from tests.support.waiting import until
 
 if TYPE_CHECKING:
@@ -42,31 +44,16 @@ AT_ONCE = recovery.Limits(pending=NOW, unpaid=None)
 EXPIRED = recovery.Limits(pending=NOW, unpaid=NOW)
 
 
-class CrashError(Exception):
-    """The process dies here."""
-
-
-def crash(*_: object, **__: object) -> None:
-    raise CrashError
-
-
 def recover(limits: recovery.Limits = AT_ONCE) -> set[UUID]:
     return {one.order_id for one in recovery.recover(limits) if one.finished}
 
 
-def place_and_die(monkeypatch: pytest.MonkeyPatch, where: object, name: str) -> UUID:
+def place_and_die(where: object, name: str) -> UUID:
     """Place an order of 3 of 5 units in a process that dies at this function; return the product."""
     product, user = shops.new_product(5), shops.new_user()
-    with monkeypatch.context() as planted:
-        planted.setattr(where, name, crash)
-        with pytest.raises(CrashError):
-            placing.place(user.user_id, [Item(product.product_id, 3)], shops.CURRENCY)
+    with crash_in(where, name):
+        placing.place(user.user_id, [Item(product.product_id, 3)], shops.CURRENCY)
     return UUID(str(product.product_id))
-
-
-def balance(product_id: UUID) -> tuple[int, int]:
-    stock = balances.get(product_id)
-    return stock.on_hand, stock.reserved
 
 
 @pytest.mark.parametrize(
@@ -78,25 +65,19 @@ def balance(product_id: UUID) -> tuple[int, int]:
         (order_rows, "change_status"),
     ],
 )
-def test_an_order_whose_placing_died_gives_everything_back(
-    monkeypatch: pytest.MonkeyPatch, where: object, name: str
-) -> None:
-    product_id = place_and_die(monkeypatch, where, name)
+def test_an_order_whose_placing_died_gives_everything_back(where: object, name: str) -> None:
+    product_id = place_and_die(where, name)
     assert recover()
     assert balance(product_id) == (5, 0)
 
 
 @pytest.mark.parametrize(("end", "left"), [(lifecycle.cancel, (5, 0)), (lifecycle.fulfil, (2, 0))])
-def test_an_end_that_was_decided_is_finished(
-    monkeypatch: pytest.MonkeyPatch, end: Callable[[UUID], object], left: tuple[int, int]
-) -> None:
+def test_an_end_that_was_decided_is_finished(end: Callable[[UUID], object], left: tuple[int, int]) -> None:
     product, user = shops.new_product(5), shops.new_user()
     order_id = placing.place(user.user_id, [Item(product.product_id, 3)], shops.CURRENCY).head.order_id
     lifecycle.pay(order_id, None, None)
-    with monkeypatch.context() as planted:
-        planted.setattr(settling, "apply_effects", crash)
-        with pytest.raises(CrashError):
-            end(order_id)
+    with crash_in(settling, "apply_effects"):
+        end(order_id)
     assert balance(product.product_id) == (5, 3)
     assert order_id in recover()
     assert balance(product.product_id) == left
@@ -198,14 +179,12 @@ def test_an_order_that_was_never_written_can_never_be_written(monkeypatch: pytes
     assert balance(product.product_id) == (5, 0)
 
 
-def test_a_cancellation_still_on_its_way_is_put_out_of_reach(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_cancellation_still_on_its_way_is_put_out_of_reach() -> None:
     product, user = shops.new_product(5), shops.new_user()
     order_id = placing.place(user.user_id, [Item(product.product_id, 3)], shops.CURRENCY).head.order_id
     late = lifecycle.get(order_id)
-    with monkeypatch.context() as planted:
-        planted.setattr(order_rows, "change_status", crash)
-        with pytest.raises(CrashError):
-            lifecycle.cancel(order_id)
+    with crash_in(order_rows, "change_status"):
+        lifecycle.cancel(order_id)
     assert order_id in recover()
     assert not order_rows.change_status(late, "CANCELLED", at=clocks.now(), settled=False)
     assert lifecycle.get(order_id).head.status == "CONFIRMED"
@@ -277,8 +256,8 @@ def test_a_call_that_forgets_its_intent_leaves_that_of_another_under_the_same_ke
     assert order_id in recover()
 
 
-def test_an_order_at_work_is_left_alone_and_met_again(monkeypatch: pytest.MonkeyPatch) -> None:
-    product_id = place_and_die(monkeypatch, order_rows, "change_status")
+def test_an_order_at_work_is_left_alone_and_met_again() -> None:
+    product_id = place_and_die(order_rows, "change_status")
     recover(recovery.Limits(pending=timedelta(minutes=5), unpaid=None))
     assert balance(product_id) == (5, 3)
     recover()
@@ -286,7 +265,7 @@ def test_an_order_at_work_is_left_alone_and_met_again(monkeypatch: pytest.Monkey
 
 
 def test_what_could_not_be_finished_is_met_again(monkeypatch: pytest.MonkeyPatch) -> None:
-    product_id = place_and_die(monkeypatch, order_rows, "change_status")
+    product_id = place_and_die(order_rows, "change_status")
 
     def lose_the_database(*_: object, **__: object) -> bool:
         raise OutcomeUnknown("planted")
@@ -350,7 +329,7 @@ def test_what_can_not_be_finished_keeps_no_other_order_waiting(
     monkeypatch: pytest.MonkeyPatch, error: Exception
 ) -> None:
     monkeypatch.setattr(intent_rows.INTENTS, "shards", 3)
-    left = [place_and_die(monkeypatch, order_rows, "change_status") for _ in range(5)]
+    left = [place_and_die(order_rows, "change_status") for _ in range(5)]
     change_status = order_rows.change_status
     stuck: dict[int, UUID] = {}
 
@@ -374,7 +353,7 @@ def test_many_that_can_not_be_finished_keep_no_other_order_of_their_shard_waitin
     monkeypatch.setattr(intent_rows.INTENTS, "shards", 1)
     monkeypatch.setattr(recovery, "MAX_UNANSWERED", 3)
     recover()
-    stuck = [place_and_die(monkeypatch, order_rows, "change_status") for _ in range(recovery.MAX_UNANSWERED + 2)]
+    stuck = [place_and_die(order_rows, "change_status") for _ in range(recovery.MAX_UNANSWERED + 2)]
     change_status = order_rows.change_status
 
     def fail(order: Order, status: str, **values: object) -> Order | None:
@@ -385,7 +364,7 @@ def test_many_that_can_not_be_finished_keep_no_other_order_of_their_shard_waitin
     with monkeypatch.context() as planted:
         planted.setattr(order_rows, "change_status", fail)
         for _ in range(2):
-            later = place_and_die(monkeypatch, order_rows, "change_status")
+            later = place_and_die(order_rows, "change_status")
             planted.setattr(order_rows, "change_status", fail)
             recover()
             assert balance(later) == (5, 0)
@@ -396,7 +375,7 @@ def test_many_that_can_not_be_finished_keep_no_other_order_of_their_shard_waitin
 
 def test_intents_and_orders_whose_copies_are_away_keep_no_other_order_waiting(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(intent_rows.INTENTS, "shards", 3)
-    left = [place_and_die(monkeypatch, order_rows, "change_status") for _ in range(9)]
+    left = [place_and_die(order_rows, "change_status") for _ in range(9)]
     list_intents = intent_rows.list_intents
     unread: list[int] = []
 
@@ -420,8 +399,8 @@ def test_intents_and_orders_whose_copies_are_away_keep_no_other_order_waiting(mo
     assert [balance(product_id) for product_id in left] == [(5, 0)] * len(left)
 
 
-def test_two_recoveries_at_once_do_no_harm(monkeypatch: pytest.MonkeyPatch) -> None:
-    products = [place_and_die(monkeypatch, order_rows, "change_status") for _ in range(3)]
+def test_two_recoveries_at_once_do_no_harm() -> None:
+    products = [place_and_die(order_rows, "change_status") for _ in range(3)]
     shops.at_once(4, lambda _: recover())
     assert [balance(product_id) for product_id in products] == [(5, 0)] * 3
 
@@ -431,7 +410,7 @@ def test_a_reservation_belongs_to_its_order_alone() -> None:
 
 
 def test_a_shard_is_left_to_the_process_that_works_on_it_until_that_is_gone(monkeypatch: pytest.MonkeyPatch) -> None:
-    product_id = place_and_die(monkeypatch, order_rows, "change_status")
+    product_id = place_and_die(order_rows, "change_status")
     monkeypatch.setattr(recovery, "INTENTS_PER_PAGE", 1)
     names, other = [f"recovery pending {shard}" for shard in range(intent_rows.INTENTS.shards)], uuid4()
     assert all(lease_rows.acquire(name, other, 60) for name in names)

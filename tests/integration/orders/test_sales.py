@@ -7,7 +7,6 @@ from uuid import UUID, uuid4
 import pytest
 from cassandra.cqlengine.connection import get_session
 
-from store_manager.app import create_app
 from store_manager.database import context
 from store_manager.services.common import clocks
 from store_manager.services.common.idempotency_keys import IdempotencyKey
@@ -16,16 +15,11 @@ from store_manager.services.orders import lifecycle, sales
 from store_manager.services.orders.baskets import Basket, Item
 from store_manager.services.orders.entries import Tender
 from tests.support import shops
-from tests.support.counters import CARD, Counter, as_clerk, balance_of, new_item, one, pick, stock_of, taxes_of
+from tests.support.counters import CARD, as_clerk, balance_of, new_item, one, pick, stock_of, taxes_of
 from tests.support.statements import counted
 from tests.support.tills import configured_shop
 
 pytestmark = pytest.mark.usefixtures("database")
-
-
-@pytest.fixture(scope="module")
-def api(settings, database):
-    return Counter(create_app(settings, database))
 
 
 @pytest.fixture

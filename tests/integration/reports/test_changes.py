@@ -18,14 +18,12 @@ from store_manager.dao import facts
 from store_manager.dao import orders as order_rows
 from store_manager.dao.listings import position_of
 from store_manager.errors import DatabaseUnavailable
-from store_manager.http.contexts import EXTENSION
-from store_manager.models import AccessKey, Change
-from store_manager.models.access_keys import KEY
-from store_manager.services.access.callers import digest_of, make_secret
+from store_manager.models import Change
 from store_manager.services.catalogue import products
 from store_manager.services.common import clocks
 from store_manager.services.indexes import busy_days, changes
 from store_manager.services.orders import recovery, settling
+from tests.support.owners import made, sign_in
 
 if TYPE_CHECKING:
     from flask import Flask
@@ -42,26 +40,6 @@ def open_app(settings: Settings, database: Database) -> Flask:
 @pytest.fixture
 def app(settings: Settings, database: Database) -> Flask:
     return create_app(settings, database)
-
-
-def sign_in(app: Flask, *names: str) -> Any:
-    """Let these people in, as owners, and return a client for each."""
-    now, secrets = clocks.now(), [make_secret() for _ in names]
-    app.extensions[EXTENSION].keys.hold(
-        AccessKey(
-            key_id=uuid4(), kind=KEY, name=name, role="owner", digest=digest_of(secret), ends_at=now + timedelta(days=1)
-        )
-        for name, secret in zip(names, secrets, strict=True)
-    )
-    clients = [app.test_client() for _ in names]
-    for client, secret in zip(clients, secrets, strict=True):
-        client.environ_base["HTTP_AUTHORIZATION"] = f"Bearer {secret}"
-    return clients
-
-
-def made(response: Any) -> Any:
-    assert response.status_code in (200, 201), response.text
-    return response.json
 
 
 def new_product(client: Any, quantity: int = 5) -> str:

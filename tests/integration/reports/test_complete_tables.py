@@ -13,19 +13,14 @@ from store_manager.http import csv
 from store_manager.http.contexts import EXTENSION
 from store_manager.services.access import keys
 from store_manager.services.reports import margins
-from tests.integration.http.test_field_effects import OPERATIONS, prepare
-from tests.integration.reports.test_changes import sign_in
+from tests.support.effect_operations import OPERATIONS, prepare
 from tests.support.effects import CASES
 from tests.support.effects.shop import Shop
-from tests.unit.reports.test_tables import CSV, rows_of
+from tests.support.owners import sign_in
+from tests.support.spreadsheets import CSV, rows_of
 
 PAGED = {name for name, (_, _, fields) in OPERATIONS.items() if {"?cursor", "?limit"} <= set(fields) and CASES[name]}
 LISTS = sorted(PAGED - {"read_catalogue"})  # a till's copy of the catalogue is JSON only
-
-
-@pytest.fixture(scope="module")
-def app(settings, database):
-    return create_app(settings, database)
 
 
 @pytest.fixture

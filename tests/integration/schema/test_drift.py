@@ -14,10 +14,7 @@ from typing import TYPE_CHECKING, Any
 import pytest
 from cassandra.cqlengine import connection
 from cassandra.cqlengine.management import sync_table
-from click.testing import CliRunner
 
-from store_manager.cli import main
-from store_manager.database.connections import Database, open_database
 from store_manager.models import Product, RecoveryCheckpoint
 from store_manager.schema.comparisons import plan
 from store_manager.schema.errors import SchemaRefused
@@ -34,11 +31,12 @@ from tests.support.drifts import (
     shelf,
 )
 from tests.support.places import sync_new_keyspace
-from tests.support.schemas import new_keyspace
+from tests.support.schemas import new_keyspace, run_cli
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
 
+    from store_manager.database.connections import Database
     from store_manager.models.base import StoreModel
     from store_manager.schema.steps import Plan, Step
     from store_manager.settings import Settings
@@ -47,14 +45,6 @@ DRIFTED = tuple(drift.model for drift in DRIFTS if drift.model)
 BLOCKED = {
     drift.table for drift in DRIFTS if any(planned.safety.startswith(("needs", "refused")) for planned in drift.planned)
 }
-
-
-@pytest.fixture(scope="module")
-def cluster(settings: Settings) -> Iterator[Database]:
-    """A connection that no Model uses."""
-    database = open_database(settings)
-    yield database
-    database.close()
 
 
 @pytest.fixture(scope="module")
@@ -230,16 +220,6 @@ def test_a_keyspace_is_compared_too(drift: KeyspaceDrift, one_copy: Settings, cl
         assert [step for step in plan(cluster, wanted, ()).steps if step.destroys != "table:shelves"] == [
             *planned.blocked
         ]
-
-
-def run_cli(own: Settings, *arguments: str) -> Any:
-    environment = {
-        "CASSANDRA_HOSTS": ",".join(own.cassandra_hosts),
-        "CASSANDRA_PORT": str(own.cassandra_port),
-        "CASSANDRA_KEYSPACE": own.cassandra_keyspace,
-        "CASSANDRA_REPLICATION_FACTOR": str(own.cassandra_replication_factor),
-    }
-    return CliRunner().invoke(main, ["schema", *arguments], env=environment)
 
 
 def test_check_tells_pipelines_by_its_status_and_plan_tells_people_what_to_allow(

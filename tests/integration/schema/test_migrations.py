@@ -113,13 +113,6 @@ def _no_packaged_migrations(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(migrations, "PACKAGED", ())
 
 
-@pytest.fixture(scope="module")
-def cluster(settings: Settings) -> Iterator[Database]:
-    database = open_database(settings)
-    yield database
-    database.close()
-
-
 @pytest.fixture
 def own(settings: Settings, cluster: Database) -> Iterator[Settings]:
     """Settings of a keyspace that does not exist and never has."""

@@ -2,16 +2,10 @@
 
 import pytest
 
-from store_manager.app import create_app
 from store_manager.services.common import clocks
-from tests.support.counters import CARD, Counter, balance_of, new_item
+from tests.support.counters import CARD, balance_of, new_item
 
 pytestmark = pytest.mark.usefixtures("database")
-
-
-@pytest.fixture(scope="module")
-def api(settings, database):
-    return Counter(create_app(settings, database))
 
 
 @pytest.mark.parametrize("method", ["store credit", " Store-Credit", "StoreCredit"])
@@ -65,5 +59,5 @@ def test_the_table_of_a_tax_report_without_taxes_still_has_its_totals(api):
         response = api.app.test_client().get(f"/orders/reports/{report}", headers={"Accept": "text/csv"})
         return response.text.splitlines()[1:]
 
-    assert rows("taxes?from=2001-01-01&to=2001-01-01") == ["2001-01-01,2001-01-01,CAD,0.00,0.00,0.00,0.00,,,,,,,"]
+    assert rows("taxes?from=2001-01-01&to=2001-01-01") == ["2001-01-01,2001-01-01,CAD,0.00,0.00,0.00,0.00,,,,,,,,0.00"]
     assert rows("takings?day=2001-01-01") == []

@@ -38,6 +38,7 @@ def test_the_port_of_an_ending_process_is_waited_for(monkeypatch: pytest.MonkeyP
 
         monkeypatch.setattr(resources, "_find_listener", find_nobody)
         require_free_port(ADDRESS, port)
+        assert not is_port_taken(ADDRESS, port)
 
 
 def test_a_port_whose_holder_is_unknown_is_refused_after_a_while(monkeypatch: pytest.MonkeyPatch) -> None:

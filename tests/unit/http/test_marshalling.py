@@ -26,8 +26,8 @@ from store_manager.http.representations import Representation
 from store_manager.services.catalogue import products
 from store_manager.services.common.pages import Page
 from store_manager.services.orders import finding, lifecycle
-from tests.unit.http.test_resources import ORDER, PRODUCT, ROW, serve
-from tests.unit.reports.test_tables import CSV, rows_of
+from tests.support.mocked_services import ORDER, PRODUCT, ROW, serve
+from tests.support.spreadsheets import CSV, rows_of
 
 # Inputs are strict. Every other model of a namespace is a response, or a part of one.
 MODELS = {name: model for ns in NAMESPACES for name, model in ns.models.items() if not model.__strict__}

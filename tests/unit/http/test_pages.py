@@ -30,9 +30,10 @@ def test_a_broken_cursor_is_refused_by_name(cursor: str) -> None:
     assert [field.param for field in refused.value.fields] == ["cursor"]
 
 
-@given(st.text())
+@given(st.text() | st.text().map(pages.encode_cursor) | st.dates().map(str).map(pages.encode_cursor))
 def test_whatever_is_sent_as_a_cursor_is_read_or_refused(cursor: str) -> None:
     try:
-        pages.decode_cursor(cursor)
+        position = pages.decode_cursor(cursor)
     except RequestInvalid:
         return
+    assert pages.POSITION.fullmatch(position)

@@ -25,7 +25,8 @@ from store_manager.services.orders import items as order_items
 from store_manager.services.orders.handovers import ReturnedItem
 from store_manager.services.orders.placing import Item
 from store_manager.services.stock import reservations
-from tests.support.memory_store import ON_HAND, CrashError, MemoryStore
+from tests.support.crashes import CrashError
+from tests.support.memory_store import ON_HAND, MemoryStore
 
 if TYPE_CHECKING:
     from collections.abc import Callable

@@ -12,7 +12,8 @@ from store_manager.services.common.idempotency_keys import IdempotencyKey
 from store_manager.services.orders import placing, recovery
 from store_manager.services.orders.placing import Item
 from store_manager.services.stock import reservations
-from tests.support.memory_store import ON_HAND, CrashError, MemoryStore
+from tests.support.crashes import CrashError
+from tests.support.memory_store import ON_HAND, MemoryStore
 
 ORDER_ID = UUID(int=100)
 CRASH_POINTS = range(8)

@@ -2,12 +2,10 @@
 
 from __future__ import annotations
 
-import csv
-import io
 from dataclasses import replace
 from datetime import date
 from decimal import Decimal
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 import pytest
 
@@ -19,17 +17,8 @@ from store_manager.services.common.pages import Page
 from store_manager.services.orders import finding, lifecycle
 from store_manager.services.reports import sales as reports
 from store_manager.services.reports.sales import DaySales
-from tests.unit.http.test_resources import ORDER, PRODUCT, ROW, serve
-
-if TYPE_CHECKING:
-    from werkzeug.test import TestResponse
-
-CSV = {"Accept": "text/csv"}
-
-
-def rows_of(response: TestResponse) -> list[dict[str, str]]:
-    assert response.content_type == "text/csv; charset=utf-8"
-    return list(csv.DictReader(io.StringIO(response.data.decode("utf-8-sig"), newline="")))
+from tests.support.mocked_services import ORDER, PRODUCT, ROW, serve
+from tests.support.spreadsheets import CSV, rows_of
 
 
 def read_again(cell: str) -> str:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import time
 from types import SimpleNamespace
 from typing import TYPE_CHECKING, cast
 from unittest.mock import Mock
@@ -28,6 +29,14 @@ def _no_patience(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(agreements, "POLL_S", 0.001)
 
 
+@pytest.fixture
+def pauses(monkeypatch: pytest.MonkeyPatch) -> list[float]:
+    """Each wait between two looks at the nodes."""
+    waited: list[float] = []
+    monkeypatch.setattr(agreements, "time", SimpleNamespace(monotonic=time.monotonic, sleep=waited.append))
+    return waited
+
+
 def node(address: str, schema: str | None, *, up: bool = True) -> NodeHealth:
     return NodeHealth(address, "dc1", up, None if schema is None else 0.0, schema)
 
@@ -38,17 +47,19 @@ def cluster(*moments: tuple[NodeHealth, ...], agreement_s: float = 0.0) -> Datab
     database: Database = Mock()
     database.cluster.max_schema_agreement_wait = agreement_s
     database.cluster.metadata.all_hosts = list
-    database.health = lambda: Health(left.pop(0) if len(left) > 1 else left[0])  # type: ignore[method-assign]
+    database.health = lambda: Health(left.pop(0) if len(left) > 1 else left[0])
     return database
 
 
-def test_nodes_that_answer_are_waited_for_no_longer() -> None:
+def test_nodes_that_answer_are_waited_for_no_longer(pauses) -> None:
     require_nodes(cluster((node(A, "x"), node(B, "x"))))
+    assert pauses == []
 
 
-def test_a_node_that_is_silent_for_a_moment_is_waited_for(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_node_that_is_silent_for_a_moment_is_waited_for(pauses, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(agreements, "SILENCE_S", 60.0)
     require_nodes(cluster((node(A, "x"), node(B, None)), (node(A, "x"), node(B, "x"))))
+    assert len(pauses) == 1
 
 
 def test_a_node_that_stays_silent_is_named_with_how_to_go_on_without_it() -> None:
@@ -56,9 +67,10 @@ def test_a_node_that_stays_silent_is_named_with_how_to_go_on_without_it() -> Non
         require_nodes(cluster((node(A, "x"), node(B, None, up=False))))
 
 
-def test_a_node_that_is_known_to_be_gone_is_not_waited_for() -> None:
+def test_a_node_that_is_known_to_be_gone_is_not_waited_for(pauses) -> None:
     require_nodes(cluster((node(A, "x"), node(B, None, up=False))), without=(B,))
     require_agreement(cluster((node(A, "x"), node(B, None, up=False))), without=(B,))
+    assert pauses == []
 
 
 def test_of_the_nodes_that_are_left_out_the_driver_gives_up_those_that_do_not_answer() -> None:
@@ -68,8 +80,9 @@ def test_of_the_nodes_that_are_left_out_the_driver_gives_up_those_that_do_not_an
     require_nodes(cluster((node(A, "x"),)), without=(B,))
 
 
-def test_nodes_that_agree_after_a_while_are_waited_for() -> None:
+def test_nodes_that_agree_after_a_while_are_waited_for(pauses) -> None:
     require_agreement(cluster((node(A, "x"), node(B, "y")), (node(A, "y"), node(B, "y")), agreement_s=60.0))
+    assert len(pauses) == 1
 
 
 def test_nodes_that_do_not_agree_are_named_with_what_each_has() -> None:

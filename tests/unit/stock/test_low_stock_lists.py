@@ -45,10 +45,11 @@ def test_a_sale_goes_on_where_only_one_replica_of_a_list_answers(
 
 def test_the_stock_of_a_product_without_its_time_changes_as_any_other() -> None:
     product = Product(product_id=UUID(int=1), state=ACTIVE)
-    low_stock.add_before_fall(product.product_id, product, 12, 9)
-    low_stock.remove_after_rise(product, 9, 12, clocks.now())
-    with counted():
+    with counted() as sent:
+        low_stock.add_before_fall(product.product_id, product, 12, 9)
+        low_stock.remove_after_rise(product, 9, 12, clocks.now())
         low_stock.remove_outdated([product], low_stock.OWN, clocks.now())
+    assert sent.statements == 0
 
 
 def test_the_report_removes_a_retired_product_but_none_that_is_being_created(monkeypatch: pytest.MonkeyPatch) -> None:

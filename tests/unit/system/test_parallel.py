@@ -58,7 +58,9 @@ def test_a_caller_goes_on_where_no_thread_can_be_started_for_the_background(monk
     pool = ThreadPoolExecutor()
     pool.shutdown()
     monkeypatch.setattr(parallel, "_pool", lambda *_: pool)
-    parallel.run_in_background(lambda: None)
+    done = []
+    parallel.run_in_background(lambda: done.append(True))
+    assert done == [], "the caller must not do the work itself"
 
 
 def test_nobody_waits_for_what_runs_in_the_background() -> None:

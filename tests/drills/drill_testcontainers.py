@@ -1,0 +1,21 @@
+"""All integration tests on Cassandra in containers, which testcontainers starts: one for each worker."""
+
+import os
+import subprocess
+import sys
+
+import pytest
+
+from tests.support import containers, operators
+
+pytestmark = pytest.mark.timeout(3600)
+
+
+def test_the_integration_tests_pass_in_containers():
+    options = ["-q", "--numprocesses=2", "--cassandra=container", "--fail-on-skip"]
+    command = [sys.executable, "-m", "pytest", *options, "tests/integration"]
+    if not containers.engine_has_image():
+        if os.geteuid() != 0:
+            pytest.skip("no container engine has Cassandra's image, and only root can start one")
+        command = ["bash", ".ci/run", "with-images", *command]
+    assert subprocess.run(command, cwd=operators.ROOT, check=False).returncode == 0

@@ -1,0 +1,49 @@
+"""A product, an order, and services that return them without a database."""
+
+from datetime import datetime
+from decimal import Decimal
+from types import ModuleType
+from typing import Any
+from unittest.mock import Mock, create_autospec
+from uuid import UUID
+
+import pytest
+
+from store_manager.models import OrderRow, Product
+from store_manager.models.orders import CONFIRMED, Order
+
+ID = UUID("0f8fad5b-d9cb-469f-a165-70867728950e")
+
+NOW = datetime(2026, 11, 22, 12)  # noqa: DTZ001 - the driver answers naive UTC
+
+PRODUCT = Product(
+    product_id=ID, sku="A", name="B", price=Decimal("29.99"), currency="CAD", created_at=NOW, updated_at=NOW, version=3
+)
+
+ROW = OrderRow(
+    order_id=ID,
+    line=0,
+    user_id=ID,
+    status=CONFIRMED,
+    order_total=Decimal("59.98"),
+    currency="CAD",
+    created_at=NOW,
+    updated_at=NOW,
+    reached={CONFIRMED: NOW},
+    version=2,
+    product_id=ID,
+    sku="A",
+    name="B",
+    quantity=2,
+    unit_price=Decimal("29.99"),
+    total=Decimal("59.98"),
+)
+
+ORDER = Order((ROW,))
+
+
+def serve(monkeypatch: pytest.MonkeyPatch, service: ModuleType, name: str, returned: Any) -> Mock:
+    """Let a service's function return this, and remember how it was called."""
+    function: Mock = create_autospec(getattr(service, name), return_value=returned)
+    monkeypatch.setattr(service, name, function)
+    return function

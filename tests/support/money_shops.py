@@ -1,0 +1,55 @@
+"""A shop for sales that are interrupted or repeated."""
+
+from datetime import timedelta
+from decimal import Decimal
+from uuid import uuid4
+
+from store_manager.services.common.idempotency_keys import IdempotencyKey
+from store_manager.services.money import gift_cards, shifts
+from store_manager.services.orders import recovery, sales
+from store_manager.services.orders.baskets import Basket, CardLoad, Item
+from store_manager.services.orders.entries import Tender
+from store_manager.services.orders.refunds import ReturnedItem
+from tests.support import crashes, shops
+from tests.support.dying_servers import AT_ONCE
+from tests.support.ledgers import balance
+
+TOTAL = Decimal("11.50")
+
+CASH = Tender(tendered=Decimal(50))
+
+
+def new_key():
+    return IdempotencyKey(uuid4(), "digest", lease=timedelta(0))
+
+
+class Shop:
+    """A till in Quebec, 1,000 units at 10.00, and a gift card of 1,000.00."""
+
+    def __init__(self, database, till):
+        self.database, self.till = database, till
+        shifts.current(till)  # opens the first shift; that write would race with a sale's and move the crash point
+        self.product_id = shops.new_product(1000, price=Decimal("10.00")).product_id
+        self.basket = Basket([Item(self.product_id, 1)], "CAD")
+        self.unit = [ReturnedItem(self.product_id, 1)]
+        _, self.code = gift_cards.issue()
+        sales.sell(Basket([], "CAD", gift_cards=[CardLoad(self.code, Decimal(1000))]), [Tender("CARD")])
+        self.card = Tender(gift_card=self.code)
+
+    def crash(self, make_request):
+        """Let a new request die before each write, recover, and return the requests to send again."""
+        requests = []
+
+        def keep():
+            requests.append(make_request())
+            return requests[-1]
+
+        assert crashes.crash_at_each_write(self.database, (keep() for _ in range(60))) >= 4
+        assert all(one.finished for one in recovery.recover(recovery.Limits(pending=AT_ONCE, unpaid=None)))
+        return requests
+
+    def state(self):
+        """Return the units that left, those reserved, the money off the card, the cash, and the last receipt number."""
+        (on_hand, reserved), shift = balance(self.product_id), shifts.current(self.till)
+        spent = 1000 - gift_cards.get_by_code(self.code).balance
+        return 1000 - on_hand, reserved, spent, shifts.expected_cash(shift), shift.last_number
