@@ -8,7 +8,7 @@ import pytest
 
 from store_manager.services.catalogue import products
 from store_manager.services.common.pages import Page
-from store_manager.services.orders import finding, lifecycle
+from store_manager.services.orders import finding
 from store_manager.services.upkeep import backup_records
 from tests.support.sites import unique_word
 from tests.support.tills import configured_shop
@@ -22,7 +22,7 @@ def _settings_as_they_were(database):  # noqa: ARG001 - connects the DAOs
 
 def test_an_empty_shop_leads_its_owner_to_the_first_sale(page, site, monkeypatch):
     with monkeypatch.context() as empty:  # other tests have filled this keyspace
-        for listing in (products, lifecycle):
+        for listing in (products, finding):
             empty.setattr(listing, "find_page", lambda *_, **__: Page([], None))
         page.open("/office", language="fr", width=390, dark=True)
         page.see("Premiers pas", "Importer un fichier", "Configurer la connexion")

@@ -196,3 +196,8 @@ def test_a_comment_that_cqlengine_cannot_parse_does_no_harm() -> None:
     table.options["comment"] = "a = {b"
     assert table_ddl("store", Shelf, table) == []
     assert table_ddl("store", CommentedShelf, table) == []
+
+
+def test_no_table_waits_for_a_percentile_before_it_asks_a_second_replica():
+    """A percentile has no value before a node has read the table, and the node then waits longer than the store."""
+    assert [model for model in MODELS if not model.__options__["speculative_retry"].removesuffix("ms").isdigit()] == []
