@@ -16,7 +16,7 @@ from store_manager.models.changes import GIFT_CARD, PAID_OUT
 from store_manager.models.gift_cards import CardOperation, GiftCard
 from store_manager.models.order_money import PAYMENT, REFUND, Entry
 from store_manager.money import ZERO
-from store_manager.services.access import callers
+from store_manager.services.access import approvals, callers
 from store_manager.services.common import clocks, outcomes
 from store_manager.services.indexes import changes
 from store_manager.services.money import bookings, books, gift_cards, methods, pricing, shifts
@@ -59,7 +59,7 @@ def pay_out(
     """Pay out an amount, by default the whole balance, once for each key. Cash is rounded to the shop's step.
 
     `digest` identifies the request and its caller.
-    Raises `GiftCardNotFound`, `InsufficientBalance`, `KeyReused`, `RequestInvalid`.
+    Raises `ApprovalInvalid`, `GiftCardNotFound`, `InsufficientBalance`, `KeyReused`, `RequestInvalid`.
     """
     if methods.card_method(method):
         raise field_error("method", "can't be a gift card or store credit")
@@ -72,6 +72,8 @@ def pay_out(
         taken = card.balance if amount is None else amount
         if not taken:
             raise InsufficientBalance("There is nothing to pay out.", balance=str(card.balance))
+        if amount is None:
+            approvals.require_unchanged("balance", max((one.at for one in gift_cards.history(card_id)), default=at))
         rounding, by = pricing.cash_out(ZERO, taken, step) - taken, callers.caller_name()
         entry = PayoutEntry(
             1,

@@ -33,7 +33,7 @@ from store_manager.models.orders import (
     VOID,
     Order,
 )
-from store_manager.services.access import callers
+from store_manager.services.access import approvals, callers
 from store_manager.services.common import clocks, outcomes, parallel
 from store_manager.services.common.versions import check_version
 from store_manager.services.indexes import changes, order_listings
@@ -110,7 +110,7 @@ def advance(
 
     The step returns None if another call has changed the order first. It is then tried on the new version.
     `first` is the order for the first attempt, if the caller has read it.
-    Raises `OrderNotFound`, `OrderStateConflict`, `VersionStale`, `KeyReused`, and what the step raises.
+    Raises `OrderNotFound`, `OrderStateConflict`, `VersionStale`, `KeyReused`, `ApprovalInvalid`, and as the step.
     """
     for pause_s in conditional.attempts():
         order, first = first or get(order_id, serial=True), None
@@ -123,6 +123,7 @@ def advance(
         if any(is_repeated(key, step_key) for step_key in made):
             return settling.ensure_settled(order)
         check_version(head.version, version)
+        approvals.require_unchanged("order", head.updated_at)
         if head.status == PENDING:
             raise OrderStateConflict("The order is PENDING; it is still being placed.", order_status=PENDING)
         if order.terms.imported_number:
