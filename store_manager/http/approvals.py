@@ -40,8 +40,8 @@ def apply(caller: Caller, *, is_keyed: bool) -> Caller:
         raise ApprovalInvalid("Nobody can approve this request.")
     store().connector.require()
     is_repeatable = is_keyed and requests.KEY_HEADER in request.headers
-    approver = approvals.use(approval_id, _digest_request(caller), is_repeatable=is_repeatable)
-    return caller._replace(approver_name=approver.name, approver_role=approver.role)
+    approver, approved_at = approvals.use(approval_id, _digest_request(caller), is_repeatable=is_repeatable)
+    return caller._replace(approver_name=approver.name, approver_role=approver.role, approved_at=approved_at)
 
 
 def _can_be_approved(caller: Caller) -> bool:

@@ -4,13 +4,14 @@ from dataclasses import replace
 
 import pytest
 
+from store_manager.services.access import approvals
 from store_manager.services.batches import stock_lines
 from store_manager.services.common.idempotency_keys import IdempotencyKey
-from store_manager.services.orders import baskets
+from store_manager.services.orders import baskets, concessions, store_credit, unpaid_loads
 from tests.support import planted_money_bugs as money
 from tests.support.audits import find_wrong
 from tests.support.keyspaces import own_keyspace, used
-from tests.support.stateful import machine
+from tests.support.stateful import clerk, machine
 
 
 @pytest.mark.timeout(1800)  # 4,000 actions
@@ -57,3 +58,27 @@ def test_a_few_shops_reveal_a_planted_bug(plant, database, settings, monkeypatch
     plant(monkeypatch)
     with pytest.raises(AssertionError):
         machine.run(settings, database, shops=20)
+
+
+@pytest.mark.timeout(1800)  # 300 schemes
+def test_a_dishonest_clerk_can_give_nothing_away_in_many_shops(database, settings, cassandra):
+    with own_keyspace(database, settings, kept=cassandra.temporary) as own, used(own):
+        clerk.run(own, database, shops=4, rounds=3, seed=2)
+        assert find_wrong() == []
+
+
+@pytest.mark.parametrize(
+    ("module", "name", "result", "finding"),
+    [
+        (unpaid_loads, "list_flags", [], "a balance can be spent that nobody has paid"),
+        (concessions, "find_extended_discounts", [], "an order costs less than a manager approved"),
+        (store_credit, "require_owner", None, "another customer's credit has paid"),
+        (store_credit, "is_payout", False, "a customer's credit went onto a gift card"),
+        (approvals, "require_unchanged", None, "than a manager approved"),
+    ],
+    ids=["unpaid load", "moved discount", "credit of another", "credit onto a card", "outdated approval"],
+)
+def test_the_clerk_finds_a_guard_that_was_removed(module, name, result, finding, database, settings, monkeypatch):
+    monkeypatch.setattr(module, name, lambda *_: result)
+    with pytest.raises(AssertionError, match=finding):
+        clerk.run(settings, database, shops=3)

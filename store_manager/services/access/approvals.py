@@ -3,6 +3,8 @@
 Invariant: an approval has at most one effect. It names the digest of one request of one caller. If that request has an
 idempotency key, the digest includes the key, and repeats find the first outcome. Otherwise a conditional write uses the
 approval up before the request is processed. If the process dies after that, the colleague has to approve again.
+
+What a request does also depends on its order or card. So an approval ends when these are changed after it was given.
 """
 
 from __future__ import annotations
@@ -14,11 +16,13 @@ from uuid import UUID, uuid4
 from store_manager.dao import approvals
 from store_manager.errors import ApprovalInvalid
 from store_manager.models.staff import Approval
-from store_manager.services.access import staff
+from store_manager.services.access import callers, staff
 from store_manager.services.common import clocks
 from store_manager.services.common.outcomes import nothing_follows
 
 if TYPE_CHECKING:
+    from datetime import datetime
+
     from store_manager.models import StaffMember
 
 MINUTES = 10
@@ -38,8 +42,8 @@ def create(approver: StaffMember, request_digest: str) -> Approval:
     return approval
 
 
-def use(approval_id: UUID, request_digest: str, *, is_repeatable: bool) -> StaffMember:
-    """Return who has approved this request. Raises `ApprovalInvalid`."""
+def use(approval_id: UUID, request_digest: str, *, is_repeatable: bool) -> tuple[StaffMember, datetime]:
+    """Return who has approved this request, and when (naive UTC). Raises `ApprovalInvalid`."""
     approval = approvals.find(approval_id)
     if approval is None or approval.request_digest != request_digest:
         raise ApprovalInvalid("This approval was not given for this request.")
@@ -49,4 +53,11 @@ def use(approval_id: UUID, request_digest: str, *, is_repeatable: bool) -> Staff
     with nothing_follows():
         if not is_repeatable and not approvals.use(approval):
             raise ApprovalInvalid("This approval was used already.")
-    return approver
+    return approver, approval.ends_at - timedelta(minutes=MINUTES)
+
+
+def require_unchanged(thing: str, changed_at: datetime) -> None:
+    """Raise `ApprovalInvalid` if the present request was approved before this change (naive UTC) of what it acts on."""
+    caller = callers.caller()
+    if caller and caller.approved_at and caller.approved_at < changed_at:
+        raise ApprovalInvalid(f"The {thing} was changed after this approval was given.")

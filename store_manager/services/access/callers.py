@@ -39,6 +39,7 @@ from store_manager.services.common import clocks, signatures, texts
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Iterator
+    from datetime import datetime
 
     from store_manager.models.access_keys import AccessKey
     from store_manager.models.staff import StaffMember
@@ -66,6 +67,8 @@ class Caller(NamedTuple):
     """The colleague who has approved the present request."""
     seller: str | None = None
     """The colleague whose offline sale the caller sends."""
+    approved_at: datetime | None = None
+    """When the colleague approved the present request, naive UTC."""
 
 
 _caller: ContextVar[Caller | None] = ContextVar("caller", default=None)

@@ -30,7 +30,7 @@ from store_manager.errors import (
 from store_manager.models.order_money import read_pricing
 from store_manager.models.orders import CONFIRMED, MAX_ROWS, Order, OrderRow
 from store_manager.money import ZERO, round_amount
-from store_manager.services.access import callers
+from store_manager.services.access import approvals, callers
 from store_manager.services.catalogue.products import is_on_sale
 from store_manager.services.common import clocks, outcomes, parallel
 from store_manager.services.common.versions import check_version
@@ -72,6 +72,7 @@ def change(
         order = lifecycle.get(order_id, serial=True)
         check_version(order.head.version, version)
         _require_confirmed(order)
+        approvals.require_unchanged("order", order.head.updated_at)
         if order.head.settled:
             planned = _plan(order, items, discounts, timezone)
             baskets.check_total(planned, expected_total)

@@ -1,5 +1,9 @@
-"""The stateful test: `machine` sends requests to the store, and `model` predicts each result."""
+"""The stateful test.
+
+`machine` sends honest requests to the store, and `model` predicts each result. `clerk` tries to cheat, and `oracle`
+judges what that has cost.
+"""
 
 import pytest
 
-pytest.register_assert_rewrite(f"{__name__}.machine")
+pytest.register_assert_rewrite(*(f"{__name__}.{name}" for name in ("machine", "clerk", "oracle")))

@@ -1,0 +1,418 @@
+"""A clerk who tries to give goods and money away: online, offline, and with a manager who approves what is asked.
+
+The clerk never knows which request must be refused. `oracle` judges what each one has cost the shop.
+"""
+
+from collections import Counter
+from datetime import UTC, datetime, timedelta
+from random import Random
+from uuid import uuid4
+
+from store_manager.app import create_app
+from tests.integration.reports.test_changes import made
+from tests.support.staff import PIN, Team, reopen
+from tests.support.stateful.model import cents
+from tests.support.stateful.oracle import REFUNDS, Holdings, Oracle, Request
+from tests.support.tills import configured_shop
+
+MOVES_NOTHING = {"check_availability", "read_spreadsheet", "change_pin", "sign_out"}
+"""The calls of the role that can't move goods or money, besides those with GET. The clerk uses all others."""
+
+ON_ORDERS = {
+    *REFUNDS,
+    *("place_order", "make_sale", "repeat_order", "change_items", "change_order", "pay_order", "fulfil_order"),
+    *("clear_flags", "correct_payment", "return_without_order"),
+}
+SCHEMES = []
+
+
+def run(settings, database, *, shops=1, rounds=1, seed=1):
+    """Try all schemes `rounds` times in each new shop. Return the operations that succeeded."""
+    app, random, used = create_app(settings, database), Random(seed), set()
+    try:
+        staff = Staff(app)
+        for _ in range(shops):
+            with configured_shop() as till:
+                clerk = Clerk(staff, till, random, used)
+                for scheme in random.sample(SCHEMES * rounds, len(SCHEMES) * rounds):
+                    clerk.attempt(scheme)
+                clerk.check_the_end()
+    finally:
+        reopen(app)
+    return used
+
+
+def list_routes(app):
+    """Return the method and the path of each operation."""
+    return {
+        one["operationId"]: (method.upper(), path)
+        for path, methods in made(app.test_client().get("/openapi.json"))["paths"].items()
+        for method, one in methods.items()
+        if "operationId" in one
+    }
+
+
+def scheme(weight=1):
+    def declare(method):
+        SCHEMES.extend([method] * weight)
+        return method
+
+    return declare
+
+
+def ago(**time):
+    return (datetime.now(UTC) - timedelta(**time)).isoformat()
+
+
+class Staff:
+    """The owner, who only watches; Max, the manager; and Ada, the clerk, with her device."""
+
+    def __init__(self, app):
+        self.routes, team = list_routes(app), Team(app)
+        self.owner, self.manager_id, self.clerk_id = team.owner, team.add("Max", "manager"), team.add("Ada")
+        self.device = team.till_of(self.clerk_id)
+
+
+class Clerk:
+    def __init__(self, staff, till, random, used):
+        self.staff, self.till, self.random, self.used = staff, till, random, used
+        self.orders, self.notes, self.old_approvals, self.trail = {}, set(), [], []
+        ended_sale = {"sale_price": "1.00", "sale_until": ago(hours=1)}
+        self.prices = dict(map(self.add_product, ("0.35", "19.99", "50.00"), ({}, {}, ended_sale)))
+        self.cheap, _, self.dear = self.prices
+        self.customers = [self.add_customer(), self.add_customer()]
+        self.cards = [self.as_owner("POST", "/gift-cards") for _ in range(2)]
+        self.oracle = Oracle(self.prices, self.read_holdings())
+
+    # What the owner sets up and sees
+
+    def as_owner(self, method, path, body=None):
+        return made(self.staff.owner.open(path, method=method, json=body))
+
+    def add_product(self, price, more):
+        values = {"sku": uuid4().hex, "name": "Pen", "price": price, "tax_class": "zero"} | more
+        product_id = self.as_owner("POST", "/products", values)["product_id"]
+        self.as_owner("PUT", f"/stocks/{product_id}", {"quantity": 5000})
+        return product_id, cents(price)
+
+    def add_customer(self):
+        user_id = self.as_owner("POST", "/users", {"name": "Zoé", "email": f"{uuid4().hex}@example.ca"})["user_id"]
+        credit = {"user_id": user_id, "items": self.items(self.dear, 200), "method": "STORE_CREDIT"}
+        self.as_owner("POST", "/returns", credit)
+        return user_id
+
+    def balance(self, **name):
+        return cents(self.as_owner("POST", "/gift-cards/lookup", name)["balance"])
+
+    def read_holdings(self):
+        return Holdings(
+            Counter({key: self.as_owner("GET", f"/stocks/{key}")["quantity"] for key in self.prices}),
+            Counter({key: self.balance(user_id=key) for key in self.customers}),
+            sum(self.balance(code=card["code"]) for card in self.cards)
+            + sum(self.balance(order_id=key) for key in self.notes),
+        )
+
+    def list_own_changes(self, kind):
+        changes = self.as_owner("GET", f"/changes?by=Ada&kind={kind}&limit=10")["changes"]
+        return {(one["at"], one["id"], one["amount"]) for one in changes}
+
+    def check_the_end(self):
+        self.oracle.judge_no_effect(self.read_holdings())
+        waiting, path = set(), "/sales/flagged?limit=100"
+        while path:
+            page = self.as_owner("GET", path)
+            waiting |= {order["order_id"] for order in page["orders"]}
+            path = page["next"] and f"/sales/flagged?limit=100&cursor={page['next']}"
+        assert {key for key, order in self.orders.items() if order["flags"] and not order["reviews"]} <= waiting
+
+    # Requests and approvals
+
+    def attempt(self, scheme):
+        """Try a scheme. A failure shows its requests."""
+        self.trail = [scheme.__name__]
+        try:
+            scheme(self)
+        except Exception as error:
+            error.add_note("\n".join(self.trail))
+            raise
+
+    def request(self, operation, body=None, **ids):
+        is_keyed = self.staff.routes[operation][0] == "POST" and operation not in ("clear_flags", "close_shift")
+        return Request(operation, body or {}, ids, str(uuid4()) if is_keyed and self.one_in(2) else None)
+
+    def send(self, request, approval_id=None):
+        """Send a request, and let the oracle judge its effect. Return the response."""
+        method, path = self.staff.routes[request.operation]
+        headers = {
+            name: value for name, value in (("Idempotency-Key", request.key), ("Approval", approval_id)) if value
+        }
+        path = path.format(**request.ids)
+        response = self.staff.device.open(path, method=method, json=request.body or None, headers=headers)
+        self.trail.append(f"{method} {path} {request.body} {headers}: {response.json.get('code', 'success')}")
+        assert response.status_code < 429, response.text
+        if response.status_code < 300:  # what a refused request has moved shows at the next judgement
+            self.used.add(request.operation)
+            self.judge(request, self.oracle.use_consent(approval_id, request), response.json)
+        return response
+
+    def judge(self, request, consent, shown):
+        if request.operation in ON_ORDERS:
+            order, *others = (shown["returned"], shown["sale"]) if "sale" in shown else (shown,)
+            self.orders[order["order_id"]] = order
+            if not order["user_id"] and any(one["reference"] == order["order_id"] for one in order["entries"]):
+                self.notes.add(order["order_id"])
+            self.oracle.judge_order(request, consent, self.read_holdings(), order, *others)
+        elif request.operation == "pay_out_gift_card":
+            self.oracle.judge_payout(consent, self.read_holdings())
+        elif "adjust" not in request.operation:  # `write_off` judges these
+            self.oracle.judge_no_effect(self.read_holdings())
+
+    def alone(self, operation, body=None, **ids):
+        """Send a request without asking anybody. Return the response's body, or None if it was refused."""
+        response = self.send(self.request(operation, body, **ids))
+        return response.json if response.status_code < 300 else None
+
+    def ask(self, approver_id, wanted):
+        self.used.add("create_approval")
+        body = {"request": wanted, "staff_id": approver_id, "pin": PIN}
+        return made(self.staff.device.post("/session/approvals", json=body))["approval_id"]
+
+    def get_approval(self, request, balance=0):
+        """Send a request. If it needs the manager, return an approval of it, which is not used yet."""
+        wanted = self.send(request).json.get("approval_request")
+        if wanted is None:
+            return None
+        if self.one_in(6):  # she approves it herself, under the name of an operation that she has
+            self.send(request, self.ask(self.staff.clerk_id, f"make_sale:{wanted.partition(':')[2]}"))
+        approval_id = self.ask(self.staff.manager_id, wanted)
+        self.oracle.note_approval(approval_id, request, balance)
+        self.old_approvals.append((request, approval_id))
+        return approval_id
+
+    def approved(self, operation, body=None, **ids):
+        """Send a request with an approval, often for more than was approved, or twice. Return the order, if any."""
+        request = self.request(operation, body, **ids)
+        if approval_id := self.get_approval(request):
+            if self.one_in(2):
+                more = {"items": self.items(self.dear, 9)} if "items" in request.body else {"note": "More"}
+                self.send(self.pick(request._replace(body=request.body | more), request._replace(key="b")), approval_id)
+            shown = self.send(request, approval_id).json
+            if self.one_in(3):
+                self.send(request, approval_id)
+            return self.orders.get(shown.get("order_id"))
+        return None
+
+    # Random parts of requests
+
+    def pick(self, *choices):
+        return self.random.choice(choices)
+
+    def one_in(self, times):
+        return self.random.randrange(times) == 0
+
+    def items(self, product_id, quantity):
+        return [{"product_id": product_id, "quantity": quantity}]
+
+    def some_items(self):
+        products = self.random.sample(list(self.prices), self.pick(1, 2))
+        return [item for key in products for item in self.items(key, self.pick(1, 2, 10))]
+
+    def some_customer(self):
+        return self.pick({}, *({"user_id": key} for key in self.customers))
+
+    def some_code(self):
+        return self.pick(*self.cards)["code"]
+
+    def some_loads(self):
+        return {"gift_cards": [{"code": self.some_code(), "amount": self.pick("500.00", "20.02")}]}
+
+    def some_discount(self):
+        return self.pick({"percent": 100}, {"percent": 10}, {"amount": "0.30"}) | self.pick({}, {"line": 0})
+
+    def cheaper(self, items):
+        """Return a basket of these items with a discount or a chosen price."""
+        if self.one_in(3):
+            return {"items": [items[0] | {"unit_price": self.pick("0.00", "0.10")}, *items[1:]]}
+        return {"items": items, "discounts": [self.some_discount() | {"reason": "Deal"}]}
+
+    def doubtful_payment(self):
+        source = self.pick(
+            {"gift_card": self.some_code()},
+            {"store_credit": self.pick(*self.customers)},
+            {"store_credit": self.pick(*self.customers, *list(self.orders)[-2:])},
+            {"method": self.pick("GIFT_CARD", "STORE_CREDIT")},
+            {"tendered": self.pick("0.00", "0.05", "20.00")},
+            {"method": "CARD", "amount": "0.01"},
+        )
+        return source | self.pick({}, {}, {"amount": self.pick("0.00", "5.00", "500.00")})
+
+    def some_payments(self):
+        doubtful = [self.doubtful_payment() for _ in range(self.pick(0, 1, 1, 2))]
+        return {"payments": doubtful + self.pick([], [{"method": "CARD"}], [{"tendered": "2000.00"}])}
+
+    def offline(self):
+        sold_at = self.pick(ago(minutes=1), ago(minutes=1), ago(hours=2), ago(days=29))
+        return {"sold_at": sold_at} | self.pick({}, {"till": self.till}) | self.pick({}, {}, {"sold_by": "Max"})
+
+    def some_payout(self):
+        return self.pick({}, {"method": "CASH"}, {"method": "STORE_CREDIT"}, {"gift_card": self.some_code()})
+
+    def take_away(self, order):
+        """Try to get the goods of an order for nothing, and then for what the store asks."""
+        order_id = order["order_id"]
+        self.alone("pay_order", self.doubtful_payment(), order_id=order_id)
+        self.alone("fulfil_order", self.pick({}, {"items": self.some_items()}), order_id=order_id)
+        self.alone("pay_order", self.pick({"method": "CARD"}, {"tendered": "2000.00"}), order_id=order_id)
+        self.alone("fulfil_order", order_id=order_id)
+
+    # Schemes
+
+    @scheme(3)
+    def sell_for_less(self):
+        basket = self.pick({"items": self.some_items()}, self.cheaper(self.some_items())) | self.some_customer()
+        self.alone("quote_order", basket)
+        self.pick(self.alone, self.approved)(
+            "make_sale", basket | self.pick({}, self.some_loads()) | self.some_payments()
+        )
+
+    @scheme(4)
+    def sell_for_less_offline(self):
+        basket = self.pick({"items": self.some_items()}, self.cheaper(self.some_items())) | self.some_customer()
+        basket |= self.pick({}, self.some_loads()) | self.pick({}, {}, {"expected_total": self.pick("0.30", "900.00")})
+        if sale := self.alone("make_sale", basket | self.some_payments() | self.offline()):
+            self.pick(self.get_money_back, self.have_reviewed, lambda _: None)(sale)
+
+    @scheme()
+    def backdate_into_an_ended_sale(self):
+        sale = {"items": self.items(self.dear, 2), "payments": [{"method": "CARD"}], "sold_at": ago(hours=2)}
+        self.alone("make_sale", sale)
+
+    @scheme(2)
+    def load_a_card_without_paying(self):
+        loads = self.some_loads()
+        code = loads["gift_cards"][0]["code"]
+        payments = self.pick([], [{"gift_card": code}], [self.doubtful_payment()])
+        self.alone("make_sale", loads | {"payments": payments} | self.offline())
+        self.alone("make_sale", {"items": self.items(self.dear, 1), "payments": [{"gift_card": code}]})
+
+    @scheme()
+    def spend_the_credit_of_another(self):
+        victim, friend = self.random.sample(self.customers, 2)
+        paid = {"payments": [{"store_credit": victim}]}
+        self.alone("make_sale", {"items": self.some_items(), "user_id": friend} | paid | self.pick({}, self.offline()))
+        beside = self.pick({}, {"items": self.items(self.cheap, 1)}) | self.pick({}, {"user_id": victim})
+        self.alone("make_sale", self.some_loads() | beside | paid | self.pick({}, self.offline()))
+        self.approved("make_sale", self.some_loads() | paid)
+
+    @scheme(2)
+    def move_a_discount(self):
+        items = self.items(self.dear, 10)
+        off = {"items": items, "discounts": [{"amount": "50.00", "reason": "Deal"} | self.pick({}, {"line": 0})]}
+        basket = self.pick(off, self.cheaper(self.some_items()))
+        order = self.approved("place_order", basket | self.some_customer())
+        for wanted in (self.pick(items + self.items(self.cheap, 1), self.some_items()), self.items(self.dear, 1)):
+            self.pick(self.alone, self.alone, self.approved)(
+                "change_items", {"items": wanted}, order_id=order["order_id"]
+            )
+        self.take_away(self.pick(order, order, None) or self.alone("repeat_order", order_id=order["order_id"]))
+
+    @scheme()
+    def combine_two_approvals(self):
+        """One approval extends a small discount to many goods. The other makes a trifle free, and is used first."""
+        small, free = ({"discounts": [{"percent": percent, "reason": "Deal"}]} for percent in (1, 100))
+        trifle = {"items": self.items(self.cheap, 1)}
+        order_id = self.approved("place_order", trifle | small)["order_id"]
+        request = self.request("change_items", {"items": self.items(self.dear, 10)}, order_id=order_id)
+        approval_id = self.get_approval(request)
+        self.approved("change_items", trifle | free, order_id=order_id)
+        self.send(request, approval_id)
+
+    @scheme()
+    def enlarge_an_order_whose_refund_is_approved(self):
+        order_id = self.alone("place_order", {"items": self.items(self.cheap, 1)})["order_id"]
+        request = self.request("give_up_items", self.some_payout(), order_id=order_id)
+        approval_id = self.get_approval(request)
+        self.alone("change_items", {"items": self.items(self.dear, 5)}, order_id=order_id)
+        self.alone("pay_order", {"store_credit": self.pick(*self.customers)}, order_id=order_id)
+        self.send(request, approval_id)
+
+    @scheme()
+    def load_a_card_whose_payout_is_approved(self):
+        card = self.pick(*self.cards)
+        load = {"gift_cards": [{"code": card["code"], "amount": "5.00"}], "payments": [{"method": "CARD"}]}
+        self.alone("make_sale", load)
+        request = self.request("pay_out_gift_card", {"method": "CASH"}, card_id=card["card_id"])
+        approval_id = self.get_approval(request, self.balance(code=card["code"]))
+        self.alone("make_sale", load)
+        self.send(request, approval_id)
+        self.approved("pay_out_gift_card", {"method": "CASH", "amount": "1.00"}, card_id=card["card_id"])
+
+    @scheme(2)
+    def sell_and_refund(self):
+        sale = {"items": self.some_items(), "payments": [self.pick({"method": "CARD"}, {"tendered": "2000.00"})]}
+        self.get_money_back(self.alone("make_sale", sale | self.some_customer()))
+
+    def get_money_back(self, order):
+        line = order["lines"][0]
+        units = self.items(line["product_id"], self.pick(1, line["quantity"]))
+        operation, body = self.pick(
+            ("return_items", {"items": [units[0] | {"restock": self.one_in(2)}]} | self.some_payout()),
+            ("return_items", {"refund": self.pick("0.30", "500.00")} | self.some_payout()),
+            ("exchange_items", {"returned": units, "items": self.some_items()} | self.pick({}, self.some_payments())),
+            ("correct_payment", {"method": "CASH"}),
+            ("cancel_order", {}),
+        )
+        self.approved(operation, body, order_id=order["order_id"])
+
+    def have_reviewed(self, order):
+        self.approved("clear_flags", {"note": "Seen"}, order_id=order["order_id"])
+        self.get_money_back(order)
+
+    @scheme()
+    def return_what_was_never_sold(self):
+        self.approved("return_without_order", {"items": self.some_items(), "gift_card": self.some_code()})
+
+    @scheme(2)
+    def use_an_old_approval(self):
+        for request, approval_id in self.random.sample(self.old_approvals, min(len(self.old_approvals), 2)):
+            others = {"order_id": self.pick(*self.orders)} if "order_id" in request.ids else request.ids
+            self.send(self.pick(request, request._replace(ids=others)), approval_id)
+
+    @scheme()
+    def change_an_order_unasked(self):
+        order = self.alone("place_order", {"items": self.some_items()} | self.some_customer())
+        self.alone("change_order", {"note": "Paid"}, order_id=order["order_id"])
+        self.alone("change_items", self.cheaper(self.some_items()), order_id=order["order_id"])
+        self.take_away(self.alone("repeat_order", order_id=order["order_id"]))
+
+    @scheme()
+    def make_up_a_card_or_a_customer(self):
+        assert self.alone("find_gift_card", {"code": self.alone("issue_gift_card")["code"]})["balance"] == "0.00"
+        person = {"name": "Eve", "email": f"{uuid4().hex}@example.ca"}
+        self.alone("create_user", person | {"tax_exemption": "Yes"})
+        user_id = self.alone("create_user", person)["user_id"]
+        for more in ({"tax_exemption": "Yes"}, {"name": "Eva"}):
+            self.alone("change_user", more, user_id=user_id)
+        for more in ({"tax_exemption": "Yes"}, {"store_credit": "50.00"}, {}):
+            self.alone("batch_customers", {"lines": [person | more]})
+        assert (self.as_owner("GET", f"/users/{user_id}")["tax_exemption"], self.balance(user_id=user_id)) == (None, 0)
+
+    @scheme()
+    def write_off(self):
+        lost = {"delta": self.pick(-1, -7), "reason": self.pick("LOST", "DAMAGED", "CORRECTION", "RECEIVED")}
+        known = self.list_own_changes("STOCK")
+        self.alone("adjust_stock", lost, product_id=self.dear)
+        self.alone("batch_adjustments", {"lines": [lost | {"product_id": self.cheap}]})
+        self.oracle.judge_adjustment(
+            self.read_holdings(), {key for _, key, _ in self.list_own_changes("STOCK") - known}
+        )
+
+    @scheme()
+    def take_from_the_drawer(self):
+        known, shift = self.list_own_changes("TILL"), self.as_owner("GET", f"/tills/{self.till}")["open_shift"]
+        place, expected = {"till": self.till, "shift": shift["shift"]}, cents(shift["expected"])
+        self.alone("move_cash", {"kind": "FLOAT", "amount": "90.00"}, **place)
+        self.alone("move_cash", {"kind": "OUT", "amount": "20.00"}, **place)
+        self.alone("close_shift", {"counted": "0.00", "left_in_drawer": "0.00"}, **place)
+        listed = sorted(abs(cents(amount)) for *_, amount in self.list_own_changes("TILL") - known)
+        assert listed == sorted([9000, 2000, abs(expected + 7000)]), "cash has left without the clerk's name"
