@@ -75,7 +75,7 @@ class StoreCopy:
         self._observers: dict[str, Callable[[Any, list[RowCopy]], None]] = {
             "schema_migrations": self._note_migrations,
             "shifts": self._note_shift,
-            "gift_cards": self._note_payouts,
+            "gift_cards": self._note_card,
             "stocks": self._note_stock,
             "orders": self._note_order,
             **{one.table: partial(self._note_holder, one) for one in (PRODUCTS, USERS)},
@@ -120,7 +120,9 @@ class StoreCopy:
         if "closed_at" in rows[0].values:
             self._closed_shifts.add(key)
 
-    def _note_payouts(self, _key: object, rows: list[RowCopy]) -> None:
+    def _note_card(self, _key: object, rows: list[RowCopy]) -> None:
+        if "code_id" in rows[0].values and self._is_recent(rows[0]):  # the row of its new code may be missing
+            self._stale_cards.add(rows[0].values["code_id"])
         for entry in (Entry.decode(row.values["payout"]) for row in rows if "payout" in row.values):
             self._need_shift(entry.till, entry.shift)
 

@@ -83,6 +83,15 @@ def _follow_reservation(order: Order, product_id: UUID, held: int | None) -> Non
             continue
         is_placing = move.action is Action.CHANGE and move.handover is None
         if is_placing and held is None and units:
-            reservations.reserve(order.head.order_id, move.units, order.name_for(PENDING))
+            _reserve(order, move.units)
         elif not is_placing or held != units:
             replace(move, is_known=False).apply()
+
+
+def _reserve(order: Order, units: dict[UUID, int]) -> None:
+    head, by = order.head, order.name_for(PENDING)
+    if received_at := order.terms.received_at:  # a count may already lack the units of an offline sale
+        counted = reservations.find_counted(units, head.created_at)
+        reservations.reserve_sold(head.order_id, units, by, received_at, counted)
+    else:
+        reservations.reserve(head.order_id, units, by)

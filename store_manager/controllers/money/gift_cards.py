@@ -320,7 +320,7 @@ class Voids(StoreResource):
         """
         if "order_id" in body:
             return answer(CARD, voids.void_unpaid(card_id, **body))
-        return answer(CARD, voids.void(card_id, key.resource_id if key else uuid4(), **body))
+        return answer(CARD, voids.void(card_id, key, **body))
 
 
 @ns.route("/<card_id>/payouts")

@@ -31,6 +31,7 @@ from store_manager.models.changes import CHANGED, GIFT_CARD, KEPT_DAYS, KINDS, O
 from store_manager.models.handovers import HANDED_OVER
 from store_manager.models.order_money import CORRECTION, PAYMENT
 from store_manager.models.orders import CANCELLED, CONFIRMED, FULFILLED, PAID, PENDING
+from store_manager.money import ZERO
 from store_manager.services.common import clocks, signatures
 from store_manager.services.common.pages import Page, decode_cursor, encode_cursor
 from store_manager.services.common.texts import identity_of
@@ -188,7 +189,8 @@ def _changes_of(order: Order) -> list[Change]:
             discount = _sum_first_discounts(order) if is_placing else None
             made.append(_change_of(order, at, one.status, one.by, amount=amount, discount=discount))
     for moved in order.handovers:
-        refund = None if moved.kind == HANDED_OVER else 0 - moved.refund
+        paid_out = sum((entry.collected for entry in order.entries if entry.transfer == moved.number), ZERO)
+        refund = None if moved.kind == HANDED_OVER else paid_out
         made.append(_change_of(order, moved.at, moved.kind, moved.by, amount=refund))
     return made + [
         _change_of(order, at, CHANGED, made_by, details=details) for at, made_by, details in _money_changes_of(order)

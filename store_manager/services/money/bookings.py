@@ -1,4 +1,4 @@
-"""Documents: what one decision did with money. These functions read and write nothing.
+"""Bookings: what one decision did with money. These functions read and write nothing.
 
 The entries that one write added to an order are one booking. It has one receipt, one row in the journal, and one
 posting if a till took the money. Entries never change, so every process derives the same booking at any time.

@@ -3,7 +3,9 @@
 from __future__ import annotations
 
 from typing import TYPE_CHECKING
+from uuid import UUID, uuid4
 
+from store_manager.dao import gift_cards as card_rows
 from store_manager.errors import InsufficientBalance, KeyReused
 from store_manager.models.gift_cards import VOID, CardOperation, GiftCard
 from store_manager.money import ZERO
@@ -11,28 +13,26 @@ from store_manager.services.common import upgrades
 from store_manager.services.money import card_bookings, gift_cards
 
 if TYPE_CHECKING:
-    from uuid import UUID
+    from store_manager.services.common.idempotency_keys import IdempotencyKey
 
 
-def void(card_id: UUID, key: UUID, note: str | None = None) -> GiftCard:
+def void(card_id: UUID, key: IdempotencyKey | None = None, note: str | None = None) -> GiftCard:
     """Void all that a card has, including what is held, once for each key. Return the card.
 
     Raises `GiftCardNotFound`, `InsufficientBalance`, `KeyReused`, `UpgradeUnfinished`.
     """
     upgrades.require_finished("Voiding a card")
-    card = gift_cards.get(card_id)
-
-    def build(present: GiftCard) -> CardOperation:
-        if not present.owed:
-            raise InsufficientBalance("There is nothing to void.", balance=str(present.balance))
-        return CardOperation(kind=VOID, amount=-present.balance, note=note)
-
-    done = card_bookings.apply_and_book(card, f"void {key}", build)
-    if done.note != note:
-        raise KeyReused("This idempotency key was used for another void; use a new key.")
-    for load in _list_held_loads(card_id):
-        if load.at <= done.at:  # a repeated request leaves later loads alone
+    card, operation = gift_cards.get(card_id), f"void {key.resource_id if key else uuid4()}"
+    if key and (first := card_rows.find_operation(card_id, operation)):
+        if first.note != note:
+            raise KeyReused("This idempotency key was used for another void; use a new key.")
+        key.mark_replayed()
+    elif not card.owed:
+        raise InsufficientBalance("There is nothing to void.", balance=str(card.balance))
+    else:  # the holds come first, so that what a review releases meanwhile is voided with the balance
+        for load in _list_held_loads(card_id):
             _void_held(card, load, note)
+    card_bookings.apply_and_book(card, operation, lambda now: CardOperation(kind=VOID, amount=-now.balance, note=note))
     return gift_cards.get(card_id)
 
 

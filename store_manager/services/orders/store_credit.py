@@ -6,6 +6,8 @@ one who was erased, is a credit note: the number of a receipt finds it, and anyb
 
 from __future__ import annotations
 
+from contextlib import suppress
+from itertools import islice
 from typing import TYPE_CHECKING, NamedTuple
 from uuid import UUID
 
@@ -25,20 +27,20 @@ if TYPE_CHECKING:
     from store_manager.models.orders import Order
 
 
-class Credit(NamedTuple):
+class OwnedCredit(NamedTuple):
     """Store credit, and the customer or order that it belongs to."""
 
     owner_id: UUID
     card: GiftCard
 
 
-def find(named_id: UUID) -> Credit:
+def find(named_id: UUID) -> OwnedCredit:
     """Return the credit of a customer or an order. An order that has none leads to where its refunds went."""
-    own = Credit(named_id, gift_cards.get_credit(named_id))
+    own = OwnedCredit(named_id, gift_cards.get_credit(named_id))
     order = None if own.card.balance else order_rows.find(named_id)
     if order is None:
         return own
-    others = [Credit(owner_id, gift_cards.get_credit(owner_id)) for owner_id in dict.fromkeys(_list_owners(order))]
+    others = [OwnedCredit(owner_id, gift_cards.get_credit(owner_id)) for owner_id in dict.fromkeys(_list_owners(order))]
     return next((one for one in others if one.card.balance), others[0] if others else own)
 
 
@@ -46,14 +48,21 @@ def _list_owners(order: Order) -> Iterator[UUID]:
     """Yield the owners of the credit to which the refunds of an order went, newest first, and then its customer."""
     for entry in reversed(order.entries):
         if entry.kind == REFUND and entry.card_id and entry.method == methods.STORE_CREDIT:
-            try:
-                owner_id = UUID(entry.reference or "")
-            except ValueError:  # an exchange, or the caller's own reference
-                continue
-            if gift_cards.credit_id(owner_id) == entry.card_id:
-                yield owner_id
+            candidates = filter(None, _list_possible_owners(order, entry.reference, entry.card_id))
+            yield from islice((one for one in candidates if gift_cards.credit_id(one) == entry.card_id), 1)
     if order.head.user_id:
         yield order.head.user_id
+
+
+def _list_possible_owners(order: Order, reference: str | None, card_id: UUID) -> Iterator[UUID | None]:
+    """Yield the ids that may own the credit of a refund. Those that need no read come first."""
+    yield from (order.head.user_id, order.head.order_id)
+    with suppress(ValueError):  # a caller may have given the payment a reference of its own
+        yield UUID(reference or "")
+    for one in reversed(gift_cards.history(card_id)):
+        if one.order_id and (source := order_rows.find(one.order_id)):
+            yield from (source.head.user_id, source.head.order_id)
+            return
 
 
 def get_of_customer(user_id: UUID) -> GiftCard:

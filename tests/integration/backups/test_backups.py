@@ -22,7 +22,7 @@ from store_manager.services.access import devices, keys, staff
 from store_manager.services.catalogue import products
 from store_manager.services.common import clocks
 from store_manager.services.customers import users
-from store_manager.services.money import gift_cards, payouts, shifts
+from store_manager.services.money import gift_cards, payouts, shifts, voids
 from store_manager.services.orders import exchanges, handovers, items, lifecycle, placing, sales
 from store_manager.services.orders.baskets import Basket, CardLoad, Item
 from store_manager.services.orders.entries import Tender
@@ -161,6 +161,27 @@ def an_exchange_and_an_offline_sale(shop):
     sales.book_offline(OfflineSale(Basket(shop.items(1), "CAD"), [CASH], clocks.now(), shop.till))
     yield RESTORED
     assert shop.state() == (17, 0, 3 * UNIT, 4)
+
+
+@story
+def a_card_gets_a_new_code_and_another_is_voided_after_the_cards_were_read(shop):
+    lost, stolen = shop.sell_card(50), shop.sell_card(20)
+    yield "stocks"
+    _, code = gift_cards.replace_code(gift_cards.id_of(lost))
+    voids.void(gift_cards.id_of(stolen))
+    yield RESTORED
+    assert [gift_cards.get_by_code(one).balance for one in (code, stolen)] == [50, 0]
+
+
+@story
+def an_offline_sale_from_before_a_count_arrives_after_the_stock_was_read(shop):
+    sale = OfflineSale(Basket(shop.items(3), "CAD"), [CASH], clocks.now(), shop.till)
+    yield "journal"
+    balances.count(shop.product, 17, None)
+    yield "orders"
+    sales.book_offline(sale)
+    yield RESTORED
+    assert balance(shop.product) == (17, 0)
 
 
 @story
