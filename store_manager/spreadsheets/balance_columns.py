@@ -5,9 +5,10 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from store_manager.spreadsheets.faults import Choice, Fault, Question
-from store_manager.spreadsheets.header_patterns import Headers
-from store_manager.spreadsheets.layout.kinds import CUSTOMERS, GIFT_CARDS, STOCK
-from store_manager.spreadsheets.layout.names import letter_of
+from store_manager.spreadsheets.header_patterns import SUPPLIER, Headers
+from store_manager.spreadsheets.layout.guesses import are_flags
+from store_manager.spreadsheets.layout.kinds import CUSTOMERS, GIFT_CARDS, PRODUCTS, STOCK
+from store_manager.spreadsheets.layout.names import letter_of, words_of
 from store_manager.spreadsheets.layout.programs import Program
 
 if TYPE_CHECKING:
@@ -33,11 +34,12 @@ _SURE_CODE = (
     "giftcard|cartecadeau"
 )
 _CARD_NUMBER = "card(code|number|no|num)|(numero|no)decarte|kartennummer"
-_ANY_CODE = f"{_SURE_CODE}, {_CARD_NUMBER}, code|codigo, number|numero|serial(number|no)?"
+_ANY_CODE = f"{_SURE_CODE}, {_CARD_NUMBER}, {_GIFT_CARD}, code|codigo, number|numero|serial(number|no)?"
 _LAST_CHARACTERS = "last(characters|4|four)(digits|characters)?"
 _EXPIRY = "(date)?(ofexpiry|expiry|expires|expiration|dexpiration)(date|on|at)?|valid(until|to)"
 _FIRST_VALUE = "(initial|original|starting)(balance|value|amount)?"
 _STATUS = "(card)?(status|state)|enabled|(is)?active|statut|etat"
+_DISABLED = "(is|date)?(disabled|deactivated|void|voided|cancell?ed|blocked)(at|on|date)?"
 
 _OF_GOODS = frozenset({"price", "unit_price", "cost", "quantity", "on_hand", "received"})
 
@@ -48,7 +50,7 @@ def recognise(header: HeaderRow, assigned: Mapping[int, str], kind: str | None) 
     Raises Fault if it is not clear whose the balances are.
     """
     headers = Headers(header, assigned)
-    balance = headers.find(_BALANCE)[:1]
+    balance = [one for one in headers.find(_BALANCE) if "points" not in words_of(header.names[one])][:1]
     kind = kind or _find_kind(headers, balance)
     if kind == CUSTOMERS and (balance or "opening_balance" in headers.usual):
         return Program("", (), {"opening_balance": headers.declare(balance)}, kind=CUSTOMERS)
@@ -58,6 +60,7 @@ def recognise(header: HeaderRow, assigned: Mapping[int, str], kind: str | None) 
         "card_code": headers.find(_ANY_CODE)[:1],
         "opening_balance": balance or ([] if headers.find(_SPENT) else headers.find(_AMOUNT)[:1]),
         "card_status": headers.find(_STATUS)[:1],
+        "cancelled_at": headers.find(_DISABLED)[:1],
         "expires_at": headers.find(_EXPIRY)[:1],
     }
     return Program("", (), {field: headers.declare(columns) for field, columns in found.items()}, kind=GIFT_CARDS)
@@ -66,19 +69,22 @@ def recognise(header: HeaderRow, assigned: Mapping[int, str], kind: str | None) 
 def _find_kind(headers: Headers, balance: list[int]) -> str | None:
     usual = headers.usual.keys()
     has_balance, has_contact = bool(balance or "opening_balance" in usual), bool(usual & {"email", "phone"})
-    is_of_cards = bool("card_code" in usual or headers.find(_SURE_CODE))
+    is_of_cards = bool("card_code" in usual or _find_codes(headers, _SURE_CODE))
     if is_of_cards and (has_balance or (headers.find(_AMOUNT) and not usual & {*_OF_GOODS, "order"})):
         return GIFT_CARDS
-    if not has_balance or usual & _OF_GOODS:
+    if not has_balance:
+        _require_no_cards(headers)
+    if not has_balance or usual & _OF_GOODS or headers.find(SUPPLIER):
         return None
     code, has_lifetime = headers.find(_ANY_CODE), bool(headers.find(f"{_EXPIRY}, {_FIRST_VALUE}"))
-    if code and (has_lifetime or (headers.find(_CARD_NUMBER) and not has_contact)):
+    if code and not has_contact and (has_lifetime or headers.find(_CARD_NUMBER)):
         return GIFT_CARDS
-    if headers.find(_LAST_CHARACTERS):
+    may_be_cards = headers.find(_CARD_NUMBER) or (code and has_lifetime)
+    if headers.find(_LAST_CHARACTERS) and not may_be_cards:
         raise Fault("no_card_codes")
     if "order" in usual or ("sold_at" in usual and not (has_contact or code)):
         return None  # invoices, or the statement of an account
-    if not headers.find(_CARD_NUMBER) and (has_contact or usual & {"full_name", "first_name", "last_name"}):
+    if not may_be_cards and (has_contact or usual & {"full_name", "first_name", "last_name"}):
         return CUSTOMERS
     if not code and usual & {"sku", "barcode"}:
         return None
@@ -86,4 +92,26 @@ def _find_kind(headers: Headers, balance: list[int]) -> str | None:
     choices.append(Choice("as_customers", CUSTOMERS))
     if balance and "sku" in usual:
         choices.append(Choice("as_stock", STOCK, {f"@{letter_of(balance[0])}": "on_hand"}))
-    raise Question("unclear_kind", choices, names=", ".join(str(one.kind) for one in choices))
+    raise _ask(choices)
+
+
+def _require_no_cards(headers: Headers) -> None:
+    """Ask about a file that names no balance, if it may be one of cards. As products, their codes would be stored."""
+    usual = headers.usual
+    if usual.keys() & {*_OF_GOODS, "order", "category", "barcode"} - {"price"}:
+        return
+    has_lifetime = headers.find(_ANY_CODE) and headers.find(f"{_EXPIRY}, {_FIRST_VALUE}")
+    has_cards = has_lifetime or _find_codes(headers, f"{_CARD_NUMBER}, {_GIFT_CARD}")
+    if "card_code" in usual or (has_cards and headers.find(_AMOUNT) and "price" not in usual):
+        price = {f"@{letter_of(usual['price'])}": "opening_balance"} if "price" in usual else {}
+        is_of_people = usual.keys() & {"email", "phone"}
+        other = Choice("as_contacts", CUSTOMERS) if is_of_people else Choice("as_products", PRODUCTS)
+        raise _ask([Choice("as_gift_cards", GIFT_CARDS, price), other])
+
+
+def _find_codes(headers: Headers, patterns: str) -> list[int]:
+    return [one for one in headers.find(patterns) if not are_flags(headers.values_of(one))]
+
+
+def _ask(choices: list[Choice]) -> Question:
+    return Question("unclear_kind", choices, names=", ".join(str(one.kind) for one in choices))

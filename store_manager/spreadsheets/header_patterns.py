@@ -13,7 +13,11 @@ from store_manager.spreadsheets.layout.names import fold_name, read_header
 if TYPE_CHECKING:
     from collections.abc import Iterable, Mapping
 
+    from store_manager.spreadsheets.formats.cells import Cell
     from store_manager.spreadsheets.layout.headers import HeaderRow
+
+
+SUPPLIER = "(supplier|vendor|fournisseur)(id|name|code|no|number)?"
 
 
 def squeeze(header: str) -> str:
@@ -35,6 +39,10 @@ class Headers:
             if found := [column for column, name in self._names.items() if name and re.fullmatch(pattern, name)]:
                 return found
         return []
+
+    def values_of(self, column: int) -> list[Cell]:
+        """Return the filled cells of a column in the sample."""
+        return self._header.values_of(column)
 
     def declare(self, columns: Iterable[int]) -> str:
         """Return these columns as a `Program` declares them."""

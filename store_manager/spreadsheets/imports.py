@@ -1,8 +1,8 @@
 """Sends the lines of a file in batches of a hundred, so that it is safe to stop, to send again and to take back.
 
-A delivery or a count must be booked once. Each of its pieces has a key that follows from the lines and the reference,
-so the same file finds its earlier batches, until they are undone. Products, prices and customers describe a state: each
-import has new keys, is compared with the store, and changes only what differs.
+A delivery, a count or store credit must be booked once. Each of its pieces has a key that follows from the lines and
+the reference, so the same file finds its earlier batches, until they are undone. Products, prices and customers
+describe a state: each import has new keys, is compared with the store, and changes only what differs.
 """
 
 from __future__ import annotations
@@ -123,7 +123,7 @@ def plan(sheet: Sheet, reference: str) -> Plan:
         raise Fault("no_rows", sentence="no_costs" if sheet.kind.name == COSTS else "").as_error(sheet.language)
     heads = [head for head in find_batches(reference) if head.kind == sheet.kind.batch_kind]
     standing = {head.batch_id for head in heads if head.taken_back_at is None}
-    ended = len(heads) - len(standing) if sheet.kind.name in (DELIVERY, STOCK) else len(heads)
+    ended = len(heads) - len(standing) if sheet.kind.name in (DELIVERY, STOCK) or sheet.has_credit else len(heads)
     key = hashlib.sha256(f"{sheet.digest}\n{identity_of(reference)}\n{ended}".encode()).hexdigest()[:40]
     count = -(-sheet.accepted // MAX_LINES)
     ids = {runs.key_of(sheet.kind.batch_kind, f"{key}-{piece}").resource_id: piece for piece in range(count)}

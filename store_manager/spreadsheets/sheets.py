@@ -116,6 +116,8 @@ class Sheet:
         """How many lines are refused, and how many others have a wrong cell."""
         self.has_new_costs = False
         """Whether a delivery has other costs than the store. Its lines leave them out."""
+        self.has_credit = False
+        """Whether a customer brings store credit."""
         self._digest = hashlib.sha256(self.kind.name.encode())
         self._notes: dict[str, list[int]] = {}
 
@@ -140,6 +142,7 @@ class Sheet:
         """Keep a line."""
         self.lines.add(line)
         self._digest.update(orjson.dumps(line.values, option=orjson.OPT_SORT_KEYS))
+        self.has_credit |= "store_credit" in line.values
         self.refused += line.refused
         self.incomplete += bool(line.wrong) and not line.refused
 

@@ -107,7 +107,7 @@ SPREADSHEET = Representation(
             "9f86d081884c7d659a2feaa0c55ad015a3bf4f1b",
         ),
         "begun": restx.List(
-            WholeField(example=0), required=True, description="The batches of a delivery or count that were sent before"
+            WholeField(example=0), required=True, description="The batches that were sent before, and count only once"
         ),
         "encoding": _named("The encoding of a CSV file", "utf-8", nullable=True),
         "columns": restx.List(restx.Nested(_COLUMN.model), required=True, description="The columns with a name"),

@@ -17,7 +17,7 @@ from store_manager.spreadsheets.faults import Fault
 from store_manager.spreadsheets.layout import guesses, kinds, programs
 from store_manager.spreadsheets.layout.doubts import Doubts, column_question
 from store_manager.spreadsheets.layout.headers import original_headers
-from store_manager.spreadsheets.layout.names import NAMES, PRICES, fold_name, letter_of, rate_in, read_header
+from store_manager.spreadsheets.layout.names import NAMES, PRICES, fold_name, letter_of, rate_in, read_header, words_of
 from store_manager.spreadsheets.options import COMMAND_LIMITS
 from store_manager.spreadsheets.sales.columns import recognise as recognise_sales
 
@@ -48,6 +48,13 @@ _OF_PRODUCTS = re.compile(r"\b(variant|metafields|google|seo|price|incoming|comm
 _TAX = re.compile("(tax|taxe|impuesto|imposto|imposta|steuer|pajak) ")
 _PACK_SIZE = re.compile("^(net |pack )?(weight|size|volume|poids|contenance)")
 _NOT_KEPT = re.compile(r"\b(weight|grams|poids|images?|photos?|tax|vat|tva|discount(value)?)\b")
+_MAY_MATTER = {
+    kinds.HISTORY: re.compile(r"\b(discount|remise|refund|rembours|return|retour|cancel|annul|void)"),
+    kinds.COSTS: re.compile(r"\b(discount|remise|rabatt|rebate)|^(price per|price unit|per|prix pour)$"),
+    kinds.DELIVERY: re.compile(r"\b(reject|refus|damaged|return|back ?order|reliquat|cancel|annul)"),
+    kinds.CUSTOMERS: re.compile(r"\b(balance|solde|gift card)\b|\bcredits?$"),
+}
+"""By kind of file: the names of columns that may change its amounts or quantities."""
 
 
 class Layout:
@@ -87,9 +94,7 @@ class Layout:
             raise
         if (hints.replace_stock or hints.counted_at or hints.negative_as_zero) and "on_hand" not in self.fields:
             raise Fault("no_counts")
-        lost = [one for one in self._unread() if _NOT_KEPT.search(self._folded[one]) and header.values_of(one)]
-        if lost and self.kind.name == kinds.PRODUCTS:
-            self.notes.append(Fault("not_kept", columns=header.describe(*lost)))
+        self._note_unread()
 
     @cached_property
     def has_own_columns(self) -> bool:
@@ -118,6 +123,18 @@ class Layout:
     def _unread(self) -> list[int]:
         taken = {*self.assigned, *(column for columns in self.fields.values() for column in columns)}
         return [column for column, name in enumerate(self.header.names) if name and column not in taken]
+
+    def _note_unread(self) -> None:
+        """Name the columns that people may expect to count."""
+        header, pattern = self.header, _MAY_MATTER.get(self.kind.name)
+        if self.kind.name == kinds.PRODUCTS:
+            lost = [one for one in self._unread() if _NOT_KEPT.search(self._folded[one]) and header.values_of(one)]
+            if lost:
+                self.notes.append(Fault("not_kept", columns=header.describe(*lost)))
+        elif pattern and not self.program.name:
+            named = [one for one in self._unread() if pattern.search(words_of(header.names[one]))]
+            if lost := [one for one in named if not all(map(guesses.is_nothing, header.values_of(one)))]:
+                self.notes.append(Fault("may_matter", columns=header.describe(*lost)))
 
     def _read_choices(self, hints: Hints) -> dict[int, str]:
         chosen: dict[int, str] = {}

@@ -84,6 +84,9 @@ class Doubts:
             return self._settle_quantity()
         if is_export:
             return kind
+        if not given and kind.name == kinds.CUSTOMERS and (suppliers := self._matching(_SUPPLIER, whole=True)):
+            choices = [Choice("as_contacts", kinds.CUSTOMERS)]
+            raise Question("unclear_kind", choices, sentence="of_suppliers", columns=self._header.describe(*suppliers))
         if kind.name in (kinds.PRODUCTS, kinds.PRICES):
             if not given and self._is_document():
                 raise self._kind_question(DOCUMENT_KINDS)
@@ -184,7 +187,7 @@ class Doubts:
     def _find_sign_of_supplier(self) -> str:
         if _TRADE.search(fold_name(self._header.title)):
             return f"“{self._header.title}”"
-        if self._has_pictures or self._fields.keys() & _OF_A_SHOP:
+        if (self._has_pictures and self._filled("price")) or self._fields.keys() & _OF_A_SHOP:
             return ""
         columns = [*self._matching(_TERMS), *self._filled("case_size", "case_cost")]
         if _SUPPLIER.fullmatch(self._words[0]) and not self._fields.keys() & {"category", "on_hand"}:
@@ -202,7 +205,7 @@ class Doubts:
         if not self._filled("name", "description", "price", "on_hand"):
             return kinds.KINDS[kinds.COSTS] if is_supplier_s or "sku" not in self._fields else kind
         renames = kind.name == kinds.PRODUCTS and any(self._renames(*pair) for pair in self._known)
-        if self._known and (is_supplier_s or renames):
+        if renames or (is_supplier_s and (self._known or kind.name == kinds.STOCK)):
             raise kind_question([kinds.COSTS, kind.name])
         return kind
 

@@ -22,6 +22,7 @@ _FORMS = {
     "price": re.compile(r"[$€£] ?\d[\d.,\s]*|\d[\d.,\s]*[$€£]"),
 }
 _FLAG_WORDS = frozenset({"true", "false", "yes", "no", "y", "n", "oui", "non", "si", "sim", "ja", "nein"})
+_NOTHING = frozenset({"false", "f", "no", "n", "non", "faux", "nein", "none", "null", "n a"})
 _AMOUNT = re.compile(r"\D{0,5}\d[\d.,'\s]*(?:[^\d.,'\s]\D{0,8})?")
 
 
@@ -64,6 +65,12 @@ def guess(values: list[Cell]) -> str:
 def are_flags(values: list[Cell]) -> bool:
     """Tell whether a column has only words for yes and no, as `Price includes tax` has."""
     return bool(values) and all(str(value).strip().lower() in _FLAG_WORDS for value in values)
+
+
+def is_nothing(cell: Cell) -> bool:
+    """Tell whether a cell is empty, 0 or a word for no."""
+    word = fold_name(str(cell or "")[:50])
+    return not word.strip("0 ") or word in _NOTHING
 
 
 def are_amounts(values: list[Cell]) -> bool:

@@ -44,7 +44,7 @@ _PRODUCT_FIELDS = (
 _COUNT_FIELDS = (*_CODES, "option", "on_hand", "new_count", "unit", "case_size", "location", "counted_at")
 _SUPPLIER_FIELDS = (*_CODES, "option", "cost", "case_cost", "currency", "unit", "case_size")
 _CUSTOMER_FIELDS = ("name", "first_name", "email", "phone", "tax_exemption", "exempt_from", "tax_exempt", "taxable")
-_CARD_FIELDS = ("card_code", "opening_balance", "currency", "card_status", "expires_at")
+_CARD_FIELDS = ("card_code", "opening_balance", "currency", "card_status", "cancelled_at", "expires_at")
 KINDS = {
     kind.name: kind
     for kind in (

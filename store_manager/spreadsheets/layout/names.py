@@ -270,6 +270,8 @@ def read_header(text: str) -> Header:
             field = "cost"
         elif field in PRICES and _OTHER_PRICE.search(words):
             field = ""
+    if not field and words.endswith((" unit cost", " cost price")) and not _OTHER_PRICE.search(words):
+        field, rank = "cost", 2 * _LESS_LIKELY
     if field == "on_hand" and "?" in text:  # yes or no is no count
         field = ""
     with_tax, without_tax = bool(_WITH_TAX.search(words)), bool(_WITHOUT_TAX.search(words))

@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING
 from store_manager.services.common import clocks
 from store_manager.services.money import gift_cards
 from store_manager.spreadsheets.faults import Fault
+from store_manager.spreadsheets.layout.guesses import is_nothing
 from store_manager.spreadsheets.readers.lines import LineReader
 from store_manager.spreadsheets.readers.rows import Skip
 from store_manager.spreadsheets.sheets import Line, Sheet, Spool, WrongCell, name_rows
@@ -24,7 +25,7 @@ if TYPE_CHECKING:
 _MASKED = re.compile(r"[*•●…]|\.\.\.|^[xX]{4}|[xX]{6}")
 _ENDED = re.compile(
     "0|n|no|false|non|inactive|disabled|deactivated|void|voided|cancell?ed|expired|blocked|closed|deleted|pending"
-    "|not active|inactif|desactivee?|annulee?|expiree?"
+    "|not active|refunded|lost|stolen|inactif|desactivee?|annulee?|expiree?"
 )
 _USABLE = re.compile("1|y|yes|true|oui|active|activated|enabled|valid|open|issued|unused|partial.*|actif|valide")
 _NEVER = frozenset({"never", "none", "no expiry", "no expiration", "jamais"})
@@ -37,7 +38,8 @@ class GiftCardReader(LineReader):
         """Read a card. One that can't pay for anything is skipped."""
         status = row.word("card_status")
         expiry = None if row.word("expires_at") in _NEVER else row.get("expires_at")
-        if _ENDED.fullmatch(status) or (expiry and datetime.fromisoformat(expiry) <= clocks.now().replace(tzinfo=UTC)):
+        is_ended = _ENDED.fullmatch(status) or not is_nothing(row.raw("cancelled_at"))
+        if is_ended or (expiry and datetime.fromisoformat(expiry) <= clocks.now().replace(tzinfo=UTC)):
             raise Skip("card_ended")
         row.require("card_code")
         row.require("opening_balance")

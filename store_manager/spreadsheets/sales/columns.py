@@ -8,7 +8,7 @@ from __future__ import annotations
 import re
 from typing import TYPE_CHECKING
 
-from store_manager.spreadsheets.header_patterns import Headers, squeeze
+from store_manager.spreadsheets.header_patterns import SUPPLIER, Headers, squeeze
 from store_manager.spreadsheets.layout.doubts import DOCUMENT_KINDS, kind_question
 from store_manager.spreadsheets.layout.kinds import HISTORY
 from store_manager.spreadsheets.layout.programs import Program
@@ -30,6 +30,9 @@ GROSS = f"{_GROSS_SALES}|gross(amount|revenue)"
 _SOLD = f"{_NET_SALES}|{_GROSS_SALES}|(total)?(sales?|revenue)(amount|value|total)?"
 _RECEIPT_TYPE = "receipttype|tipoderecibo|typede(recu|ticket)|belegart|tipodi(ricevuta|scontrino)|jenisstruk"
 _RECEIPT_NUMBER = "receiptnumber|(numero|no?)d[eo](recibo|recu|ticket)|belegnummer|nomorstruk"
+_OF_PURCHASES = f"{SUPPLIER}, (po|purchaseorder)(id|no|number|ref|reference)"
+_VAGUE_NUMBERS = ("", "order", "sale", "sales")
+"""In a list of products or customers, such a column is a rank, a flag or a count."""
 
 _COLUMNS = {
     "order": f"{_RECEIPT_NUMBER}, (order|sales?|receipt|transaction|ticket|bill|txn)(id|no|number|ref|reference)?, "
@@ -101,14 +104,36 @@ def recognise(header: HeaderRow, assigned: Mapping[int, str], kind: str | None) 
     patterns = {field: forms for field, forms in _COLUMNS.items() if field not in usual} | own
     found = {field: headers.find(forms) for field, forms in patterns.items()}
     columns = usual | {field: of_field[0] for field, of_field in found.items() if of_field}
-    if not (program or kind or _are_sales(header, columns, usual=set(usual))):
+    if not (program or kind or _are_surely_sales(header, headers, columns)):
         return None
+    if not found.get("sale_status"):
+        found["sale_status"] = [one for one in headers.find("type") if _has_returns(header, one)]
     declared = {field: headers.declare(of_field) for field, of_field in found.items() if of_field or field in own}
     if "row_total" in columns and not usual.keys() & {"price", "unit_price"}:
         declared["price"] = ""
         if not program and "description" in usual and "name" not in columns:
             declared["name"] = headers.declare([usual["description"]])
     return Program(program, (), declared, kind=HISTORY)
+
+
+def _has_returns(header: HeaderRow, column: int) -> bool:
+    return any(str(cell).strip().lower() in ("refund", "return", "retour") for cell in header.values_of(column))
+
+
+def _are_surely_sales(header: HeaderRow, headers: Headers, columns: Mapping[str, int]) -> bool:
+    """Tell whether the rows are sales. Raises Question if they may as well be products or purchases."""
+    fields, usual = columns.keys(), headers.usual.keys()
+    is_vague = (squeeze(header.names[columns["order"]]) if "order" in fields else "") in _VAGUE_NUMBERS
+    if is_vague and fields & {"email", "phone"} and not fields & {"price", "unit_price", "quantity"}:
+        return False
+    may_be_catalogue = is_vague and "price" in usual and usual & {"category", "on_hand"} and "sold_at" not in usual
+    if may_be_catalogue and not {"sold_at", "quantity"} <= fields:
+        return False
+    if not _are_sales(header, columns, set(usual)):
+        return False
+    if may_be_catalogue or ("supplier" not in usual and any(map(header.values_of, headers.find(_OF_PURCHASES)))):
+        raise kind_question(DOCUMENT_KINDS)
+    return True
 
 
 def _are_sales(header: HeaderRow, columns: Mapping[str, int], usual: set[str]) -> bool:
@@ -127,7 +152,8 @@ def _are_sales(header: HeaderRow, columns: Mapping[str, int], usual: set[str]) -
     if re.fullmatch(f"{_NET_SALES}|{_GROSS_SALES}", total) and not (has_price or fields & {"email", "phone"}):
         return True
     is_asked_later = has_price and "quantity" in usual and usual & {"order", "sold_at"}
-    is_dated = "sold_at" in fields and ("order" in fields or (total and "quantity" in fields))
+    has_only_total = not has_price and "sold_at" in usual and "cost" not in fields
+    is_dated = "sold_at" in fields and ("order" in fields or (total and ("quantity" in fields or has_only_total)))
     if is_dated and not is_asked_later:
         raise kind_question(DOCUMENT_KINDS)
     return False

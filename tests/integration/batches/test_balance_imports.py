@@ -9,6 +9,7 @@ from store_manager.errors import DatabaseUnavailable
 from store_manager.http import access
 from store_manager.services.access.callers import AccessKeys, Caller
 from store_manager.services.common import upgrades
+from store_manager.services.customers import users
 from store_manager.services.money import gift_cards, opening_balances
 from tests.support.backups import dump
 from tests.support.counters import balance_of, new_item
@@ -68,10 +69,20 @@ def test_customers_get_their_credit_once_and_lose_it_by_an_undo(command, api):
     api.call("POST", "/users", name="Ann", email=known)
     content = f"Customer Name,Email,Balance¶Ann,{known},20.00¶Bo,{new},7.00"
     assert "store_credit (none) -> 20.00" in command("import", "--yes", content=content)
-    assert "2 unchanged" in command("import", "--yes", content=content)
+    assert "2 unchanged" in command("import", "--yes", "--reference", known, content=content)
     assert (credit_of(api, known), credit_of(api, new)) == (20, 7)
     assert "2 rows undone" in command("import", "--undo", content=content)
     assert (credit_of(api, known), api.call("GET", f"/users?email={new}")["users"]) == (0, [])
+
+
+def test_the_same_file_brings_no_second_credit_after_its_customer_got_another_address(command, api):
+    old, new = (f"{uuid4().hex}@example.com" for _ in range(2))
+    content = f"Customer Name,Email,Balance¶Ann,{old},20.00"
+    command("import", "--yes", content=content)
+    [ann] = api.call("GET", f"/users?email={old}")["users"]
+    users.change(UUID(ann["user_id"]), {"email": new}, None)
+    command("import", "--yes", content=content)
+    assert (credit_of(api, new), api.call("GET", f"/users?email={old}")["users"]) == (20, [])
 
 
 @pytest.mark.parametrize("kind", ["balances", "customers"])
