@@ -44,13 +44,14 @@ def sum_taxes(parts: Iterable[Mapping[str, Decimal]]) -> dict[str, Decimal]:
 class JsonValue:
     """A value that is stored as a JSON object. Instances are shared, so `dataclasses.replace` is how one changes."""
 
-    readers: ClassVar[dict[str, Callable[[Any], Any]]]
+    readers: ClassVar[dict[str, Callable[[Any], Any]]] = {}
     """How to read the fields whose types JSON does not have."""
 
     def __init_subclass__(cls) -> None:
         """Derive the readers from the annotations, whose types must therefore be imported at run time."""
         annotations = get_annotations(cls, eval_str=True)
-        cls.readers = {name: reader for name, kind in annotations.items() if (reader := _find_reader(kind))}
+        own = {name: reader for name, kind in annotations.items() if (reader := _find_reader(kind))}
+        cls.readers = cls.readers | own
 
     def encode(self) -> str | None:
         """Return the JSON, or None if every field has its default."""

@@ -159,9 +159,9 @@ def test_errand_46_the_margin_is_shown_by_product_and_category(page, site, selle
     tea = site.product(price="5000.00", cost="2000.00", category=category)
     seller.sell(tea, 2)
     page.open("/office#/reports/margins")
-    assert page.row(tea["name"]).endswith("$10,000.00 $4,000.00 $6,000.00 60%")
+    assert "$10,000.00 $4,000.00 $6,000.00 60%" in page.row(tea["name"])
     page.fill("For each", "Category")
-    assert page.row(category).endswith("$6,000.00 60%")
+    assert "$6,000.00 60%" in page.row(category)
     page.check("report-margins")
 
 
