@@ -39,11 +39,17 @@ _COPY = prepare(_UNCHANGED.update(**params(*_COPIED, "copied_json")))
 def change(product: Product, values: dict[str, Any]) -> bool:
     """Change a product if it still has the version that was read; return whether it had.
 
+    The same write copies what an old server has stored, so each version that this release writes has current columns.
+
     Consistency: LWT on `version`. Safe to send again. Partition: (product_id).
     """
-    if DEFAULTS.keys().isdisjoint(values):
+    stale = _list_stale_columns(product)
+    if not stale and DEFAULTS.keys().isdisjoint(values):
         return ROWS.change(product, values)
-    return copy_details(product) and ROWS.change(product, values | encode_details(vars(product) | values))
+    # If the caller has written a detail since it read the product, only the attribute shows it.
+    if encode_details(product.__dict__)["details_json"] != product.details_json:
+        stale.append("details_json")
+    return ROWS.change(product, values | encode_details(vars(product) | values), stale=stale)
 
 
 def copy_details(product: Product) -> bool:
@@ -53,11 +59,18 @@ def copy_details(product: Product) -> bool:
 
     Consistency: LWT on `version`. Safe to send again. Partition: (product_id).
     """
-    if not product.has_outdated_columns:
+    if not (stale := _list_stale_columns(product)):
         return True
-    values = {name: UNSET_VALUE for name in _COPIED if product.copied_json is None and getattr(product, name) is None}
+    values = {name: UNSET_VALUE for name in _COPIED if name not in stale}
     values |= {"copied_json": product.details_json or NO_DETAILS, "if_version": product.version}
     return conditional.apply(partial(_COPY.run, product, **values), lambda: False)
+
+
+def _list_stale_columns(product: Product) -> list[str]:
+    """Return the columns that may differ from the JSON. Before the first copy, all of them are null."""
+    if not product.has_outdated_columns:
+        return []
+    return [name for name in _COPIED if product.copied_json is not None or getattr(product, name) is not None]
 
 
 def find_at(product_id: UUID, level: str) -> Product | None:

@@ -169,6 +169,9 @@ class Product(StoreModel):
         for name in ("options", "option_names", "barcodes", "requested_claims"):
             if name in row and not row[name]:
                 row[name] = None
+        for name in ("sale_from", "sale_until"):
+            if moment := row.get(name):  # the driver reads a time as a float, which is inexact in the year 9999
+                row[name] = moment.replace(microsecond=min(round(moment.microsecond, -3), 999_000))
         if (options := row.get("options")) and (names := row.get("option_names")):
             row["options"] = {name: options[name] for name in names if name in options} | options
         return product

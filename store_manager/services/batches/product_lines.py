@@ -9,7 +9,7 @@ from store_manager.dao import stocks
 from store_manager.errors import Conflict, FieldError, RequestInvalid
 from store_manager.models.batches import CHANGED, CREATED, UNCHANGED
 from store_manager.models.exposure import changeable_columns, exposure_of
-from store_manager.models.product_details import DEFAULTS, SETTABLE
+from store_manager.models.product_details import DEFAULTS, FIXED
 from store_manager.models.products import Product
 from store_manager.services.batches import stock_lines
 from store_manager.services.batches.lines import Batch, Line, find_products, refuse_repeated
@@ -37,7 +37,7 @@ class ProductKind(ResourceKind):
     resource = products.PRODUCTS
     named_by = "sku"
     required = ("name", "price")
-    changeable = (*changeable_columns(Product), *SETTABLE)
+    changeable = (*changeable_columns(Product), *FIXED)
     foreign = STOCK_FIELDS
 
     def check(self, line: Line, row: Any) -> None:

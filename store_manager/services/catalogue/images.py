@@ -11,7 +11,7 @@ from PIL import ExifTags, Image
 
 MAX_SIDE = 800
 
-MAX_PIXELS = {"JPEG": 175_000_000, "PNG": 25_000_000, "WEBP": 8_500_000}
+MAX_PIXELS = {"JPEG": 175_000_000, "PNG": 25_000_000, "WebP": 8_500_000}
 """Only a baseline JPEG is decoded at a fraction of its size. A PNG takes up to 4 bytes a pixel, and a WebP 16."""
 
 MAX_SAMPLES = 70_000_000
@@ -52,20 +52,22 @@ def make_small_jpeg(file: bytes) -> bytes:
         raise
     except Exception as error:
         # Pillow allocates a WebP before it tells its size, and does not say that memory was the reason of a failure.
-        limit = f", and a WebP must have at most {MAX_PIXELS['WEBP']:,} pixels" if file[8:12] == b"WEBP" else ""
+        limit = f", and a WebP must have at most {MAX_PIXELS['WebP']:,} pixels" if file[8:12] == b"WEBP" else ""
         raise ImageRefused(f"must be a complete JPEG, PNG or WebP image{limit}") from error
     small.save(output := BytesIO(), "JPEG", quality=85)
     return output.getvalue()
 
 
 def _check_size(image: Any) -> None:
-    kind = image.format.replace("MPO", "JPEG")  # a phone's JPEG with further images, such as a depth map
+    # An MPO is a phone's JPEG with further images, such as a depth map.
+    kind = {"MPO": "JPEG", "WEBP": "WebP"}.get(image.format, image.format)
     limit = MAX_PIXELS[kind]
     if image.info.get("progressive"):
         samples = [across * down for _, across, down, _ in image.layer]
         kind, limit = "progressive JPEG", min(limit, MAX_SAMPLES * max(samples) // sum(samples))
     if image.width * image.height > limit:
-        raise ImageRefused(f"must have at most {limit:,} pixels, as a {kind}")
+        advice = "make it smaller" if kind == "JPEG" else "make it smaller, or save it as a plain JPEG"
+        raise ImageRefused(f"must have at most {limit:,} pixels, as a {kind}: {advice}")
 
 
 def _reduce(image: Image.Image) -> Image.Image:

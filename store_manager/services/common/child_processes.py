@@ -13,13 +13,17 @@ import subprocess
 import sys
 import tempfile
 import threading
+from contextlib import suppress
 from typing import TYPE_CHECKING, Any, TypeVar, cast
 
 if TYPE_CHECKING:
     from collections.abc import Callable
 
 MAX_MEMORY_BYTES = 160_000_000
-MAX_CPU_S = 60
+MAX_TIME_S = 60
+
+_PYTHON_FAILED, _NO_MEMORY = 1, 3
+"""Exit statuses of the child."""
 
 T = TypeVar("T")
 
@@ -31,11 +35,16 @@ def call(function: Callable[..., T], *arguments: Any) -> T:
     """Return or raise what a function of a module does. Raises `MemoryError` if the child exceeds a limit."""
     command = [sys.executable, "-P", "-m", __name__]
     environment = os.environ | {"PYTHONPATH": os.pathsep.join(sys.path)}
-    with _running, tempfile.TemporaryFile() as output:
-        request = pickle.dumps((function, arguments))
-        child = subprocess.run(command, input=request, stdout=output, env=environment, check=False)  # noqa: S603
-        if child.returncode:  # C code crashes when it gets no memory. The child's own message is in the log
-            raise MemoryError(f"The child process ended with status {child.returncode}")
+    # With files instead of pipes, this process holds no copy of the request or the result while the child runs.
+    with _running, tempfile.TemporaryFile() as request, tempfile.TemporaryFile() as output:
+        pickle.dump((function, arguments), request)
+        request.seek(0)
+        try:
+            subprocess.run(command, stdin=request, stdout=output, env=environment, timeout=MAX_TIME_S, check=True)  # noqa: S603
+        except subprocess.SubprocessError as error:  # C code crashes when it gets no memory
+            if isinstance(error, subprocess.CalledProcessError) and error.returncode == _PYTHON_FAILED:
+                raise  # the installation is broken, not the file. The child's own message is in the log
+            raise MemoryError(f"The child process exceeded a limit: {error}") from error
         output.seek(0)
         result = pickle.load(output)  # noqa: S301 - `_serve` wrote it
     if isinstance(result, Exception):
@@ -49,10 +58,11 @@ def _serve() -> None:
     function, arguments = pickle.load(sys.stdin.buffer)  # noqa: S301 - `call` wrote it
     for kind, limit in (
         (resource.RLIMIT_DATA, MAX_MEMORY_BYTES),
-        (resource.RLIMIT_CPU, MAX_CPU_S),
+        (resource.RLIMIT_CPU, MAX_TIME_S),  # in case the parent dies
         (resource.RLIMIT_CORE, 0),
     ):
-        resource.setrlimit(kind, (limit, limit))
+        with suppress(ValueError):  # a lower limit applies already, or macOS refuses one of memory
+            resource.setrlimit(kind, (limit, limit))
     output, sys.stdout = sys.stdout.buffer, sys.stderr
     try:
         result = function(*arguments)
@@ -65,4 +75,7 @@ def _serve() -> None:
 
 
 if __name__ == "__main__":
-    _serve()
+    try:
+        _serve()
+    except MemoryError:
+        os._exit(_NO_MEMORY)

@@ -13,6 +13,6 @@ def finish() -> None:
     """Take over what old servers have written, then open the gate. After a crash, the next call does the rest."""
     former_words.finish()
     for page in scans.scan_products():
-        for product in page.items:
+        for product in page.items:  # if one has changed since the scan, that change has copied it
             conditional.retry_until_answered(partial(products.copy_details, product))
     upgrades.finish()

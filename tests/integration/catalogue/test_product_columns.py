@@ -103,6 +103,31 @@ def test_a_copy_of_what_was_read_before_a_change_is_not_applied(old_server_store
     assert stored(product, "cost") == [3]
 
 
+def test_a_product_that_changes_while_the_upgrade_is_finished_is_still_copied(old_server_stores):
+    product = shops.new_product(cost=Decimal(1), supplier="Acme")
+    old_server_stores(product, cost="2.00")
+    scanned = rows.find(product.product_id)
+    products.change(product.product_id, {"name": "Mug"}, None)
+    rows.copy_details(scanned)
+    assert stored(product, "cost", "supplier") == [2, None]
+
+
+@pytest.mark.parametrize("is_old", [False, True])
+def test_a_finished_change_of_a_plain_product_requests_no_claim(cql, is_old):
+    product = shops.new_product()
+    products.retire(product.product_id, None)
+    if is_old:
+        cql("DELETE copied_json, price_per, tracked, open_price FROM {}", product)
+    assert products.restore(product.product_id).requested_claims is None
+    assert stored(product, "details_json", "copied_json", "requested_claims", "tracked") == [None, "{}", None, True]
+
+
+def test_the_end_of_a_sale_keeps_its_milliseconds_in_any_year():
+    never = datetime.fromisoformat("9999-12-31T23:59:59.999")
+    product = shops.new_product(sale_price=Decimal("0.50"), sale_until=never)
+    assert products.get(product.product_id).sale_until == never
+
+
 def test_the_migration_copies_a_product_and_keeps_its_version(cql, old_server_stores):
     product = shops.new_product()
     cql("DELETE copied_json, price_per, tracked, open_price FROM {}", product)

@@ -7,7 +7,7 @@ from types import SimpleNamespace
 
 import orjson
 import pytest
-from cassandra.cqlengine import columns
+from cassandra.cqlengine import columns, management
 from cassandra.cqlengine.usertype import UserType
 from flask import Flask
 from flask_restx import Namespace
@@ -179,6 +179,22 @@ def test_what_is_gone_is_left_out_by_its_name(database, store, monkeypatch):
     query = f"SELECT JSON * FROM {store.settings.cassandra_keyspace}.specimens WHERE name = 'full'"
     stored = {name: value for name, value in json.loads(database.raw.execute(query).one()["[json]"]).items() if value}
     assert stored == {"name": "full", "points": [{'"East"': -73.5, "since": None}]}
+
+
+def test_sync_type_of_cqlengine_makes_a_type_that_a_sync_accepts(database, store, monkeypatch):
+    class Size(UserType):
+        width = columns.Integer()
+
+    class Box(StoreModel):
+        __table_name__ = "specimens"
+        name = columns.Text(partition_key=True)
+        size = columns.UserDefinedType(Size)
+
+    monkeypatch.setenv(management.CQLENG_ALLOW_SCHEMA_MANAGEMENT, "1")
+    management.sync_type(store.settings.cassandra_keyspace, Size)
+    assert [step.what for step in syncs.sync(database, store.settings, (Box,)).steps] == ["add column specimens.size"]
+    Box.create(name="box", size=Size(width=3))
+    assert show(Box.get(name="box"))["size"] == {"width": 3}
 
 
 def test_a_user_type_gains_a_field_but_a_field_keeps_its_type(database, store):

@@ -54,6 +54,12 @@ def test_a_progressive_jpeg_is_measured_at_its_full_size():
         photos.resize(file.replace(struct.pack(">BHH", 8, 90, 120), struct.pack(">BHH", 8, 9000, 12000)))
 
 
+def test_a_large_webp_is_refused_with_its_limit_and_a_way_out():
+    file = save(Image.new("1", (4032, 3024)), "WEBP", lossless=True, method=0, quality=0)
+    with pytest.raises(RequestInvalid, match=r"at most 8,500,000 pixels, as a WebP: .* save it as a plain JPEG"):
+        photos.resize(file)
+
+
 def test_the_child_process_gets_no_more_memory_than_its_limit():
     assert child_processes.call(bytearray, 3) == bytearray(3)
     with pytest.raises(MemoryError):
