@@ -4,19 +4,13 @@ from uuid import UUID, uuid4
 
 import pytest
 
-from store_manager.app import create_app
 from store_manager.services.common import clocks
 from store_manager.services.money import gift_cards, voids
 from store_manager.services.orders import corrections
 from tests.support.cards import audit
-from tests.support.counters import CARD, Counter, as_clerk, balance_of, new_item, one, pick
+from tests.support.counters import CARD, as_clerk, balance_of, new_item, one, pick
 
 pytestmark = pytest.mark.usefixtures("database")
-
-
-@pytest.fixture(scope="module")
-def api(settings, database):
-    return Counter(create_app(settings, database))
 
 
 def sell_offline(api, *items, **body):
