@@ -6,6 +6,7 @@ them to the child, and takes all memory back when the child ends.
 
 from __future__ import annotations
 
+import ctypes
 import gc
 import os
 import pickle
@@ -39,6 +40,8 @@ def call(function: Callable[..., T], *arguments: Any) -> T:
     with _running, tempfile.TemporaryFile() as request, tempfile.TemporaryFile() as output:
         pickle.dump((function, arguments), request)
         request.seek(0)
+        with suppress(AttributeError):  # glibc keeps tens of megabytes that earlier uploads have freed
+            ctypes.CDLL(None).malloc_trim(0)
         try:
             subprocess.run(command, stdin=request, stdout=output, env=environment, timeout=MAX_TIME_S, check=True)  # noqa: S603
         except subprocess.SubprocessError as error:  # C code crashes when it gets no memory
