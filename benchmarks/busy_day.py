@@ -76,7 +76,7 @@ def write_sales(writer: catalogues.Writer, sales: Iterator[Order]) -> None:
         heads = (order.head for order in some)
         positions = [str(bookings.Position(one.created_at, bookings.ORDER, str(one.order_id), "1")) for one in heads]
         journal_rows.add(positions[0], text)  # by which readers find the day
-        writer.write(journal_rows._ADD, ([*journal_rows._partition_of(one), one, text] for one in positions))  # noqa: SLF001
+        writer.write(journal_rows._ADD, ([*journal_rows.partition_of(one), one, text] for one in positions))  # noqa: SLF001
 
 
 def total(entries: list[dict[str, Any]], name: str) -> Decimal:

@@ -44,7 +44,8 @@ if TYPE_CHECKING:
 MAX_BATCH_BYTES = 16_000
 """Of JSON. Cassandra refuses a batch of several partitions from 50 kB on, by its own measure."""
 
-PARALLEL_BATCHES = 4
+PARALLEL_BATCHES = 32
+"""About 0.5 MB are on their way. A node with 512 MB of heap accepts 12 MB from one client before it pushes back."""
 
 
 @dataclass(frozen=True)

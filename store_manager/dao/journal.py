@@ -45,7 +45,8 @@ announced: set[tuple[str, datetime]] = set()
 """The keyspaces and days for which this process has written the day's row."""
 
 
-def _partition_of(position: str) -> tuple[date, int]:
+def partition_of(position: str) -> tuple[date, int]:
+    """Return the day and the shard of a document."""
     return date.fromisoformat(position[:10]), zlib.crc32(position.encode()) % SHARDS
 
 
@@ -58,7 +59,7 @@ def add(position: str, figures: str) -> None:
 
     Consistency: the write level. Idempotent. Partitions: (day, shard), and (year).
     """
-    day, shard = _partition_of(position)
+    day, shard = partition_of(position)
     row = JournalDocument(day=day, shard=shard, position=position, figures=figures)
     midnight = datetime.fromisoformat(position[:10])
     if (current_keyspace(), midnight) in announced:
@@ -75,7 +76,7 @@ def find_many(positions: Iterable[str]) -> dict[str, str]:
     """
     partitions: dict[tuple[date, int], list[str]] = {}
     for position in positions:
-        partitions.setdefault(_partition_of(position), []).append(position)
+        partitions.setdefault(partition_of(position), []).append(position)
     return {
         row.position: row.figures
         for (day, shard), wanted in partitions.items()

@@ -298,7 +298,7 @@ def test_the_audit_finds_each_planted_bug_and_repairs_the_copies(counter, noon):
     checks = [
         one
         for one in runs.plan(NO_GRACE)
-        if one.name in ("payments", "journal", "journal_sums", "shifts", "gift_cards")
+        if one.name in ("orders", "payments", "journal", "journal_sums", "shifts", "gift_cards")
     ]
     found = [one for one in runs.run(checks, repair=True) if isinstance(one, Finding)]
     assert {name: {(one.code, one.repaired) for one in found if name in one.where} for name in expected} == expected
