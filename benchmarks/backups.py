@@ -100,7 +100,7 @@ def _sell(sale: OrderRow, product_id: UUID, times: int) -> Iterator[BatchPart]:
         yield from (row.addition() for row in order_listings.SOURCE.rows_of(order))
         yield from changes.additions_of_order(order_id, at, "Marie")
         [booking] = bookings.of_order(order)
-        day, shard = journal._partition_of(position := str(booking.position))  # noqa: SLF001 - to write in batches
+        day, shard = journal.partition_of(position := str(booking.position))
         yield _DOCUMENT.part(day=day, shard=shard, position=position, figures=booking.figures.encode())
         ids = {"order_id": order_id, "operation_id": reservations.operation_id_of(order_id, product_id)}
         moved.append(LedgerMovement(reason="RESERVED", delta=0, reserved_delta=1, **ids))

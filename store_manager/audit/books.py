@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING
 from uuid import UUID
 
 from store_manager.audit import liabilities
+from store_manager.audit.checksums import Checksums
 from store_manager.audit.findings import Check, Code, Finding, GracePeriod, Severity, inspect_repeatedly
 from store_manager.dao import gift_cards as card_rows
 from store_manager.dao import journal as journal_rows
@@ -14,7 +15,8 @@ from store_manager.dao import orders, scans
 from store_manager.dao import shifts as shift_rows
 from store_manager.models import JournalDocument, JournalSum, OrderRow
 from store_manager.models.gift_cards import VOID
-from store_manager.models.journal import Figures
+from store_manager.models.journal import Figure, Figures
+from store_manager.models.tills import RECEIPT, Posting
 from store_manager.services.indexes import periods
 from store_manager.services.indexes.periods import Length, Period
 from store_manager.services.money import card_bookings, journal, shifts
@@ -22,7 +24,7 @@ from store_manager.services.money.bookings import CARD, ORDER, TILL, Booking, Po
 from store_manager.services.orders import effects
 
 if TYPE_CHECKING:
-    from collections.abc import Iterator
+    from collections.abc import Iterable, Iterator
     from decimal import Decimal
 
     from store_manager.dao.scans import ScanPage
@@ -36,11 +38,32 @@ class BookingCheck(Check[OrderRow, UUID]):
 
     def __init__(self, grace: GracePeriod) -> None:
         super().__init__(grace)
+        self.checksums = Checksums(self._describe_rows)
         self._old_shortfalls: dict[UUID, tuple[Decimal, ...]] = {}
 
     def pages(self) -> Iterator[ScanPage[OrderRow]]:
-        """Yield the ids of the orders."""
-        return scans.scan_keys(OrderRow)
+        """Subtract the journal and the receipts. Then yield the ids of the orders that differ."""
+        return self.checksums.compare([(JournalDocument, self._subtract_document), (Posting, self._subtract_posting)])
+
+    def _describe_rows(self, order: Order) -> Iterator[object]:
+        """Yield the documents and postings of an order. One that was posted to a later shift will differ."""
+        booked = _list_bookings(order)
+        for booking in booked:
+            position, figures = str(booking.position), booking.figures.encode()
+            yield JournalDocument, *journal_rows.partition_of(position), position, figures
+            if booking.first_shift:
+                yield Posting, *booking.first_shift, position, figures
+        if booked and any(self._judge_cards(order, booked)):
+            self.checksums.doubt(order.head.order_id)
+
+    def _subtract_document(self, row: JournalDocument) -> None:
+        if order_id := order_id_of(Position.parse(row.position)):
+            self.checksums.subtract(order_id, (JournalDocument, row.day, row.shard, row.position, row.figures))
+
+    def _subtract_posting(self, row: Posting) -> None:
+        if row.section == RECEIPT and (order_id := order_id_of(Position.parse(row.position))):
+            figures = booked_figures_of(row).encode()
+            self.checksums.subtract(order_id, (Posting, row.till, row.shift, row.position, figures))
 
     def select_suspects(self, items: list[OrderRow]) -> list[UUID]:
         """Return the orders for which something is missing."""
@@ -78,6 +101,22 @@ def _list_bookings(order: Order) -> list[Booking]:
     """Return the bookings of an order, or none if it lacks amounts, which `OrderCheck` reports."""
     is_complete = all(None not in (row.order_total, row.quantity, row.total) for row in order.lines)
     return [one.booking for one in effects.books_of(order)] if is_complete else []
+
+
+def order_id_of(position: Position) -> UUID | None:
+    """Return the order that a position names, or None if it names a card or a till."""
+    return UUID(position.source_id) if position.source == ORDER else None
+
+
+def select_uncleared(positions: Iterable[Position], checksums: Checksums | None) -> list[Position]:
+    """Return the positions of cards and tills, and those of the orders that differ."""
+    return [one for one in positions if not checksums or one.source != ORDER or checksums.differs(order_id_of(one))]
+
+
+def booked_figures_of(posting: Posting) -> Figures:
+    """Return the figures of a posting without the late cash, which only the shift knows."""
+    figures, late = Figures.decode(posting.figures), (Figure.LATE_CASH, Figure.LATE_CASH_OF)
+    return Figures({key: amount for key, amount in figures.items() if key.partition(":")[0] not in late})
 
 
 def find_bookings(positions: list[Position]) -> dict[Position, Booking]:
@@ -125,6 +164,10 @@ class JournalCheck(Check[JournalDocument, Position]):
 
     name = "journal"
 
+    def __init__(self, grace: GracePeriod, checksums: Checksums | None = None) -> None:
+        super().__init__(grace)
+        self._checksums = checksums
+
     def pages(self) -> Iterator[ScanPage[JournalDocument]]:
         """Yield the positions."""
         return scans.scan_table(JournalDocument, ("position",))
@@ -132,8 +175,9 @@ class JournalCheck(Check[JournalDocument, Position]):
     def select_suspects(self, items: list[JournalDocument]) -> list[Position]:
         """Return the closings, the bookings without a source, and one booking of each day that readers skip."""
         positions = [Position.parse(row.position) for row in items]
-        known, one_per_day = find_bookings(positions), {one.at.date(): one for one in positions}
-        return [*(one for one in positions if one not in known), *filter(_is_skipped, one_per_day.values())]
+        uncleared = select_uncleared(positions, self._checksums)
+        known, one_per_day = find_bookings(uncleared), {one.at.date(): one for one in positions}
+        return [*(one for one in uncleared if one not in known), *filter(_is_skipped, one_per_day.values())]
 
     def inspect(self, key: Position) -> list[Finding]:
         """Return what is wrong with a booking."""

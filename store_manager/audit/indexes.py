@@ -6,10 +6,11 @@ from functools import partial
 from typing import TYPE_CHECKING, Any
 from uuid import UUID
 
+from store_manager.audit.checksums import Checksums
 from store_manager.audit.findings import Check, Code, Finding, GracePeriod, Severity, inspect_unchanged
 from store_manager.dao import indexes, listings, scans, words, write_times
 from store_manager.dao.indexes import IndexRow, IndexTable
-from store_manager.services.indexes import sources
+from store_manager.services.indexes import order_listings, sources
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Iterator
@@ -21,28 +22,47 @@ MAX_REMEMBERED = 50_000
 """Of how many resources the expected rows are kept in memory: a resource has many search terms, far from each other."""
 
 
-def plan(grace: GracePeriod) -> Iterator[Check[Any, Any]]:
-    """Yield the checks of all indexes."""
+class IndexChecksums(Checksums):
+    """The sums of the index rows of orders. In a shared table, the rows of other resources differ."""
+
+    def __init__(self) -> None:
+        source = order_listings.SOURCE
+        super().__init__(lambda order: ((row.table.name, row.values) for row in source.rows_of(order)))
+        self.source = source
+        self.tables = list(dict.fromkeys(index.table for index in source.indexes))
+
+    def compare_tables(self) -> Iterator[ScanPage[Any]]:
+        """Subtract the rows of all indexes of orders. Then yield the orders that differ."""
+        return self.compare([(table.model, partial(self._subtract_row, table)) for table in self.tables])
+
+    def _subtract_row(self, table: IndexTable, stored: Any) -> None:
+        row = table.row_from(stored)
+        self.subtract(row.key, (table.name, row.values))
+
+
+def plan(grace: GracePeriod, checksums: IndexChecksums) -> Iterator[Check[Any, Any]]:
+    """Yield the checks of all indexes. Those of orders look only at what differs in the `checksums`."""
     tables: dict[IndexTable, list[Source[Any]]] = {}
     for source in sources.list_sources():
-        yield MissingRowCheck(grace, source)
+        yield MissingRowCheck(grace, source, checksums if source is checksums.source else None)
         for index in source.indexes:
             if index.is_exact:
                 tables.setdefault(index.table, []).append(source)
-    yield from (DeadRowCheck(grace, table, of_table) for table, of_table in tables.items())
+    for table, of_table in tables.items():
+        yield DeadRowCheck(grace, table, of_table, checksums if table in checksums.tables else None)
     yield from (BucketCheck(grace, table) for table in tables if isinstance(table, listings.ListingTable))
 
 
 class MissingRowCheck(Check[Any, UUID]):
     """Checks that every resource of one kind has its rows in all indexes."""
 
-    def __init__(self, grace: GracePeriod, source: Source[Any]) -> None:
+    def __init__(self, grace: GracePeriod, source: Source[Any], checksums: IndexChecksums | None = None) -> None:
         super().__init__(grace)
-        self.name, self._source = f"indexes of {source.name}", source
+        self.name, self._source, self._checksums = f"indexes of {source.name}", source, checksums
 
     def pages(self) -> Iterator[ScanPage[Any]]:
         """Yield the ids of the resources."""
-        return scans.scan_keys(self._source.model)
+        return self._checksums.compare_tables() if self._checksums else scans.scan_keys(self._source.model)
 
     def select_suspects(self, items: list[Any]) -> list[UUID]:
         """Return the resources that lack a row."""
@@ -78,14 +98,20 @@ class MissingRowCheck(Check[Any, UUID]):
 class DeadRowCheck(Check[Any, IndexRow]):
     """Checks every row of one index table, which several kinds of resources may share."""
 
-    def __init__(self, grace: GracePeriod, table: IndexTable, of_table: list[Source[Any]]) -> None:
+    def __init__(
+        self, grace: GracePeriod, table: IndexTable, of_table: list[Source[Any]], checksums: Checksums | None = None
+    ) -> None:
         super().__init__(grace)
         self.name, self._table, self._sources = table.name, table, of_table
+        self._checksums = checksums
         self._expected: dict[UUID, tuple[int, ...]] = {}
 
     def pages(self) -> Iterator[ScanPage[Any]]:
         """Yield the rows."""
-        return scans.scan_table(self._table.model)
+        table, pages = self._table, scans.scan_table(self._table.model)
+        if self._checksums is None:
+            return pages
+        return self._checksums.select(table.model, pages, lambda stored: table.row_from(stored).key)
 
     def select_suspects(self, items: list[Any]) -> list[IndexRow]:
         """Return the rows that no settled resource needs."""

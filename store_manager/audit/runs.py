@@ -1,7 +1,7 @@
 """Runs the audit: checks the whole store page by page, while it sells.
 
 The checks of each table are in the other modules of this package. Repairs use the functions of the services and of
-recovery. Only the current pages are kept in memory.
+recovery. Only the current pages and the checksums (`store_manager.audit.checksums`) are kept in memory.
 """
 
 from __future__ import annotations
@@ -21,6 +21,7 @@ from store_manager.audit.claims import PRODUCTS, USERS, ClaimCheck, HolderCheck
 from store_manager.audit.findings import Check, Finding, GracePeriod, Severity
 from store_manager.audit.gift_cards import CardCheck
 from store_manager.audit.orders import OrderCheck
+from store_manager.audit.reservations import ReservationCheck
 from store_manager.audit.sales import SalesSumCheck
 from store_manager.audit.stocks import StockCheck
 from store_manager.audit.tills import ShiftCheck
@@ -54,20 +55,22 @@ class AuditProgress:
 
 
 def plan(grace: GracePeriod) -> list[Check[Any, Any]]:
-    """Return the checks of an audit, in their order."""
+    """Return the checks of one audit, in their order: later checks use the checksums that earlier ones have filled."""
+    reservations, listed, bookings = ReservationCheck(grace), indexes.IndexChecksums(), BookingCheck(grace)
     return [
         HolderCheck(grace, PRODUCTS),
         HolderCheck(grace, USERS),
         ClaimCheck(grace),
-        OrderCheck(grace),
-        StockCheck(grace),
-        *indexes.plan(grace),
+        OrderCheck(grace, [reservations.checksums, listed, bookings.checksums]),
+        StockCheck(grace, reservations.checksums),
+        reservations,
+        *indexes.plan(grace, listed),
         *(ChangeCheck(grace, resource) for resource in (products.PRODUCTS, users.USERS)),
         SalesSumCheck(grace),
-        BookingCheck(grace),
+        bookings,
         CardCheck(grace),
-        ShiftCheck(grace),
-        JournalCheck(grace),
+        ShiftCheck(grace, bookings.checksums),
+        JournalCheck(grace, bookings.checksums),
         JournalSumCheck(grace),
     ]
 
@@ -80,7 +83,7 @@ def run(checks: list[Check[Any, Any]], *, repair: bool = False) -> Iterator[Audi
     for check in checks:
         looked_at = 0
         for page, found in _check_pages(check):
-            looked_at += len(page.items)
+            looked_at += len(page.items) + page.left_out
             yield from (_repair(finding) if repair else finding for finding in found)
             yield AuditProgress(check.name, page.reached, looked_at)
         yield from (_repair(finding) if repair else finding for finding in check.finish())

@@ -1,8 +1,8 @@
 """Audit of the stocks: each balance against its movements and operations, and each reservation against its order.
 
 A version of a stock never changes, so the sums are taken up to the version of the balance, and the result does not
-depend on how fast the product sells meanwhile. `store_manager.audit.orders` checks the reservations from the other
-side.
+depend on how fast the product sells meanwhile. `store_manager.audit.reservations` checks the reservations from the
+other side.
 """
 
 from __future__ import annotations
@@ -13,7 +13,8 @@ from functools import partial
 from typing import TYPE_CHECKING
 from uuid import UUID
 
-from store_manager.audit.findings import Check, Code, Finding, inspect_repeatedly
+from store_manager.audit.findings import Check, Code, Finding, GracePeriod, inspect_repeatedly
+from store_manager.audit.reservations import StockProofs
 from store_manager.dao import orders as order_rows
 from store_manager.dao import scans
 from store_manager.dao import stocks as stock_rows
@@ -26,6 +27,7 @@ from store_manager.services.stock import reservations
 if TYPE_CHECKING:
     from collections.abc import Iterable, Iterator
 
+    from store_manager.audit.checksums import Checksums
     from store_manager.dao.scans import ScannedMovement, ScanPage, StockPage
     from store_manager.models.orders import Order
     from store_manager.models.stocks import Stock, StockRow
@@ -35,9 +37,13 @@ MAX_NAMED = 5
 
 
 class StockCheck(Check[UUID, UUID]):
-    """Checks the stock of every product, one after the other."""
+    """Checks the stock of every product, and subtracts what it reads from the `checksums`."""
 
     name = "stocks"
+
+    def __init__(self, grace: GracePeriod, checksums: Checksums | None = None) -> None:
+        super().__init__(grace)
+        self._checksums = checksums
 
     def pages(self) -> Iterator[ScanPage[UUID]]:
         """Yield the products that have a stock."""
@@ -51,14 +57,25 @@ class StockCheck(Check[UUID, UUID]):
         """Return what is wrong with a product's balance, movements and operations."""
         return inspect_repeatedly(partial(self._inspect_once, key))
 
+    def finish(self) -> list[Finding]:
+        """Note that the checksums have all stocks."""
+        if self._checksums:
+            self._checksums.has_all_rows = True
+        return []
+
     def _inspect_once(self, product_id: UUID) -> list[Finding]:
-        reading = _Reading(product_id)
+        proofs = StockProofs(self._checksums, product_id) if self._checksums else None
+        reading = _Reading(product_id, proofs)
         found: list[Finding] = []
         for held in reading.read():
             found += self._check_reservations(product_id, held)
         if reading.head is None:
             return [*found, _finding(Code.STOCK_HEADLESS, product_id, "has rows, but no complete balance")]
-        return [*found, *_check_head(reading, reading.head), *_check_movements(product_id, reading.head)]
+        return [
+            *found,
+            *_check_head(reading, reading.head),
+            *_check_movements(product_id, reading.head, proofs),
+        ]
 
     def _check_reservations(self, product_id: UUID, held: list[StockRow]) -> Iterator[Finding]:
         """Yield a finding for each reservation that no order needs."""
@@ -128,6 +145,7 @@ class _Reading:
     """
 
     product_id: UUID
+    proofs: StockProofs | None = None
     head: _Head | None = None
     held: int = 0
     until: UUID = NO_OPERATION
@@ -135,6 +153,9 @@ class _Reading:
     def read(self) -> Iterator[list[StockRow]]:
         """Read the partition, and yield the reservations of each page."""
         for page in scans.scan_stock(self.product_id):
+            if self.proofs:
+                for row in page.entries:
+                    self.proofs.subtract_operation(row)
             held = [one for one in page.entries if one.operation_state == HELD]
             units = {one.operation_id: one.held or 0 for one in held}
             if self.head is None:
@@ -187,11 +208,13 @@ def _check_head(reading: _Reading, head: _Head) -> Iterator[Finding]:
         yield _finding(Code.RESERVED_WRONG, reading.product_id, text)
 
 
-def _check_movements(product_id: UUID, head: _Head) -> Iterator[Finding]:
+def _check_movements(product_id: UUID, head: _Head, proofs: StockProofs | None = None) -> Iterator[Finding]:
     """Yield what is wrong with the movements up to the version of the balance."""
     sums = _Sums(head.version)
     for movement in _scan_movements(product_id, head):
         sums.add(movement, head.drained)
+        if proofs:
+            proofs.subtract_movement(movement, head.drained)
     sums.finish()
     if sums.returned:
         text = f"has deleted movements that have reappeared: versions {_join_names(sums.returned)}"

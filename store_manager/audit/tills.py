@@ -7,10 +7,10 @@ from operator import attrgetter
 from typing import TYPE_CHECKING
 
 from store_manager.audit import books
-from store_manager.audit.findings import Check, Code, Finding, inspect_unchanged
+from store_manager.audit.findings import Check, Code, Finding, GracePeriod, inspect_unchanged
 from store_manager.dao import journal, scans
 from store_manager.dao import shifts as shift_rows
-from store_manager.models.journal import Figure, Figures
+from store_manager.models.journal import Figures
 from store_manager.models.tills import CASH_MOVEMENT, RECEIPT, Posting, Shift
 from store_manager.services.money import shifts
 from store_manager.services.money.bookings import Booking, Position
@@ -18,10 +18,11 @@ from store_manager.services.money.bookings import Booking, Position
 if TYPE_CHECKING:
     from collections.abc import Iterator
 
+    from store_manager.audit.checksums import Checksums
     from store_manager.dao.scans import ScanPage
 
 SHIFTS_PER_PAGE = 10
-"""Few, because the audit reads all orders of each shift."""
+"""Few, because the audit reads all postings of each shift."""
 
 
 class ShiftCheck(Check[Shift, tuple[str, int]]):
@@ -29,25 +30,33 @@ class ShiftCheck(Check[Shift, tuple[str, int]]):
 
     name = "shifts"
 
+    def __init__(self, grace: GracePeriod, checksums: Checksums | None = None) -> None:
+        super().__init__(grace)
+        self._checksums = checksums
+
     def pages(self) -> Iterator[ScanPage[Shift]]:
         """Yield the keys of the shifts."""
         return scans.scan_keys(Shift, size=SHIFTS_PER_PAGE)
 
     def select_suspects(self, items: list[Shift]) -> list[tuple[str, int]]:
-        """Return every shift."""
-        return [(row.till, row.shift) for row in items]
+        """Return the shifts that seem wrong. Only the orders that differ are read for that."""
+        return [(row.till, row.shift) for row in items if _judge_shift((row.till, row.shift), self._checksums)]
 
     def inspect(self, key: tuple[str, int]) -> list[Finding]:
         """Return what is wrong with a shift."""
-        read, where = partial(shift_rows.find, *key, serial=True), f"shifts {key[0]}, {key[1]}"
-        shift = read()
-        if shift is None:
-            return [Finding(Code.SHIFT_SUM_WRONG, "It has postings, but no sums", where)]
-        return [
-            *inspect_unchanged(read, attrgetter("version"), lambda one: list(_judge_sums(one, where))),
-            *_judge_receipts(shift, where),
-            *_judge_closing(shift),
-        ]
+        return _judge_shift(key)
+
+
+def _judge_shift(key: tuple[str, int], checksums: Checksums | None = None) -> list[Finding]:
+    read, where = partial(shift_rows.find, *key, serial=True), f"shifts {key[0]}, {key[1]}"
+    shift = read()
+    if shift is None:
+        return [Finding(Code.SHIFT_SUM_WRONG, "It has postings, but no sums", where)]
+    return [
+        *inspect_unchanged(read, attrgetter("version"), lambda one: list(_judge_sums(one, where))),
+        *_judge_receipts(shift, where, checksums),
+        *_judge_closing(shift),
+    ]
 
 
 def _judge_sums(shift: Shift, where: str) -> Iterator[Finding]:
@@ -66,19 +75,19 @@ def _judge_sums(shift: Shift, where: str) -> Iterator[Finding]:
         yield Finding(Code.RECEIPT_NUMBER_WRONG, f"Its receipts are not {before + 1} to {shift.last_number}", where)
 
 
-def _judge_receipts(shift: Shift, where: str) -> Iterator[Finding]:
+def _judge_receipts(shift: Shift, where: str, checksums: Checksums | None) -> Iterator[Finding]:
     receipts = {Position.parse(one.position): one for one in shift_rows.list_postings(shift.till, shift.shift, RECEIPT)}
-    bookings = books.find_bookings(list(receipts))
-    for position, posting in receipts.items():
-        if fault := _find_fault(posting, bookings.get(position)):
+    uncleared = books.select_uncleared(receipts, checksums)
+    bookings = books.find_bookings(uncleared)
+    for position in uncleared:
+        if fault := _find_fault(receipts[position], bookings.get(position)):
             yield Finding(Code.POSTING_WRONG, fault, f"{where}, {position}")
 
 
 def _find_fault(posting: Posting, booking: Booking | None) -> str | None:
     if booking is None:
         return "No order or card has this receipt"
-    figures, late = Figures.decode(posting.figures), (Figure.LATE_CASH, Figure.LATE_CASH_OF)
-    if {key: amount for key, amount in figures.items() if key.partition(":")[0] not in late} != booking.figures:
+    if books.booked_figures_of(posting) != booking.figures:
         return "Its amounts differ from those of its order or card"
     if booking.first_shift != (posting.till, posting.shift) and shifts.find_posting(booking) != posting:
         return "It belongs to another shift"

@@ -77,7 +77,7 @@ _FIND_RESERVATIONS = prepare(
     _OPERATIONS.filter(operation_id__in=param("ids")).only(["operation_id", "held", "operation_state"]), at_start=False
 )
 
-_MOVED = ("sequence", "operation_id", "delta", "reserved_delta", "reason", "created_at")
+_MOVED = ("sequence", "operation_id", "delta", "reserved_delta", "reason", "created_at", "order_id")
 _VERSIONS = {"product_id": param(), "sequence__gt": param("since"), "sequence__lte": param("until")}
 _RECENT = prepare(StockMovement.objects.filter(kind=MOVEMENT, **_VERSIONS).only(_MOVED), at_start=False)
 _LEDGER = prepare(LedgerMovement.objects.filter(span=param(), **_VERSIONS).only(_MOVED), at_start=False)
@@ -96,10 +96,14 @@ FIRST_OPERATION, LAST_OPERATION = UUID(int=0), UUID(int=(1 << 128) - 1)
 
 @dataclass(frozen=True)
 class ScanPage(Generic[T]):
-    """A page of a scan; `reached` is the share of the table that is scanned after it, from 0 to 1."""
+    """A page of a scan; `reached` is the share of the table that is scanned after it, from 0 to 1.
+
+    `left_out` counts the rows that are known to be right, and so are not among the `items`.
+    """
 
     items: list[T]
     reached: float
+    left_out: int = 0
 
 
 class StockPage(NamedTuple):
@@ -122,6 +126,7 @@ class ScannedMovement(NamedTuple):
     reserved_delta: int | None
     reason: str | None
     created_at: datetime | None = None
+    order_id: UUID | None = None
 
 
 def _read_pages(query: Query[T], size: int, **values: Any) -> Iterator[tuple[list[T], Rows]]:
@@ -287,7 +292,7 @@ def scan_ledger(product_id: UUID, *, since: int = 0, until: int) -> Iterator[Sca
 
 def _make_movement(row: Any, *, drained: bool) -> ScannedMovement:
     return ScannedMovement(
-        drained, row.sequence, row.operation_id, row.delta, row.reserved_delta, row.reason, row.created_at
+        drained, row.sequence, row.operation_id, row.delta, row.reserved_delta, row.reason, row.created_at, row.order_id
     )
 
 

@@ -20,12 +20,14 @@ from uuid import UUID, uuid4
 import pytest
 from click.testing import CliRunner
 
-from store_manager.audit import orders as order_audits
+from store_manager.audit import checksums
+from store_manager.audit import reservations as reservation_audits
 from store_manager.audit import runs as audit
 from store_manager.audit.claims import ClaimCheck, HolderCheck
 from store_manager.audit.findings import Check, Code, Finding, GracePeriod, Severity
 from store_manager.audit.indexes import BucketCheck, DeadRowCheck, MissingRowCheck
 from store_manager.audit.orders import OrderCheck
+from store_manager.audit.reservations import ReservationCheck
 from store_manager.audit.sales import SalesSumCheck
 from store_manager.audit.stocks import StockCheck
 from store_manager.cli import main
@@ -68,6 +70,7 @@ from tests.support.crashes import crash_in
 from tests.support.keyspaces import clear, own_keyspace, used
 from tests.support.ledgers import balance
 from tests.support.schemas import migrate
+from tests.support.tills import Counter, configured_shop
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterable, Iterator
@@ -90,10 +93,8 @@ FOUND_BY: dict[type[Check[Any, Any]], tuple[str, ...]] = {
         "PERSONAL_DATA_LEFT",
     ),
     ClaimCheck: ("CLAIM_DEAD",),
-    OrderCheck: (
-        *("RESERVATION_WRONG", "RESERVATION_LEFT", "FULFILMENT_WRONG", "RETURN_WRONG"),
-        *("ROW_INCOMPLETE", "ORDER_"),
-    ),
+    OrderCheck: ("ROW_INCOMPLETE", "ORDER_"),
+    ReservationCheck: ("RESERVATION_WRONG", "RESERVATION_LEFT", "FULFILMENT_WRONG", "RETURN_WRONG"),
     StockCheck: ("STOCK_", "BALANCE_", "RESERVED_", "MOVEMENT_", "RESERVATION_DEAD"),
     MissingRowCheck: ("LISTING_MISSING", "WORD_MISSING"),
     DeadRowCheck: ("LISTING_DEAD", "WORD_DEAD"),
@@ -101,6 +102,13 @@ FOUND_BY: dict[type[Check[Any, Any]], tuple[str, ...]] = {
     SalesSumCheck: ("SALES_",),
 }
 """How the codes begin that each check finds. Most tests run only the checks that matter, which takes much less time."""
+
+FILLED_BY = {
+    ReservationCheck: ("orders", "stocks"),
+    MissingRowCheck: ("orders",),
+    DeadRowCheck: ("orders", "indexes of orders"),
+}
+"""The checks that fill the checksums of a check. Without them it would look at every row, as no whole audit does."""
 
 
 class Plants:
@@ -139,9 +147,15 @@ def plants(planted_keyspace: Plants, database: Database) -> Iterator[Plants]:
 def find(*wanted: Code, limit: timedelta = AT_ONCE, repair: bool = False) -> list[Finding]:
     """Audit the whole store, or run only the checks that find these codes."""
     checks = audit.plan(GracePeriod(limit))
-    if wanted:
-        checks = [one for one in checks if any(code.startswith(FOUND_BY.get(type(one), ())) for code in wanted)]
-    return [event for event in audit.run(checks, repair=repair) if isinstance(event, Finding)]
+    chosen = [one for one in checks if any(code.startswith(FOUND_BY.get(type(one), ())) for code in wanted)] or checks
+    filling = {name for one in chosen for name in FILLED_BY.get(type(one), ())}
+    found = []
+    for check in checks:
+        if check in chosen:
+            found += [event for event in audit.run([check], repair=repair) if isinstance(event, Finding)]
+        elif check.name in filling:
+            list(audit.run([check]))
+    return found
 
 
 def codes(*about: object, by: Iterable[Code] = (), repair: bool = False) -> set[Code]:
@@ -222,7 +236,7 @@ def test_a_store_in_which_everything_was_done_audits_clean_however_small_its_pag
     assert find() == []
     for size in ("ROWS_PER_PAGE", "STOCKS_PER_PAGE", "OPERATIONS_PER_PAGE", "MOVEMENTS_PER_PAGE", "MAX_KEYS"):
         monkeypatch.setattr(scans, size, 2)
-    monkeypatch.setattr(order_audits, "MAX_UNPROVEN", 2)
+    monkeypatch.setattr(reservation_audits, "MAX_UNPROVEN", 2)
     events = list(audit.run(audit.plan(GracePeriod(AT_ONCE))))
     assert [event for event in events if isinstance(event, Finding)] == []
     reached = {event.check: event for event in events if isinstance(event, audit.AuditProgress)}
@@ -240,23 +254,104 @@ def test_while_many_buy_nothing_is_wrong_and_a_repair_does_no_harm() -> None:
 
 
 @pytest.mark.usefixtures("plants")
-@pytest.mark.parametrize(("where", "name"), [(scans, "find_reservations"), (scans, "find_orders")])
-def test_an_order_that_is_cancelled_between_two_readings_is_right(
-    monkeypatch: pytest.MonkeyPatch, where: object, name: str
-) -> None:
+@pytest.mark.parametrize("name", ["scan_stock", "find_orders", "find_reservations"])
+def test_an_order_that_is_cancelled_between_two_readings_is_right(monkeypatch: pytest.MonkeyPatch, name: str) -> None:
     order_id, product_id = place_one()
-    read = getattr(where, name)
+    read = getattr(scans, name)
+    if name == "find_reservations":  # only an order that differs gets that far
+        monkeypatch.setattr(reservation_audits.StockProofs, "subtract_operation", Mock())
     cancelled: list[Order] = []
 
     def cancel_first(*args: Any) -> Any:
-        keys = list(args[-1])
-        if {order_id, product_id} & {*args[:-1], *keys} and not cancelled:
+        if not cancelled:
             cancelled.append(lifecycle.cancel(order_id))
-        return read(*args[:-1], keys)
+        return read(*args)
 
-    monkeypatch.setattr(where, name, cancel_first)
+    monkeypatch.setattr(scans, name, cancel_first)
     assert codes(order_id, product_id, by=[Code.RESERVATION_WRONG, Code.RESERVED_WRONG]) == set()
     assert cancelled
+
+
+@pytest.fixture
+def counter(app, request):
+    request.getfixturevalue("plants")
+    with configured_shop() as till:
+        yield Counter(app, till)
+
+
+def audit_and_record(database):
+    """Return the events of a whole audit, and its statements with their values."""
+    with pytest.MonkeyPatch.context() as recording:
+        recording.setattr(database.session, "execute", execute := Mock(wraps=database.session.execute))
+        events = list(audit.run(audit.plan(GracePeriod(AT_ONCE))))
+    return events, [(call.args[0].cql, str(call.args[1:])) for call in execute.call_args_list]
+
+
+def reads_of_orders(statements):
+    return [values for cql, values in statements if "orders" in cql.partition(" FROM ")[2].split()[0].split(".")]
+
+
+def test_the_orders_of_a_sound_store_are_read_once_and_all_rows_are_counted(counter, database, monkeypatch):
+    counter.take_back(counter.sell(2))
+    shops.drain(monkeypatch, UUID(counter.product_id))
+    counter.take_back(counter.sell(3))
+    lifecycle.cancel(place_one()[0])
+    events, statements = audit_and_record(database)
+    assert [one for one in events if isinstance(one, Finding)] == []
+    assert len(reads_of_orders(statements)) == 1
+    counts = {one.check: one.looked_at for one in events}
+    of_orders = ("orders", "reservations", "indexes of orders", "order_listing", "order_numbers", "payments")
+    assert [counts[name] for name in (*of_orders, "journal")] == [3, 3, 3, 3, 3, 3, 4]
+    for name in counts:
+        shares = [one.reached for one in events if one.check == name]
+        assert shares == sorted(shares)
+
+
+def test_only_an_order_that_differs_is_read_again(counter, database):
+    wrong, *others = (UUID(counter.sell()["order_id"]) for _ in range(3))
+    indexes.remove([order_numbers.row_of(wrong)])
+    events, statements = audit_and_record(database)
+    assert [one.code for one in events if isinstance(one, Finding)] == [Code.LISTING_MISSING]
+    read = str(reads_of_orders(statements))
+    assert str(wrong) in read
+    assert not any(str(one) in read for one in others if one.int % checksums.GROUPS != wrong.int % checksums.GROUPS)
+
+
+@pytest.mark.parametrize("groups", [1, 65_536])
+def test_faults_of_one_order_or_group_do_not_cancel_each_other(counter, plants, monkeypatch, groups):
+    monkeypatch.setattr(checksums, "GROUPS", groups)
+    order = counter.sell(2)
+    counter.take_back(order)
+    counter.sell()
+    rows = [row for row in plants.run("SELECT * FROM @journal") if order["order_id"] in row["position"]]
+    write = "INSERT INTO @journal (day, shard, position, figures) VALUES (%s, %s, %s, %s)"
+    for row, other in zip(rows, reversed(rows), strict=True):
+        plants.run(write, str(row["day"]), row["shard"], row["position"], other["figures"])
+    assert [(one.code, one.repaired) for one in find(repair=True)] == [(Code.JOURNAL_WRONG, True)] * 2
+    day, shard, position, figures = (rows[0][name] for name in ("day", "shard", "position", "figures"))
+    plants.run("DELETE FROM @journal WHERE day = %s AND shard = %s AND position = %s", str(day), shard, position)
+    plants.run(write, str(day), shard + 1, position, figures)
+    assert [one.code for one in find()] == [Code.JOURNAL_MISSING]
+
+
+def test_what_a_lost_order_has_left_is_found_in_every_table(counter, plants):
+    plants.run("DELETE FROM @orders WHERE order_id = %s", UUID(counter.sell()["order_id"]))
+    assert {one.code for one in find()} == {Code.LISTING_DEAD, Code.JOURNAL_DEAD, Code.POSTING_WRONG}
+
+
+def test_an_operation_with_other_units_is_found_although_its_movement_is_right(counter, plants):
+    order_id, product_id = UUID((order := counter.sell(3))["order_id"]), UUID(counter.product_id)
+    counter.take_back(order)
+    for key in (reservations.operation_id_of(order_id, product_id), reservations.return_id_of(order_id, product_id, 1)):
+        plants.run(f"UPDATE @stocks SET held = 2 WHERE {OPERATION_ROW}", product_id, key)
+    assert codes(order_id) == {Code.FULFILMENT_WRONG, Code.RETURN_WRONG}
+
+
+def test_the_ledger_of_a_lost_stock_proves_no_sale(counter, plants, monkeypatch):
+    order = counter.sell()
+    shops.drain(monkeypatch, UUID(counter.product_id))
+    plants.run("DELETE FROM @stocks WHERE product_id = %s", UUID(counter.product_id))
+    assert codes(order["order_id"]) == {Code.FULFILMENT_WRONG}
 
 
 def test_a_product_that_sells_while_it_is_read_is_judged_however_much_of_it_is_held(
