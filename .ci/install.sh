@@ -26,6 +26,7 @@ install_other_programs() {
         command -v caddy >/dev/null || missing+=(caddy)
         command -v promtool >/dev/null || missing+=(prometheus)
         { command -v chromium && command -v chromedriver; } >/dev/null || missing+=(chromium chromium-driver)
+        command -v chromium-headless-shell >/dev/null || missing+=(chromium-headless-shell)
         command -v iptables >/dev/null || missing+=(iptables)
         engine_answers || command -v dockerd >/dev/null || missing+=(docker.io)
         command -v docker >/dev/null || missing+=(docker.io)

@@ -6,6 +6,7 @@ from datetime import UTC, datetime, timedelta
 from uuid import uuid4
 
 import psutil
+import pytest
 
 from store_manager.controllers.shop import counter
 from store_manager.http.contexts import EXTENSION
@@ -18,6 +19,14 @@ from tests.support.visitors import Visitor
 from tests.support.waiting import until
 
 KEPT = "Safe on this device"
+
+
+@pytest.fixture(scope="module", autouse=True)
+def browser(site):
+    """The whole Chromium, which can install the till, with the real service worker and no other cache."""
+    with pytest.MonkeyPatch.context() as patch, start_chrome() as driver:
+        patch.setattr(site.line, "saves_downloads", False)
+        yield driver
 
 
 def wait_until_installed(page):

@@ -19,16 +19,18 @@ if TYPE_CHECKING:
     from selenium.webdriver import Chrome
 
 CHROMIUM, DRIVER = shutil.which("chromium"), shutil.which("chromedriver")
+HEADLESS_SHELL = shutil.which("chromium-headless-shell")
+"""Chromium without its own user interface, which takes more CPU time than the pages do."""
 NETWORK_FLAGS = ("no-first-run", "disable-background-networking", "disable-component-update", "disable-sync")
 AXE = Path(__file__).parent / "axe" / "node_modules" / "axe-core" / "axe.min.js"
 
 
-def start_chrome(profile: Path | None = None) -> Chrome:
+def start_chrome(profile: Path | None = None, program: str | None = None) -> Chrome:
     """Start Chromium, or skip the test where there is none. Quit it afterwards."""
     if CHROMIUM is None or DRIVER is None:
         pytest.skip("no browser: install Chromium and its driver (Debian: chromium, chromium-driver)")
     options = webdriver.ChromeOptions()
-    options.binary_location = CHROMIUM
+    options.binary_location = program or CHROMIUM
     for flag in ("headless=new", "no-sandbox", "disable-dev-shm-usage", "disable-gpu", "disable-quic", *NETWORK_FLAGS):
         options.add_argument(f"--{flag}")
     if profile:
@@ -51,8 +53,10 @@ def find_barriers(page: Chrome) -> list[str]:
     """Return what axe finds: each rule with the first element that breaks it. Skips the test where axe is missing."""
     if not AXE.is_file():
         pytest.skip("needs axe: cd tests/support/axe && npm ci --ignore-scripts")
-    page.execute_script(AXE.read_text("utf-8"))
+    if not page.execute_script("return 'axe' in window"):
+        page.execute_script(AXE.read_text("utf-8"))
     found: list[dict[str, Any]] = page.execute_async_script(
-        "axe.run().then((found) => arguments[0](found.violations), (error) => arguments[0]([{id: String(error)}]))"
+        "axe.run({resultTypes: ['violations']})"  # spares it the description of each element that passes
+        ".then((found) => arguments[0](found.violations), (error) => arguments[0]([{id: String(error)}]))"
     )
     return [f"{one['id']}: {one.get('nodes', [{'html': ''}])[0]['html'][:200]}" for one in found]

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from tests.support.browsers import served, start_chrome
+from tests.support.browsers import HEADLESS_SHELL, served, start_chrome
 from tests.support.sites import Site
 from tests.support.visitors import Visitor
 
@@ -19,7 +19,7 @@ def site(settings, database):
 
 @pytest.fixture(scope="session")
 def browser():
-    driver = start_chrome()
+    driver = start_chrome(program=HEADLESS_SHELL)
     yield driver
     driver.quit()
 

@@ -47,6 +47,8 @@ ROWS: dict[str, Any] = {
     "date": "2026-11-22",
     "decimal": Decimal("1.50"),
     "int": 7,
+    "list<text>": ["seven"],
+    "list<frozen<list<text>>>": [["size", "7"]],
     "map<smallint, text>": {7: "seven"},
     "map<text, text>": {"color": "black"},
     "map<text, timestamp>": {"PAID": datetime(2026, 11, 22, tzinfo=UTC)},

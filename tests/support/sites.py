@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import socket
 import time
-from functools import partialmethod
+from functools import partial, partialmethod
 from uuid import uuid4
 
 from store_manager.app import create_app
@@ -17,6 +17,9 @@ class Line:
 
     def __init__(self, app):
         self._app = app
+        self.saves_downloads = True
+        """The browser caches the static files, and the till's service worker is empty. Downloading them for each
+        test takes longer than most tests do."""
         self.mend()
 
     def mend(self):
@@ -30,6 +33,11 @@ class Line:
         time.sleep(self.delay_s)
         if self.is_cut:
             start_response("503 Cut", [])
+        elif self.saves_downloads and environ["PATH_INFO"] == "/counter-worker.js":
+            start_response("200 OK", [("Content-Type", "text/javascript")])
+            return []
+        elif self.saves_downloads and environ["PATH_INFO"].startswith("/static/"):
+            return self._app(environ, partial(_start_cacheable, start_response))
         else:
             response = self._app(environ, start_response)
             is_write = environ["REQUEST_METHOD"] == "POST" and "preview=true" not in environ["QUERY_STRING"]
@@ -38,6 +46,11 @@ class Line:
             self.is_cut = True
         environ["werkzeug.socket"].shutdown(socket.SHUT_RDWR)
         return []
+
+
+def _start_cacheable(start_response, status, headers, *more):
+    others = [header for header in headers if header[0] != "Cache-Control"]
+    return start_response(status, [*others, ("Cache-Control", "max-age=3600")], *more)
 
 
 class Site:
