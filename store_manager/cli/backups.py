@@ -143,9 +143,9 @@ def _progress() -> Iterator[Callable[[str, int], None]]:
         def report(step: str, rows: int) -> None:
             nonlocal shown_s
             if time.monotonic() - shown_s > pause_s or (console.is_terminal and not rows):
-                text, shown_s = f"{step}: {rows:,}" if rows else step, time.monotonic()
+                text, shown_s = f"{step}, {rows:,} so far" if rows else step, time.monotonic()
                 bar.update(task, description=text)
                 if not console.is_terminal:
-                    click.echo(text, err=True)
+                    click.echo(f"In progress: {text}", err=True)
 
         yield report

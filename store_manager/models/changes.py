@@ -27,6 +27,9 @@ DELETED, LOCKED, UNLOCKED, RECOVERED = "DELETED", "LOCKED", "UNLOCKED", "RECOVER
 CLOSED, PAID_OUT = "CLOSED", "PAID_OUT"
 """What is done with the shift of a till, and with the balance of a card."""
 
+VOIDED, CODE_REPLACED, IMPORTED, IMPORT_UNDONE = "VOIDED", "CODE_REPLACED", "IMPORTED", "IMPORT_UNDONE"
+"""What else is done with a card without an order."""
+
 KEPT_DAYS = 400
 """How long a change is listed. What was changed keeps the names for as long as it exists."""
 
@@ -38,9 +41,9 @@ class Change(Listing):
 
     Scopes: the kind of thing; the kind and the name of who did it; the id of what was changed. Batches have scopes of
     their own: all of them, and those with one reference. The row of a batch, and that of an order's status, hand-over
-    or return, has only its key, because the order or the batch tells the rest. `day` is the first one of the month: so
-    few partitions need no directory, and even a name that did little is found by a few statements. Only a `BusyDay`
-    has partitions of its own.
+    or return, has only its key, because the order or the batch tells the rest. The row of a placed order also has its
+    amounts, because its items may change. `day` is the first one of the month: so few partitions need no directory,
+    and even a name that did little is found by a few statements. Only a `BusyDay` has partitions of its own.
 
     Partition size: 1/8 of a busy day's rows. A month has 1,000 rows for each process and day, in 4 partitions.
     """
@@ -53,7 +56,8 @@ class Change(Listing):
         columns.Text(),
         "What was done: the new status of an order, or HANDED_OVER (in part), GIVEN_UP or RETURNED; the `reason` of a "
         "movement; CREATED, CHANGED, RETIRED, DELETED or REVOKED; for staff, also LOCKED, UNLOCKED or RECOVERED; for a "
-        "till, FLOAT, IN, OUT or CLOSED; for a gift card or store credit, PAID_OUT",
+        "till, FLOAT, IN, OUT or CLOSED; for a gift card or store credit, PAID_OUT, VOIDED, CODE_REPLACED, IMPORTED or "
+        "IMPORT_UNDONE",
         example=CHANGED,
     )
     made_by = shown(
@@ -77,8 +81,8 @@ class Change(Listing):
     )
     amount = shown(
         columns.Decimal(),
-        "The total of an order, a cash movement, or the difference of a closing; negative for a refund, for cash that "
-        "was taken out, and for a shortage",
+        "The total that an order had then, a cash movement, the difference of a closing, or the money of a card; "
+        "negative for a refund, for cash that was taken out, for a shortage, and for what was taken off a card",
         example="-15.00",
     )
     discount = shown(columns.Decimal(), "What the discounts that were given with this change take off", example="2.00")

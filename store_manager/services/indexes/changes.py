@@ -5,7 +5,7 @@ list is made from that, so that no order waits for it:
 
 - The change of an order is listed before it is made, by a statement that is sent at that moment anyway. If the process
   dies then, or another call is faster, the list names a change that never was. So readers believe only what the order's
-  own history confirms.
+  own history confirms. The items of an order may change, so the row of its placing keeps the total and the discount.
 - A product or user is listed as created before callers see it, by whichever process finishes its creation.
 - A later change of a product or user is listed after it was made. If the process dies in between, the next change of
   the same thing adds the missing row, and so does `store-manager audit --repair`.
@@ -13,7 +13,7 @@ list is made from that, so that no order waits for it:
   the stock tell of it.
 - So are the note, the pick-up time and the items of an order. Nothing else tells who changed them.
 - So is a new or revoked access key, which `GET /keys` shows, too, and a change of the staff.
-- So are a cash movement, a closing and a payout, which their shift or card shows, too.
+- So are a cash movement, a closing, and what is done with a card without an order. The shift or card shows them, too.
 """
 
 from __future__ import annotations
@@ -27,7 +27,7 @@ from typing import TYPE_CHECKING, Any
 from store_manager.dao import changes as change_rows
 from store_manager.dao import listings, orders
 from store_manager.errors import DatabaseUnavailable, OutcomeUnknown
-from store_manager.models.changes import CHANGED, GIFT_CARD, KEPT_DAYS, KINDS, ORDER, Change
+from store_manager.models.changes import CHANGED, GIFT_CARD, KEPT_DAYS, KINDS, ORDER, PAID_OUT, Change
 from store_manager.models.handovers import HANDED_OVER
 from store_manager.models.order_money import CORRECTION, PAYMENT
 from store_manager.models.orders import CANCELLED, CONFIRMED, FULFILLED, PAID, PENDING
@@ -44,6 +44,7 @@ if TYPE_CHECKING:
     from uuid import UUID
 
     from store_manager.database.queries import BatchPart
+    from store_manager.models.gift_cards import CardOperation, GiftCard
     from store_manager.models.orders import Order
 
 LISTED_STATUSES = (CONFIRMED, PAID, FULFILLED, CANCELLED)
@@ -51,7 +52,7 @@ LISTED_STATUSES = (CONFIRMED, PAID, FULFILLED, CANCELLED)
 
 SELECTIONS: dict[str, Callable[[Change], bool]] = {
     "discounts": lambda change: bool(change.discount),
-    "refunds": lambda change: change.kind in (ORDER, GIFT_CARD) and (change.amount or 0) < 0,
+    "refunds": lambda change: (change.kind == ORDER or change.action == PAID_OUT) and (change.amount or 0) < 0,
 }
 
 MAX_EXAMINED = 1_000
@@ -68,6 +69,16 @@ def additions_of(change: Change) -> Iterator[BatchPart]:
 def additions_of_order(order_id: UUID, at: datetime, made_by: str | None) -> list[BatchPart]:
     """Return the statements that list what an order becomes at this time, for a batch that is sent before."""
     return change_rows.additions_of_key(order_id, at, _scopes_of(ORDER, made_by), busy_days.count_change)
+
+
+def additions_of_placing(order: Order) -> list[BatchPart]:
+    """Return the statements that list a new order, for a batch that is sent before it is confirmed."""
+    head, made_by = order.head, order.name_for(PENDING)
+    if order.terms.is_sale:  # its items never change
+        return additions_of_order(head.order_id, head.created_at, made_by)
+    position = listings.position_of(head.order_id, head.created_at)
+    row = Change(key=head.order_id, position=position, amount=head.order_total, discount=_sum_first_discounts(order))
+    return list(change_rows.additions_of(row, _scopes_of(ORDER, made_by), busy_days.count_change))
 
 
 @lru_cache(maxsize=1000)
@@ -100,6 +111,11 @@ def add_items_of_order(order: Order, discount: Decimal, *, at: datetime, made_by
 def add_money(kind: str, key: UUID, at: datetime, action: str, **values: Any) -> None:
     """List what was done with a drawer or a card, if the database answers. `values` are other columns. Idempotent."""
     add(Change(kind=kind, key=key, position=listings.position_of(key, at), action=action, **values))
+
+
+def add_card_operation(card: GiftCard, operation: CardOperation, action: str, amount: Decimal) -> None:
+    """List what was done with a card without an order, if the database answers. Idempotent."""
+    add_money(GIFT_CARD, card.card_id, operation.at, action, made_by=operation.made_by, label=card.last4, amount=amount)
 
 
 def _change_of(order: Order, at: datetime, action: str, made_by: str | None, **more: Any) -> Change:
@@ -142,7 +158,7 @@ def find_page(
     found, stopped_at = _find(scopes, after=after, before=before, wanted=limit + 1, keep=keep, is_sparse=is_sparse)
     order = orders.find(thing_id) if thing_id else None
     if order is not None:
-        found += [change for change in _changes_of(order) if change.position < before and keep(change)]
+        found += [change for change in _read_changes_of(order) if change.position < before and keep(change)]
         found.sort(key=attrgetter("position"), reverse=True)
     page = found[:limit]
     last = page[-1].position if len(found) > limit else stopped_at
@@ -175,7 +191,20 @@ def _confirm(rows: Iterable[Change]) -> Iterator[Change]:
         if row.kind is not None:
             yield row
         elif row.position in made:
-            yield made[row.position]
+            yield _with_amounts_of(row, made[row.position])
+
+
+def _with_amounts_of(row: Change, change: Change) -> Change:
+    """Return the change of an order with the amounts that its row has kept, if any."""
+    return change if row.amount is None else change.replace(amount=row.amount, discount=row.discount)
+
+
+def _read_changes_of(order: Order) -> list[Change]:
+    """Return what was done with an order, with the amounts with which it was placed."""
+    placed = listings.position_of(order.head.order_id, order.head.created_at)
+    rows = change_rows.find([ORDER], after=placed[:-1], before=f"{placed}~", limit=1)
+    kept = {row.position: row for row in rows if row.kind is None}
+    return [_with_amounts_of(kept.get(change.position, change), change) for change in _changes_of(order)]
 
 
 def _changes_of(order: Order) -> list[Change]:

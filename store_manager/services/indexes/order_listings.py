@@ -20,7 +20,6 @@ from store_manager.models.orders import (
     FLAGGED,
     FULFILLED,
     OPEN_STATUSES,
-    PENDING,
     STATUSES_LISTED_APART,
     VOID,
     Order,
@@ -73,8 +72,7 @@ def _status_row(order: Order, status: str) -> IndexRow:
 
 def add(order: Order) -> None:
     """List an order that is about to be CONFIRMED, and this change, by one statement."""
-    change = changes.additions_of_order(order.head.order_id, order.head.created_at, order.name_for(PENDING))
-    SOURCE.add(_as_confirmed(order), others=change)
+    SOURCE.add(_as_confirmed(order), others=changes.additions_of_placing(order))
 
 
 def add_interrupted(order: Order) -> None:

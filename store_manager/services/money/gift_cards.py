@@ -18,11 +18,13 @@ from uuid import UUID, uuid4, uuid5
 
 from store_manager.dao import conditional, gift_cards
 from store_manager.errors import Contended, GiftCardNotFound, InsufficientBalance
-from store_manager.models.gift_cards import HEAD, NEW_CODE, CardOperation, GiftCard
+from store_manager.models.changes import CODE_REPLACED
+from store_manager.models.gift_cards import HEAD, NEW_CODE, VOID, CardOperation, GiftCard
 from store_manager.models.orders import NUMBER_DIGITS
 from store_manager.money import ZERO
-from store_manager.services.access import callers
+from store_manager.services.access import approvals, callers
 from store_manager.services.common import clocks, outcomes, texts, upgrades
+from store_manager.services.indexes import changes
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -48,7 +50,7 @@ def issue() -> tuple[GiftCard, str]:
 def replace_code(card_id: UUID) -> tuple[GiftCard, str]:
     """Give a gift card a new code, and return both. Its earlier codes stop working.
 
-    Raises `GiftCardNotFound`, also for store credit, and `UpgradeUnfinished`.
+    Raises `ApprovalInvalid`, `GiftCardNotFound`, also for store credit, and `UpgradeUnfinished`.
     """
     upgrades.require_finished("Replacing the code of a gift card")
     if not get(card_id).is_gift_card:
@@ -56,9 +58,15 @@ def replace_code(card_id: UUID) -> tuple[GiftCard, str]:
     code = _make_code()
     with outcomes.nothing_follows():
         gift_cards.create(empty_card(id_of(code)).replace(leads_to=card_id))
-    noted = CardOperation(kind=NEW_CODE, amount=ZERO)
-    apply_once(card_id, f"code {uuid4()}", lambda _: noted, code_id=id_of(code), last4=code[-4:])
-    return get(card_id), code
+
+    def build(_: GiftCard) -> CardOperation:
+        require_as_approved(card_id)
+        return CardOperation(kind=NEW_CODE, amount=ZERO)
+
+    done = apply_once(card_id, f"code {uuid4()}", build, code_id=id_of(code), last4=code[-4:])
+    card = get(card_id)
+    changes.add_card_operation(card, done, CODE_REPLACED, done.balance_after)
+    return card, code
 
 
 def _make_code() -> str:
@@ -146,6 +154,15 @@ def history(card_id: UUID) -> list[CardOperation]:
     )
 
 
+def require_as_approved(card_id: UUID) -> None:
+    """Raise `ApprovalInvalid` if the card was changed after the present request was approved.
+
+    Voids do not count: they only take money off, and one request may make several.
+    """
+    if times := [one.at for one in history(card_id) if one.kind != VOID]:
+        approvals.require_unchanged("card", max(times))
+
+
 def get_with_history(card_id: UUID) -> tuple[GiftCard, list[CardOperation]]:
     """Return a card with the operations of the same version. Raises `GiftCardNotFound`."""
     card = get(card_id)
@@ -201,10 +218,10 @@ def undo_debit(card_id: UUID, operation: str, order_id: UUID) -> None:
     raise Contended("Other requests kept changing the gift card.")
 
 
-def apply_once(card_id: UUID, key: str, build: Callable[[GiftCard], CardOperation], **changes: object) -> CardOperation:
+def apply_once(card_id: UUID, key: str, build: Callable[[GiftCard], CardOperation], **values: object) -> CardOperation:
     """Return the operation with this key. If the card has none, build and apply it. Raises `InsufficientBalance`.
 
-    `changes` are columns of the card that change with the operation.
+    `values` are columns of the card that change with the operation.
     """
     for _ in conditional.attempts(pause=True):
         card, found = _read(card_id, key)
@@ -216,7 +233,7 @@ def apply_once(card_id: UUID, key: str, build: Callable[[GiftCard], CardOperatio
         new.card_id, new.operation, new.at, new.made_by = card_id, key, clocks.now(), callers.caller_name()
         held = (card.held or ZERO) + new.held if new.held else card.held
         new.balance_after = card.balance + new.amount
-        if gift_cards.commit(card.replace(held=held, **changes), new.balance_after, new):
+        if gift_cards.commit(card.replace(held=held, **values), new.balance_after, new):
             return new
     raise Contended("Other requests kept changing the gift card.")
 

@@ -61,7 +61,7 @@ def bring_in(opening: Opening, import_id: UUID) -> bool:
     earlier = _list_openings(card.card_id)
     number = len(earlier) if _is_standing(earlier) else len(earlier) + 1
     new = CardOperation(kind=OPENING, amount=opening.amount, import_id=import_id)
-    done = card_bookings.apply_and_book(card, _key_of(number), lambda _: new)
+    done = card_bookings.apply_and_book(card, _key_of(number), lambda _: new).operation
     _require_same_amount(done, opening)
     return bool(done.import_id == import_id)
 

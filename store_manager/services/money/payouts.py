@@ -6,29 +6,23 @@ recovery books a payout whose process died.
 
 from __future__ import annotations
 
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
 from typing import TYPE_CHECKING, NamedTuple
 from uuid import UUID, uuid4
 
-from store_manager.dao import intents as intent_rows
 from store_manager.errors import InsufficientBalance, KeyReused, field_error
-from store_manager.models.changes import GIFT_CARD, PAID_OUT
 from store_manager.models.gift_cards import CardOperation, GiftCard
-from store_manager.models.order_money import PAYMENT, REFUND, Entry
+from store_manager.models.order_money import REFUND, Entry
 from store_manager.money import ZERO
-from store_manager.services.access import approvals, callers
-from store_manager.services.common import clocks, outcomes
-from store_manager.services.indexes import changes
-from store_manager.services.money import bookings, books, gift_cards, methods, pricing, shifts
+from store_manager.services.access import callers
+from store_manager.services.common import clocks
+from store_manager.services.money import card_bookings, gift_cards, methods, pricing, shifts
 from store_manager.services.shop import shop
 
 if TYPE_CHECKING:
     from decimal import Decimal
 
     from store_manager.models.tills import Posting
-
-PAYING_OUT = "paying out"
-"""The scope of the intents of payouts, voids and opening balances. Their keys are the ids of cards."""
 
 
 @dataclass
@@ -66,20 +60,20 @@ def pay_out(
     known = gift_cards.get(card_id)
     shift = shifts.current_number(till) if till else None
     step = shop.current().cash_step if methods.is_cash(method) else None
-    at, call_id = clocks.now(), uuid4()
+    call_id = uuid4()
 
     def build(card: GiftCard) -> CardOperation:
         taken = card.balance if amount is None else amount
         if not taken:
             raise InsufficientBalance("There is nothing to pay out.", balance=str(card.balance))
         if amount is None:
-            approvals.require_unchanged("balance", max((one.at for one in gift_cards.history(card_id)), default=at))
+            gift_cards.require_as_approved(card_id)
         rounding, by = pricing.cash_out(ZERO, taken, step) - taken, callers.caller_name()
         entry = PayoutEntry(
             1,
             REFUND,
             1,
-            at,
+            clocks.now(),
             taken,
             method,
             by,
@@ -92,21 +86,8 @@ def pay_out(
         )
         return CardOperation(amount=-taken, payout=entry.encode())
 
-    with outcomes.nothing_follows():
-        intent_rows.note_intent(PAYING_OUT, card_id, at, call_id)
-    debit = gift_cards.apply_once(card_id, str(key), build)
+    debit, posting = card_bookings.apply_and_book(known, str(key), build)
     entry = Entry.decode(debit.payout)
     if amount not in (None, entry.amount) or (method, till, digest) != (entry.method, entry.till, entry.step_key):
         raise KeyReused("This idempotency key was used for another payout; use a new key.")
-    with outcomes.unknown_at(f"/gift-cards/{card_id}"):
-        posting = books.record_booking(booking_of(known, debit))
-    changes.add_money(GIFT_CARD, card_id, entry.at, PAID_OUT, made_by=entry.by, label=known.last4, amount=-entry.amount)
     return Payout(key, entry, posting, entry.operation != str(call_id))
-
-
-def booking_of(card: GiftCard, debit: CardOperation) -> bookings.Booking:
-    """Return the booking of a payout: the card pays, and the same amount is refunded by another method."""
-    refund = Entry.decode(debit.payout)
-    figures = bookings.sum_entries((replace(refund, kind=PAYMENT, method=card.kind, rounding=ZERO), refund))
-    position = bookings.Position(refund.at, bookings.CARD, str(card.card_id), debit.operation)
-    return bookings.Booking(position, bookings.PAYOUT, (refund,), figures)

@@ -10,7 +10,7 @@ from store_manager.errors import NotFound, OrderStateConflict
 from store_manager.models.order_money import REFUND, Discount, Entry, LinePricing, Terms, read_pricing, sum_taxes
 from store_manager.models.orders import number_of
 from store_manager.money import ZERO
-from store_manager.services.money import bookings, gift_cards, methods, payouts, shifts
+from store_manager.services.money import bookings, card_bookings, gift_cards, methods, payouts, shifts
 from store_manager.services.money.bookings import DEPOSIT, SALE
 from store_manager.services.shop import shop
 
@@ -134,7 +134,7 @@ def build_for_payout(card_id: UUID, payout_id: UUID, currency: str) -> Receipt:
     card, debit = gift_cards.get(card_id), card_rows.find_operation(card_id, str(payout_id))
     if debit is None:
         raise NotFound(f"The card has no payout {payout_id}.")
-    booking, refund = payouts.booking_of(card, debit), payouts.PayoutEntry.decode(debit.payout)
+    booking, refund = card_bookings.booking_of_payout(card, debit), payouts.PayoutEntry.decode(debit.payout)
     posting = shifts.find_posting(booking) or shifts.post(booking)
     return Receipt(
         kind=booking.kind,

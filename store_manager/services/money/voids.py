@@ -19,7 +19,7 @@ if TYPE_CHECKING:
 def void(card_id: UUID, key: IdempotencyKey | None = None, note: str | None = None) -> GiftCard:
     """Void all that a card has, including what is held, once for each key. Return the card.
 
-    Raises `GiftCardNotFound`, `InsufficientBalance`, `KeyReused`, `UpgradeUnfinished`.
+    Raises `ApprovalInvalid`, `GiftCardNotFound`, `InsufficientBalance`, `KeyReused`, `UpgradeUnfinished`.
     """
     upgrades.require_finished("Voiding a card")
     card, operation = gift_cards.get(card_id), f"void {key.resource_id if key else uuid4()}"
@@ -30,9 +30,16 @@ def void(card_id: UUID, key: IdempotencyKey | None = None, note: str | None = No
     elif not card.owed:
         raise InsufficientBalance("There is nothing to void.", balance=str(card.balance))
     else:  # the holds come first, so that what a review releases meanwhile is voided with the balance
-        for load in _list_held_loads(card_id):
+        loads = _list_held_loads(card_id)
+        gift_cards.require_as_approved(card_id)
+        for load in loads:
             _void_held(card, load, note)
-    card_bookings.apply_and_book(card, operation, lambda now: CardOperation(kind=VOID, amount=-now.balance, note=note))
+
+    def build(present: GiftCard) -> CardOperation:
+        gift_cards.require_as_approved(card_id)
+        return CardOperation(kind=VOID, amount=-present.balance, note=note)
+
+    card_bookings.apply_and_book(card, operation, build)
     return gift_cards.get(card_id)
 
 
@@ -55,4 +62,4 @@ def _list_held_loads(card_id: UUID) -> list[CardOperation]:
 def _void_held(card: GiftCard, load: CardOperation, note: str | None) -> CardOperation:
     """Return what has ended the hold of a load: this void, an earlier one, or the review of the sale."""
     end = CardOperation(kind=VOID, amount=ZERO, held=-load.held, order_id=load.order_id, note=note)
-    return card_bookings.apply_and_book(card, gift_cards.end_of_hold(load.operation), lambda _: end)
+    return card_bookings.apply_and_book(card, gift_cards.end_of_hold(load.operation), lambda _: end).operation

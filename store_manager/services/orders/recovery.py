@@ -27,7 +27,7 @@ from store_manager.models.orders import PENDING as PENDING_ORDER
 from store_manager.services.access import callers
 from store_manager.services.common import clocks, leases
 from store_manager.services.indexes import order_listings
-from store_manager.services.money import card_bookings, payouts
+from store_manager.services.money import card_bookings
 from store_manager.services.orders import lifecycle, placing, settling
 from store_manager.services.orders.intents import ADVANCING, CHANGING, PLACING
 
@@ -114,7 +114,7 @@ def _plan_tasks(limits: Limits) -> list[tuple[_Task, str]]:
     placing = _Task(PENDING, PLACING, find_unfinished, lambda key: finish_placing(key, pending_before=pending_before))
     ending = _Task(ENDING, ADVANCING, find_unended, finish_ending)
     changing = _Task(CHANGED, CHANGING, find_existing, finish_change)
-    paying_out = _Task("payouts", payouts.PAYING_OUT, set, card_bookings.finish)
+    paying_out = _Task("payouts", card_bookings.PAYING_OUT, set, card_bookings.finish)
     tasks = [(task, listings.time_of(pending_before)) for task in (placing, ending, changing, paying_out)]
     if limits.unpaid is not None:
         placed_before = now - limits.unpaid

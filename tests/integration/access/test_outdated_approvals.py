@@ -68,3 +68,20 @@ def test_an_approved_payout_does_not_cover_what_was_loaded_since(till):
     assert pay_all().json.get("code") == "APPROVAL_INVALID"
     assert pay_part().json["amount"] == "2.00"
     assert approve({"method": "CASH"})().json["amount"] == "8.00"
+
+
+@pytest.mark.parametrize(("action", "body", "left"), [("voids", {}, "0.00"), ("code", None, "310.00")])
+def test_an_approved_void_or_new_code_does_not_cover_what_was_loaded_since(till, action, body, left):
+    card = till.clerk.post("/gift-cards").json
+    approve = partial(till.approve, "POST", f"/gift-cards/{card['card_id']}/{action}", body)
+
+    def load(amount):
+        sale = {"gift_cards": [{"code": card["code"], "amount": amount}], "payments": [{"method": "CARD"}]}
+        till.clerk.post("/sales", json=sale)
+
+    load("10.00")
+    send = approve()
+    load("300.00")
+    assert send().json.get("code") == "APPROVAL_INVALID"
+    assert till.clerk.post("/gift-cards/lookup", json={"code": card["code"]}).json["balance"] == "310.00"
+    assert approve()().json["balance"] == left

@@ -1,11 +1,13 @@
 """The list of changes has the drawer, the amounts of orders, and filters for discounts and refunds."""
 
+from decimal import Decimal
 from uuid import uuid4
 
 import pytest
 
 from store_manager.services.access import callers
 from store_manager.services.indexes import changes
+from store_manager.services.money import opening_balances
 from tests.support.counters import new_item, one, pick
 from tests.support.tills import configured_shop
 
@@ -83,3 +85,34 @@ def test_every_way_in_which_money_goes_back_is_a_refund(api, become):
         ("RETURNED", "-30.00"),
         ("PAID_OUT", "-25.00"),
     ]
+
+
+def test_a_placed_order_keeps_its_amounts_when_its_items_change(api, become):
+    item, manager = new_item("20.00"), become()
+    discounted, plain = api.place(item, discounts=[DISCOUNT]), api.place(item)
+    api.on(plain, "items", "PUT", items=[one(item, quantity=2)], discounts=[DISCOUNT])
+    become()
+    api.on(discounted, "items", "PUT", items=[one(item, quantity=4)], discounts=[])
+    placed = ("CONFIRMED", "18.00", "2.00")
+    assert listed(api, f"by={manager}&only=discounts") == [placed, ("CHANGED", "36.00", "4.00")]
+    assert listed(api, f"id={discounted['order_id']}") == [placed, ("CHANGED", "80.00", None)]
+    assert listed(api, f"id={plain['order_id']}")[0] == ("CONFIRMED", "20.00", None)
+
+
+def test_voids_new_codes_and_imported_balances_are_listed_once_and_are_no_refunds(api, become):
+    name, import_id, key = become(), uuid4(), str(uuid4())
+    short, wrong = (opening_balances.Opening(Decimal(amount), uuid4().hex[:8]) for amount in (25, 7))
+    for opening in (short, short, wrong):
+        opening_balances.bring_in(opening, import_id)
+    opening_balances.undo(wrong.card_id, import_id)
+    last4 = api.call("POST", f"/gift-cards/{short.card_id}/code")["last4"]
+    for _ in range(2):
+        api.call("POST", f"/gift-cards/{short.card_id}/voids", note=short.code, key=key)
+    assert listed(api, f"by={name}&kind=GIFT_CARD", "action amount label details") == [
+        ("IMPORTED", "25.00", None, None),
+        ("IMPORTED", "7.00", None, None),
+        ("IMPORT_UNDONE", "-7.00", None, None),
+        ("CODE_REPLACED", "25.00", last4, None),
+        ("VOIDED", "-25.00", last4, None),
+    ]
+    assert listed(api, f"by={name}&only=refunds") == []
