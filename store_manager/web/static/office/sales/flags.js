@@ -28,12 +28,13 @@ function explainFlag(order, { kind, line, expected, actual }) {
     if (kind === "TIME" && value) {
       return dateTime(value);
     }
-    return ["PRICE", "DISCOUNT", "TOTAL", "CARD", "UNPAID_LOAD"].includes(kind)
+    return ["PRICE", "DISCOUNT", "TOTAL", "CARD", "UNPAID_LOAD", "NO_METHOD"].includes(kind)
       ? money(value ?? 0, order.currency)
       : value;
   }
   /** @type {Record<string, string | false | null>} */
   const variants = {
+    CARD: line !== null && "_not_loaded",
     PRODUCT: expected && "_unit",
     PRICE: !actual && "_missing",
     STOCK: !expected && "_counted",
