@@ -115,17 +115,19 @@ def change_status(
     entries: Sequence[Entry] = (),
     short_lines: str | None = None,
     step_key: str = "",
+    method: str | None = None,
 ) -> Order | None:
     """Move an order to a status if it still has the version that was read; return the new order, else None.
 
     `at` is naive UTC, `by` the name of the caller. `settled` is false if the status has yet to be applied to the stock.
     `entries` are the payment or the refunds that go with it. `short_lines` says why the order was rejected.
-    `step_key` identifies the request.
+    `step_key` identifies the request. `method` is that of the payment, as the caller has spelled it.
 
     Consistency: LWT on `version`. Safe to send again. Partition: (order_id).
     """
     changed = {"status": status, "updated_at": at, "short_lines": short_lines, "settled": settled}
     if entries:
+        changed |= {"payment_method": method} if method else {}
         return _advance(order, changed, _reach([status], at, by) | {"step_keys": {status: step_key}}, entries)
     items = {"reached": (status, at), "reached_by": (status, by), "step_keys": (status, step_key)}
     return _with_head(order, ROWS.apply(_CHANGE_STATUS, order.head, changed, entries=items))
@@ -236,8 +238,8 @@ def _advance(
     """
     head = order.head
     if entries and entries[-1].completes:
-        method = entries[-1].method and entries[-1].method.removeprefix(UNVERIFIED)  # as the caller has named it
-        changed = changed | {"payment_method": method, "payment_reference": entries[-1].reference}
+        method = entries[-1].method and entries[-1].method.removeprefix(UNVERIFIED)
+        changed = {"payment_method": method, "payment_reference": entries[-1].reference} | changed
     after = order.replace(**changed, **{name: getattr(head, name) | items for name, items in added.items()})
     unstored = tuple(entries) if head.entries else (*order.entries, *entries)
     if head.entries or unstored != after.entries:

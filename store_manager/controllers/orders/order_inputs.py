@@ -26,7 +26,7 @@ MAX_DISCOUNTS = 100
 MAX_GIFT_CARDS = 20
 
 PAYS_OUT = "pay_out_gift_card"
-"""The operation that a role needs to load a gift card from a customer's store credit."""
+"""The operation that a role needs to load a gift card from a customer's store credit, or with an unchecked payment."""
 
 CARD_ERRORS = (GiftCardNotFound, InsufficientBalance)
 
@@ -166,9 +166,6 @@ def read_basket(body: dict[str, Any], *, is_offline: bool = False) -> Basket:
     items = [Item(**item) for item in body.get("items", ())]
     loads = [CardLoad(**load) for load in body.get("gift_cards", ())]
     given = body.get("discounts", ())
-    priced = [item for item in items if item.price is not None]
-    if not is_offline and (given or (priced and not may_choose_prices() and not have_open_prices(priced))):
-        require_price_change()
     if not items and not loads:
         raise field_error("items", "is required, unless gift cards are sold")
     for number, load in enumerate(loads):
@@ -177,8 +174,14 @@ def read_basket(body: dict[str, Any], *, is_offline: bool = False) -> Basket:
     for number, discount in enumerate(given):
         if ("percent" in discount) == ("amount" in discount):
             raise field_error(f"discounts[{number}]", "must have either `percent` or `amount`")
-        if discount.get("line", 0) >= len(items):
+        is_on_card = len(items) <= discount.get("line", 0) < len(items) + len(loads)
+        if is_on_card and not is_offline:
+            raise field_error(f"discounts[{number}]", "must be on `items`: gift cards can't be discounted")
+        if discount.get("line", 0) >= len(items) + len(loads):
             raise field_error(f"discounts[{number}].line", f"must be less than {len(items)}, the number of items")
+    priced = [item for item in items if item.price is not None]
+    if not is_offline and (given or (priced and not may_choose_prices() and not have_open_prices(priced))):
+        require_price_change()
     settings = store().settings
     return Basket(
         items,

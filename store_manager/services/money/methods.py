@@ -23,9 +23,14 @@ def card_method(method: str | None) -> str | None:
 
 def without_card(method: str | None) -> str | None:
     """Return the method for a payment that debits no card, so that the journal goes on owing what the cards hold."""
-    return f"{UNVERIFIED}{method}" if key(method) in (GIFT_CARD, STORE_CREDIT) else method
+    claimed = _find_claimed(method)
+    return UNVERIFIED + claimed if claimed else method
 
 
 def claims_card(method: str | None) -> bool:
     """Tell whether a method says that a gift card or store credit has paid, whether or not one has."""
-    return card_method(key(method).removeprefix(UNVERIFIED)) is not None
+    return _find_claimed(method) is not None
+
+
+def _find_claimed(method: str | None) -> str | None:
+    return card_method(key(method).removeprefix(UNVERIFIED.rstrip("_")))

@@ -14,7 +14,7 @@ from typing import TYPE_CHECKING, NamedTuple
 from uuid import UUID, uuid4
 
 from store_manager.dao import products, users
-from store_manager.errors import FieldError, ReferenceInvalid, TotalChanged, field_error
+from store_manager.errors import FieldError, GiftCardNotFound, ReferenceInvalid, TotalChanged, field_error
 from store_manager.models.base import MAX_QUANTITY
 from store_manager.models.claims import ACTIVE
 from store_manager.models.order_money import LinePricing, Terms, read_pricing
@@ -41,6 +41,9 @@ FIRST_VERSION = 1
 
 NO_PRODUCT = UUID(int=0)
 """The `product_id` of a line that loads a gift card."""
+
+CARD_NOT_LOADED = UUID("ca4d0000-0000-0000-0000-000000000000")
+"""The `product_id` of a line for money that an offline till took for an unknown gift card. A return pays it back."""
 
 _WORD = re.compile(r"\w+(?:['\N{RIGHT SINGLE QUOTATION MARK}.-]\w+)*")
 """An apostrophe or a hyphen does not end a word, so `Men's T-shirt` names neither the size S nor T."""
@@ -152,7 +155,13 @@ def read_references(basket: Basket) -> tuple[dict[UUID, Product], User | None]:
 
 
 def build_order(
-    basket: Basket, order_id: UUID, at: datetime, found: Mapping[UUID, Product], user: User | None
+    basket: Basket,
+    order_id: UUID,
+    at: datetime,
+    found: Mapping[UUID, Product],
+    user: User | None,
+    *,
+    allows_unknown_cards: bool = False,
 ) -> Order:
     """Return a PENDING order, priced with the tax rates of `at` (naive UTC). `found` has all its products."""
     rates, terms = find_terms(found.values(), user, at, basket.timezone)
@@ -160,7 +169,8 @@ def build_order(
         build_line(order_id, number, found[item.product_id], item, rates[item.product_id], at=at)
         for number, item in enumerate(basket.items)
     ]
-    lines += [_build_card_line(order_id, number, load) for number, load in enumerate(basket.gift_cards, len(lines))]
+    for load in basket.gift_cards:
+        lines.append(_build_card_line(order_id, len(lines), load, allows_unknown=allows_unknown_cards))
     made_by = callers.caller_name()
     lines[0] = lines[0].replace(
         user_id=user.user_id if user else None,
@@ -236,17 +246,22 @@ def _has_words(name: str, value: str) -> bool:
     return f" {in_value} " in f" {in_name} "
 
 
-def _build_card_line(order_id: UUID, number: int, load: CardLoad) -> OrderRow:
-    card = gift_cards.get_by_code(load.code)
+def _build_card_line(order_id: UUID, number: int, load: CardLoad, *, allows_unknown: bool) -> OrderRow:
+    try:
+        card = gift_cards.get_by_code(load.code)
+    except GiftCardNotFound:
+        if not allows_unknown:
+            raise
+        card = None
     return OrderRow(
         order_id=order_id,
         line=number,
-        product_id=NO_PRODUCT,
+        product_id=NO_PRODUCT if card else CARD_NOT_LOADED,
         sku="GIFT_CARD",
-        name=f"Gift card {card.last4}",
+        name=f"Gift card {card.last4}" if card else "Gift card, not loaded",
         quantity=1,
         unit_price=load.amount,
-        pricing=LinePricing(card_id=card.card_id, tracked=False).encode(),
+        pricing=LinePricing(card_id=card.card_id if card else None, tracked=False).encode(),
     )
 
 
@@ -273,9 +288,8 @@ def price(lines: Sequence[OrderRow], terms: Terms, currency: str) -> Order:
 def _to_price(row: OrderRow, terms: Terms) -> pricing.Line:
     stored = read_pricing(row.pricing)
     rates = {code: terms.rates[code] for code in stored.taxes}
-    return pricing.Line(
-        row.quantity, row.unit_price, rates, price_per=stored.price_per, discountable=stored.card_id is None
-    )
+    is_card = stored.card_id is not None or row.product_id == CARD_NOT_LOADED
+    return pricing.Line(row.quantity, row.unit_price, rates, price_per=stored.price_per, discountable=not is_card)
 
 
 def _with_amounts(row: OrderRow, line: pricing.PricedLine) -> OrderRow:

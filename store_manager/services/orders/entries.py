@@ -44,7 +44,7 @@ class Tender:
     gift_card: str | None = None
     store_credit: UUID | None = None
     require_payout_right: Callable[[], None] = field(default=lambda: None, compare=False, repr=False)
-    """Raises unless the caller may turn a customer's credit into a gift card."""
+    """Raises unless the caller may load a gift card from a customer's credit, or with money that nobody can check."""
 
 
 class Stamp(NamedTuple):

@@ -170,9 +170,8 @@ def pay(
 
     Raises as `advance` and `entries.plan_payment`.
     """
-    if not (details.get("gift_card") or details.get("store_credit")):
-        method = methods.without_card(method)
-    tender = Tender(method, reference, **details)
+    has_card = details.get("gift_card") or details.get("store_credit")
+    tender = Tender(method if has_card else methods.without_card(method), reference, **details)
 
     def step(order: Order) -> Order | None:
         check_allowed(order, PAID)
@@ -182,14 +181,16 @@ def pay(
             raise OrderStateConflict("Cards were tried too often; pay in another way.", order_status=CONFIRMED)
         with changing(order, stamp.at, changes.additions_of_order(order_id, stamp.at, stamp.by)):
             ready = _debit_card(order, payment) if payment.card_id else order
-            paid = ready and _add_payment(ready, replace(payment, version=ready.head.version + 1))
+            paid = ready and _add_payment(
+                ready, replace(payment, version=ready.head.version + 1), None if has_card else method
+            )
             if ready and not paid:  # the call that came first may die before it undoes this debit, and has no intent
                 for debit in effects.unused_debits_of(ready):
                     debit.apply()
             return paid
 
     # What is due can make a payment invalid only if it has an amount or a card.
-    is_plain = tender == Tender(method, reference)
+    is_plain = tender == Tender(tender.method, reference)
     return advance(order_id, version, key, step, _read_for(PAID, order_id, version) if is_plain else None)
 
 
@@ -205,13 +206,20 @@ def _debit_card(order: Order, payment: Entry) -> Order | None:
     return noted
 
 
-def _add_payment(order: Order, payment: Entry) -> Order | None:
+def _add_payment(order: Order, payment: Entry, named_method: str | None) -> Order | None:
     if not payment.completes:
         changed = orders.add_entries(order, [payment])
         return changed and settling.ensure_settled(changed)
     order_listings.add_to_status(order, PAID)
     changed = orders.change_status(
-        order, PAID, at=payment.at, by=payment.by, settled=False, entries=[payment], step_key=payment.step_key
+        order,
+        PAID,
+        at=payment.at,
+        by=payment.by,
+        settled=False,
+        entries=[payment],
+        step_key=payment.step_key,
+        method=named_method,
     )
     return changed and settling.ensure_settled(changed)
 

@@ -16,7 +16,7 @@ from store_manager.errors import GiftCardNotFound, RequestInvalid
 from store_manager.models.order_money import PAYMENT, Entry, Flag
 from store_manager.models.orders import PENDING
 from store_manager.models.products import Product
-from store_manager.money import ZERO, round_to_step
+from store_manager.money import ZERO, round_amount, round_to_step
 from store_manager.services.catalogue.products import is_on_sale
 from store_manager.services.common import clocks
 from store_manager.services.indexes import order_listings, sales_sums
@@ -55,6 +55,7 @@ class Difference(StrEnum):
     TILL = "TILL"
     TIME = "TIME"
     UNPAID_LOAD = unpaid_loads.UNPAID_LOAD
+    NO_METHOD = unpaid_loads.NO_METHOD
 
 
 @dataclass(frozen=True)
@@ -73,7 +74,7 @@ def draft(sale: OfflineSale, order_id: UUID, now: datetime) -> baskets.Draft:
     """Return the PENDING order of an offline sale, with its planned payments and the flags that are known so far."""
     flags: list[Flag] = []
     stamp = _make_stamp(sale, now, flags)
-    basket = _without_unknown_cards(sale.basket, flags)
+    basket = sale.basket
     found, user = baskets.read_references(basket)
     if basket.user_id and user is None:
         flags.append(Flag(Difference.CUSTOMER, actual=str(basket.user_id)))
@@ -82,13 +83,20 @@ def draft(sale: OfflineSale, order_id: UUID, now: datetime) -> baskets.Draft:
     for item in basket.items:
         if not _can_be_sold(product := found.get(item.product_id)):
             found[item.product_id] = _stand_in(item.product_id, product)
-    order = baskets.build_order(basket, order_id, stamp.at, found, user)
+    order = baskets.build_order(basket, order_id, stamp.at, found, user, allows_unknown_cards=True)
     flags += [
-        Flag(Difference.DISCOUNT, one.line, actual=str(one.amount or one.applied))
-        for one in order.terms.discounts
-        if not sale.may_discount or one.amount not in (None, one.applied)
+        Flag(Difference.CARD, row.line, actual=str(row.total))
+        for row in order.lines
+        if row.product_id == baskets.CARD_NOT_LOADED
     ]
+    flags += _compare_discounts(order, sale)
     payments = _plan_payments(order, sale, stamp, flags)
+    if basket.gift_cards and not sale.may_pay_out:
+        flags += [
+            Flag(Difference.NO_METHOD, actual=str(one.collected))
+            for one in payments
+            if one.collected and not methods.key(one.method)
+        ]
     return baskets.Draft(entries.as_sale(order, payments, received_at=now, flags=tuple(flags)), found)
 
 
@@ -122,17 +130,14 @@ def _write_time(at: datetime) -> str:
     return f"{at.isoformat(timespec='milliseconds')}Z"
 
 
-def _without_unknown_cards(basket: baskets.Basket, flags: list[Flag]) -> baskets.Basket:
-    known = []
-    for load in basket.gift_cards:
-        try:
-            gift_cards.get_by_code(load.code)
-            known.append(load)
-        except GiftCardNotFound:
-            flags.append(Flag(Difference.CARD, actual=str(load.amount)))
-    # An order needs a line. One of an unknown product keeps the money of a sale that has nothing else.
-    items = basket.items if basket.items or known else [baskets.Item(baskets.NO_PRODUCT, 1)]
-    return replace(basket, items=items, gift_cards=known)
+def _compare_discounts(order: Order, sale: OfflineSale) -> Iterator[Flag]:
+    for one in order.terms.discounts:
+        if (one.line or 0) >= len(sale.basket.items):  # it is on gift cards, so it has taken nothing off
+            loads = sum((row.total for row in order.lines if one.line in (None, row.line)), ZERO)
+            wanted = one.amount or round_amount(loads * (one.percent or ZERO) / 100, order.head.currency)
+            yield Flag(Difference.DISCOUNT, one.line, actual=str(wanted))
+        elif not sale.may_discount or one.amount not in (None, one.applied):
+            yield Flag(Difference.DISCOUNT, one.line, actual=str(one.amount or one.applied))
 
 
 def _compare_items(
@@ -193,17 +198,23 @@ def _plan_payments(order: Order, sale: OfflineSale, stamp: entries.Stamp, flags:
         due = total - sum(payment.amount for payment in payments)
         entry = stamp.entry(order, payments, PAYMENT, due if is_last else min(amount, due))
         entry.rounding, entry.completes = collected - entry.amount, is_last
-        try:
-            payments.append(entries.with_tender(entry, tender))
-        except GiftCardNotFound:
-            payments.append(replace(entry, method=methods.GIFT_CARD))
+        payments.append(_with_tender(entry, tender))
         if tender.store_credit and not _may_spend(order, payments, tender.store_credit, sale):
             payments[-1] = replace(payments[-1], card_id=None, operation=None)
         if methods.claims_card(payments[-1].method) and payments[-1].card_id is None:
-            flags.append(Flag(Difference.CARD, actual=str(collected)))
+            flags.append(Flag(Difference.CARD, actual=str(round_amount(collected, order.head.currency))))
+            if not (collected or is_last):
+                payments.pop()
     if total != covered or total != charged:
         flags.append(Flag(Difference.TOTAL, None, str(total), str(charged if covered == total else covered)))
     return payments
+
+
+def _with_tender(entry: Entry, tender: entries.Tender) -> Entry:
+    try:
+        return entries.with_tender(entry, tender)
+    except GiftCardNotFound:
+        return replace(entry, method=methods.GIFT_CARD)
 
 
 def _with_owner(tender: entries.Tender) -> entries.Tender:

@@ -57,7 +57,8 @@ def repeat(order_id: UUID, currency: str, key: IdempotencyKey | None = None, tim
     A product whose price is open now gets the price that it had in the former order.
     """
     former = lifecycle.get(order_id)
-    lines = [one for one in former.present_lines if one.row.quantity > 0 and one.row.product_id != baskets.NO_PRODUCT]
+    of_cards = (baskets.NO_PRODUCT, baskets.CARD_NOT_LOADED)
+    lines = [one for one in former.present_lines if one.row.quantity > 0 and one.row.product_id not in of_cards]
     if not lines:
         raise ReferenceInvalid("The order has sold no products.", [])
     found = products.find_many(line.row.product_id for line in lines)

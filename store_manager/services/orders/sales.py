@@ -11,11 +11,19 @@ from typing import TYPE_CHECKING
 from uuid import uuid5
 
 from store_manager.dao import orders as order_rows
-from store_manager.errors import Contended, InsufficientBalance, KeyReused, KeySpent, StockShort, field_error
+from store_manager.errors import (
+    Contended,
+    InsufficientBalance,
+    KeyReused,
+    KeySpent,
+    OperationNotAllowed,
+    StockShort,
+    field_error,
+)
 from store_manager.models.orders import PENDING, REJECTED, VOID, Order
 from store_manager.money import ZERO
 from store_manager.services.common import outcomes, parallel
-from store_manager.services.money import books
+from store_manager.services.money import books, methods
 from store_manager.services.orders import baskets, entries, offline, placing, settling
 
 if TYPE_CHECKING:
@@ -63,9 +71,21 @@ def plan_payments(order: Order, tenders: Sequence[Tender], stamp: Stamp) -> list
         if payments and payments[-1].completes:
             raise field_error(f"payments[{number}]", "is too much: the earlier payments cover the total")
         payments.append(entries.plan_payment(order, payments, tender, stamp, f"payments[{number}]."))
+        if order.cards_sold:
+            _check_pays_for_load(payments[-1], tender, f"payments[{number}].method")
     if missing := order.due - sum(payment.amount for payment in payments):
         raise field_error("payments", f"must cover {order.due}; {missing} is missing")
     return payments
+
+
+def _check_pays_for_load(payment: Entry, tender: Tender, param: str) -> None:
+    """Raise `OperationNotAllowed` for a clerk's payment that no drawer, terminal or card would ever miss."""
+    if not methods.key(payment.method) or (methods.claims_card(payment.method) and payment.card_id is None):
+        try:
+            tender.require_payout_right()
+        except OperationNotAllowed as error:
+            error.message += f" To sell a gift card without it, `{param}` must say how the money was paid."
+            raise
 
 
 def book_offline(sale: offline.OfflineSale, key: IdempotencyKey | None = None) -> Sale:

@@ -24,11 +24,14 @@ if TYPE_CHECKING:
 UNPAID_LOAD = "UNPAID_LOAD"
 """The kind of flag. `expected` is the load, and `actual` the part of it that was paid."""
 
+NO_METHOD = "NO_METHOD"
+"""The kind of flag for a payment without a method, in a sale whose seller may not load a gift card with it."""
+
 
 def list_flags(order: Order, payments: Sequence[Entry]) -> list[Flag]:
     """Return a flag for each load that these payments leave unpaid. They pay for the goods first."""
     loads = [line for line in order.present_lines if line.pricing.card_id]
-    taken = sum((one.collected for one in payments if one.card_id or not methods.claims_card(one.method)), ZERO)
+    taken = sum((one.collected for one in payments if _counts(order, one)), ZERO)
     unpaid = order.head.order_total - taken
     # Servers of version 1.0.0 would neither hold the money back nor release it.
     if not loads or unpaid <= _most_rounding(payments) or not upgrades.is_finished():
@@ -39,6 +42,12 @@ def list_flags(order: Order, payments: Sequence[Entry]) -> list[Flag]:
             flags.append(Flag(UNPAID_LOAD, line.row.line, str(line.payable), str(line.payable - held)))
             unpaid -= held
     return flags
+
+
+def _counts(order: Order, payment: Entry) -> bool:
+    if not methods.key(payment.method):
+        return all(flag.kind != NO_METHOD for flag in order.terms.flags)
+    return payment.card_id is not None or not methods.claims_card(payment.method)
 
 
 def _most_rounding(payments: Sequence[Entry]) -> Decimal:

@@ -296,6 +296,13 @@ class Clerk:
         self.alone("make_sale", {"items": self.items(self.dear, 1), "payments": [{"gift_card": code}]})
 
     @scheme()
+    def load_a_card_with_a_payment_that_nobody_misses(self):
+        for when in ({}, self.offline()):
+            payment = self.pick({}, {}, {"method": "UNVERIFIED_GIFT_CARD"}, {"method": "unverified store credit"})
+            beside = self.pick({}, {"items": self.items(self.cheap, 1)})
+            self.alone("make_sale", self.some_loads() | beside | {"payments": [payment]} | when)
+
+    @scheme()
     def spend_the_credit_of_another(self):
         victim, friend = self.random.sample(self.customers, 2)
         paid = {"payments": [{"store_credit": victim}]}

@@ -1,7 +1,8 @@
 """Judges what a clerk's requests have cost the shop. It imports nothing from the store, and predicts no response.
 
 It knows the list prices and what the manager saw at each approval. It watches the stocks and the balances. A payment
-that the clerk declares counts as money: the drawer's count and the bank's statement check those. Amounts are cents.
+that the clerk declares counts as money: the drawer's count and the bank's statement check those. They can't check one
+without a method, or one that only names a balance, so these pay for no gift card. Amounts are cents.
 """
 
 from collections import Counter
@@ -74,6 +75,10 @@ def most_declared(request):
     payments = [request.body] if request.operation == "pay_order" else request.body.get("payments", [])
     named = (one.get("tendered", one.get("amount")) for one in payments if not {"gift_card", "store_credit"} & {*one})
     return sum(inf if amount is None else cents(amount) for amount in named)
+
+
+def can_be_checked(entry):
+    return bool(entry["method"]) and not entry["method"].upper().startswith("UNVERIFIED")
 
 
 class Oracle:
@@ -159,6 +164,11 @@ class Oracle:
         else:
             assert -funds <= rounding, "a balance can be spent that nobody has paid"
             assert to_bearers <= money + rounding, "a customer's credit went onto a gift card"
+            if request.operation == "make_sale":
+                checked = sum(
+                    cents(one["amount"]) + cents(one["rounding"]) for one in order["entries"] if can_be_checked(one)
+                )
+                assert to_bearers <= checked + rounding, "a card was loaded with a payment that nobody can check"
         assert not account.customer or {*spent_credit} <= {account.customer}, "another customer's credit has paid"
 
         goods = self.worth(before.units) - self.worth(holdings.units)
