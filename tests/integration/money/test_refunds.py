@@ -92,6 +92,7 @@ def test_a_refund_without_units_is_shared_among_the_units_that_the_customer_has(
     sale = api.sell(item)
     bodies = [{"items": [one(item)]}, {"refund": "21.00"}, {"items": [one(item)]}, {"items": [one(item)]}]
     refunds = [api.on(sale, "returns", **body)["entries"][-1] for body in bodies]
+    api.send("DELETE", f"/products/{item['product_id']}")  # or no test could choose a preset without its class
     assert [(refund["amount"], taxes_of(refund)["GST"]) for refund in refunds] == [
         ("52.50", "2.50"),
         ("21.00", "1.00"),

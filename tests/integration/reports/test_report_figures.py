@@ -83,6 +83,7 @@ def test_the_tax_report_has_the_sales_that_no_tax_applies_to(day, preset):
         day.sell(taxed, user_id=str(shops.new_user(tax_exemption="Export").user_id))
         day.new_card("25.00")
         day.on(mixed, "returns", items=[taxed, reduced, one(bread)])
+        day.send("DELETE", f"/products/{reduced['product_id']}")  # or no test could choose a preset without its class
     assert day.report("taxes")["untaxed"] == "56.00"
 
 
