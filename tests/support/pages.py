@@ -2,7 +2,10 @@
 
 from __future__ import annotations
 
+from contextlib import suppress
+
 import pytest
+from selenium.common import WebDriverException
 
 from tests.support.browsers import HEADLESS_SHELL, served, start_chrome
 from tests.support.sites import Site
@@ -21,6 +24,9 @@ def site(settings, database):
 def browser():
     driver = start_chrome(program=HEADLESS_SHELL)
     yield driver
+    # Debian starts the shell by a script, and `quit` would end only that script.
+    with suppress(WebDriverException):  # the browser may be gone before it responds
+        driver.execute_cdp_cmd("Browser.close", {})
     driver.quit()
 
 
