@@ -3,18 +3,36 @@
 from __future__ import annotations
 
 import subprocess
+import sys
+from contextlib import contextmanager
 from dataclasses import replace
 from pathlib import Path
 from typing import TYPE_CHECKING
 
+from benchmarks.harness import LAB
 from benchmarks.server_processes import CLI, ChaosError, run_command
+from store_manager.lab.clusters import Cluster
 
 if TYPE_CHECKING:
+    from collections.abc import Iterator
+
     from store_manager.settings import Settings
 
 ROOT = Path(__file__).parent.parent
-BASELINE = "ad2872d"
-"""The release against which the goals are set."""
+BASELINE = "1b4ecfe"
+"""The last release."""
+
+RUN_NODE = """
+from pathlib import Path
+from store_manager.lab.clusters import Cluster
+cluster = Cluster(Path(sys.argv[1]), 1, name=sys.argv[2], network=sys.argv[3], owned=True)
+cluster.destroy()
+cluster.up()
+print("up", flush=True)
+sys.stdin.read()
+cluster.down()
+cluster.destroy()
+"""
 
 
 def find(version: str) -> Path:
@@ -43,8 +61,18 @@ def cli_of(checkout: Path, code: str = CLI) -> str:
     return f"import os, sys; os.chdir({str(checkout)!r}); sys.path.insert(0, os.getcwd())\n{code}"
 
 
+@contextmanager
+def run_node(checkout: Path, name: str, network: str) -> Iterator[Cluster]:
+    """Let a checkout start an empty node with its own settings, and delete it at the end. Raises `ChaosError`."""
+    command = [sys.executable, "-c", cli_of(checkout, RUN_NODE), str(LAB), name, network]
+    with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE) as owner:  # noqa: S603 - our own code
+        if not (owner.stdout and owner.stdout.readline()):
+            raise ChaosError(f"The node of {checkout} did not start.")
+        yield Cluster.load(LAB, name)
+
+
 def create_keyspace(checkout: Path, beside: Settings) -> Settings:
-    """Let a checkout create its tables in a new keyspace of the same cluster, and return the settings to use it."""
+    """Let a checkout create its tables in a new keyspace on the nodes of `beside`, and return its settings."""
     settings = replace(beside, cassandra_keyspace=f"{beside.cassandra_keyspace}_other")
     run_command(settings, "schema", "sync", cli=cli_of(checkout))
     return settings

@@ -1,11 +1,11 @@
 """The store beside its last release, Vendure on PostgreSQL, and bare Flask on PostgreSQL, in one run.
 
-    make bench-peers                    all of it, in about eight minutes
+    make bench-peers                    all of it, in about ten minutes
     make bench-peers ARGS=--short       only tries the steps; the figures mean nothing
 
-Each shop has one server process, and a database that flushes to disk before it responds. The two stores use the same
-node, each with its own keyspace. The shops take turns in an order that rotates. Every response is checked, and so is
-the stock at the end.
+Each shop has one server process, and a database that flushes to disk before it responds. Each store has a node of its
+own, with the settings that its `make run` has from the second start on. Both first sell for a minute, so that Java has
+compiled its code. The shops take turns in an order that rotates. Every response is checked, and so is the final stock.
 
 Rates, CPU time and flushes are medians of the rounds; latencies are of all rounds together. Flushes are those of all
 disks, so they need a quiet machine. Vendure builds its search index after the imports, and that time is not counted.
@@ -18,11 +18,11 @@ import random
 import time
 from collections import defaultdict
 from contextlib import ExitStack
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from functools import partial
 from pathlib import Path
 from tempfile import TemporaryDirectory
-from typing import TYPE_CHECKING, cast
+from typing import TYPE_CHECKING
 
 import click
 
@@ -43,11 +43,13 @@ if TYPE_CHECKING:
     from benchmarks.shops.base import Shop
     from benchmarks.shops.tills import Till
 
-NETWORK, HEAP_MB = "127.0.11", 1024
+NETWORK, OTHER_NETWORK = "127.0.11", "127.0.13"
 PORTS = range(5171, 5177)
 LINES = 3
 ROWS = 200
 """How many products one round imports."""
+
+NODE_WARM_UP_S = 60.0
 
 BARE_SHARE = 0.4
 """The bare shop needs only this part of a turn's time for enough operations."""
@@ -68,7 +70,7 @@ async def search(shop: Shop, skus: Sequence[str], till: Till) -> None:
 async def sell(shop: Shop, skus: Sequence[str], till: Till, *, in_steps: bool = False) -> None:
     """Sell three random products. They are sorted, so that no shop can deadlock."""
     chosen = sorted(random.sample(skus, LINES))
-    await (shop.sell_in_steps if in_steps and isinstance(shop, Store) else shop.sell)(till, chosen)
+    await (shop.sell_in_steps if in_steps and isinstance(shop, ReleasedStore) else shop.sell)(till, chosen)
     shop.sold.update(chosen)
 
 
@@ -100,14 +102,17 @@ def start_shops(stack: ExitStack, against: str, *, with_others: bool) -> list[Sh
         kind(stack, postgres.start(stack, next(ports), logs), next(ports), logs)
         for kind in ((Vendure, BareShop) if with_others else ())
     ]
-    cluster = stack.enter_context(harness.new_cluster("peers", 1, network=NETWORK, heap_mb=HEAP_MB))
-    ours = harness.create_keyspace(cluster)
+    our_node = stack.enter_context(harness.new_cluster("peers", 1, network=NETWORK, production_jit=True))
+    ours = harness.create_keyspace(our_node)
+    their_node = stack.enter_context(checkouts.run_node(checkout, "peers-other", OTHER_NETWORK))
+    theirs = checkouts.create_keyspace(checkout, replace(ours, cassandra_hosts=tuple(their_node.addresses)))
+    their_kind = Store if (checkout / "store_manager/services/orders/sales.py").exists() else ReleasedStore
     versions = (
-        (Store, "store", ours, checkouts.cli_of(checkouts.ROOT)),
-        (ReleasedStore, f"store at `{against}`", checkouts.create_keyspace(checkout, ours), checkouts.cli_of(checkout)),
+        (Store, "store", ours, our_node, checkouts.cli_of(checkouts.ROOT)),
+        (their_kind, f"store at `{against}`", theirs, their_node, checkouts.cli_of(checkout)),
     )
     stores: list[Shop] = []
-    for kind, name, settings, cli in versions:
+    for kind, name, settings, cluster, cli in versions:
         headers, port = store.create_key(settings, cli), next(ports)
         server = store.start_server(stack, settings, port, logs, cli)
         stores.append(kind(name, port, server, cluster.process(cluster.node(1))))
@@ -123,15 +128,18 @@ def rotate(shops: list[Shop], rounds: int) -> Iterator[tuple[int, list[Shop]]]:
         yield number, shops[first:] + shops[:first]
 
 
-async def measure_imports(shops: list[Shop], rounds: int, rows: int) -> Results:
-    """Import so many products into each shop in each round, and leave the shops ready to sell them."""
+async def measure_imports(shops: list[Shop], rounds: int, share: float) -> Results:
+    """Import products into each shop in each round, and leave the shops ready to sell them."""
     results: Results = defaultdict(list)
+    rows = round(ROWS * share)
     for number, ordered in rotate(shops, rounds):
         articles = list_articles(number * rows, rows)
         for shop in ordered:
             turn = await take_turn(shop, partial(shop.add, articles=articles), tills=1, seconds=0, size=rows)
             if number:
                 results[IMPORTS, shop.name].append(turn)
+            elif isinstance(shop, ReleasedStore):
+                await take_turn(shop, partial(sell, shop, list(shop.ids)), tills=TILLS, seconds=NODE_WARM_UP_S * share)
     for shop in shops:
         await take_turn(shop, shop.finish_imports, tills=1, seconds=0)
     return results
@@ -139,12 +147,16 @@ async def measure_imports(shops: list[Shop], rounds: int, rows: int) -> Results:
 
 async def measure(shops: list[Shop], rounds: int, share: float) -> Results:
     """Measure the imports, and then all other work on the imported products. `share` shortens the turns."""
-    await cast("Store", shops[0]).set_up(TILLS)
-    results = await measure_imports(shops, rounds, round(ROWS * share))
+    for shop in shops:
+        if isinstance(shop, Store):
+            await shop.set_up(TILLS)
+    results = await measure_imports(shops, rounds, share)
     skus = list(shops[0].ids)
     for number, ordered in rotate(shops, rounds):
         for work in WORK:
-            for shop in ordered if work.title != SALES_IN_STEPS else shops[:1]:
+            for shop in ordered:
+                if work.title == SALES_IN_STEPS and not isinstance(shop, ReleasedStore):
+                    continue
                 seconds = (work.seconds if number else work.warm_up_s) * share
                 seconds *= BARE_SHARE if isinstance(shop, BareShop) else 1
                 turn = await take_turn(shop, partial(work.do, shop, skus), tills=work.tills, seconds=seconds)

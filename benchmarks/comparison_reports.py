@@ -21,8 +21,7 @@ TILLS = 16
 SALES, SALES_IN_STEPS = f"sales of 3 lines, {TILLS} tills", "the same by three calls"
 ONE_TILL, SEARCHES, IMPORTS, READS = "sales, 1 till", "searches", "imported rows", "product reads"
 
-GOALS = {SALES: 2.0, SALES_IN_STEPS: 1.25, ONE_TILL: None, SEARCHES: 2.5, IMPORTS: 2.5, READS: 1.15}
-"""How many times as fast as the last release the store should be."""
+TITLES = (SALES, SALES_IN_STEPS, ONE_TILL, SEARCHES, IMPORTS, READS)
 
 MAX_OTHER_CORES = 0.25
 """If other processes use more, the machine was not quiet."""
@@ -48,13 +47,12 @@ def describe(results: Results, shops: Sequence[Shop]) -> str:
 def describe_rates(results: Results, names: Sequence[str]) -> str:
     """Return the rates, and the gain of the first shop over the second, which is compared within each round."""
     rows = []
-    for work, goal in GOALS.items():
-        baseline = results[SALES if work == SALES_IN_STEPS else work, names[1]]
-        gains = [ours.per_s / theirs.per_s for ours, theirs in zip(results[work, names[0]], baseline, strict=True)]
+    for work in TITLES:
+        rounds = zip(results[work, names[0]], results[work, names[1]], strict=True)
+        gains = [ours.per_s / theirs.per_s for ours, theirs in rounds]
         rates = [_format_spread([turn.per_s for turn in results.get((work, name), ())]) for name in names]
-        verdict = "" if goal is None else f"{goal:g}, {'met' if median(gains) >= goal else '**missed**'}"
-        rows.append([work, *rates, _format_spread(gains, 2), verdict])
-    return format_markdown(("per second", *names, "gain", "goal"), rows)
+        rows.append([work, *rates, _format_spread(gains, 2)])
+    return format_markdown(("per second", *names, "gain"), rows)
 
 
 def _format_spread(values: Sequence[float], places: int | None = None) -> str:
@@ -68,7 +66,7 @@ def _format_spread(values: Sequence[float], places: int | None = None) -> str:
 def _describe_costs(results: Results, names: Sequence[str]) -> str:
     rows = [
         [work, name, *_list_costs(results[work, name], has_latency=work != IMPORTS)]
-        for work in GOALS
+        for work in TITLES
         for name in names
         if (work, name) in results
     ]

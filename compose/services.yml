@@ -6,14 +6,17 @@ services:
     restart: unless-stopped
     # It hands over what it holds before it ends.
     stop_grace_period: 60s
+    # Idle threads of Cassandra poll by short sleeps. A timer slack of 1 ms saves much of their processor time.
+    entrypoint: [bash, -c, 'echo 1000000 >/proc/self/timerslack_ns; exec docker-entrypoint.sh "$$@"', cassandra]
+    command: [cassandra, -f]
     environment:
       CASSANDRA_CLUSTER_NAME: store-manager
       CASSANDRA_ENDPOINT_SNITCH: GossipingPropertyFileSnitch
       CASSANDRA_DC: dc1
       CASSANDRA_RACK: rack1
-      # Without a cap each node would take a quarter of the memory.
+      # Without a cap each node would take a quarter of the memory. The first options below let the heap start small.
       MAX_HEAP_SIZE: 512M
-      HEAP_NEWSIZE: 128M
+      HEAP_NEWSIZE: 48M
       # The image's defaults lose the last acknowledged writes on a kill (periodic commit log) and need a round trip
       # more for a conditional write (Paxos v1); and with them a node that is slow for a moment reads others' copies rather
       # than its own, also those of the dead. Only the store's keyspace has conditional writes, so only there is anything to
@@ -22,6 +25,9 @@ services:
       # With the default column_index_size, a search costs a node twice as much. With the two default timeouts
       # of repairs, a node that joins or replaces another may start its Paxos repair again and again.
       JVM_EXTRA_OPTS: >-
+        -Xms128M
+        -XX:MinHeapFreeRatio=20
+        -XX:MaxHeapFreeRatio=40
         -Dcassandra.config.allow_system_properties=true
         -Dcassandra.settings.commitlog_sync=batch
         -Dcassandra.settings.commitlog_sync_period=0ms

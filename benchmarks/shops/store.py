@@ -78,7 +78,7 @@ class ReleasedStore(Shop):
 
 
 class Store(ReleasedStore):
-    """The store of this checkout, with two taxes. A sale is one request, and gets a receipt number of its till."""
+    """The store from version 1.0.0 on, with two taxes. A sale is one request, and gets a receipt number of its till."""
 
     async def set_up(self, tills: int) -> None:
         """Give the shop the taxes of Quebec, and so many tills."""

@@ -18,6 +18,12 @@ spec:
       accessModes: [ReadWriteOnce]
       resources:
         requests: { storage: 20Gi }
+  # The image's own entrypoint, with the timer slack of ../services.yml. The heap is fixed, as the pod reserves its memory.
+  podTemplateSpec:
+    spec:
+      containers:
+        - name: cassandra
+          command: [bash, -c, "echo 1000000 >/proc/self/timerslack_ns; exec /tini -g -- /docker-entrypoint.sh mgmtapi"]
   config:
     cassandra-yaml:
       authenticator: PasswordAuthenticator

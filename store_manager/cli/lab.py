@@ -65,7 +65,7 @@ def lab(ctx: click.Context, home: Path, name: str) -> None:
     type=click.IntRange(128),
     default=clusters.DEFAULT_HEAP_MB,
     show_default=True,
-    help="Heap of each node.",
+    help="Largest heap of each node.",
 )
 @click.pass_obj
 def up(location: _Location, nodes: int, network: str, heap_mb: int) -> None:

@@ -122,7 +122,9 @@ def _progress(title: str) -> Iterator[Callable[[str], None]]:
 
 
 def _cluster(nodes: int) -> Cluster:
-    return Cluster(_home(), nodes, name=f"store-{nodes}", owned=True)
+    cluster = Cluster(_home(), nodes, name=f"store-{nodes}", owned=True)
+    # The optimizing compiler slows a start, and pays off in a shop that stays. Several nodes would compile all at once.
+    return replace(cluster, production_jit=nodes == 1 and cluster.directory.is_dir())
 
 
 def _home() -> Path:

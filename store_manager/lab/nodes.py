@@ -34,6 +34,9 @@ LOG_TAIL_LINES = 8
 STACK_SIZE = "-Xss256k" if platform.machine() == "x86_64" else "-Xss512k"
 """Java refuses the smaller stack on systems with large memory pages, such as some with ARM processors."""
 
+SMALL_HEAP = ("-Xms64M", "-Xmn48M", "-XX:MinHeapFreeRatio=20", "-XX:MaxHeapFreeRatio=40")
+"""The heap starts small, grows with the live data, and shrinks again. A fixed heap fills up with garbage."""
+
 JAVA_EXPORTS = (
     *("java.base/jdk.internal.misc", "java.base/jdk.internal.ref", "java.base/sun.nio.ch"),
     "java.management.rmi/com.sun.jmx.remote.internal.rmi",
@@ -191,8 +194,8 @@ class Node:
         has_archive = self.release == releases.DEFAULT and class_archive.exists()
         return [
             f"-javaagent:{agent}",
-            f"-Xms{self.heap_mb}M",
             f"-Xmx{self.heap_mb}M",
+            *SMALL_HEAP,
             *self.release.java_flags,
             STACK_SIZE,
             "-XX:+UseSerialGC",

@@ -15,11 +15,11 @@ if TYPE_CHECKING:
     import psutil
 
 PR_SET_TIMERSLACK = 29
-TIMER_SLACK_NS = 200_000
+TIMER_SLACK_NS = 1_000_000
 """How late the kernel may wake a node's threads from a sleep; its default is 50 µs.
 
-Idle threads of Cassandra wait for work by sleeping for 10 µs, again and again, which kept the cores busy. Measured with
-three nodes on two cores, under 25 requests a second: 46 instead of 58 % busy, orders answered in 118 instead of 167 ms.
+Idle threads of Cassandra wait for work by sleeping for 10 µs, again and again. With the default, that is half of a
+node's processor time for a sale. `compose/` sets the same value.
 """
 
 CAP_SYS_NICE = 1 << 23

@@ -6,7 +6,7 @@ from collections import defaultdict
 from xml.etree import ElementTree as ET
 
 from benchmarks import comparison_reports, http_cost, scaling, scaling_reports
-from benchmarks.comparison_reports import GOALS, SALES, SALES_IN_STEPS
+from benchmarks.comparison_reports import SALES, TITLES
 from benchmarks.scaling_reports import CONTROL, EVEN, Row
 from benchmarks.shops.turns import Turn, Usage
 
@@ -20,12 +20,11 @@ def turns(*rates):
     return [Turn(rate, 0, [0.1], Usage(1.0, 0.5, 0.5, 0.0, 0)) for rate in rates]
 
 
-def test_a_gain_is_the_median_of_the_rounds_and_a_missed_goal_is_bold():
-    results = {(work, "new"): turns(30, 60, 20) for work in GOALS}
-    results |= {(work, "old"): turns(10, 40, 20) for work in GOALS if work != SALES_IN_STEPS}
+def test_a_gain_is_the_median_of_the_rounds():
+    results = {(work, "new"): turns(30, 60, 20) for work in TITLES}
+    results |= {(work, "old"): turns(10, 40, 20) for work in TITLES}
     lines = comparison_reports.describe_rates(results, ["new", "old"]).replace("\N{EN DASH}", "-").splitlines()
-    assert lines[2] == f"| {SALES} | 30.0 (20.0-60.0) | 20.0 (10.0-40.0) | 1.50 (1.00-3.00) | 2, **missed** |"
-    assert lines[3] == f"| {SALES_IN_STEPS} | 30.0 (20.0-60.0) |  | 1.50 (1.00-3.00) | 1.25, met |"
+    assert lines[2] == f"| {SALES} | 30.0 (20.0-60.0) | 20.0 (10.0-40.0) | 1.50 (1.00-3.00) |"
 
 
 def test_an_endpoint_that_costs_over_a_tenth_more_than_in_the_other_version_is_bold():

@@ -17,7 +17,8 @@ from prometheus_client.metrics import MetricWrapperBase
 from store_manager import __version__, metrics
 from store_manager.cli import main
 from store_manager.database.statements import Kind
-from store_manager.lab.nodes import initial_nodes
+from store_manager.lab.nodes import SMALL_HEAP, initial_nodes
+from store_manager.lab.scheduling import TIMER_SLACK_NS
 from store_manager.services.access.callers import AccessKeys
 from store_manager.services.upkeep.jobs import list_jobs
 from store_manager.settings import Settings
@@ -237,6 +238,12 @@ def test_nodes_of_ones_own_are_told_to_be_set_as_those_of_the_lab_and_of_compose
     assert {name: compose[name] for name in told} == told
     for name in ("migration_delay_ms", "paxos_repair_retry_timeout_millis"):
         assert f"\n   -Dcassandra.{name}={compose[name]}\n" in page
+
+
+def test_containers_get_the_timer_slack_and_the_shrinking_heap_of_the_lab() -> None:
+    for recipe in ("services.yml", "kubernetes/cassandra.yaml"):
+        assert f"echo {TIMER_SLACK_NS} >/proc/self/timerslack_ns; exec " in read(f"compose/{recipe}")
+    assert all(flag in read("compose/services.yml") for flag in SMALL_HEAP if "Ratio" in flag)
 
 
 def as_property(value: object) -> str:
