@@ -16,7 +16,7 @@ from store_manager.controllers.customers import users
 from store_manager.controllers.money import gift_cards, receipts, tills
 from store_manager.controllers.orders import order_changes, sales
 from store_manager.controllers.reports import changes, margins, reports
-from store_manager.controllers.shop import counter, office, shop
+from store_manager.controllers.shop import counter, locations, office, shop
 from store_manager.controllers.stock import stocks
 from store_manager.controllers.system import explanations, health
 from store_manager.database.connections import connect
@@ -50,6 +50,7 @@ NAMESPACES = (
     tills.ns,
     gift_cards.ns,
     shop.ns,
+    locations.ns,
     reports.ns,
     margins.ns,
     users.ns,

@@ -473,6 +473,10 @@ FOLDERS: dict[str, tuple[Step, ...]] = {
         Step("get_shop", 200),
         Step("list_presets", 200, checks=("answer.presets[0].preset === 'quebec'",)),
         Step("change_shop", 412, name="Change settings that were changed meanwhile", if_match='"999999999"'),
+        Step("list_locations", 200, checks=("answer.locations[0].location === 'main'",)),
+        Step("get_location", 200, path={"location": "main"}),
+        Step("create_location", 400, name="Add a location with a reserved code", fields={"location": "all"}),
+        Step("change_location", 400, name="Close the main location", path={"location": "main"}, body={"closed": True}),
         Step("list_tills", 200),
         *(
             Step(operation, 404, path=NO_SHIFT, checks=("answer.code === 'SHIFT_NOT_FOUND'",))

@@ -77,6 +77,7 @@ def test_every_call_of_the_table_is_documented(operations: dict[str, Any]) -> No
         *("GET /orders/reports/taxes", "GET /orders/reports/journal"),
         *("GET /orders/{order_id}/receipt", "GET /orders/{order_id}/receipt.html"),
         *("GET /shop", "PATCH /shop", "GET /shop/presets"),
+        *("GET /locations", "POST /locations", "GET /locations/{location}", "PATCH /locations/{location}"),
         *("GET /tills", "GET /tills/{till}", "GET /tills/{till}/shifts", f"GET {SHIFT}", f"GET {SHIFT}/receipts"),
         *(f"GET {SHIFT}/cash-movements", f"POST {SHIFT}/cash-movements", f"POST {SHIFT}/closing"),
         *("POST /gift-cards", "POST /gift-cards/lookup"),
