@@ -29,6 +29,7 @@ if TYPE_CHECKING:
     from store_manager.settings import Settings
 
 pytest_plugins = (
+    "tests.support.locations",
     "tests.support.order_pages",
     "tests.support.ordering",
     "tests.support.pages",

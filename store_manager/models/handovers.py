@@ -10,6 +10,7 @@ from uuid import UUID
 
 import orjson
 
+from store_manager.models.locations import MAIN
 from store_manager.models.order_money import read_amounts, sum_taxes
 
 if TYPE_CHECKING:
@@ -44,6 +45,7 @@ class Handover:
 
     `version` is that of the order which the handover made: the order is settled when the stock has followed. `at` is
     naive UTC, `by` the name of the caller, `step_key` the idempotency key of the request with its digest, or "".
+    `location` is where the units left or came back. Only a return can have another one than its order.
     """
 
     number: int
@@ -54,6 +56,7 @@ class Handover:
     items: tuple[HandoverItem, ...]
     note: str | None = None
     step_key: str = ""
+    location: str = MAIN
 
     @property
     def refund(self) -> Decimal:
@@ -81,17 +84,19 @@ class Handover:
             for one in self.items
         ]
         members = [self.kind, self.version, self.at, self.by, items, self.note, self.step_key]
+        if self.location != MAIN:
+            members.append(self.location)
         return orjson.dumps(members, default=str).decode()
 
     @classmethod
     def decode(cls, number: int, text: str) -> Self:
         """Return the handover that was stored under this number."""
-        kind, version, at, by, rows, note, step_key, *_ = orjson.loads(text)
+        kind, version, at, by, rows, note, step_key, *later = orjson.loads(text)
         items = (
             HandoverItem(line, UUID(product_id), quantity, restock, Decimal(refund), *map(read_amounts, more[:1]))
             for line, product_id, quantity, restock, refund, *more in rows
         )
-        return cls(number, kind, version, datetime.fromisoformat(at), by, tuple(items), note, step_key)
+        return cls(number, kind, version, datetime.fromisoformat(at), by, tuple(items), note, step_key, *later[:1])
 
 
 def sum_by_line(handovers: Iterable[Handover]) -> dict[int, tuple[int, Decimal]]:

@@ -140,6 +140,7 @@ class Terms(JsonValue):
     An order with `is_sale` was completed in one call, and never open.
     `received_at` is when an offline sale reached the store (naive UTC).
     An order with an `imported_number` was sold in another program.
+    `location` fixes the order's stock, prices, taxes and day. It is None for the main location.
     """
 
     shop_version: int = 0
@@ -153,6 +154,7 @@ class Terms(JsonValue):
     flags: tuple[Flag, ...] = ()
     review: Review | None = None
     imported_number: str | None = None
+    location: str | None = None
 
 
 @dataclass

@@ -13,6 +13,7 @@ from store_manager.models.base import TABLE_OPTIONS, StoreModel
 from store_manager.models.exposure import hidden, shown, writable
 from store_manager.models.handovers import GIVEN_UP, HANDED_OVER, NOTHING, RETURNED, Handover, sum_by_line
 from store_manager.models.listings import Listing, ListingDirectory
+from store_manager.models.locations import MAIN
 from store_manager.models.order_money import (
     PAYMENT,
     REFUND,
@@ -269,6 +270,11 @@ class Order:
     def terms(self) -> Terms:
         """The tax rates, exemptions and discounts with which the order was priced."""
         return read_terms(self.head.terms)
+
+    @property
+    def location(self) -> str:
+        """The location that sells the order, and whose stock it takes."""
+        return self.terms.location or MAIN
 
     @property
     def taxes(self) -> dict[str, Decimal]:

@@ -9,6 +9,7 @@ from flask_restx import Namespace
 from flask_restx import fields as restx
 
 from store_manager.controllers.money.money_fields import RateField, collection_of, list_of, text
+from store_manager.controllers.shop.location_fields import LocationField
 from store_manager.errors import NotFound, UpgradeUnfinished
 from store_manager.http.contexts import store
 from store_manager.http.fields import (
@@ -23,12 +24,13 @@ from store_manager.http.fields import (
 )
 from store_manager.http.operations import READS_OTHER, Answer, Contract, StoreResource, answer, operation
 from store_manager.http.representations import Fields, Input, Query, Representation
+from store_manager.models.locations import ALL
 from store_manager.services.access.roles import VIEWER
 from store_manager.services.common import scale_labels
 from store_manager.services.common.pages import Page
 from store_manager.services.money import shifts
 from store_manager.services.reports.accounting import FIXED_ACCOUNTS
-from store_manager.services.shop import presets, shop
+from store_manager.services.shop import locations, presets, shop
 
 if TYPE_CHECKING:
     from flask import Response
@@ -38,7 +40,7 @@ ns = Namespace("shop", path="/shop", description="The shop's name, taxes, cash r
 TILL_CODE = "[a-z0-9][a-z0-9_-]{0,31}"
 
 
-class _CodeField(TextField):
+class CodeField(TextField):
     """A code of a fixed form, which its description and its error message explain in words."""
 
     def __init__(self, form: str, example: str, pattern: str) -> None:
@@ -47,13 +49,14 @@ class _CodeField(TextField):
         self._form = form
 
     def convert(self, given: Any) -> str:
+        """Return the code."""
         code = super().convert(given)
         if not re.search(self.limits["pattern"], code):
             raise ValueError(f"must be {self._form}, such as {self.example}")
         return code
 
 
-_TAX_CODE = _CodeField("a tax code of up to 16 capitals, digits, dots and hyphens", "QST", "[A-Z][A-Z0-9._-]{0,15}")
+_TAX_CODE = CodeField("a tax code of up to 16 capitals, digits, dots and hyphens", "QST", "[A-Z][A-Z0-9._-]{0,15}")
 RATE = Input(
     "ShopTaxRate",
     {
@@ -81,14 +84,15 @@ TAX_CLASS = Input(
 TILL = Input(
     "ShopTill",
     {
-        "till": _CodeField("a code of up to 32 lowercase letters, digits and hyphens", "front", TILL_CODE),
+        "till": CodeField("a code of up to 32 lowercase letters, digits and hyphens", "front", TILL_CODE),
         "name": text("Its name for people", "Front counter", 64, nullable=True),
+        "location": LocationField("Its location, which never changes. A new till is at `main` by default"),
     },
 )
 ACCOUNT = Input(
     "ShopAccount",
     {
-        "account": _CodeField(
+        "account": CodeField(
             f"one of {', '.join(FIXED_ACCOUNTS)}, or `tax:` or `payments:` with a name in capitals",
             "payments:CASH",
             "|".join([*FIXED_ACCOUNTS, "(payments|tax):[^a-z]+"]),
@@ -159,7 +163,7 @@ SHOP = Representation(
         "timezone": text(
             "The time zone of the shop's days",
             "America/Toronto",
-            attribute=lambda _: str(store().settings.timezone),
+            attribute=lambda settings: settings.timezone or str(store().settings.timezone),
             required=True,
         ),
         "updated_at": TimeField(description="When this version was made, UTC", required=True, nullable=True),
@@ -182,7 +186,11 @@ SHOP_CHANGE = Input(
     example={"name": "Librairie du Coin", "tills": [{"till": "front", "name": "Front counter"}]},
 )
 SHOP_QUERY = Query(
-    "ShopQuery", {"version": WholeField(description="An earlier version", limits={"minimum": 0, "maximum": 2**31 - 1})}
+    "ShopQuery",
+    {
+        "version": WholeField(description="An earlier version", limits={"minimum": 0, "maximum": 2**31 - 1}),
+        "location": LocationField("Show the address, phone, time zone and tax classes that apply at this location"),
+    },
 )
 
 _PRESET_SETTINGS = Representation(
@@ -224,7 +232,10 @@ class ShopSettings(StoreResource):
     )
     def get(self, query: dict[str, Any]) -> Response:
         """Read the shop's settings."""
-        return answer(SHOP, shop.read() if query["version"] is None else shop.at_version(query["version"]))
+        settings = shop.read() if query["version"] is None else shop.at_version(query["version"])
+        if query["location"]:
+            settings = settings.at(locations.resolve(query["location"], allows_closed=True))
+        return answer(SHOP, settings)
 
     @operation(
         ns,
@@ -243,6 +254,7 @@ class ShopSettings(StoreResource):
         Fields that are left out do not change, and a list is replaced as a whole. Other servers follow within five
         seconds. Existing orders and their receipts keep the settings that they used.
         """
+        locations.require_allowed(ALL)
         changes = presets.expand(body, store().settings.store_currency)
         return answer(SHOP, shop.change(changes, version, shifts.require_removable))
 

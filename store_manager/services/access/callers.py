@@ -69,6 +69,8 @@ class Caller(NamedTuple):
     """The colleague whose offline sale the caller sends."""
     approved_at: datetime | None = None
     """When the colleague approved the present request, naive UTC."""
+    locations: tuple[str, ...] = ()
+    """The only locations at which the caller may work. Empty for all."""
 
 
 _caller: ContextVar[Caller | None] = ContextVar("caller", default=None)

@@ -13,8 +13,9 @@ from typing import TYPE_CHECKING, Any
 from store_manager.dao import conditional, scans, shop_versions
 from store_manager.dao.keyspaces import current_keyspace
 from store_manager.database import context
-from store_manager.errors import Contended, FieldError, NotFound, RequestInvalid
+from store_manager.errors import Contended, FieldError, NotFound, RequestInvalid, field_error
 from store_manager.models.claims import ACTIVE
+from store_manager.models.locations import MAIN
 from store_manager.models.order_money import JsonValue
 from store_manager.services.access import callers
 from store_manager.services.common import clocks, scale_labels, texts, upgrades, versions
@@ -61,10 +62,25 @@ class TaxClass(JsonValue):
 
 @dataclass
 class Till(JsonValue):
-    """A till: the code by which requests name it, and a name for people."""
+    """A till: the code by which requests name it, a name for people, and its location, which never changes."""
 
     till: str
     name: str | None = None
+    location: str = MAIN
+
+
+@dataclass
+class Location(JsonValue):
+    """A shop or warehouse of the chain. What it leaves out is as in the chain's settings."""
+
+    location: str
+    name: str
+    address: str | None = None
+    phone: str | None = None
+    timezone: str | None = None
+    tax_classes: tuple[TaxClass, ...] = ()
+    """The classes that have other taxes here."""
+    closed: bool = False
 
 
 @dataclass
@@ -92,11 +108,52 @@ class Shop(JsonValue):
     tax_classes: tuple[TaxClass, ...] = ()
     default_tax_class: str | None = None
     tills: tuple[Till, ...] = ()
+    former_tills: tuple[Till, ...] = ()
+    """The removed tills of other locations than the main one: their shifts still belong there."""
+    locations: tuple[Location, ...] = ()
+    """Empty until the first location is added or changed."""
     accounts: tuple[Account, ...] = ()
     scale_label_layout: str = scale_labels.FIVE_DIGITS
     scale_label_value: str = scale_labels.QUANTITY
     updated_at: datetime | None = None
     updated_by: str | None = None
+    timezone: str | None = None
+    """Set only by `at`, for a location with a time zone of its own."""
+
+    @property
+    def all_locations(self) -> tuple[Location, ...]:
+        """The locations, open and closed, the main one first."""
+        return self.locations or (Location(MAIN, self.name or "Main"),)
+
+    @property
+    def is_chain(self) -> bool:
+        """Whether the store has several locations."""
+        return len(self.locations) > 1
+
+    def find_location(self, code: str) -> Location | None:
+        """Return the location with this code."""
+        return next((one for one in self.all_locations if one.location == code), None)
+
+    def location_of_till(self, till: str) -> str:
+        """Return the location of a present or former till."""
+        return next((one.location for one in (*self.tills, *self.former_tills) if one.till == till), MAIN)
+
+    def at(self, location: str) -> Shop:
+        """Return the settings as they apply at a location: with its address, phone and taxes of each class."""
+        found = self.find_location(location) if self.locations else None
+        if found is None:
+            return self
+        own = {texts.identity_of_category(one.name): one.taxes for one in found.tax_classes}
+        classes = (
+            TaxClass(one.name, own.get(texts.identity_of_category(one.name), one.taxes)) for one in self.tax_classes
+        )
+        return replace(
+            self,
+            address=found.address or self.address,
+            phone=found.phone or self.phone,
+            timezone=found.timezone,
+            tax_classes=tuple(classes) if own else self.tax_classes,
+        )
 
     def find_class(self, name: str) -> TaxClass | None:
         """Return the tax class with this name. Names are compared as categories are."""
@@ -203,10 +260,12 @@ def change(
     products.
     """
     given = Shop.from_json(changes)
-    for _ in conditional.attempts():
-        before = read(serial=True)
+
+    def apply(before: Shop) -> Shop:
         versions.check_version(before.version, version)
         after = replace(before, **{name: getattr(given, name) for name in changes})
+        if "tills" in changes:
+            after = _keep_locations_of_tills(before, after, changes["tills"])
         if after == before:
             return before
         if (after.scale_label_layout, after.scale_label_value) != (before.scale_label_layout, before.scale_label_value):
@@ -215,10 +274,51 @@ def change(
             raise RequestInvalid("These settings are not valid.", errors)
         for till in sorted({one.till for one in before.tills} - {one.till for one in after.tills}):
             require_removable(till)
+        return after
+
+    return update(apply)
+
+
+def update(apply: Callable[[Shop], Shop]) -> Shop:
+    """Store what `apply` makes of the newest settings, unless it is the same. After a race, `apply` runs again."""
+    for _ in conditional.attempts():
+        before = read(serial=True)
+        after = apply(before)
+        if after == before:
+            return before
         after = replace(after, version=before.version + 1, updated_at=clocks.now(), updated_by=callers.caller_name())
         if shop_versions.insert(after.version, after.encode() or "{}"):
             return _remember(after)
     raise Contended("Other requests kept changing the shop's settings.")
+
+
+def _keep_locations_of_tills(before: Shop, after: Shop, given: list[dict[str, Any]]) -> Shop:
+    """Return the new settings with each known till at its location. Raises `RequestInvalid` if one would move."""
+    known = {one.till: one for one in (*before.former_tills, *before.tills)}
+    tills = []
+    for index, till in enumerate(after.tills):
+        param, former = f"tills[{index}].location", known.get(till.till)
+        if former and "location" in given[index] and till.location != former.location:
+            raise field_error(param, f"must stay {former.location}: give another location a till with a new code")
+        if not former and ((found := before.find_location(till.location)) is None or found.closed):
+            are_open = [one.location for one in before.all_locations if not one.closed]
+            raise field_error(param, f"must be an open location: {', '.join(are_open)}")
+        tills.append(replace(till, location=(former or till).location))
+    kept = {one.till for one in tills}
+    removed = (one for one in known.values() if one.till not in kept and one.location != MAIN)
+    return replace(after, tills=tuple(tills), former_tills=tuple(removed))
+
+
+def find_class_errors(shop: Shop, location: Location) -> Iterator[FieldError]:
+    """Yield an error for each class or tax that a location repeats, or that the chain lacks."""
+    seen = set()
+    for index, one in enumerate(location.tax_classes):
+        param, identity = f"tax_classes[{index}]", texts.identity_of_category(one.name)
+        yield from (replace(error, param=f"{param}.name") for error in shop.unknown_names([one.name]))
+        yield from (replace(error, param=f"{param}.taxes") for error in shop.unknown_names((), taxes=one.taxes))
+        if identity in seen or len(set(one.taxes)) < len(one.taxes):
+            yield FieldError(param, "repeats a class or a tax")
+        seen.add(identity)
 
 
 def _find_repeats(shop: Shop) -> Iterator[FieldError]:
@@ -244,6 +344,10 @@ def _find_contradictions(shop: Shop) -> Iterator[FieldError]:
             yield replace(error, param=f"tax_classes[{index}].taxes")
     for error in shop.unknown_names([shop.default_tax_class]):
         yield replace(error, param="default_tax_class")
+    for location in shop.locations:
+        for error in find_class_errors(shop, location):
+            param = "taxes" if error.param.endswith(".taxes") else "tax_classes"
+            yield FieldError(param, f"must keep what the location {location.location} uses: it {error.message}")
     if shop.taxes and shop.default_tax_class is None:
         yield FieldError("default_tax_class", "is required in a shop with taxes")
     if shop.cash_step == 0:

@@ -1,0 +1,131 @@
+"""The locations of a chain. They are part of the shop's settings, so a request that names one costs no read."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from typing import TYPE_CHECKING, Any
+from zoneinfo import ZoneInfo
+
+from store_manager.database import context
+from store_manager.errors import FieldError, NotFound, OperationNotAllowed, RequestInvalid, field_error
+from store_manager.models.locations import ALL, MAIN, MAX_LOCATIONS
+from store_manager.services.access import callers
+from store_manager.services.common import texts, upgrades
+from store_manager.services.shop import shop
+from store_manager.services.shop.shop import Location, Shop
+
+if TYPE_CHECKING:
+    from datetime import tzinfo
+
+
+def resolve(text: str | None, param: str = "location", *, allows_closed: bool = False) -> str:
+    """Return the code of the open location that a caller's text names. None means the main location.
+
+    Raises `RequestInvalid` for the field `param` if the location is unknown or closed.
+    """
+    code = MAIN if text is None else clean_code(text)
+    if code == MAIN:
+        return MAIN
+    settings = shop.current()
+    found = settings.find_location(code)
+    if found is None or (found.closed and not allows_closed):  # another server may just have opened it
+        with context.statements(stats=None):
+            settings = shop.read()
+        found = settings.find_location(code)
+    if found is None:
+        known = ", ".join(one.location for one in settings.all_locations)
+        raise _invalid_error(param, f"names the unknown location {text!r}; the locations are {known}")
+    if found.closed and not allows_closed:
+        raise _invalid_error(param, f"names the location {code}, which is closed")
+    return code
+
+
+def _invalid_error(param: str, message: str) -> RequestInvalid:
+    return RequestInvalid(f"`{param}` {message}.", [FieldError(param, message)])
+
+
+def clean_code(text: str) -> str:
+    """Return the code that a text means: letter case and the spaces around it make no difference."""
+    return texts.trim(text).lower()
+
+
+def is_allowed(location: str) -> bool:
+    """Tell whether the present caller may work at a location. Only a caller without a limit may see `ALL`."""
+    caller = callers.caller()
+    return caller is None or not caller.locations or location in caller.locations
+
+
+def require_allowed(*locations: str) -> None:
+    """Raise `OperationNotAllowed` unless the present caller may work at one or more of these locations."""
+    caller = callers.caller()
+    if caller is not None and not any(map(is_allowed, locations)):
+        named = "the whole chain" if ALL in locations else " or ".join(locations)
+        raise OperationNotAllowed(
+            f"Your access is limited to {', '.join(caller.locations)}, and this concerns {named}."
+        )
+
+
+def resolve_allowed(text: str | None, param: str = "location", *, allows_closed: bool = False) -> str:
+    """Return the location as `resolve` does, and raise as `require_allowed`."""
+    location = resolve(text, param, allows_closed=allows_closed)
+    require_allowed(location)
+    return location
+
+
+def timezone_of(location: str, default: tzinfo) -> tzinfo:
+    """Return the time zone of a location's days. `default` is that of the store."""
+    found = shop.current().find_location(location)
+    return ZoneInfo(found.timezone) if found and found.timezone else default
+
+
+def get(text: str, settings: Shop | None = None) -> Location:
+    """Return a location, open or closed. Raises `NotFound`."""
+    found = (settings or shop.read()).find_location(clean_code(text))
+    if found is None:
+        raise NotFound(f"There is no location {text!r}.")
+    return found
+
+
+def create(values: dict[str, Any]) -> Location:
+    """Add a location. A repeated request returns the same location.
+
+    Raises `UpgradeUnfinished`, and `RequestInvalid` if the code is taken or the values contradict the settings.
+    """
+    upgrades.require_finished("A second location")
+    new = Location.from_json(values)
+
+    def add(before: Shop) -> Shop:
+        existing = before.find_location(new.location)
+        if existing == new:
+            return before
+        if existing or new.location == ALL:
+            raise field_error("location", f"is taken by {existing.name if existing else 'reports of the whole chain'}")
+        if len(before.all_locations) >= MAX_LOCATIONS:
+            raise field_error("location", f"is one too many: a chain has at most {MAX_LOCATIONS} locations")
+        return _with_location(before, new)
+
+    return get(new.location, shop.update(add))
+
+
+def change(text: str, changes: dict[str, Any]) -> Location:
+    """Change, close or reopen a location. Raises `NotFound`, `UpgradeUnfinished` and `RequestInvalid`."""
+    upgrades.require_finished("A change of a location")
+
+    def apply(before: Shop) -> Shop:
+        present = get(text, before)
+        given = Location.from_json({"location": present.location, "name": present.name, **changes})
+        if given.closed and given.location == MAIN:
+            raise field_error("closed", "must be false for the main location: requests without a location use it")
+        return _with_location(before, replace(present, **{name: getattr(given, name) for name in changes}))
+
+    return get(text, shop.update(apply))
+
+
+def _with_location(settings: Shop, location: Location) -> Shop:
+    others = [one for one in settings.all_locations if one.location != location.location]
+    if any(texts.identity_of_category(one.name) == texts.identity_of_category(location.name) for one in others):
+        raise field_error("name", "is the name of another location")
+    if errors := list(shop.find_class_errors(settings, location)):
+        raise RequestInvalid("The taxes of this location are not valid.", errors)
+    by_code = {one.location: one for one in (*settings.all_locations, location)}
+    return replace(settings, locations=tuple(by_code.values()))
