@@ -72,6 +72,7 @@ BOUNDS = {
     "product_listing": Bound(PRODUCTS // listings.PRODUCTS.shards, "all products on one day"),
     "category_listing": Bound(PRODUCTS // listings.CATEGORIES.shards, "all products in one category"),
     "user_listing": Bound(CUSTOMERS // listings.USERS.shards, "all customers on one day"),
+    "supplier_listing": Bound(10_000, "10,000 suppliers"),
     "order_listing": Bound(SALES_A_DAY // listings.ORDERS.shards, "a day"),
     "open_order_listing": Bound(SALES_A_DAY // listings.OPEN_ORDERS.shards, "a day, all in one status"),
     "user_order_listing": Bound(HOT_SALES_A_DAY, "a day of the best customer"),

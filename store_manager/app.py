@@ -11,7 +11,7 @@ from flask import Flask
 
 from store_manager.controllers.access import devices, keys, pin_sessions, sign_in, staff
 from store_manager.controllers.batches import batches, spreadsheets
-from store_manager.controllers.catalogue import copies, products
+from store_manager.controllers.catalogue import copies, products, suppliers
 from store_manager.controllers.customers import users
 from store_manager.controllers.money import gift_cards, receipts, tills
 from store_manager.controllers.orders import order_changes, sales
@@ -54,6 +54,7 @@ NAMESPACES = (
     reports.ns,
     margins.ns,
     users.ns,
+    suppliers.ns,
     keys.ns,
     staff.ns,
     devices.ns,

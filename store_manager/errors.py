@@ -7,10 +7,10 @@ StoreError
 ├── PinWrong, PinLocked, ApprovalInvalid
 ├── RequestInvalid, ReferenceInvalid, KeyReused, VersionStale, SpreadsheetUnreadable
 ├── NotFound: ProductNotFound, StockNotFound, OrderNotFound, UserNotFound, AccessKeyNotFound,
-│             BatchNotFound, GiftCardNotFound, ShiftNotFound, StaffMemberNotFound
+│             BatchNotFound, GiftCardNotFound, ShiftNotFound, StaffMemberNotFound, SupplierNotFound
 ├── Conflict: SkuTaken, BarcodeTaken, EmailTaken, StockShort, StockFull, CountBelowReserved, OrderStateConflict,
 │             KeyInUse, KeySpent, AccessKeyLimit, ReferenceTaken, TotalChanged, InsufficientBalance, ShiftClosed,
-│             NameTaken, LastOwner, UpgradeUnfinished
+│             NameTaken, LastOwner, SupplierExists, UpgradeUnfinished
 ├── DatabaseUnavailable (nothing was changed): Contended, OrderGivenUp
 └── OutcomeUnknown (a change may have been made)
 ```
@@ -159,6 +159,12 @@ class UserNotFound(NotFound):
     code = "USER_NOT_FOUND"
 
 
+class SupplierNotFound(NotFound):
+    """There is no supplier with this id, or it is retired and can't change."""
+
+    code = "SUPPLIER_NOT_FOUND"
+
+
 class BatchNotFound(NotFound):
     """There is no batch with this id, or it has expired."""
 
@@ -221,6 +227,12 @@ class EmailTaken(Conflict):
     """The e-mail address belongs to another user, `details["user_id"]`."""
 
     code = "EMAIL_TAKEN"
+
+
+class SupplierExists(Conflict):
+    """The name belongs to a supplier, `details["supplier_id"]`."""
+
+    code = "SUPPLIER_EXISTS"
 
 
 class StockShort(Conflict):

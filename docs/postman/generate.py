@@ -73,6 +73,7 @@ OPTIONAL_HEADERS = {
 THE_PRODUCT = {"product_id": "{{product_id}}"}
 THE_ORDER = {"order_id": "{{order_id}}"}
 THE_USER = {"user_id": "{{user_id}}"}
+THE_SUPPLIER = {"supplier_id": "{{supplier_id}}"}
 THE_CARD = {"card_id": "{{card_id}}"}
 NO_PAYOUT = {**THE_CARD, "payout_id": "{{card_id}}"}
 NO_SHIFT = {"till": "no-such-till", "shift": "1"}
@@ -290,7 +291,7 @@ FOLDERS: dict[str, tuple[Step, ...]] = {
             checks=("pm.response.headers.get('ETag') === pm.collectionVariables.get('changed_etag')",),
         ),
     ),
-    "6 Users": (
+    "6 Users and suppliers": (
         Step(
             "create_user",
             201,
@@ -300,6 +301,10 @@ FOLDERS: dict[str, tuple[Step, ...]] = {
         Step("get_user", 200, path=THE_USER, checks=("answer.name === 'Jane Doe'",)),
         Step("change_user", 200, path=THE_USER, body={"name": "Jane Roe"}, checks=("answer.name === 'Jane Roe'",)),
         Step("list_users", 200, query={"limit": "20"}, checks=("answer.users.length > 0",)),
+        Step("create_supplier", 201, fields={"name": "Acme {{$guid}}"}, saves={"supplier_id": "answer.supplier_id"}),
+        Step("get_supplier", 200, path=THE_SUPPLIER, checks=("answer.lead_days === 7",)),
+        Step("change_supplier", 200, path=THE_SUPPLIER, body={"lead_days": 3}, checks=("answer.lead_days === 3",)),
+        Step("list_suppliers", 200, checks=("answer.suppliers.length > 0",)),
     ),
     "7 Orders": (
         Step(
@@ -502,6 +507,7 @@ FOLDERS: dict[str, tuple[Step, ...]] = {
     ),
     "11 Clean-up": (
         Step("delete_user", 204, path=THE_USER),
+        Step("retire_supplier", 204, path=THE_SUPPLIER),
         Step("draw_barcode", 200, path=THE_PRODUCT),
         Step("read_catalogue", 200, query={"limit": "5"}, checks=("answer.products.length > 0",)),
         Step(

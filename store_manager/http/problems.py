@@ -82,6 +82,7 @@ PROBLEM_TYPES: dict[str, ProblemType] = {
     ),
     "ORDER_NOT_FOUND": ProblemType(404, "Order not found", "Check the id."),
     "USER_NOT_FOUND": ProblemType(404, "User not found", "Check the id. Deleted users are not found."),
+    "SUPPLIER_NOT_FOUND": ProblemType(404, "Supplier not found", "Check the id. Retired suppliers can only be read."),
     "BATCH_NOT_FOUND": ProblemType(404, "Batch not found", "Check the id. Batches are kept for 400 days."),
     "GIFT_CARD_NOT_FOUND": ProblemType(404, "Gift card not found", "Check the code."),
     "SHIFT_NOT_FOUND": ProblemType(404, "Till or shift not found", "`GET /tills` lists the tills and open shifts."),
@@ -100,6 +101,7 @@ PROBLEM_TYPES: dict[str, ProblemType] = {
     "EMAIL_TAKEN": ProblemType(
         409, "Another user has this e-mail address", "Choose another. `user_id` names that user."
     ),
+    "SUPPLIER_EXISTS": ProblemType(409, "A supplier has this name", "Use or change the supplier in `supplier_id`."),
     "STOCK_SHORT": ProblemType(409, "Not enough stock", "For an order, `lines` says how many units are available."),
     "STOCK_FULL": ProblemType(409, "The stock would exceed its maximum", "`detail` names the maximum."),
     "COUNT_BELOW_RESERVED": ProblemType(
@@ -226,6 +228,7 @@ PROBLEM = Representation(
         "lines": restx.List(restx.Nested(SHORT_LINE.model), description="Every short line of an order"),
         "product_id": IdField(description="With `SKU_TAKEN` and `BARCODE_TAKEN`: the product that has it"),
         "user_id": IdField(description="With `EMAIL_TAKEN`: the user who has it"),
+        "supplier_id": IdField(description="With `SUPPLIER_EXISTS`: the supplier that has the name"),
         "total": TextField(description="With `TOTAL_CHANGED`: the present total", example="34.48"),
         "attempts_left": WholeField(description="With `PIN_WRONG`: how many more PINs may be tried", example=4),
         "approval_request": TextField(

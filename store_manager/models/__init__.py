@@ -41,6 +41,7 @@ from store_manager.models.search import SearchTerm
 from store_manager.models.shop import ShopVersion
 from store_manager.models.staff import Approval, StaffMember
 from store_manager.models.stocks import LedgerMovement, Stock, StockMovement, StockOperation
+from store_manager.models.suppliers import Supplier, SupplierListing
 from store_manager.models.tills import Posting, Shift
 from store_manager.models.users import User, UserListing, UserListingDirectory
 from store_manager.models.words import Word
@@ -77,6 +78,8 @@ MODELS: tuple[type[StoreModel], ...] = (
     User,
     UserListing,
     UserListingDirectory,
+    Supplier,
+    SupplierListing,
     SearchTerm,
     Word,
     Change,
@@ -140,6 +143,8 @@ __all__ = [
     "StockOperation",
     "StoreFact",
     "StoreModel",
+    "Supplier",
+    "SupplierListing",
     "User",
     "UserListing",
     "UserListingDirectory",

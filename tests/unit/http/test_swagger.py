@@ -90,6 +90,8 @@ def test_every_call_of_the_table_is_documented(operations: dict[str, Any]) -> No
         *(f"POST /batches/{kind}" for kind in KINDS),
         *("GET /batches", "GET /batches/{batch_id}", "DELETE /batches/{batch_id}"),
         "POST /spreadsheets",
+        *("GET /suppliers", "POST /suppliers"),
+        *(f"{method} /suppliers/{{supplier_id}}" for method in ("GET", "PATCH", "DELETE")),
         *("GET /cluster", "GET /cluster/trace/{product_id}"),
         *(f"GET /{name}" for name in ("health", "health-check", "livez", "readyz", "metrics")),
         "GET /problems/{code}",
@@ -185,7 +187,7 @@ def test_every_list_bounds_its_limit(operations: dict[str, Any]) -> None:
     }
 
     assert limits.pop("GET /catalogue") == (1, 500, 500)
-    assert list(limits.values()) == [(1, 100, 20)] * 14
+    assert list(limits.values()) == [(1, 100, 20)] * 15
 
 
 def test_every_change_of_a_resource_with_versions_takes_if_match_and_documents_412(operations: dict[str, Any]) -> None:
@@ -199,6 +201,7 @@ def test_every_change_of_a_resource_with_versions_takes_if_match_and_documents_4
         *("PATCH /shop", f"POST {SHIFT}/closing"),
         *(f"{method} /products/{{product_id}}" for method in ("PATCH", "DELETE")),
         *(f"{method} /users/{{user_id}}" for method in ("PATCH", "DELETE")),
+        *(f"{method} /suppliers/{{supplier_id}}" for method in ("PATCH", "DELETE")),
         *("POST /stocks", "PUT /stocks/{product_id}", "POST /stocks/{product_id}/adjustments"),
         *(f"{method} /orders/{{order_id}}" for method in ("PATCH", "DELETE")),
         *(f"POST /orders/{{order_id}}/{step}" for step in ("payment", "fulfilment", "returns", "cancellations")),
