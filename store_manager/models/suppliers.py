@@ -1,0 +1,72 @@
+"""Suppliers: from whom the shop buys."""
+
+from __future__ import annotations
+
+from typing import Any
+
+from cassandra.cqlengine import columns
+
+from store_manager.models.base import StoreModel
+from store_manager.models.exposure import hidden, shown, staff_name, writable
+
+_DAYS: dict[str, Any] = {"minimum": 0, "maximum": 365}
+
+
+class Supplier(StoreModel):
+    """A supplier. Serves: read by id. Owned by LWT on `version`.
+
+    The id derives from the name, so a name exists once, and a product's `supplier` text leads to this row. A retired
+    supplier keeps its row, because purchase orders name it.
+
+    Partition size: 1 row.
+    """
+
+    __table_name__ = "suppliers"
+    __written_by__ = "store_manager.services.catalogue.suppliers"
+
+    supplier_id = shown(columns.UUID(partition_key=True), "The supplier's id")
+    name = writable(
+        columns.Text(required=True),
+        "The name, which its products have as `supplier`. Only its capitals, accents and spaces can change",
+        example="Acme",
+        minLength=1,
+        maxLength=200,
+        format="code",
+    )
+    contact = writable(columns.Text(), "Whom to ask for", example="Jane Doe", minLength=1, maxLength=200)
+    email = writable(
+        columns.Text(), "The e-mail address for orders", example="orders@example.ca", format="email", maxLength=254
+    )
+    phone = writable(columns.Text(), "Telephone number", example="+1 514 555-0199", minLength=1, maxLength=40)
+    address = writable(
+        columns.Text(), "Postal address, on one or more lines", example="1 Main Street", minLength=1, maxLength=500
+    )
+    note = writable(columns.Text(), "Any text", example="Our account is 4711", maxLength=4000)
+    lead_days = writable(columns.Integer(default=7), "Days from an order to its arrival", example=7, **_DAYS)
+    safety_days = writable(
+        columns.Integer(default=7), "Days of sales to keep in reserve against delays", example=7, **_DAYS
+    )
+    cover_days = writable(columns.Integer(default=30), "Days of sales that one order covers", example=30, **_DAYS)
+    created_at = shown(columns.DateTime(), "When it was created, UTC")
+    updated_at = shown(columns.DateTime(), "When it was last changed, UTC")
+    updated_by = staff_name(columns.Text(), "Who changed it last; null if unknown")
+    retired_at = shown(columns.DateTime(), "When it was retired, UTC; null while the shop buys from it")
+    version = hidden(columns.BigInt())
+    change_id = hidden(columns.UUID())
+    request_id = hidden(columns.UUID())
+    """Derived from the idempotency key of the request that created it."""
+    request_digest = hidden(columns.Text())
+
+
+class SupplierListing(StoreModel):
+    """All suppliers in the order of their names. Serves: `GET /suppliers`. Scope `all`. Plain, idempotent writes.
+
+    Partition size: 1 short row for each supplier that the shop has ever had.
+    """
+
+    __table_name__ = "supplier_listing"
+
+    scope = columns.Text(partition_key=True)
+    position = columns.Text(primary_key=True)
+    """The name in the form in which two names are compared."""
+    key = columns.UUID()

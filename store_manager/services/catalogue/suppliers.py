@@ -1,0 +1,165 @@
+"""Suppliers: create, read, change, retire.
+
+Invariant: a supplier's id is `id_of` its name. So one conditional write keeps names unique, and products need no id.
+"""
+
+from __future__ import annotations
+
+import re
+from typing import TYPE_CHECKING, Any
+from uuid import UUID, uuid4, uuid5
+
+from store_manager.dao import chunks, conditional, listings, suppliers
+from store_manager.dao.indexes import IndexRow
+from store_manager.errors import (
+    Contended,
+    FieldError,
+    ReferenceInvalid,
+    SupplierExists,
+    SupplierNotFound,
+    field_error,
+)
+from store_manager.models.exposure import changeable_columns
+from store_manager.models.suppliers import Supplier
+from store_manager.services.access import callers
+from store_manager.services.common import clocks, outcomes, texts, upgrades, words
+from store_manager.services.common.pages import MAX_PORTION, Page, decode_cursor, encode_cursor
+from store_manager.services.common.versions import check_version
+from store_manager.services.indexes.sources import Source
+
+if TYPE_CHECKING:
+    from store_manager.services.common.idempotency_keys import IdempotencyKey
+
+_NAMESPACE = UUID("0b6f5c1e-3a52-4d0e-8f47-6c2d9e1b7a35")
+"""The ids of suppliers are derived in this space; a new one would part every product from its supplier."""
+
+_CURSOR = re.compile("[0-9a-f]{32}")
+
+
+def identity_of(name: str) -> str:
+    """Return a name in the form in which two are compared: capitals, accents and surplus spaces make no difference."""
+    return texts.identity_of_category(name) or name
+
+
+def id_of(name: str) -> UUID:
+    """Return the id that the supplier with this name has, or would have."""
+    return uuid5(_NAMESPACE, identity_of(name))
+
+
+SOURCE = Source("suppliers", Supplier, suppliers.find, suppliers.find_many)
+SOURCE.index(
+    suppliers.LISTING, lambda one: [IndexRow(suppliers.LISTING, (listings.ALL, identity_of(one.name), one.supplier_id))]
+)
+
+
+def create(values: dict[str, Any], key: IdempotencyKey | None = None) -> Supplier:
+    """Create a supplier. A retired one with this name comes back, with only these values.
+
+    Raises `SupplierExists`, `UpgradeUnfinished`; with an idempotency key also `KeyReused`.
+    """
+    upgrades.require_finished("A supplier")
+    now, request = clocks.now(), {"request_id": key and key.resource_id, "request_digest": key and key.digest}
+    new = Supplier(supplier_id=id_of(values["name"]), created_at=now, updated_at=now, **request, **values)
+    new = new.replace(updated_by=callers.caller_name(), version=1, change_id=uuid4())
+    for _ in conditional.attempts():
+        found = suppliers.find(new.supplier_id, serial=True)
+        if found and key and found.request_id == key.resource_id:
+            key.require_same_request(found.request_digest)
+            key.mark_replayed()
+            return found
+        if found and found.retired_at is None:
+            raise SupplierExists(f"The supplier {found.name} exists already.", supplier_id=str(found.supplier_id))
+        if found:
+            given = {name: getattr(new, name) for name in changeable_columns(Supplier)}
+            if changed := _update(found, given | request | {"retired_at": None}):
+                return changed
+            continue
+        with outcomes.nothing_follows():
+            SOURCE.add(new)  # first, so that a crash can't hide the supplier
+        with outcomes.unknown_at(f"/suppliers/{new.supplier_id}", may_have_written=False):
+            if suppliers.insert(new):
+                return new
+    raise _contended_error()
+
+
+def get(supplier_id: UUID) -> Supplier:
+    """Return a supplier, also a retired one. Raises `SupplierNotFound`."""
+    return _require(suppliers.find(supplier_id), supplier_id)
+
+
+def require_active(supplier_id: UUID, param: str = "supplier_id") -> Supplier:
+    """Return the supplier that a field of a request names. Raises `ReferenceInvalid` if it is unknown or retired."""
+    supplier = suppliers.find(supplier_id)
+    if supplier is None or supplier.retired_at is not None:
+        message = "names no supplier" if supplier is None else "names a retired supplier"
+        raise ReferenceInvalid(f"`{param}` {message}.", [FieldError(param, message)])
+    return supplier
+
+
+def find_page(*, limit: int, cursor: str | None, search: str | None = None, retired: bool = False) -> Page[Supplier]:
+    """Return a page of the active or the retired suppliers, by name; with `search`, of those with these words in it."""
+    last_id = decode_cursor(cursor, _CURSOR)
+    last = suppliers.find(UUID(last_id)) if last_id else None
+    if last_id and last is None:
+        raise field_error("cursor", "is not a valid cursor; use the `next` value of the previous page")
+    entries = suppliers.list_after(identity_of(last.name) if last else "")
+    typed = None if search is None else words.words_of(search)
+    keys = [entry.key for entry in entries if typed is None or _has_words(entry.position, typed)]
+    items: list[Supplier] = []
+    for some in chunks.split(keys, min(limit + 1, MAX_PORTION)):
+        found = suppliers.find_many(some)
+        items += [found[key] for key in some if key in found and bool(found[key].retired_at) == retired]
+        if len(items) > limit:
+            return Page(items[:limit], encode_cursor(items[limit - 1].supplier_id.hex))
+    return Page(items, None)
+
+
+def _has_words(name: str, typed: list[str]) -> bool:
+    of_name = words.words_of(name)
+    return bool(typed) and all(any(word.startswith(one.rstrip(words.END)) for word in of_name) for one in typed)
+
+
+def change(supplier_id: UUID, changes: dict[str, Any], version: int | None) -> Supplier:
+    """Change an active supplier if it still has this version; None accepts any.
+
+    Raises `SupplierNotFound`, `VersionStale`, and `RequestInvalid` for another name.
+    """
+    for _ in conditional.attempts():
+        supplier = _require(suppliers.find(supplier_id, serial=True), supplier_id)
+        if supplier.retired_at is not None:
+            raise SupplierNotFound(f"The supplier {supplier.name} is retired; create it again to buy from it.")
+        check_version(supplier.version, version)
+        if id_of(changes.get("name", supplier.name)) != supplier_id:
+            raise field_error(
+                "name",
+                "can change only in capitals, accents and spaces, because products name their supplier: create another "
+                "supplier, and give its name to the products",
+            )
+        if changed := _update(supplier, changes):
+            return changed
+    raise _contended_error()
+
+
+def retire(supplier_id: UUID, version: int | None) -> None:
+    """Retire a supplier: it gets no new purchase order. Its products and open purchase orders stay.
+
+    Raises `SupplierNotFound`, `VersionStale`.
+    """
+    change(supplier_id, {"retired_at": clocks.now()}, version)
+
+
+def _update(supplier: Supplier, values: dict[str, Any]) -> Supplier | None:
+    """Write the next version of a supplier and return it; return None if the supplier has changed since it was read."""
+    values = values | {"updated_at": clocks.now(), "updated_by": callers.caller_name()}
+    with outcomes.unknown_at(f"/suppliers/{supplier.supplier_id}", may_have_written=False):
+        return supplier.replace(**values, version=supplier.version + 1) if suppliers.change(supplier, values) else None
+
+
+def _require(supplier: Supplier | None, supplier_id: UUID) -> Supplier:
+    if supplier is None:
+        raise SupplierNotFound(f"There is no supplier {supplier_id}.")
+    return supplier
+
+
+def _contended_error() -> Contended:
+    return Contended("Other requests keep changing this supplier; nothing was changed.")

@@ -1,0 +1,76 @@
+"""Suppliers: a name exists once, however it is typed."""
+
+from uuid import uuid4
+
+import pytest
+
+from store_manager.errors import ReferenceInvalid, SupplierExists
+from store_manager.services.catalogue import suppliers
+from tests.support import shops
+
+
+@pytest.fixture
+def client(app):
+    return app.test_client()
+
+
+@pytest.fixture
+def word():
+    return f"w{uuid4().hex}"
+
+
+def names(client, **query):
+    page = client.get("/suppliers", query_string=query).json
+    return [one["name"] for one in page["suppliers"]] + (
+        names(client, **query | {"cursor": page["next"]}) if page["next"] else []
+    )
+
+
+def test_a_name_exists_once_and_only_its_spelling_changes(client, word):
+    created = client.post("/suppliers", json={"name": f" Riviere {word} ", "email": "Jo <jo@example.ca>"})
+    url, supplier = created.headers["Location"], created.json
+    assert (created.status_code, supplier["name"], supplier["email"]) == (201, f"Riviere {word}", "jo@example.ca")
+    assert [supplier[name] for name in ("lead_days", "safety_days", "cover_days")] == [7, 7, 30]
+    twin = client.post("/suppliers", json={"name": f"RIVIÈRE  {word}"}).json
+    assert (twin["code"], twin["supplier_id"]) == ("SUPPLIER_EXISTS", supplier["supplier_id"])
+
+    changed = client.patch(url, json={"name": f"Rivière {word}", "email": None, "lead_days": 0})
+    assert changed.json == client.get(url).json
+    assert (changed.json["name"], changed.json["email"], changed.json["lead_days"]) == (f"Rivière {word}", None, 0)
+    assert client.patch(url, json={"note": "x"}, headers={"If-Match": created.headers["ETag"]}).status_code == 412
+    assert client.patch(url, json={"note": "x"}, headers={"If-Match": changed.headers["ETag"]}).status_code == 200
+    for wrong in ({"name": f"Other {word}"}, {"lead_days": None}, {"cover_days": -1}):
+        assert [error["param"] for error in client.patch(url, json=wrong).json["errors"]] == list(wrong)
+    assert client.get(f"/suppliers/{uuid4()}").json["code"] == "SUPPLIER_NOT_FOUND"
+
+
+def test_a_retired_supplier_is_still_read_and_comes_back_under_its_name(client, word):
+    for name in ("Zenith", "Éclair", "acme", "Bureau"):
+        url = client.post("/suppliers", json={"name": f"{name} {word}", "phone": "555"}).headers["Location"]
+    assert client.delete(url).status_code == 204
+    assert names(client, search=word, limit=2) == [f"{name} {word}" for name in ("acme", "Éclair", "Zenith")]
+    assert names(client, search=f"{word} ecl") == [f"Éclair {word}"]
+    assert names(client, search=word, retired="true") == [f"Bureau {word}"]
+    assert client.get(url).json["retired_at"]
+    assert client.patch(url, json={"note": "x"}).status_code == 404
+    with pytest.raises(ReferenceInvalid, match="retired"):
+        suppliers.require_active(suppliers.id_of(f"Bureau {word}"))
+
+    back = client.post("/suppliers", json={"name": f"BUREAU {word}"})
+    assert (back.headers["Location"], back.json["retired_at"], back.json["phone"]) == (url, None, None)
+    assert client.get(url).json == back.json
+
+
+def test_a_repeated_request_finds_its_supplier_and_of_two_at_once_one_wins(client, word):
+    send = {"json": {"name": word}, "headers": {"Idempotency-Key": shops.new_key()}}
+    first, second = client.post("/suppliers", **send), client.post("/suppliers", **send)
+    assert (second.status_code, second.json, second.headers["Idempotency-Replayed"]) == (201, first.json, "true")
+    assert client.post("/suppliers", **send | {"json": {"name": word, "note": "x"}}).status_code == 422
+
+    results = shops.at_once(3, lambda _: suppliers.create({"name": f"{word} 2"}))
+    assert sum(isinstance(result, SupplierExists) for result in results) == 2
+
+
+@pytest.mark.usefixtures("during_upgrade")
+def test_suppliers_wait_for_the_end_of_an_upgrade(client, word):
+    assert client.post("/suppliers", json={"name": word}).json["code"] == "UPGRADE_UNFINISHED"
