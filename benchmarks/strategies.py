@@ -113,7 +113,7 @@ def try_once(product_id: UUID, operation: Operation, head: Stock | None) -> Atte
     if not decision.changes:
         return Attempt(CompletedOperation(decision, None), head)
     at = clocks.now()
-    change = stock_writers._build_change(product_id, decision, at, known)
+    change = stock_writers.build_change(product_id, decision, at, known)
     after = Stock(
         product_id=product_id,
         kind=HEAD,

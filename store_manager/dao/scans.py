@@ -10,6 +10,7 @@ from dataclasses import dataclass
 from functools import partial
 from itertools import groupby, pairwise
 from operator import attrgetter
+from operator import attrgetter
 from typing import TYPE_CHECKING, Any, Generic, NamedTuple, TypeVar
 from uuid import UUID
 
@@ -38,6 +39,7 @@ from store_manager.tokens import RING_SIZE
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterable, Iterator
     from datetime import date, datetime
+    from decimal import Decimal
 
     from store_manager.models.base import StoreModel
 
@@ -66,7 +68,7 @@ ORDER_COLUMNS = (
 """The columns of an order that the audit checks."""
 
 ENTRY_COLUMNS = (
-    *("kind", "operation_id", "on_hand", "reserved", "version", "drained"),
+    *("kind", "operation_id", "on_hand", "reserved", "version", "drained", "value", "branch", "branch_product_id"),
     *("order_id", "held", "operation_state", "changed_at"),
 )
 """The columns of a stock's balance and operations that the audit checks."""
@@ -77,7 +79,11 @@ _FIND_RESERVATIONS = prepare(
     _OPERATIONS.filter(operation_id__in=param("ids")).only(["operation_id", "held", "operation_state"]), at_start=False
 )
 
-_MOVED = ("sequence", "operation_id", "delta", "reserved_delta", "reason", "created_at", "order_id")
+_MOVED = (
+    *("sequence", "operation_id", "delta", "reserved_delta", "reason", "created_at", "order_id"),
+    *("value_delta", "opening_value", "consignment_id"),
+)
+_read_moved = attrgetter(*_MOVED)
 _VERSIONS = {"product_id": param(), "sequence__gt": param("since"), "sequence__lte": param("until")}
 _RECENT = prepare(StockMovement.objects.filter(kind=MOVEMENT, **_VERSIONS).only(_MOVED), at_start=False)
 _LEDGER = prepare(LedgerMovement.objects.filter(span=param(), **_VERSIONS).only(_MOVED), at_start=False)
@@ -127,6 +133,9 @@ class ScannedMovement(NamedTuple):
     reason: str | None
     created_at: datetime | None = None
     order_id: UUID | None = None
+    value_delta: Decimal | None = None
+    opening_value: Decimal | None = None
+    consignment_id: UUID | None = None
 
 
 def _read_pages(query: Query[T], size: int, **values: Any) -> Iterator[tuple[list[T], Rows]]:
@@ -291,9 +300,7 @@ def scan_ledger(product_id: UUID, *, since: int = 0, until: int) -> Iterator[Sca
 
 
 def _make_movement(row: Any, *, drained: bool) -> ScannedMovement:
-    return ScannedMovement(
-        drained, row.sequence, row.operation_id, row.delta, row.reserved_delta, row.reason, row.created_at, row.order_id
-    )
+    return ScannedMovement(drained, *_read_moved(row))
 
 
 def find_reservations(product_id: UUID, operation_ids: Iterable[UUID]) -> dict[UUID, StockOperation]:

@@ -28,12 +28,14 @@ from store_manager.models.stocks import (
     VOID,
     LedgerMovement,
     Stock,
+    StockId,
     StockMovement,
     StockOperation,
 )
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Iterator
+    from decimal import Decimal
 
 
 MAX_KEYS = 100
@@ -46,7 +48,7 @@ _FIND_MANY = prepare(Stock.objects.filter(product_id__in=param("ids"), **_HEAD_K
 _INSERT = prepare(Stock.objects.if_not_exists().insert())
 _CHANGE = prepare(
     _HEAD.iff(version=param(), drained=param()).update(
-        **params("on_hand", "reserved", "version", "updated_at", "drained")
+        **params("on_hand", "reserved", "version", "updated_at", "drained", "value")
     )
 )
 
@@ -55,7 +57,7 @@ _OPERATION = _OPERATIONS.filter(operation_id=param())
 _FIND_OPERATIONS = prepare(_OPERATIONS.filter(operation_id__in=param("ids")))
 _INSERT_OPERATION = prepare(StockOperation.objects.if_not_exists().insert())
 _INSERT_DONE = prepare(StockOperation.objects.if_not_exists().ttl(param()).insert())
-_OPERATION_STATE = ("operation_state", "held", "order_version", "changed_at")
+_OPERATION_STATE = ("operation_state", "held", "order_version", "changed_at", "moved_value")
 _CHANGE_OPERATION = prepare(
     _OPERATION.iff(operation_state=param(), held=param(), order_version=param()).update(**params(*_OPERATION_STATE))
 )
@@ -82,6 +84,8 @@ class RecordedOperation(Protocol):
     def held(self) -> int: ...  # noqa: D102
     @property
     def order_version(self) -> int | None: ...  # noqa: D102
+    @property
+    def value(self) -> Decimal | None: ...  # noqa: D102
 
 
 @dataclass(frozen=True)
@@ -109,24 +113,24 @@ class LedgerCopy:
     ended_operation_ids: tuple[UUID, ...]
 
 
-def find(product_id: UUID, *, serial: bool = False) -> Stock | None:
-    """Return the balance of a product's stock, or None if it was never counted.
+def find(stock_id: StockId, *, serial: bool = False) -> Stock | None:
+    """Return the balance of a stock, or None if it was never counted.
 
     Consistency: the read level, or SERIAL when asked. Idempotent. Partition: (product_id).
     """
-    return _FIND.one(product_id=product_id, level=conditional.SERIAL if serial else None)
+    return _FIND.one(product_id=stock_id, level=conditional.SERIAL if serial else None)
 
 
-def find_many(product_ids: Iterable[UUID]) -> dict[UUID, Stock]:
-    """Return the balances of these products by product id, without those that were never counted.
+def find_many(stock_ids: Iterable[StockId]) -> dict[StockId, Stock]:
+    """Return the balances of these stocks by their id, without those that were never counted.
 
     Consistency: the read level. Idempotent. Partitions: each (product_id), `MAX_KEYS` a statement.
     """
-    return {row.product_id: row for ids in chunks.split(product_ids, MAX_KEYS) for row in _FIND_MANY.all(ids=ids)}
+    return {row.stock_id: row for ids in chunks.split(stock_ids, MAX_KEYS) for row in _FIND_MANY.all(ids=ids)}
 
 
 def find_operations(
-    product_id: UUID, operation_ids: Iterable[UUID], *, serial: bool = True
+    stock_id: StockId, operation_ids: Iterable[UUID], *, serial: bool = True
 ) -> dict[UUID, StockOperation]:
     """Return the recorded ones of these operations, by id.
 
@@ -135,18 +139,18 @@ def find_operations(
     return {
         row.operation_id: row
         for ids in chunks.split(operation_ids, MAX_KEYS)
-        for row in _FIND_OPERATIONS.all(product_id=product_id, ids=ids, level=conditional.SERIAL if serial else None)
+        for row in _FIND_OPERATIONS.all(product_id=stock_id, ids=ids, level=conditional.SERIAL if serial else None)
     }
 
 
-def find_movement(product_id: UUID, version: int) -> StockMovement | LedgerMovement | None:
+def find_movement(stock_id: StockId, version: int) -> StockMovement | LedgerMovement | None:
     """Return the movement of a version, from the stock partition or the ledger; None if there is none.
 
     Consistency: SERIAL in the partition; the read level in the ledger, which never changes. Idempotent. Partitions:
     (product_id), then (product_id, span).
     """
-    recent = _FIND_MOVEMENT.one(product_id=product_id, sequence=version, level=conditional.SERIAL)
-    return recent or _FIND_OLD_MOVEMENT.one(product_id=product_id, span=version // LEDGER_SPAN, sequence=version)
+    recent = _FIND_MOVEMENT.one(product_id=stock_id, sequence=version, level=conditional.SERIAL)
+    return recent or _FIND_OLD_MOVEMENT.one(product_id=stock_id, span=version // LEDGER_SPAN, sequence=version)
 
 
 def commit(before: Stock | None, after: Stock, changes: list[StockChange], copied: LedgerCopy | None = None) -> bool:
@@ -167,36 +171,40 @@ def commit(before: Stock | None, after: Stock, changes: list[StockChange], copie
         change.movement.batch_id = batch_id
         parts.append(_INSERT_MOVEMENT.part(change.movement))
     if copied is not None:
-        parts += _delete_copied(after.product_id, copied)
+        parts += _delete_copied(after.stock_id, copied)
     first = changes[0].movement.sequence
-    return conditional.apply(lambda: run_batch(parts), lambda: _batch_of(after.product_id, first) == batch_id)
+    return conditional.apply(lambda: run_batch(parts), lambda: _batch_of(after.stock_id, first) == batch_id)
 
 
 def _write_head(before: Stock | None, after: Stock) -> BatchPart:
     if before is None:
         return _INSERT.part(after)
-    return _CHANGE.part(after, if_version=before.version, if_drained=before.drained)
+    value = UNSET_VALUE if before.value is None and after.value is None else after.value  # null would be a tombstone
+    return _CHANGE.part(after, if_version=before.version, if_drained=before.drained, value=value)
 
 
 def _write_operation(operation: StockOperation, before: RecordedOperation | None) -> BatchPart:
     if before is None and operation.operation_state == DONE:
-        return _INSERT_DONE.part(operation, ttl=DONE_TTL_S if operation.order_id is None else RETURN_TTL_S)
+        is_recovered = operation.order_id is not None or operation.consignment_id is not None
+        return _INSERT_DONE.part(operation, ttl=RETURN_TTL_S if is_recovered else DONE_TTL_S)
     if before is None:
         return _INSERT_OPERATION.part(operation)
     kept = {name: UNSET_VALUE for name in _OPERATION_STATE if getattr(operation, name) is None}
+    if before.value is not None:
+        kept.pop("moved_value", None)
     return _CHANGE_OPERATION.part(
         operation, if_operation_state=before.state, if_held=before.held, if_order_version=before.order_version, **kept
     )
 
 
-def _delete_copied(product_id: UUID, copied: LedgerCopy) -> Iterator[BatchPart]:
-    yield _DELETE_MOVEMENTS.part(product_id=product_id, last=copied.last_version)
+def _delete_copied(stock_id: StockId, copied: LedgerCopy) -> Iterator[BatchPart]:
+    yield _DELETE_MOVEMENTS.part(product_id=stock_id, last=copied.last_version)
     for operation_id in copied.ended_operation_ids:
-        yield _DELETE_OPERATION.part(product_id=product_id, operation_id=operation_id)
+        yield _DELETE_OPERATION.part(product_id=stock_id, operation_id=operation_id)
 
 
-def _batch_of(product_id: UUID, version: int) -> UUID | None:
-    movement = find_movement(product_id, version)
+def _batch_of(stock_id: StockId, version: int) -> UUID | None:
+    movement = find_movement(stock_id, version)
     return None if movement is None else movement.batch_id
 
 

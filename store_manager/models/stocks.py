@@ -1,4 +1,4 @@
-"""The stock of a product: one partition with its balance, its open operations and its recent movements.
+"""The stock of a product at a location: one partition with its balance, open operations and recent movements.
 
 Three Models share the table `stocks`, because a conditional batch can only write to one table and one partition:
 
@@ -7,18 +7,26 @@ Three Models share the table `stocks`, because a conditional batch can only writ
 - `StockMovement`: a row for each version, with what it changed.
 
 Invariant: `on_hand >= reserved >= 0`; `on_hand` is the sum of `delta` over all movements, `reserved` that of
-`reserved_delta`. One conditional batch on `version` changes them together. Old movements are moved to the ledger
-(`LedgerMovement`), and the operations that they ended are deleted.
+`reserved_delta`, and `value` that of `value_delta`. One conditional batch on `version` changes them together. Old
+movements are moved to the ledger (`LedgerMovement`), and the operations that they ended are deleted.
+
+The key column `product_id` holds a `StockId`, which is the product's id only at the main location.
 """
 
 from __future__ import annotations
 
-from uuid import UUID
+from typing import TYPE_CHECKING, NamedTuple, NewType
+from uuid import UUID, uuid5
 
 from cassandra.cqlengine import columns
 
 from store_manager.models.base import MAX_QUANTITY, QUICK_READ_OPTIONS, StoreModel
 from store_manager.models.exposure import hidden, on_create, shown, staff_name
+from store_manager.models.locations import MAIN
+from store_manager.models.products import Cost
+
+if TYPE_CHECKING:
+    from decimal import Decimal
 
 HEAD, OPERATION, MOVEMENT = 0, 1, 2
 """The kinds of rows in a stock partition, in the order in which they are sorted."""
@@ -26,17 +34,37 @@ HEAD, OPERATION, MOVEMENT = 0, 1, 2
 NO_OPERATION = UUID(int=0)
 
 HELD, RELEASED, FULFILLED, VOID, DONE = "HELD", "RELEASED", "FULFILLED", "VOID", "DONE"
-"""The states of an operation. VOID takes the place of one that must never happen; DONE is a count, an adjustment or a
-return."""
+"""The states of an operation. VOID takes the place of one that must never happen; DONE is a count, an adjustment, a
+revaluation, a return, or a step of a consignment."""
 
 DONE_TTL_S = 7 * 24 * 3600
 """How long a count or an adjustment with an idempotency key is remembered."""
 
 RETURN_TTL_S = 60 * 24 * 3600
-"""How long a return is remembered: longer than recovery may take to finish it (`INTENT_TTL_S`)."""
+"""How long a return or a step of a consignment is remembered: longer than recovery may take (`INTENT_TTL_S`)."""
 
 LEDGER_SPAN = 10_000
 """How many versions one ledger partition covers."""
+
+StockId = NewType("StockId", UUID)
+"""The partition key of a stock and of its ledger."""
+
+
+def stock_id_of(product_id: UUID, location: str = MAIN) -> StockId:
+    """Return the id of a product's stock at a location."""
+    return StockId(product_id if location == MAIN else uuid5(product_id, f"stock at {location}"))
+
+
+class StockPlace(NamedTuple):
+    """Which product a stock is of, and where it is."""
+
+    product_id: UUID
+    location: str = MAIN
+
+    @property
+    def stock_id(self) -> StockId:
+        """The id of the stock."""
+        return stock_id_of(self.product_id, self.location)
 
 
 class StockPartition(StoreModel):
@@ -50,9 +78,14 @@ class StockPartition(StoreModel):
     sequence = hidden(columns.BigInt(primary_key=True, clustering_order="DESC"))
     operation_id = hidden(columns.UUID(primary_key=True))
 
+    @property
+    def stock_id(self) -> StockId:
+        """The partition key."""
+        return StockId(self.product_id)
+
 
 class Stock(StockPartition):
-    """The balance of one product. Serves: read and change a stock. Owned by LWT on `version`.
+    """The balance of one product at one location. Serves: read and change a stock. Owned by LWT on `version`.
 
     Partition size: 1 row for the balance, and 1 for each open or recent operation. The movements after `drained` add
     about 256 rows, or the last minute's if there are more.
@@ -66,7 +99,16 @@ class Stock(StockPartition):
     reserved = shown(columns.BigInt(), "Units on hand that are reserved for open orders", example=2)
     version = shown(columns.BigInt(), "Increases by one with every change", example=17)
     updated_at = shown(columns.DateTime(), "When it last changed, UTC")
+    value = hidden(Cost())
     drained = hidden(columns.BigInt())
+    branch = hidden(columns.Text())
+    branch_product_id = hidden(columns.UUID())
+    """The location and the product. Both are null at the main location, where the key is the product's id."""
+
+    @property
+    def place(self) -> StockPlace:
+        """The product and the location."""
+        return StockPlace(self.branch_product_id or self.product_id, self.branch or MAIN)
 
     @property
     def available(self) -> int:
@@ -93,6 +135,9 @@ class StockOperation(StockPartition):
     """The version that a count or an adjustment has made."""
     order_version = columns.BigInt()
     """The version of the order that has last changed how much a reservation holds."""
+    consignment_id = columns.UUID()
+    moved_value = columns.Decimal()
+    """The value of the units that its last movement took or brought; null if it is unknown."""
 
 
 class StockRow(Stock, StockOperation):
@@ -130,8 +175,16 @@ class MovementColumns(StoreModel):
     )
     created_at = shown(columns.DateTime(), "When it happened, UTC")
     created_by = staff_name(columns.Text(), "Who did it: `store-manager` for the service itself; null if unknown")
+    value_delta = hidden(Cost())
+    opening_value = hidden(Cost())
+    consignment_id = hidden(columns.UUID())
     batch_id = hidden(columns.UUID())
     """The batch that wrote it: after a lost answer, it tells whose batch was applied."""
+
+    @property
+    def moved_value(self) -> Decimal | None:
+        """The value of the units that came in or left, never negative; None if it is unknown."""
+        return None if self.value_delta is None else abs(self.value_delta - (self.opening_value or 0))
 
 
 class StockMovement(StockPartition, MovementColumns):

@@ -1,7 +1,11 @@
-"""Stocks: count, adjust, read. Every change goes through the product's writer (`writers`)."""
+"""Stocks: count, adjust, revalue, read. Every change goes through the stock's writer (`writers`).
+
+The caller has checked the `location`. A stock that is returned names its product and location in `place`.
+"""
 
 from __future__ import annotations
 
+from concurrent.futures import wait
 from dataclasses import replace
 from datetime import timedelta
 from typing import TYPE_CHECKING, Any, NamedTuple
@@ -9,11 +13,13 @@ from uuid import UUID, uuid4, uuid5
 
 from store_manager.dao import claims as claim_rows
 from store_manager.dao import listings, products, stocks
+from store_manager.database import context
 from store_manager.errors import (
     CountBelowReserved,
     FieldError,
     OutcomeUnknown,
     ReferenceInvalid,
+    RequestInvalid,
     StockFull,
     StockNotFound,
     StockShort,
@@ -22,17 +28,26 @@ from store_manager.errors import (
 from store_manager.models.base import MAX_QUANTITY
 from store_manager.models.changes import STOCK, Change
 from store_manager.models.claims import KEY
-from store_manager.models.stocks import DONE_TTL_S, LedgerMovement, Stock, StockMovement, StockOperation
+from store_manager.models.locations import MAIN
+from store_manager.models.stocks import (
+    DONE_TTL_S,
+    LedgerMovement,
+    Stock,
+    StockMovement,
+    StockOperation,
+    StockPlace,
+    stock_id_of,
+)
 from store_manager.services.access import callers
 from store_manager.services.catalogue.products import is_on_sale
-from store_manager.services.common import clocks, outcomes
+from store_manager.services.common import clocks, outcomes, upgrades
 from store_manager.services.common.versions import ABSENT, version_stale_error
 from store_manager.services.indexes import changes, low_stock
 from store_manager.services.stock.rules import Action, Balance, Decision, Operation, Refusal, decide
-from store_manager.services.stock.writers import CompletedOperation, StockWriters, await_completion
+from store_manager.services.stock.writers import CompletedOperation, StockWriters, await_completion, build_head
 
 if TYPE_CHECKING:
-    from collections.abc import Iterator
+    from collections.abc import Iterable, Iterator, Mapping
     from datetime import datetime
 
     from store_manager.database.queries import BatchPart
@@ -47,38 +62,55 @@ MOVEMENTS_TOGETHER = 100
 """How many movements are read together when one is looked for."""
 
 
-def find(product_id: UUID) -> Stock | None:
+def find(product_id: UUID, location: str = MAIN, *, serial: bool = False) -> Stock | None:
     """Return the stock of a product, or None if it was never counted."""
-    return stocks.find(product_id)
+    return stocks.find(stock_id_of(product_id, location), serial=serial)
 
 
-def get(product_id: UUID) -> Stock:
+def find_many(product_ids: Iterable[UUID], location: str = MAIN) -> dict[UUID, Stock]:
+    """Return the stocks of these products by product id, without those that were never counted."""
+    products_by_stock = {stock_id_of(product_id, location): product_id for product_id in product_ids}
+    return {products_by_stock[key]: stock for key, stock in stocks.find_many(products_by_stock).items()}
+
+
+def get(product_id: UUID, location: str = MAIN) -> Stock:
     """Return the stock of a product. Raises `StockNotFound` if it was never counted."""
-    stock = find(product_id)
+    stock = find(product_id, location)
     if stock is None:
-        raise StockNotFound(f"The stock of product {product_id} was never counted.", product_id=str(product_id))
+        detail = f"The stock of product {product_id} was never counted{_at(location)}."
+        raise StockNotFound(detail, product_id=str(product_id))
     return stock
 
 
+def _at(location: str) -> str:
+    return "" if location == MAIN else f" at {location}"
+
+
+def path_of(place: StockPlace) -> str:
+    """Return where the API shows a stock."""
+    return f"/stocks/{place.product_id}" + ("" if place.location == MAIN else f"?location={place.location}")
+
+
 def count(
-    product_id: UUID, quantity: int, version: int | None, key: IdempotencyKey | None = None
+    product_id: UUID, quantity: int, version: int | None, key: IdempotencyKey | None = None, location: str = MAIN
 ) -> tuple[Stock, bool]:
     """Set the units on hand if the stock still has this version; None accepts any.
 
     Returns the stock, and whether this was its first count. Raises `ReferenceInvalid`, `CountBelowReserved`,
     `VersionStale`; with an idempotency key also `KeyReused`.
     """
+    place = StockPlace(product_id, location)
     if key is not None:
         key.recall(lambda former_id: claim_rows.find(KEY, str(former_id)) is not None)
         _bind_key(key, product_id)
-    first = _find_first_outcome(product_id, key)
+    first = _find_first_outcome(place, key)
     if first is None:
-        done = _change_on_hand(product_id, _build_operation(Action.COUNT, quantity, version, key))
+        done = _change_on_hand(place, _build_operation(Action.COUNT, quantity, version, key))
         if done is not None:
             movement, balance = done
-            return _stock_after(movement, balance), movement.sequence == 1
-        first = _require_first_outcome(product_id, key)
-    return get(product_id), first.done_version == 1
+            return build_head(place, balance, movement.created_at), movement.sequence == 1
+        first = _require_first_outcome(place, key)
+    return get(product_id, location), first.done_version == 1
 
 
 def _build_operation(action: Action, quantity: int, version: int | None, key: IdempotencyKey | None) -> Operation:
@@ -86,12 +118,25 @@ def _build_operation(action: Action, quantity: int, version: int | None, key: Id
     return Operation(action, operation_id, quantity, expected_version=version, digest=digest)
 
 
-def _change_on_hand(product_id: UUID, operation: Operation) -> tuple[StockMovement, Balance] | None:
+def _change_on_hand(place: StockPlace, operation: Operation) -> tuple[StockMovement, Balance] | None:
     """Count or adjust a stock; return the movement and the new balance, None if the operation was done before."""
-    product = _require_on_sale(product_id)
+    require_valid_cost(operation)
+    product = _require_on_sale(place.product_id)
     require_tracked(product)
-    completed = _run_operation(product, replace(operation, made_by=callers.caller_name(), product=product))
+    completed = _run_operation(product, place, replace(operation, made_by=callers.caller_name()))
     return None if completed.movement is None else (completed.movement, completed.decision.after)
+
+
+def require_valid_cost(operation: Operation) -> None:
+    """Raise `RequestInvalid` for a unit cost that is negative or has no units to value, and `UpgradeUnfinished`."""
+    if operation.unit_cost is None:
+        return
+    if operation.unit_cost < 0:
+        raise RequestInvalid("A cost can't be negative.", [FieldError("unit_cost", "must be at least 0")])
+    if operation.action is not Action.REVALUE and (operation.action is not Action.ADJUST or operation.quantity <= 0):
+        problem = FieldError("unit_cost", "needs a `delta` above 0")
+        raise RequestInvalid("Only units that are added can have a cost.", [problem])
+    upgrades.require_finished("A unit cost of stock")
 
 
 def _bind_key(key: IdempotencyKey, product_id: UUID) -> None:
@@ -108,56 +153,70 @@ def _bind_key(key: IdempotencyKey, product_id: UUID) -> None:
     key.require_same_request(key.digest if claim is not None and claim.claim_id == claim_id else None)
 
 
-def _stock_after(movement: StockMovement, balance: Balance) -> Stock:
-    return Stock(
-        product_id=movement.product_id,
-        on_hand=balance.on_hand,
-        reserved=balance.reserved,
-        version=balance.version,
-        updated_at=movement.created_at,
-    )
-
-
-def _find_first_outcome(product_id: UUID, key: IdempotencyKey | None) -> StockOperation | None:
+def _find_first_outcome(place: StockPlace, key: IdempotencyKey | None) -> StockOperation | None:
     """Return the operation that the first call with this key has done, or None."""
     if key is None:
         return None
-    first = stocks.find_operations(product_id, [key.resource_id]).get(key.resource_id)
+    first = stocks.find_operations(place.stock_id, [key.resource_id]).get(key.resource_id)
     if first is not None:
         key.require_same_request(first.request_digest)
         key.mark_replayed()
     return first
 
 
-def _require_first_outcome(product_id: UUID, key: IdempotencyKey | None) -> StockOperation:
+def _require_first_outcome(place: StockPlace, key: IdempotencyKey | None) -> StockOperation:
     """Return the operation that another call with the same key has done meanwhile."""
-    first = _find_first_outcome(product_id, key)
+    first = _find_first_outcome(place, key)
     if first is None:
-        raise OutcomeUnknown("The stock may have been changed.", location=f"/stocks/{product_id}")
+        raise OutcomeUnknown("The stock may have been changed.", location=path_of(place))
     return first
 
 
 def adjust(
-    product_id: UUID, values: dict[str, Any], version: int | None = None, key: IdempotencyKey | None = None
+    product_id: UUID,
+    values: dict[str, Any],
+    version: int | None = None,
+    key: IdempotencyKey | None = None,
+    location: str = MAIN,
 ) -> StockMovement | LedgerMovement:
     """Add `delta` units to those on hand for a `reason` if the stock still has this version; return the movement.
 
-    Raises `ReferenceInvalid`, `StockShort` if fewer units would be left than are reserved, `StockFull`, `VersionStale`;
-    with an idempotency key also `KeyReused`.
+    Added units may have a `unit_cost`. Raises `ReferenceInvalid`, `RequestInvalid`, `StockShort` if fewer units would
+    be left than are reserved, `StockFull`, `VersionStale`; with an idempotency key also `KeyReused`.
     """
+    operation = replace(_build_operation(Action.ADJUST, values["delta"], version, key), reason=values["reason"])
+    return _move_once(StockPlace(product_id, location), operation, values, key)
+
+
+def revalue(
+    product_id: UUID,
+    values: dict[str, Any],
+    version: int | None = None,
+    key: IdempotencyKey | None = None,
+    location: str = MAIN,
+) -> StockMovement | LedgerMovement:
+    """Value the units on hand at a `unit_cost`; return the movement. Raises as `adjust` does, and `StockNotFound`."""
+    get(product_id, location)
+    return _move_once(StockPlace(product_id, location), _build_operation(Action.REVALUE, 0, version, key), values, key)
+
+
+def _move_once(
+    place: StockPlace, operation: Operation, values: dict[str, Any], key: IdempotencyKey | None
+) -> StockMovement | LedgerMovement:
+    """Do an operation unless its key was used; return the movement, with the id of the product in place of its key."""
     if key is not None:
-        key.recall(lambda former_id: bool(stocks.find_operations(product_id, [former_id])))
-    first = _find_first_outcome(product_id, key)
+        key.recall(lambda former_id: bool(stocks.find_operations(place.stock_id, [former_id])))
+        operation = replace(operation, operation_id=key.resource_id, digest=key.digest)
+    first = _find_first_outcome(place, key)
     if first is None:
-        operation = _build_operation(Action.ADJUST, values["delta"], version, key)
-        done = _change_on_hand(product_id, replace(operation, reason=values["reason"], note=values.get("note")))
+        done = _change_on_hand(place, replace(operation, note=values.get("note"), unit_cost=values.get("unit_cost")))
         if done is not None:
-            return done[0]
-        first = _require_first_outcome(product_id, key)
-    movement = stocks.find_movement(product_id, first.done_version)
+            return done[0].replace(product_id=place.product_id)
+        first = _require_first_outcome(place, key)
+    movement = stocks.find_movement(place.stock_id, first.done_version)
     if movement is None:
-        raise OutcomeUnknown("The stock was changed, but its movement can't be read.", location=f"/stocks/{product_id}")
-    return movement
+        raise OutcomeUnknown("The stock was changed, but its movement can't be read.", location=path_of(place))
+    return movement.replace(product_id=place.product_id)
 
 
 class UnitsChange(NamedTuple):
@@ -167,39 +226,46 @@ class UnitsChange(NamedTuple):
     after: int
 
 
-def change_units(product_id: UUID, operation: Operation) -> UnitsChange:
+def change_units(product_id: UUID, operation: Operation, location: str = MAIN) -> UnitsChange:
     """Count or adjust a stock as `count` and `adjust` do, once under the operation's id, if that has a digest.
 
-    Raises `ReferenceInvalid`, `CountBelowReserved`, `StockShort`, `StockFull`.
+    Raises `ReferenceInvalid`, `RequestInvalid`, `CountBelowReserved`, `StockShort`, `StockFull`.
     """
-    done = _change_on_hand(product_id, operation)
+    place = StockPlace(product_id, location)
+    done = _change_on_hand(place, operation)
     if done is not None:
         movement, balance = done
         return UnitsChange(balance.on_hand - movement.delta, balance.on_hand)
-    changed = find_units_change(product_id, operation.operation_id, since=clocks.now() - timedelta(seconds=DONE_TTL_S))
+    since = clocks.now() - timedelta(seconds=DONE_TTL_S)
+    changed = find_units_change(product_id, operation.operation_id, location, since=since)
     if changed is None:
-        raise OutcomeUnknown("The stock may have been changed.", location=f"/stocks/{product_id}")
+        raise OutcomeUnknown("The stock may have been changed.", location=path_of(place))
     return changed
 
 
-def count_new(product: Product, operation: Operation) -> list[BatchPart]:
+def count_new(product: Product, operation: Operation, location: str = MAIN) -> list[BatchPart]:
     """Give a product that was just created its first count, by one statement. A count by somebody else stands.
 
     Returns the writes that list the change and tidy the lists of low stock. The caller sends those of many products
     together; no invariant depends on them.
     """
-    operation = replace(operation, expected_version=ABSENT, made_by=callers.caller_name())
-    movement = await_completion(WRITERS.submit(product.product_id, operation)).movement
+    place = StockPlace(product.product_id, location)
+    made_by = callers.caller_name()
+    operation = replace(
+        operation, expected_version=ABSENT, made_by=made_by, place=place, product=product, is_of_new_product=True
+    )
+    movement = await_completion(WRITERS.submit(place.stock_id, operation)).movement
     if movement is None:
         return []
-    change = _describe(product, movement, operation.quantity)
-    return [*changes.additions_of(change), *low_stock.removals_of_first_count(product, operation.quantity)]
+    change = _describe(product, location, movement, operation.quantity)
+    unlisted = low_stock.removals_of_first_count(product, operation.quantity) if location == MAIN else []
+    return [*changes.additions_of(change), *unlisted]
 
 
-def preview_changes(operations: list[tuple[UUID, Operation]]) -> list[UnitsChange | StoreError]:
+def preview_changes(operations: list[tuple[UUID, Operation]], location: str = MAIN) -> list[UnitsChange | StoreError]:
     """Return what each of these operations on a product's stock would change now, one after the other, or its error."""
-    heads = stocks.find_many(product_id for product_id, _ in operations)
-    balances = {key: Balance(head.on_hand, head.reserved, head.version) for key, head in heads.items()}
+    heads = find_many((product_id for product_id, _ in operations), location)
+    balances = {key: Balance.of(head) for key, head in heads.items()}
     expected: list[UnitsChange | StoreError] = []
     for product_id, operation in operations:
         decision = decide(balances.get(product_id, Balance()), operation, None)
@@ -212,30 +278,41 @@ def preview_changes(operations: list[tuple[UUID, Operation]]) -> list[UnitsChang
     return expected
 
 
-def find_units_change(product_id: UUID, operation_id: UUID, *, since: datetime) -> UnitsChange | None:
+def find_units_change(
+    product_id: UUID, operation_id: UUID, location: str = MAIN, *, since: datetime
+) -> UnitsChange | None:
     """Return what a count or an adjustment has changed; None if there was none since a time (naive UTC).
 
     It reads the movements since then: they stay, when the record of the operation has long expired. Raises
     `OutcomeUnknown` if it was done, but its movement can't be read.
     """
-    is_recorded = bool(stocks.find_operations(product_id, [operation_id]))
-    stock = stocks.find(product_id, serial=True)
+    place = StockPlace(product_id, location)
+    is_recorded = bool(stocks.find_operations(place.stock_id, [operation_id]))
+    stock = stocks.find(place.stock_id, serial=True)
     on_hand = stock.on_hand if stock else 0
     for movement in read_back(stock, since=since - clocks.USUAL_SKEW):
         if movement.movement_id == operation_id:
             return UnitsChange(on_hand - movement.delta, on_hand)
         on_hand -= movement.delta
     if is_recorded:
-        raise OutcomeUnknown("The stock was changed, but its movement can't be read.", location=f"/stocks/{product_id}")
+        raise OutcomeUnknown("The stock was changed, but its movement can't be read.", location=path_of(place))
     return None
 
 
-def read_back(stock: Stock | None, *, since: datetime) -> Iterator[StockMovement | LedgerMovement]:
+def find_last_movement(
+    place: StockPlace, operation_id: UUID, *, since: datetime | None = None
+) -> StockMovement | LedgerMovement | None:
+    """Return the last movement that an operation has made; None if it made none since a time (naive UTC)."""
+    movements = read_back(stocks.find(place.stock_id, serial=True), since=since)
+    return next((one for one in movements if one.operation_id == operation_id), None)
+
+
+def read_back(stock: Stock | None, *, since: datetime | None) -> Iterator[StockMovement | LedgerMovement]:
     """Yield the movements of a stock since a time (naive UTC), newest first, and perhaps some older ones."""
     before = stock.version + 1 if stock else 0
     while stock and (movements := stocks.list_movements(stock, before=before, limit=MOVEMENTS_TOGETHER)):
         yield from movements
-        if movements[-1].created_at < since:
+        if since is not None and movements[-1].created_at < since:
             return
         before = movements[-1].sequence
 
@@ -255,23 +332,49 @@ def _require_on_sale(product_id: UUID) -> Product:
     return product
 
 
-def _run_operation(product: Product, operation: Operation) -> CompletedOperation:
-    """Count or adjust the stock of a product, and list the change."""
-    product_id = product.product_id
-    try:
-        completed = await_completion(WRITERS.submit(product_id, operation))
-    except OutcomeUnknown as unknown:
-        unknown.details["location"] = f"/stocks/{product_id}"
-        raise
-    if completed.decision.refusal is not None:
-        raise _refusal_error(product_id, completed.decision)
-    if completed.movement is not None:
-        changes.add(_describe(product, completed.movement, completed.decision.after.on_hand))
+def locate(operations: Mapping[UUID, Operation], location: str) -> Mapping[UUID, Operation]:
+    """Return these operations, which are keyed by product, for the stocks at a location."""
+    if location == MAIN:
+        return operations
+    return {key: replace(operation, place=StockPlace(key, location)) for key, operation in operations.items()}
+
+
+def run_together(operations: Mapping[UUID, Operation]) -> dict[UUID, CompletedOperation]:
+    """Do one operation on a stock of each of these products, in parallel. Raises an unknown outcome first."""
+    futures = {
+        key: WRITERS.submit(operation.place.stock_id if operation.place else stock_id_of(key), operation)
+        for key, operation in operations.items()
+    }
+    wait(futures.values(), timeout=context.remaining_s())
+    completed: dict[UUID, CompletedOperation] = {}
+    errors: list[StoreError] = []
+    for product_id, future in futures.items():
+        try:
+            completed[product_id] = await_completion(future)
+        except StoreError as error:
+            errors.append(error)
+    if errors:
+        raise next((error for error in errors if isinstance(error, OutcomeUnknown)), errors[0])
     return completed
 
 
-def _describe(product: Product, movement: StockMovement, on_hand: int) -> Change:
-    """Return what the list of changes says of a movement that left this many units on hand."""
+def _run_operation(product: Product, place: StockPlace, operation: Operation) -> CompletedOperation:
+    """Count, adjust or revalue a stock, and list the change."""
+    try:
+        completed = await_completion(WRITERS.submit(place.stock_id, replace(operation, place=place, product=product)))
+    except OutcomeUnknown as unknown:
+        unknown.details["location"] = path_of(place)
+        raise
+    if completed.decision.refusal is not None:
+        raise _refusal_error(place.product_id, completed.decision)
+    if completed.movement is not None:
+        changes.add(_describe(product, place.location, completed.movement, completed.decision.after.on_hand))
+    return completed
+
+
+def _describe(product: Product, location: str, movement: StockMovement, on_hand: int) -> Change:
+    """Return what the list of changes says of a movement that left this many units on hand. It names no value."""
+    is_revalued = movement.reason == Action.REVALUE
     return Change(
         kind=STOCK,
         key=product.product_id,
@@ -279,7 +382,9 @@ def _describe(product: Product, movement: StockMovement, on_hand: int) -> Change
         action=movement.reason,
         made_by=movement.created_by,
         label=product.sku,
-        details=f"quantity: {on_hand - movement.delta} -> {on_hand}",
+        details=f"value{_at(location)}"
+        if is_revalued
+        else f"quantity{_at(location)}: {on_hand - movement.delta} -> {on_hand}",
     )
 
 

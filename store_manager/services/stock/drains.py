@@ -13,7 +13,7 @@ from contextlib import suppress
 from dataclasses import dataclass
 from datetime import timedelta
 from typing import TYPE_CHECKING
-from uuid import UUID, uuid4
+from uuid import uuid4
 
 import structlog
 
@@ -22,7 +22,7 @@ from store_manager.errors import StoreError
 from store_manager.services.common import clocks, leases
 
 if TYPE_CHECKING:
-    from store_manager.models.stocks import Stock
+    from store_manager.models.stocks import Stock, StockId
 
 MIN_MOVEMENTS = 256
 """A product is drained once its partition has at least this many movements."""
@@ -63,26 +63,26 @@ class Drains:
 
     def __init__(self) -> None:
         self._holder = uuid4()
-        self._cooldowns: dict[UUID, _Cooldown] = {}
-        self.copied: dict[UUID, stocks.LedgerCopy] = {}
+        self._cooldowns: dict[StockId, _Cooldown] = {}
+        self.copied: dict[StockId, stocks.LedgerCopy] = {}
         """By product, the movements that the next batch may delete from the stock partition."""
         self._pool = ThreadPoolExecutor(THREADS, thread_name_prefix="stock-drain")
 
     def consider(self, head: Stock, *, is_shared: bool = False) -> None:
         """Start a drain if this stock, which was just changed, has many movements in its partition."""
-        copied = self.copied.get(head.product_id)
+        copied = self.copied.get(head.stock_id)
         if copied is not None:
             if head.drained != copied.drained:  # they were deleted
-                self.copied.pop(head.product_id, None)
+                self.copied.pop(head.stock_id, None)
             return
         if head.version - head.drained < MIN_MOVEMENTS:
             return
-        cooldown = self._cooldowns.get(head.product_id)
+        cooldown = self._cooldowns.get(head.stock_id)
         if cooldown is not None and not cooldown.is_over(head.version):
             return
         if len(self._cooldowns) > MAX_REMEMBERED_PRODUCTS:
             self._cooldowns.clear()
-        self._cooldowns[head.product_id] = _Cooldown(head.version + MIN_VERSIONS_BETWEEN, time.monotonic() + PAUSE_S)
+        self._cooldowns[head.stock_id] = _Cooldown(head.version + MIN_VERSIONS_BETWEEN, time.monotonic() + PAUSE_S)
         with suppress(RuntimeError):  # no thread can be started: a later change will try again
             self._pool.submit(self._copy, head, is_shared=is_shared)
 
@@ -92,15 +92,15 @@ class Drains:
             movements = [row for row in stocks.list_undrained(head, limit=DRAIN_SIZE) if row.created_at < before]
             if len(movements) < DRAIN_SIZE:
                 return
-            if is_shared and not leases.hold_for_a_term(f"ledger {head.product_id}", self._holder):
+            if is_shared and not leases.hold_for_a_term(f"ledger {head.stock_id}", self._holder):
                 return
             copied = stocks.copy_to_ledger(head, movements)
         except StoreError:
             return  # a later change will try again
         except Exception:  # nobody waits for this thread, so the error would be lost
-            log.exception("copy_to_ledger_failed", product_id=str(head.product_id))
+            log.exception("copy_to_ledger_failed", product_id=str(head.stock_id))
             return
         if len(self.copied) > MAX_COPIED_PRODUCTS:
             self.copied.clear()  # they will be copied again
-        self.copied[head.product_id] = copied
-        self._cooldowns[head.product_id] = _Cooldown(head.version + MIN_VERSIONS_BETWEEN, 0.0)
+        self.copied[head.stock_id] = copied
+        self._cooldowns[head.stock_id] = _Cooldown(head.version + MIN_VERSIONS_BETWEEN, 0.0)

@@ -6,33 +6,39 @@ each return.
 
 from __future__ import annotations
 
-from concurrent.futures import wait
 from dataclasses import dataclass, replace
 from datetime import timedelta
 from itertools import islice, takewhile
 from typing import TYPE_CHECKING
 from uuid import UUID, uuid5
 
-from store_manager.dao import products, stocks
-from store_manager.database import context
-from store_manager.errors import OutcomeUnknown, StoreError
+import structlog
+
+from store_manager.dao import products
+from store_manager.errors import Conflict, StoreError
+from store_manager.models.locations import MAIN
 from store_manager.models.orders import INTENT_TTL_S
+from store_manager.models.stocks import StockPlace, stock_id_of
 from store_manager.services.common import clocks
-from store_manager.services.stock.balances import WRITERS, read_back
+from store_manager.services.stock import balances
+from store_manager.services.stock.balances import WRITERS, locate, read_back
 from store_manager.services.stock.rules import Action, Operation, Refusal
-from store_manager.services.stock.writers import CompletedOperation, await_completion
 
 if TYPE_CHECKING:
     from collections.abc import Collection, Iterable, Mapping
     from datetime import datetime
+    from decimal import Decimal
 
     from store_manager.models.handovers import Handover
     from store_manager.models.orders import Order
     from store_manager.models.products import Product
+    from store_manager.services.stock.writers import CompletedOperation
 
 
 MAX_MOVEMENTS_SINCE_SALE = 5_000
 """How many movements of a product are searched for a count, so that the search can't hold up an offline sale."""
+
+log = structlog.get_logger(__name__)
 
 
 @dataclass(frozen=True)
@@ -54,25 +60,24 @@ def return_id_of(order_id: UUID, product_id: UUID, number: int) -> UUID:
     return uuid5(order_id, f"{product_id} {number}")
 
 
-def prefetch_stocks(demand: Mapping[UUID, int]) -> bool:
+def prefetch_stocks(demand: Mapping[UUID, int], location: str = MAIN) -> bool:
     """Read the stocks of these products ahead for their writers; return whether there seems to be enough of each.
 
     The answer may be outdated when the units are reserved, so no order is refused because of it.
     """
+    wanted = {stock_id_of(product_id, location): quantity for product_id, quantity in demand.items()}
     try:
-        heads = WRITERS.prefetch_heads(demand)
+        heads = WRITERS.prefetch_heads(wanted)
     except StoreError:
         return False
-    return all(
-        product_id in heads and heads[product_id].on_hand - heads[product_id].reserved >= quantity
-        for product_id, quantity in demand.items()
-    )
+    return all(key in heads and heads[key].available >= quantity for key, quantity in wanted.items())
 
 
 def reserve(
     order_id: UUID,
     demand: Mapping[UUID, int],
     made_by: str | None = None,
+    location: str = MAIN,
     *,
     found: Mapping[UUID, Product] | None = None,
     is_sale: bool = False,
@@ -87,16 +92,16 @@ def reserve(
     operations = _build_operations(order_id, Action.RESERVE, demand, made_by)
     if found is not None:
         operations = {key: replace(one, product=found.get(key), is_sale=is_sale) for key, one in operations.items()}
-    return _list_short(_run_operations(operations), demand)
+    return _list_short(_run_operations(locate(operations, location)), demand)
 
 
-def find_counted(product_ids: Collection[UUID], since: datetime) -> set[UUID]:
+def find_counted(product_ids: Collection[UUID], since: datetime, location: str = MAIN) -> set[UUID]:
     """Return those of these products whose stock was counted after a time (naive UTC).
 
     The first count of a product that was created after that time is left out: it can't lack units sold before.
     """
     counted = set()
-    for product_id, stock in stocks.find_many(product_ids).items() if product_ids else ():
+    for product_id, stock in balances.find_many(product_ids, location).items() if product_ids else ():
         movements = read_back(stock, since=since) if stock.updated_at > since else iter(())
         later = takewhile(lambda one: one.created_at > since, islice(movements, MAX_MOVEMENTS_SINCE_SALE))
         count = next((one for one in later if one.reason == Action.COUNT), None)
@@ -111,14 +116,19 @@ def _existed_at(product_id: UUID, at: datetime) -> bool:
 
 
 def reserve_sold(
-    order_id: UUID, demand: Mapping[UUID, int], made_by: str | None, since: datetime, counted: Collection[UUID] = ()
+    order_id: UUID,
+    demand: Mapping[UUID, int],
+    made_by: str | None,
+    since: datetime,
+    counted: Collection[UUID] = (),
+    location: str = MAIN,
 ) -> dict[UUID, int]:
     """Reserve units that have already left the shop, and book the missing ones as found. Return how many these were.
 
     All units of the `counted` products are missing. Idempotent, also in its result. `since` is a time before the first
     attempt (naive UTC).
     """
-    operations = _build_operations(order_id, Action.RESERVE, demand, made_by)
+    operations = locate(_build_operations(order_id, Action.RESERVE, demand, made_by), location)
     completed = _run_operations(
         {
             key: replace(one, finds_missing=True, finds_all=key in counted, is_sale=True)
@@ -129,7 +139,7 @@ def reserve_sold(
     for product_id, one in completed.items():
         units = one.decision.delta
         if not one.decision.changes:  # an earlier attempt made the reservation
-            movements = read_back(stocks.find(product_id, serial=True), since=since - clocks.WORST_SKEW)
+            movements = read_back(balances.find(product_id, location, serial=True), since=since - clocks.WORST_SKEW)
             units = next((row.delta for row in movements if row.order_id == order_id and row.reserved_delta > 0), 0)
         if units:
             found[product_id] = units
@@ -144,56 +154,96 @@ def _list_short(completed: Mapping[UUID, CompletedOperation], demand: Mapping[UU
     ]
 
 
-def change(order: Order, demand: Mapping[UUID, int], made_by: str | None = None) -> list[ShortProduct]:
+def change(
+    order: Order, demand: Mapping[UUID, int], made_by: str | None = None, location: str = MAIN
+) -> list[ShortProduct]:
     """Let an order have this many reserved units of each product, as of its version; return the short ones.
 
     A short product keeps the units that it has. Idempotent. What an earlier version of the order asks for later on has
     no effect.
     """
     order_id, version = order.head.order_id, order.head.version
-    operations = _build_operations(order_id, Action.CHANGE, demand, made_by)
+    operations = locate(_build_operations(order_id, Action.CHANGE, demand, made_by), location)
     completed = _run_operations({key: replace(one, order_version=version) for key, one in operations.items()})
     return _list_short(completed, demand)
 
 
-def release(order_id: UUID, product_ids: Iterable[UUID], made_by: str | None = None) -> None:
+def release(order_id: UUID, product_ids: Iterable[UUID], made_by: str | None = None, location: str = MAIN) -> None:
     """Release an order's reservations, and make one impossible that is still on its way. Idempotent."""
-    _run_operations(_build_operations(order_id, Action.RELEASE, dict.fromkeys(product_ids, 0), made_by))
+    operations = _build_operations(order_id, Action.RELEASE, dict.fromkeys(product_ids, 0), made_by)
+    _run_operations(locate(operations, location))
 
 
-def fulfil(order_id: UUID, product_ids: Iterable[UUID], made_by: str | None = None) -> None:
-    """Take an order's reserved units from the stock on hand. Idempotent."""
-    _run_operations(_build_operations(order_id, Action.FULFIL, dict.fromkeys(product_ids, 0), made_by))
+def fulfil(
+    order_id: UUID, product_ids: Iterable[UUID], made_by: str | None = None, location: str = MAIN
+) -> dict[UUID, Decimal]:
+    """Take an order's reserved units from the stock on hand; return the value that left, where it is known.
+
+    Idempotent, also in its result. Raises `Conflict` if the order has never reserved a product at this location.
+    """
+    return _take(_build_operations(order_id, Action.FULFIL, dict.fromkeys(product_ids, 0), made_by), location)
 
 
-def take_sold(order_id: UUID, demand: Mapping[UUID, int], made_by: str | None) -> None:
+def take_sold(
+    order_id: UUID, demand: Mapping[UUID, int], made_by: str | None, location: str = MAIN
+) -> dict[UUID, Decimal]:
     """Do what `fulfil` does without reading first, for an order whose reservations have never changed."""
     operations = _build_operations(order_id, Action.FULFIL, demand, made_by)
-    _run_operations({key: replace(one, is_sale=True) for key, one in operations.items()})
+    return _take({key: replace(one, is_sale=True) for key, one in operations.items()}, location)
 
 
-def hand_over(order_id: UUID, handover: Handover, remaining: Mapping[UUID, int]) -> None:
+def hand_over(
+    order_id: UUID, handover: Handover, remaining: Mapping[UUID, int], location: str = MAIN
+) -> dict[UUID, Decimal]:
     """Take the units of a hand-over from the stock on hand, so that of its products these units stay reserved.
 
-    Idempotent.
+    Returns and raises as `fulfil` does. Idempotent, and so is its result until the order changes again.
     """
-    _run_operations(
-        {
-            item.product_id: Operation(
-                Action.HAND_OVER,
-                operation_id_of(order_id, item.product_id),
-                remaining[item.product_id],
-                order_id=order_id,
-                made_by=handover.by,
-                order_version=handover.version,
-            )
-            for item in handover.items
-        }
-    )
+    operations = {
+        item.product_id: Operation(
+            Action.HAND_OVER,
+            operation_id_of(order_id, item.product_id),
+            remaining[item.product_id],
+            order_id=order_id,
+            made_by=handover.by,
+            order_version=handover.version,
+        )
+        for item in handover.items
+    }
+    return _take(operations, location)
 
 
-def return_items(order_id: UUID, returned: Handover) -> None:
-    """Put the units of a return that are not written off back into the stock, each product exactly once."""
+def _take(operations: Mapping[UUID, Operation], location: str) -> dict[UUID, Decimal]:
+    """Take reserved units, and return the known values that left."""
+    taken = {}
+    for product_id, one in _run_operations(locate(operations, location)).items():
+        value = one.decision.value
+        if one.decision.refusal is not None:
+            value = _find_value_taken(StockPlace(product_id, location), operations[product_id])
+        if value is not None:
+            taken[product_id] = value
+    return taken
+
+
+def _find_value_taken(place: StockPlace, operation: Operation) -> Decimal | None:
+    """Explain why a stock holds nothing for an order. Usually the units were taken, and the stock has forgotten it."""
+    last = balances.find_last_movement(place, operation.operation_id)
+    if last is None:
+        raise Conflict(f"Order {operation.order_id} has not reserved product {place.product_id} at {place.location}.")
+    if last.reason == Action.FULFIL:
+        return last.moved_value if operation.action is Action.FULFIL else None
+    if operation.action is Action.FULFIL:  # the audit reports it, too
+        log.error("reservation_not_held", order_id=str(operation.order_id), stock_id=str(place.stock_id))
+    return None
+
+
+def return_items(
+    order_id: UUID, returned: Handover, location: str = MAIN, values: Mapping[UUID, Decimal] | None = None
+) -> None:
+    """Put the units of a return that are not written off back into the stock, each product exactly once.
+
+    `values` are those that the units bring back, where they are known.
+    """
     operations = {
         product_id: Operation(
             Action.RETURN,
@@ -202,22 +252,18 @@ def return_items(order_id: UUID, returned: Handover) -> None:
             order_id=order_id,
             note=returned.note,
             made_by=returned.by,
+            value=(values or {}).get(product_id),
         )
         for product_id, quantity in returned.restocked.items()
     }
     if clocks.now() - returned.at > timedelta(seconds=INTENT_TTL_S):  # its row in the stock may have expired
+        since = returned.at - clocks.WORST_SKEW
         operations = {
             product_id: operation
             for product_id, operation in operations.items()
-            if not _has_movement(product_id, operation.operation_id, since=returned.at - clocks.WORST_SKEW)
+            if not balances.find_last_movement(StockPlace(product_id, location), operation.operation_id, since=since)
         }
-    _run_operations(operations)
-
-
-def _has_movement(product_id: UUID, operation_id: UUID, *, since: datetime) -> bool:
-    """Tell whether an operation has changed a stock since this time (naive UTC)."""
-    movements = read_back(stocks.find(product_id, serial=True), since=since)
-    return any(movement.operation_id == operation_id for movement in movements)
+    _run_operations(locate(operations, location))
 
 
 def _build_operations(
@@ -233,16 +279,5 @@ def _build_operations(
 
 
 def _run_operations(operations: Mapping[UUID, Operation]) -> dict[UUID, CompletedOperation]:
-    """Do one operation on the stock of each of these products, in parallel."""
-    futures = {product_id: WRITERS.submit(product_id, operation) for product_id, operation in operations.items()}
-    wait(futures.values(), timeout=context.remaining_s())
-    completed: dict[UUID, CompletedOperation] = {}
-    errors: list[StoreError] = []
-    for product_id, future in futures.items():
-        try:
-            completed[product_id] = await_completion(future)
-        except StoreError as error:
-            errors.append(error)
-    if errors:
-        raise next((error for error in errors if isinstance(error, OutcomeUnknown)), errors[0])
-    return completed
+    """Do the operations of an order. All of them pass here, where a test can keep the stocks in memory."""
+    return balances.run_together(operations)

@@ -14,7 +14,7 @@ from typing import TYPE_CHECKING, NamedTuple
 from store_manager.services.stock.drains import MAX_REMEMBERED_PRODUCTS
 
 if TYPE_CHECKING:
-    from uuid import UUID
+    from store_manager.models.stocks import StockId
 
 REMEMBERED_S = 10.0
 """For how long after a lost race a product counts as shared with other processes."""
@@ -36,30 +36,30 @@ class Rivals:
     """The products that other processes write too. Only the writer of a product calls these methods for it."""
 
     def __init__(self) -> None:
-        self._rivalries: dict[UUID, _Rivalry] = {}
+        self._rivalries: dict[StockId, _Rivalry] = {}
 
-    def is_shared(self, product_id: UUID) -> bool:
+    def is_shared(self, stock_id: StockId) -> bool:
         """Tell whether this process has recently lost a race for a product."""
-        return self._find(product_id) is not None
+        return self._find(stock_id) is not None
 
-    def note_batch(self, product_id: UUID, *, lost_races: int, took_s: float) -> None:
+    def note_batch(self, stock_id: StockId, *, lost_races: int, took_s: float) -> None:
         """Adapt the pause of a product to a batch that has just ended."""
-        known = self._find(product_id)
+        known = self._find(stock_id)
         if lost_races:
             attempt_s = took_s / (lost_races + 1)
             wanted_s = max(GROWTH * known.pause_s, FIRST_PAUSE_ATTEMPTS * attempt_s) if known else 0.0
             if len(self._rivalries) > MAX_REMEMBERED_PRODUCTS:
                 self._rivalries.clear()
             pause_s = min(wanted_s, MAX_PAUSE_ATTEMPTS * attempt_s, MAX_PAUSE_S)
-            self._rivalries[product_id] = _Rivalry(pause_s, time.monotonic() + REMEMBERED_S)
+            self._rivalries[stock_id] = _Rivalry(pause_s, time.monotonic() + REMEMBERED_S)
         elif known:
-            self._rivalries[product_id] = known._replace(pause_s=DECAY * known.pause_s)
+            self._rivalries[stock_id] = known._replace(pause_s=DECAY * known.pause_s)
 
-    def choose_pause_s(self, product_id: UUID) -> float:
+    def choose_pause_s(self, stock_id: StockId) -> float:
         """Return how long to leave a product to the others. It varies, so that two processes do not stay in step."""
-        known = self._find(product_id)
+        known = self._find(stock_id)
         return known.pause_s * random.uniform(0.5, 1.5) if known else 0.0  # noqa: S311 - no secret
 
-    def _find(self, product_id: UUID) -> _Rivalry | None:
-        known = self._rivalries.get(product_id)
+    def _find(self, stock_id: StockId) -> _Rivalry | None:
+        known = self._rivalries.get(stock_id)
         return known if known and time.monotonic() < known.end_s else None

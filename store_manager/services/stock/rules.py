@@ -13,12 +13,15 @@ from store_manager.models.base import MAX_QUANTITY
 from store_manager.models.stocks import DONE, HELD, RELEASED, VOID
 from store_manager.models.stocks import FULFILLED as TAKEN
 from store_manager.services.common.versions import is_expected
+from store_manager.services.stock import values
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Mapping
+    from decimal import Decimal
     from uuid import UUID
 
     from store_manager.models.products import Product
+    from store_manager.models.stocks import Stock, StockPlace
 
 
 class Action(StrEnum):
@@ -32,6 +35,13 @@ class Action(StrEnum):
     RETURN = "RETURNED"
     COUNT = "COUNTED"
     ADJUST = "ADJUSTED"
+    REVALUE = "REVALUED"
+    SEND = "SENT"
+    RECEIVE = "ARRIVED"
+
+
+BY_HAND = (Action.COUNT, Action.ADJUST, Action.REVALUE)
+"""What a person does to a stock directly, without an order or a consignment."""
 
 
 @dataclass(frozen=True)
@@ -46,6 +56,9 @@ class Operation:
     A reservation with `finds_missing` is never short: it adds the missing units to those on hand. With `finds_all` it
     adds all its units, because a count has already taken them off.
     `is_sale` marks both steps of a sale in one call, where the second takes exactly the `quantity` of the first.
+    `value` is that of the units that move, if the caller knows it. `unit_cost` is that of a delivery or a revaluation,
+    and needs the `product`. `place` may be left out at the main location. With `is_of_new_product`, the caller tidies
+    the lists of low stock.
     """
 
     action: Action
@@ -61,6 +74,11 @@ class Operation:
     finds_missing: bool = False
     finds_all: bool = False
     is_sale: bool = False
+    is_of_new_product: bool = False
+    consignment_id: UUID | None = None
+    value: Decimal | None = None
+    unit_cost: Decimal | None = None
+    place: StockPlace | None = None
     product: Product | None = field(default=None, compare=False, repr=False)
 
     def __post_init__(self) -> None:
@@ -71,16 +89,22 @@ class Operation:
     @property
     def is_remembered(self) -> bool:
         """Whether a row records the operation, so that it is done only once."""
-        return self.digest is not None or self.action not in (Action.COUNT, Action.ADJUST)
+        return self.digest is not None or self.action not in BY_HAND
 
 
 @dataclass(frozen=True)
 class Balance:
-    """The units of a stock. A stock that was never counted has version 0."""
+    """The units of a stock, and their value if it is known. A stock that was never counted has version 0."""
 
     on_hand: int = 0
     reserved: int = 0
     version: int = 0
+    value: Decimal | None = None
+
+    @classmethod
+    def of(cls, head: Stock | None) -> Balance:
+        """Return the balance of a stock's first row, which may not exist yet."""
+        return cls() if head is None else cls(head.on_hand, head.reserved, head.version, head.value)
 
     @property
     def available(self) -> int:
@@ -90,11 +114,15 @@ class Balance:
 
 @dataclass(frozen=True)
 class Reservation:
-    """The recorded state of an operation, how many units it holds, and which version of its order has set that."""
+    """The recorded state of an operation, how many units it holds, and which version of its order has set that.
+
+    `value` is that of the units that its last movement took or brought.
+    """
 
     held: int
     state: str
     order_version: int | None = None
+    value: Decimal | None = None
 
 
 class Refusal(StrEnum):
@@ -114,7 +142,8 @@ class Decision:
     """The result of one operation.
 
     `after` is the balance after it; `changes` says whether it makes a new version of the stock. An operation without a
-    `refusal` is done, now or before. `state` and `held` are to be recorded for the operation.
+    `refusal` is done, now or before. `state` and `held` are to be recorded for the operation. `value` is that
+    of the units that it took or brought, now or before. `opening_value` is what it has valued the other units at.
     """
 
     operation: Operation
@@ -125,6 +154,9 @@ class Decision:
     reserved_delta: int = 0
     held: int = 0
     state: str | None = None
+    value: Decimal | None = None
+    value_delta: Decimal | None = None
+    opening_value: Decimal | None = None
 
 
 def decide_all(
@@ -139,11 +171,13 @@ def decide_all(
     for operation in operations:
         reservation = known.get(operation.operation_id)
         if reservation is not None and reservation.state == DONE:
-            decision = Decision(operation, balance)
+            decision = Decision(operation, balance, value=reservation.value)
         else:
             decision = decide(balance, operation, reservation)
         if decision.state is not None:
-            known[operation.operation_id] = Reservation(decision.held, decision.state, operation.order_version)
+            known[operation.operation_id] = Reservation(
+                decision.held, decision.state, operation.order_version, decision.value
+            )
         balance = decision.after
         decisions.append(decision)
     return decisions
@@ -153,6 +187,13 @@ def decide(balance: Balance, operation: Operation, reservation: Reservation | No
     """Apply one operation to a balance; `reservation` is what is recorded of the operation so far."""
     if operation.expected_version is not None and not is_expected(balance.version, operation.expected_version):
         return Decision(operation, balance, Refusal.STALE)
+    decision = _decide_units(balance, operation, reservation)
+    if decision.changes:
+        return _with_value(balance, decision)
+    return replace(decision, value=reservation.value) if reservation and not decision.refusal else decision
+
+
+def _decide_units(balance: Balance, operation: Operation, reservation: Reservation | None) -> Decision:  # noqa: C901
     match operation.action:
         case Action.RESERVE:
             decision = _reserve(balance, operation, reservation)
@@ -164,13 +205,54 @@ def decide(balance: Balance, operation: Operation, reservation: Reservation | No
             decision = _change(balance, operation, reservation)
         case Action.HAND_OVER:
             decision = _hand_over(balance, operation, reservation)
-        case Action.RETURN:  # never refused: the order has noted the return
+        case Action.RETURN | Action.RECEIVE:  # never refused: the order or the consignment has noted it
             decision = _accept(balance, operation, delta=operation.quantity, state=DONE, held=operation.quantity)
+        case Action.SEND:
+            units = min(operation.quantity, balance.available)
+            decision = _accept(balance, operation, delta=-units, state=DONE, held=units)
+        case Action.REVALUE:
+            decision = _accept(balance, operation, state=DONE if operation.is_remembered else None)
         case Action.COUNT:
             decision = _count(balance, operation)
         case Action.ADJUST:
             decision = _change_on_hand(balance, operation, operation.quantity, refusal=Refusal.BELOW_ZERO)
     return decision
+
+
+def _with_value(before: Balance, decision: Decision) -> Decision:
+    """Return an accepted decision with what it does to the value. Every action passes here."""
+    operation, delta = decision.operation, decision.delta
+    product, given = operation.product, operation.value
+    if product is not None and operation.unit_cost is not None:
+        units = before.on_hand if operation.action is Action.REVALUE else delta
+        given = values.at_unit_cost(product, units, operation.unit_cost)
+    elif given is None and operation.action is Action.RECEIVE and before.value is not None:
+        given = values.at_product_cost(product, delta)
+    if operation.action is Action.REVALUE:
+        valued = values.Valuation(after=given, opening=given if before.value is None else None)
+    elif delta > 0:
+        valued = values.add(before.value, before.on_hand, delta, given, product)
+    else:
+        valued = values.take(before.value, before.on_hand, -delta, given if delta else None)
+    if valued.after is None and before.value is None:
+        return decision
+    return replace(
+        decision,
+        after=replace(decision.after, value=valued.after),
+        value=valued.moved,
+        value_delta=None if valued.after is None else valued.after - (before.value or 0),
+        opening_value=valued.opening,
+    )
+
+
+def may_need_cost(before: Balance, decision: Decision) -> bool:
+    """Tell whether the value of a decision may depend on the product, which its operation must then have."""
+    operation = decision.operation
+    if decision.delta <= 0:
+        return False
+    if before.on_hand == 0 or operation.action is Action.RECEIVE:
+        return True
+    return before.value is None and operation.value is not None
 
 
 def _reserve(balance: Balance, operation: Operation, reservation: Reservation | None) -> Decision:

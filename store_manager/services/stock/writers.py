@@ -1,4 +1,4 @@
-"""Stock writers: one for each product in this process, which writes all waiting operations as one conditional batch.
+"""Stock writers: one for each stock in this process, which writes all waiting operations as one conditional batch.
 
 A conditional write locks its partition for several round trips, so a hot product sells faster when many sales share one
 write. Callers submit their operation and wait; a thread of the pool writes. Each batch is conditioned on the stock's
@@ -18,16 +18,17 @@ import time
 from collections import deque
 from concurrent.futures import Future, ThreadPoolExecutor
 from concurrent.futures import TimeoutError as FutureTimeout
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from typing import TYPE_CHECKING, NamedTuple
 from uuid import UUID, uuid5
 
 import structlog
 
-from store_manager.dao import conditional, stocks
+from store_manager.dao import conditional, products, stocks
 from store_manager.database import context
 from store_manager.database.stats import StatementStats
 from store_manager.errors import Contended, DatabaseUnavailable, OutcomeUnknown, StoreError
+from store_manager.models.locations import MAIN
 from store_manager.models.stocks import (
     DONE,
     HEAD,
@@ -37,15 +38,26 @@ from store_manager.models.stocks import (
     OPERATION,
     VOID,
     Stock,
+    StockId,
     StockMovement,
     StockOperation,
+    StockPlace,
 )
-from store_manager.services.common import clocks
+from store_manager.services.common import clocks, upgrades
 from store_manager.services.common.versions import ABSENT
 from store_manager.services.indexes import low_stock
 from store_manager.services.stock.drains import MAX_REMEMBERED_PRODUCTS, Drains
 from store_manager.services.stock.rivals import Rivals
-from store_manager.services.stock.rules import Action, Balance, Decision, Operation, Reservation, decide_all
+from store_manager.services.stock.rules import (
+    BY_HAND,
+    Action,
+    Balance,
+    Decision,
+    Operation,
+    Reservation,
+    decide_all,
+    may_need_cost,
+)
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Mapping
@@ -98,80 +110,80 @@ class StockWriters:
 
     def __init__(self) -> None:
         self._lock = threading.Lock()
-        self._queues: dict[UUID, deque[_QueuedOperation]] = {}
+        self._queues: dict[StockId, deque[_QueuedOperation]] = {}
         self._pool = ThreadPoolExecutor(THREADS, thread_name_prefix="stock-writer")
-        self._prefetched: dict[UUID, Stock] = {}
+        self._prefetched: dict[StockId, Stock] = {}
         self._drains = Drains()
         self._rivals = Rivals()
 
-    def prefetch_heads(self, product_ids: Iterable[UUID]) -> dict[UUID, Stock]:
+    def prefetch_heads(self, stock_ids: Iterable[StockId]) -> dict[StockId, Stock]:
         """Read the balances of these products for writers that will start soon; raises as `dao.stocks.find_many`.
 
         Products that have a writer are left out: it knows their balance.
         """
-        heads = stocks.find_many([product_id for product_id in product_ids if product_id not in self._queues])
+        heads = stocks.find_many([stock_id for stock_id in stock_ids if stock_id not in self._queues])
         with self._lock:
             if len(self._prefetched) > MAX_REMEMBERED_PRODUCTS:
                 self._prefetched.clear()
-            for product_id, head in heads.items():
-                known = self._prefetched.get(product_id)
+            for stock_id, head in heads.items():
+                known = self._prefetched.get(stock_id)
                 if known is None or known.version < head.version:
-                    self._prefetched[product_id] = head
+                    self._prefetched[stock_id] = head
         return heads
 
-    def submit(self, product_id: UUID, operation: Operation) -> Future[CompletedOperation]:
+    def submit(self, stock_id: StockId, operation: Operation) -> Future[CompletedOperation]:
         """Queue an operation for its product's writer; wait for the result with `await_completion`."""
         terms = context.current()
         queued = _QueuedOperation(operation, math.inf if terms.end_s is None else terms.end_s, terms.stats)
         with self._lock:
-            queue = self._queues.get(product_id)
+            queue = self._queues.get(stock_id)
             if queue is not None:
                 queue.append(queued)
                 return queued.future
-            self._queues[product_id] = deque([queued])
+            self._queues[stock_id] = deque([queued])
         try:
-            self._pool.submit(self._run, product_id)
+            self._pool.submit(self._run, stock_id)
         except RuntimeError as error:  # no thread can be started
-            self._fail_queue(product_id, error)
+            self._fail_queue(stock_id, error)
         return queued.future
 
-    def _run(self, product_id: UUID) -> None:
+    def _run(self, stock_id: StockId) -> None:
         """Write batches for a product until its queue is empty."""
         try:
-            head = self._prefetched.pop(product_id, None)
+            head = self._prefetched.pop(stock_id, None)
             # The same reading of the clock decides which operations have expired and how long the batch of the others
             # may take. With two readings, a process that was frozen in between would gain time for operations about
             # which recovery has decided meanwhile.
-            while batch := self._dequeue(product_id, started_s := time.monotonic()):
+            while batch := self._dequeue(stock_id, started_s := time.monotonic()):
                 end_s = max(started_s + MIN_BATCH_TIMEOUT_S, *(queued.end_s for queued in batch))
                 if end_s == math.inf:  # a caller without a deadline
                     end_s = started_s + conditional.MAX_RETRY_S
-                head = self._write_batch(product_id, batch, head, end_s)
-                if pause_s := self._rivals.choose_pause_s(product_id):
+                head = self._write_batch(stock_id, batch, head, end_s)
+                if pause_s := self._rivals.choose_pause_s(stock_id):
                     time.sleep(pause_s)
-                elif len(batch) > 1 or self._queues.get(product_id):
-                    self._regroup(product_id, len(batch))
+                elif len(batch) > 1 or self._queues.get(stock_id):
+                    self._regroup(stock_id, len(batch))
         except BaseException as error:
-            self._fail_queue(product_id, error)
-            log.exception("stock_writer_failed", product_id=str(product_id))
+            self._fail_queue(stock_id, error)
+            log.exception("stock_writer_failed", product_id=str(stock_id))
 
-    def _fail_queue(self, product_id: UUID, cause: BaseException) -> None:
+    def _fail_queue(self, stock_id: StockId, cause: BaseException) -> None:
         """Fail every queued operation of a product; the next one starts a new writer."""
         with self._lock:
-            queue = self._queues.pop(product_id, deque())
+            queue = self._queues.pop(stock_id, deque())
         for queued in queue:
             if queued.future.set_running_or_notify_cancel():
                 error = DatabaseUnavailable("The writer of this product's stock has failed; nothing was changed.")
                 error.__cause__ = cause
                 queued.future.set_exception(error)
 
-    def _regroup(self, product_id: UUID, answered: int) -> None:
+    def _regroup(self, stock_id: StockId, answered: int) -> None:
         """Give the callers that were just answered a moment to submit their next operation for the next batch.
 
         Otherwise the callers of a hot product split into two groups that take turns forever: each batch contains only
         one group, and each caller also waits for the batch of the other one.
         """
-        queue = self._queues.get(product_id, ())
+        queue = self._queues.get(stock_id, ())
         waiting = len(queue)
         everybody = min(waiting + answered, MAX_BATCH_SIZE)
         for _ in range(MAX_REGROUP_PAUSES):
@@ -182,7 +194,7 @@ class StockWriters:
             if waiting == before:
                 return  # the missing callers have nothing more to submit
 
-    def _dequeue(self, product_id: UUID, now_s: float) -> list[_QueuedOperation]:
+    def _dequeue(self, stock_id: StockId, now_s: float) -> list[_QueuedOperation]:
         """Take the next batch from a product's queue; an empty one ends the writer.
 
         Operations with the same id, such as a reservation and its release by recovery, go into different batches:
@@ -192,27 +204,27 @@ class StockWriters:
         operation_ids: set[UUID] = set()
         with self._lock:
             # The pool may still run a writer whose thread could not be started; by then its queue is gone.
-            queue = self._queues.get(product_id, deque())
+            queue = self._queues.get(stock_id, deque())
             while queue and len(batch) < MAX_BATCH_SIZE and queue[0].operation.operation_id not in operation_ids:
                 queued = queue.popleft()
                 if queued.end_s > now_s and queued.future.set_running_or_notify_cancel():
                     batch.append(queued)
                     operation_ids.add(queued.operation.operation_id)
             if not batch:
-                self._queues.pop(product_id, None)
+                self._queues.pop(stock_id, None)
         return batch
 
     def _write_batch(
-        self, product_id: UUID, batch: list[_QueuedOperation], head: Stock | None, end_s: float
+        self, stock_id: StockId, batch: list[_QueuedOperation], head: Stock | None, end_s: float
     ) -> Stock | None:
         """Write a batch and answer its callers; return the new balance, None if it is not known."""
-        started_s, is_shared = time.monotonic(), self._rivals.is_shared(product_id)
+        started_s, is_shared = time.monotonic(), self._rivals.is_shared(stock_id)
         try:
             stats = StatementStats()
             with context.statements(end_s=end_s, stats=stats):
                 operations = [queued.operation for queued in batch]
-                copied = self._drains.copied.get(product_id)
-                completed, head, lost = _commit_operations(product_id, operations, None if is_shared else head, copied)
+                copied = self._drains.copied.get(stock_id)
+                completed, head, lost = _commit_operations(stock_id, operations, None if is_shared else head, copied)
         except BaseException as error:  # noqa: BLE001 - the callers must be told of any error
             for queued in batch:
                 # Each caller adds details of its own to a StoreError; other errors can't always be copied.
@@ -222,14 +234,12 @@ class StockWriters:
             batch[0].stats.absorb(stats)
         for queued, one in zip(batch, completed, strict=True):
             queued.future.set_result(one)
-        self._rivals.note_batch(product_id, lost_races=lost, took_s=time.monotonic() - started_s)
+        self._rivals.note_batch(stock_id, lost_races=lost, took_s=time.monotonic() - started_s)
         if head is not None:
             # Replace what was read before this batch, and keep the balance for a sale that takes its units next.
-            if product_id in self._prefetched or any(
-                one.is_sale and one.action is Action.RESERVE for one in operations
-            ):
-                self._prefetched[product_id] = head
-            self._drains.consider(head, is_shared=self._rivals.is_shared(product_id))
+            if stock_id in self._prefetched or any(one.is_sale and one.action is Action.RESERVE for one in operations):
+                self._prefetched[stock_id] = head
+            self._drains.consider(head, is_shared=self._rivals.is_shared(stock_id))
         return head
 
 
@@ -247,28 +257,33 @@ def await_completion(future: Future[CompletedOperation]) -> CompletedOperation:
 
 
 def _commit_operations(
-    product_id: UUID, operations: list[Operation], head: Stock | None, copied: stocks.LedgerCopy | None
+    stock_id: StockId, operations: list[Operation], head: Stock | None, copied: stocks.LedgerCopy | None
 ) -> _Committed:
     """Write all changes of these operations. `head` is the balance to start from, None to read it."""
     is_serial = False  # whether to read at SERIAL
     failed_versions: set[int] = set()
+    place = operations[0].place or StockPlace(stock_id)
+    is_main = place.location == MAIN  # only its stocks are in the lists of low stock
     # A first count needs no read: its batch applies only if there is no stock yet.
     is_known = head is not None or operations[0].expected_version == ABSENT
     for pause_s in conditional.attempts():
         if not is_known:
-            head = stocks.find(product_id, serial=is_serial)
-        balance = Balance() if head is None else Balance(head.on_hand, head.reserved, head.version)
+            head = stocks.find(stock_id, serial=is_serial)
+        balance = Balance.of(head)
         is_known = False
         if not is_serial and balance.version in failed_versions:  # no race was lost, or a replica is behind
             is_serial = True
             continue
-        recorded = _read_reservations(product_id, operations, is_serial=is_serial, is_retry=bool(failed_versions))
+        recorded = _read_reservations(stock_id, operations, is_serial=is_serial, is_retry=bool(failed_versions))
         decisions = decide_all(balance, operations, recorded)
         if not is_serial and not all(decision.changes for decision in decisions):
             is_serial = True
             continue
+        if any(map(may_need_cost, [balance, *(one.after for one in decisions)], decisions)):
+            operations = _add_product(place, operations)
+            decisions = decide_all(balance, _without_early_costs(operations), recorded)
         at, lost_races = clocks.now(), len(failed_versions - {balance.version})
-        changes = [_build_change(product_id, one, at, recorded) if one.changes else None for one in decisions]
+        changes = [build_change(stock_id, one, at, recorded) if one.changes else None for one in decisions]
         written = [change for change in changes if change is not None]
         completed = [
             CompletedOperation(decision, change.movement if change else None)
@@ -278,23 +293,14 @@ def _commit_operations(
             return _Committed(completed, head, lost_races)
         last = decisions[-1].after
         product = next((operation.product for operation in operations if operation.product is not None), None)
-        if last.available < balance.available:
-            low_stock.add_before_fall(product_id, product, balance.available, last.available)
+        if is_main and last.available < balance.available:
+            low_stock.add_before_fall(place.product_id, product, balance.available, last.available)
         drained = 0 if head is None else head.drained
         removed = copied if copied is not None and copied.drained == drained else None
-        after = Stock(
-            product_id=product_id,
-            kind=HEAD,
-            sequence=0,
-            operation_id=NO_OPERATION,
-            on_hand=last.on_hand,
-            reserved=last.reserved,
-            version=last.version,
-            updated_at=at,
-            drained=removed.last_version if removed else drained,
-        )
+        after = build_head(place, last, at, removed.last_version if removed else drained)
         if stocks.commit(head, after, written, removed):
-            if product is not None and last.available > balance.available:
+            has_risen = last.available > balance.available and not operations[0].is_of_new_product
+            if is_main and product is not None and has_risen:
                 low_stock.remove_after_rise(product, balance.available, last.available, at)
             return _Committed(completed, after, lost_races)
         failed_versions.add(balance.version)
@@ -302,8 +308,25 @@ def _commit_operations(
     raise Contended("Other requests kept changing the stock of this product; nothing was changed.")
 
 
+def _add_product(place: StockPlace, operations: list[Operation]) -> list[Operation]:
+    """Give every operation the product, which is read unless a caller has just read it."""
+    product = next((one.product for one in operations if one.product is not None), None)
+    product = product or products.find(place.product_id)
+    return [replace(one, product=one.product or product) for one in operations]
+
+
+def _without_early_costs(operations: list[Operation]) -> list[Operation]:
+    """Keep a product's cost from giving a stock its first value while old servers may run: they would not update it.
+
+    A value that exists or is given shows that the upgrade is finished, even if this process does not know it yet.
+    """
+    if upgrades.is_finished():
+        return operations
+    return [replace(one, product=None) if one.value is None and one.unit_cost is None else one for one in operations]
+
+
 def _read_reservations(
-    product_id: UUID, operations: list[Operation], *, is_serial: bool, is_retry: bool = False
+    stock_id: StockId, operations: list[Operation], *, is_serial: bool, is_retry: bool = False
 ) -> dict[UUID, Reservation]:
     """Return what is recorded of these operations.
 
@@ -323,21 +346,42 @@ def _read_reservations(
         if operation.operation_id not in assumed
         if operation.action in CHANGE_RESERVATIONS or (reads_all and operation.is_remembered)
     ]
-    rows = stocks.find_operations(product_id, operation_ids, serial=is_serial) if operation_ids else {}
-    return assumed | {key: Reservation(row.held, row.operation_state, row.order_version) for key, row in rows.items()}
+    rows = stocks.find_operations(stock_id, operation_ids, serial=is_serial) if operation_ids else {}
+    return assumed | {
+        key: Reservation(row.held, row.operation_state, row.order_version, row.moved_value) for key, row in rows.items()
+    }
 
 
-def _build_change(
-    product_id: UUID, decision: Decision, at: datetime, recorded: Mapping[UUID, Reservation]
+def build_head(place: StockPlace, balance: Balance, at: datetime | None, drained: int = 0) -> Stock:
+    """Return the first row of a stock with this balance."""
+    is_main = place.location == MAIN
+    return Stock(
+        product_id=place.stock_id,
+        kind=HEAD,
+        sequence=0,
+        operation_id=NO_OPERATION,
+        on_hand=balance.on_hand,
+        reserved=balance.reserved,
+        version=balance.version,
+        value=balance.value,
+        updated_at=at,
+        drained=drained,
+        branch=None if is_main else place.location,
+        branch_product_id=None if is_main else place.product_id,
+    )
+
+
+def build_change(
+    stock_id: StockId, decision: Decision, at: datetime, recorded: Mapping[UUID, Reservation]
 ) -> stocks.StockChange:
     """Return the rows to write for one operation: its movement, and the record of the operation if it needs one."""
     operation = decision.operation
-    has_own_movement_id = operation.action not in (Action.COUNT, Action.ADJUST)
+    has_own_movement_id = operation.action not in BY_HAND
     reason = operation.reason or (VOID if decision.state == VOID else operation.action.value)
     # A reservation and its end have the same operation id, but are two movements; so are hand-overs in parts.
     name = reason if operation.order_version is None else f"{reason} {operation.order_version}"
     movement = StockMovement(
-        product_id=product_id,
+        product_id=stock_id,
         kind=MOVEMENT,
         sequence=decision.after.version,
         operation_id=operation.operation_id,
@@ -349,11 +393,14 @@ def _build_change(
         order_id=operation.order_id,
         created_at=at,
         created_by=operation.made_by,
+        value_delta=decision.value_delta,
+        opening_value=decision.opening_value,
+        consignment_id=operation.consignment_id,
     )
     if decision.state is None:
         return stocks.StockChange(movement)
     record = StockOperation(
-        product_id=product_id,
+        product_id=stock_id,
         kind=OPERATION,
         sequence=0,
         operation_id=operation.operation_id,
@@ -364,5 +411,7 @@ def _build_change(
         request_digest=operation.digest,
         done_version=decision.after.version if decision.state == DONE else None,
         order_version=operation.order_version,
+        consignment_id=operation.consignment_id,
+        moved_value=decision.value,
     )
     return stocks.StockChange(movement, record, recorded.get(operation.operation_id))

@@ -1,0 +1,123 @@
+"""What a consignment does to stocks: one sends units, another receives them.
+
+Each operation is done once, and returns the same result when it is repeated.
+"""
+
+from __future__ import annotations
+
+from datetime import timedelta
+from typing import TYPE_CHECKING, NamedTuple
+from uuid import UUID, uuid5
+
+from store_manager.dao import stocks
+from store_manager.errors import OutcomeUnknown
+from store_manager.models.orders import INTENT_TTL_S
+from store_manager.models.stocks import StockPlace
+from store_manager.services.common import clocks
+from store_manager.services.stock import balances
+from store_manager.services.stock.rules import Action, Operation
+
+if TYPE_CHECKING:
+    from collections.abc import Mapping
+    from datetime import datetime
+    from decimal import Decimal
+
+
+class Moved(NamedTuple):
+    """The units that left a stock or came into it, their value or None if it is unknown, and when (naive UTC).
+
+    `version` is that of the movement.
+    """
+
+    units: int
+    value: Decimal | None
+    at: datetime
+    version: int
+
+
+def sending_id_of(consignment_id: UUID, product_id: UUID) -> UUID:
+    """Return the id of the operation by which a consignment takes a product from its source."""
+    return uuid5(consignment_id, f"{product_id} sent")
+
+
+def arrival_id_of(consignment_id: UUID, product_id: UUID, number: int) -> UUID:
+    """Return the id of the operation by which a product comes in with the arrival of this number."""
+    return uuid5(consignment_id, f"{product_id} arrival {number}")
+
+
+def send(
+    consignment_id: UUID,
+    units: Mapping[UUID, int],
+    location: str,
+    *,
+    made_by: str | None = None,
+    since: datetime | None = None,
+) -> dict[UUID, Moved]:
+    """Take the available units of each product, at most those asked for, perhaps none. Never refused.
+
+    `since`, here and below, is when the step was decided (naive UTC). A stock forgets an operation after 60 days, so
+    an old step is first looked for in the movements.
+    """
+    operations = {
+        product_id: Operation(
+            Action.SEND,
+            sending_id_of(consignment_id, product_id),
+            quantity,
+            made_by=made_by,
+            consignment_id=consignment_id,
+        )
+        for product_id, quantity in units.items()
+    }
+    return _run_once(operations, location, since)
+
+
+def receive(
+    consignment_id: UUID,
+    number: int,
+    items: Mapping[UUID, tuple[int, Decimal | None]],
+    location: str,
+    *,
+    made_by: str | None = None,
+    since: datetime | None = None,
+) -> dict[UUID, Moved]:
+    """Add the units of an arrival with their value, also those of a retired product. Never refused.
+
+    Units of unknown value come at the product's cost, as they were reported in transit, or else at the average.
+    """
+    operations = {
+        product_id: Operation(
+            Action.RECEIVE,
+            arrival_id_of(consignment_id, product_id, number),
+            quantity,
+            made_by=made_by,
+            consignment_id=consignment_id,
+            value=value,
+        )
+        for product_id, (quantity, value) in items.items()
+    }
+    return _run_once(operations, location, since)
+
+
+def _run_once(operations: Mapping[UUID, Operation], location: str, since: datetime | None) -> dict[UUID, Moved]:
+    moved = {}
+    if since is not None and clocks.now() - since > timedelta(seconds=INTENT_TTL_S):
+        for product_id, operation in operations.items():
+            place = StockPlace(product_id, location)
+            if found := balances.find_last_movement(place, operation.operation_id, since=since - clocks.WORST_SKEW):
+                moved[product_id] = Moved(abs(found.delta), found.moved_value, found.created_at, found.sequence)
+    rest = {key: operation for key, operation in operations.items() if key not in moved}
+    for product_id, one in balances.run_together(balances.locate(rest, location)).items():
+        if one.movement is not None:
+            moved[product_id] = Moved(
+                one.decision.held, one.decision.value, one.movement.created_at, one.movement.sequence
+            )
+        else:
+            moved[product_id] = _read_recorded(StockPlace(product_id, location), rest[product_id].operation_id)
+    return moved
+
+
+def _read_recorded(place: StockPlace, operation_id: UUID) -> Moved:
+    row = stocks.find_operations(place.stock_id, [operation_id]).get(operation_id)
+    if row is None:
+        raise OutcomeUnknown("The stock was changed, but the record of the change can't be read.")
+    return Moved(row.held, row.moved_value, row.changed_at, row.done_version)

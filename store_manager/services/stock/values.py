@@ -1,0 +1,69 @@
+"""The moving average cost: what a movement does to the value of a stock. Pure functions.
+
+Invariant: a value is never negative, is zero when no units are on hand, and has the decimal places of its currency.
+None means unknown. Only an empty stock can lose its value, when units without any cost come in.
+"""
+
+from __future__ import annotations
+
+from decimal import Decimal
+from fractions import Fraction
+from typing import TYPE_CHECKING, NamedTuple
+
+from store_manager.money import ZERO, round_amount, round_to_step
+
+if TYPE_CHECKING:
+    from store_manager.models.products import Product
+
+
+class Valuation(NamedTuple):
+    """The value of the units that came in or left, never negative, and the stock's value afterwards.
+
+    `opening` is what the units on hand were valued at, if their value was unknown until now.
+    """
+
+    moved: Decimal | None = None
+    after: Decimal | None = None
+    opening: Decimal | None = None
+
+
+def share_of(value: Decimal, units: int, of_units: int) -> Decimal:
+    """Return the value of `units` if `of_units` are worth `value`, rounded half up to the places of `value`."""
+    step = Decimal(1).scaleb(min(int(value.as_tuple().exponent), 0))
+    return round_to_step(Fraction(value) * units / of_units if units else ZERO, step)
+
+
+def at_unit_cost(product: Product, units: int, unit_cost: Decimal) -> Decimal:
+    """Return the value of units at a cost that is for the product's `price_per` units, like its price."""
+    return round_amount(Fraction(unit_cost) * units / product.price_per, product.currency)
+
+
+def at_product_cost(product: Product | None, units: int) -> Decimal | None:
+    """Return the value of units at the product's own cost; None if it has none."""
+    return None if product is None or product.cost is None else at_unit_cost(product, units, product.cost)
+
+
+def take(value: Decimal | None, on_hand: int, units: int, exactly: Decimal | None = None) -> Valuation:
+    """Value units that leave: at the average, or at `exactly` as far as the invariant allows."""
+    if value is None:
+        return Valuation()
+    moved = share_of(value, units, on_hand) if exactly is None or units == on_hand else min(exactly, value)
+    return Valuation(moved, value - moved)
+
+
+def add(value: Decimal | None, on_hand: int, units: int, brought: Decimal | None, product: Product | None) -> Valuation:
+    """Value units that come in: at what they `brought`, else at the average, else at the product's cost."""
+    if brought is not None and product is not None:
+        brought = round_amount(brought, product.currency)
+    if not on_hand:
+        moved = at_product_cost(product, units) if brought is None else brought
+        return Valuation(moved, moved)
+    if value is not None:
+        moved = share_of(value, units, on_hand) if brought is None else brought
+        return Valuation(moved, value + moved)
+    if brought is None:
+        return Valuation()
+    opening = at_product_cost(product, on_hand)
+    if opening is None:
+        opening = share_of(brought, on_hand, units)
+    return Valuation(brought, opening + brought, opening)
