@@ -23,12 +23,22 @@ USUAL_PRICE_PER = 1000
 
 _PRICE: dict[str, Any] = {"minimum": 0, "maximum": 1_000_000_000}
 _NAME: dict[str, Any] = {"minLength": 1, "maxLength": 200, "format": "code"}
-_read_details = itemgetter(*SETTABLE, "photo_id")
-_PLAIN = _read_details(DEFAULTS)
+
+BY_LOCATION = ("reorder_points", "reorder_targets")
+"""The maps whose keys are the codes of locations."""
+LATER_DETAILS = ("supplier_sku", "pack_size", "purchase_cost", *BY_LOCATION)
+"""The details that servers of version 1.0.0 do not know. They can be set once the upgrade is finished."""
+
+_read_details = itemgetter(*SETTABLE, "photo_id", *LATER_DETAILS)
+_PLAIN = _read_details(DEFAULTS | dict.fromkeys(LATER_DETAILS))
 
 
 class Cost(columns.Decimal):
     """What the shop pays for something. The API shows it only to roles that may see costs."""
+
+
+class UnitCost(Cost):
+    """A cost with up to four decimal places, as suppliers quote it."""
 
 
 class Product(StoreModel):
@@ -141,6 +151,30 @@ class Product(StoreModel):
     sale_from = writable(columns.DateTime(), "When the sale price begins; null for at once", **RARELY_SET)
     sale_until = writable(columns.DateTime(), "When the regular price applies again; null for never", **RARELY_SET)
     photo_id = shown(columns.UUID(), "Changes with each new photo; null without one")
+    supplier_sku = writable(columns.Text(), "The supplier's code for it", example="AC-1007", **_NAME, **RARELY_SET)
+    pack_size = writable(
+        columns.Integer(),
+        "The units in a pack, if the supplier sells only whole packs",
+        example=6,
+        minimum=1,
+        maximum=1_000_000,
+        **RARELY_SET,
+    )
+    purchase_cost = writable(
+        UnitCost(), "What the supplier asks for it, without taxes; null for `cost`", example="12.4875", **RARELY_SET
+    )
+    reorder_points = writable(
+        columns.Map(columns.Text, columns.Integer, default=None),
+        "By location: it is reordered when at most this many units are available or incoming",
+        example={"main": 10},
+        **RARELY_SET,
+    )
+    reorder_targets = writable(
+        columns.Map(columns.Text, columns.Integer, default=None),
+        "By location: how many units a reorder fills the stock up to",
+        example={"main": 40},
+        **RARELY_SET,
+    )
     option_names = hidden(columns.List(columns.Text, default=None))
     """The order in which the options were given, because Cassandra sorts a map."""
     requested_claims = hidden(columns.List(columns.List(columns.Text), default=None))
@@ -166,7 +200,7 @@ class Product(StoreModel):
         row = product.__dict__
         if "details_json" in row and product.has_outdated_columns:
             row.update(decode_details(product.details_json))
-        for name in ("options", "option_names", "barcodes", "requested_claims"):
+        for name in ("options", "option_names", "barcodes", "requested_claims", *BY_LOCATION):
             if name in row and not row[name]:
                 row[name] = None
         for name in ("sale_from", "sale_until"):
@@ -183,7 +217,7 @@ class Product(StoreModel):
 
     @property
     def details(self) -> Self | None:
-        """The product itself, or None if it is plain: then a response omits the columns from `family` to `photo_id`."""
+        """The product itself, or None if it is plain: then a response omits the columns from `family` on."""
         return None if _read_details(vars(self)) == _PLAIN else self
 
     def price_at(self, at: datetime) -> Decimal:

@@ -352,7 +352,7 @@ def _check_stock_fields(lines: list[dict[str, Any]]) -> None:
 class ProductBatches(StoreResource):
     """Batches of products."""
 
-    @operation(ns, _contract("batch_products", PRODUCT_BATCH, MANAGER))
+    @operation(ns, _contract("batch_products", PRODUCT_BATCH, MANAGER, UpgradeUnfinished))
     def post(self, body: dict[str, Any], query: dict[str, Any], key: IdempotencyKey | None) -> Response:
         """Create or change up to 100 products.
 

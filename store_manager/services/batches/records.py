@@ -130,7 +130,7 @@ def _read_values(text: str | None) -> dict[str, Any] | None:
     if text is None:
         return None
     values: dict[str, Any] = json.loads(text)
-    readers = {"price": Decimal, **ProductDetails.readers}
+    readers = {"price": Decimal, "purchase_cost": Decimal, **ProductDetails.readers}
     return {
         name: readers[name](value) if name in readers and value is not None else value for name, value in values.items()
     }
