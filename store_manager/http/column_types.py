@@ -20,7 +20,7 @@ from cassandra.util import Duration, Time
 from store_manager.http import fields
 from store_manager.http.fields import ColumnField, Convert, read_text, read_whole
 from store_manager.models.exposure import exposure_of
-from store_manager.models.products import Cost
+from store_manager.models.products import Cost, UnitCost
 
 if TYPE_CHECKING:
     from uuid import UUID
@@ -383,6 +383,7 @@ _FIELD_OF: dict[type[columns.Column], type[ColumnField]] = {
     columns.UUID: fields.IdField,
     columns.VarInt: LargeWholeField,
     Cost: fields.CostField,
+    UnitCost: fields.UnitCostField,
 }
 _BITS_OF = {"tinyint": 8, "smallint": 16, "int": 32, "bigint": 64, "counter": 64}
 

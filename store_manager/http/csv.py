@@ -15,6 +15,7 @@ from flask import Response, request
 from werkzeug.datastructures import MIMEAccept
 
 from store_manager.database import context
+from store_manager.http.column_types import MapField
 from store_manager.http.fields import MoneyField, TextField
 from store_manager.http.pagination import MAX_ENTRIES, NEXT
 from store_manager.spreadsheets.formats.escapes import escape
@@ -119,6 +120,8 @@ def _list_rows(
 def _write_cell(field: restx.Raw, value: Any) -> Any:
     if isinstance(field, TextField):
         return escape(value)
+    if isinstance(field, MapField):
+        return escape("; ".join(f"{key}: {_join(one)}" for key, one in value.items()))
     if isinstance(value, bool):
         return str(value).lower()
     return escape(_join(value)) if isinstance(value, (list, dict)) else value

@@ -39,6 +39,9 @@ SEES_COST = "report_margins"
 MAX_MONEY = 10**12
 """The largest amount of money, where a column sets no limit of its own."""
 
+MAX_UNIT_COST = 10**9
+UNIT_COST_PLACES = 4
+
 MAX_WHOLE = 10**19
 """More than any column can hold: a number such as 1e999999999 must not be written out."""
 
@@ -267,7 +270,7 @@ def _write_members(values: dict[str, Any]) -> dict[str, Any]:
 
 def _write_member(name: str, value: Any) -> Any:
     if isinstance(value, Decimal):
-        return _show_cost(value) if name == "cost" else _write_money(value)
+        return {"cost": _show_cost, "purchase_cost": _show_unit_cost}.get(name, _write_money)(value)
     return _write_time(value) if isinstance(value, datetime) else value
 
 
@@ -311,9 +314,13 @@ class MoneyField(ColumnField):
 
     _FORM = re.compile(r"-?[0-9]{1,20}(\.[0-9]{1,20})?")
 
+    def count_places(self) -> int:
+        """Return how many decimal places a given amount may have."""
+        return DECIMAL_PLACES.get()
+
     def schema(self) -> dict[str, Any]:
         """Return the documented string; the limits of a number are told by the description, not by Swagger."""
-        schema, places = super().schema(), DECIMAL_PLACES.get()
+        schema, places = super().schema(), self.count_places()
         sign = "" if self.limits.get("minimum", -1) >= 0 else "-?"
         fraction = rf"(\.[0-9]{{1,{places}}})?" if places else ""
         example = f"{Decimal(schema['example']):.{places}f}"
@@ -336,7 +343,7 @@ class MoneyField(ColumnField):
         least, most = self.limits.get("minimum", -MAX_MONEY), self.limits.get("maximum", MAX_MONEY)
         if not least <= amount <= most:
             raise ValueError(f"must be at least {least}" if amount < least else f"must be at most {most}")
-        places = DECIMAL_PLACES.get()
+        places = self.count_places()
         rounded = amount.quantize(Decimal(1).scaleb(-places))
         if amount != rounded:
             raise ValueError(f"must have {_AT_MOST.get(places, 'no')} decimal places")
@@ -354,6 +361,23 @@ class CostField(MoneyField):
 
     def __init__(self, *, description: str, **options: Any) -> None:
         super().__init__(description=f"{description}. Shown as null if your role lacks `{SEES_COST}`", **options)
+
+
+def _show_unit_cost(cost: Decimal) -> str | None:
+    return _show_cost(cost.normalize())
+
+
+class UnitCostField(CostField):
+    """A cost of 0 or more with up to four decimal places. Zeros beyond the currency's places are not answered."""
+
+    answered_as = _show_unit_cost
+
+    def __init__(self, *, limits: dict[str, Any] | None = None, **options: Any) -> None:
+        super().__init__(limits={"minimum": 0, "maximum": MAX_UNIT_COST, **(limits or {})}, **options)
+
+    def count_places(self) -> int:
+        """Return how many decimal places a given cost may have."""
+        return UNIT_COST_PLACES
 
 
 @lru_cache(maxsize=4096)  # lists show the same rows again and again, and their times took 40 % of writing them

@@ -7,12 +7,15 @@ from typing import Any
 
 from flask_restx import fields as restx
 
-from store_manager.http.column_types import field_of
+from store_manager.controllers.shop.location_fields import LocationField
+from store_manager.http.column_types import MapField, field_of
 from store_manager.http.fields import ObjectField, TextField
 from store_manager.http.representations import Fields, given_field
 from store_manager.models import Product
+from store_manager.models.base import MAX_QUANTITY
 from store_manager.models.exposure import RARELY_SET, exposure_of
 from store_manager.models.product_details import FIXED, SETTABLE
+from store_manager.models.products import BY_LOCATION, LATER_DETAILS
 from store_manager.services.common import texts
 
 MAX_BARCODES = 20
@@ -34,6 +37,20 @@ class OptionsField(ObjectField):
         return super().convert(given)
 
 
+class ByLocationField(MapField):
+    """A value of 0 or more for each of some locations, by their codes."""
+
+    expects = 'an object with the codes of locations, such as {"main": 10}'
+
+    def __init__(self, column: Any, **options: Any) -> None:
+        super().__init__(column, **options)
+        self.parts = [LocationField(), field_of(column.value_col, limits={"minimum": 0, "maximum": MAX_QUANTITY})]
+
+    def convert(self, given: Any) -> Any:
+        """Return the values, or None if there are none."""
+        return super().convert(given) or None
+
+
 class _BarcodeList(restx.List):
     def schema(self) -> dict[str, Any]:
         """Return the list as Swagger documents it."""
@@ -49,10 +66,12 @@ def _field_of(name: str) -> restx.Raw:
     marked: dict[str, Any] = {"description": mark.description, "example": mark.example, "limits": mark.limits}
     if name == "options":
         return OptionsField(nullable=True, **marked)
+    if name in BY_LOCATION:
+        return ByLocationField(column, nullable=True, **marked)
     return field_of(column, nullable=not column.has_default, **marked)
 
 
-DETAILS: Fields = {name: _field_of(name) for name in SETTABLE}
+DETAILS: Fields = {name: _field_of(name) for name in (*SETTABLE, *LATER_DETAILS)}
 DETAILS["barcodes"].container.attribute = None
 CHANGEABLE_DETAILS = {name: field for name, field in DETAILS.items() if name not in FIXED}
 

@@ -10,7 +10,7 @@ from flask_restx import fields as restx
 
 from store_manager.controllers.catalogue.barcode_images import draw_for_label
 from store_manager.controllers.catalogue.product_fields import CHANGEABLE_DETAILS, DETAILS, shown_details
-from store_manager.errors import BarcodeTaken, Conflict, NotFound, ProductNotFound, SkuTaken
+from store_manager.errors import BarcodeTaken, Conflict, NotFound, ProductNotFound, SkuTaken, UpgradeUnfinished
 from store_manager.http.contexts import store
 from store_manager.http.fields import MoneyField, TextField, WholeField
 from store_manager.http.operations import (
@@ -86,7 +86,7 @@ class Products(StoreResource):
             {201: Answer("The new product", PRODUCT, located=True)},
             body=PRODUCT_NEW,
             needs=MANAGER,
-            refuses=(SkuTaken, BarcodeTaken, Conflict),
+            refuses=(SkuTaken, BarcodeTaken, Conflict, UpgradeUnfinished),
             writes=True,
             keyed=True,
         ),
@@ -146,7 +146,7 @@ class OneProduct(StoreResource):
             body=PRODUCT_CHANGE,
             if_match=True,
             needs=MANAGER,
-            refuses=(ProductNotFound, BarcodeTaken, Conflict),
+            refuses=(ProductNotFound, BarcodeTaken, Conflict, UpgradeUnfinished),
             writes=True,
         ),
     )

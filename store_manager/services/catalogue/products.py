@@ -89,7 +89,7 @@ class _Products(UniqueResource[Product]):
     unique, changeable = (_BARCODE, *_UNIQUE_DETAILS, _SKU, _SKU_AS_WRITTEN), _BARCODE
     label = "sku"
     ended = RETIRED
-    details, confidential = ("photo_id",), ("cost",)
+    details, confidential = ("photo_id",), ("cost", "purchase_cost")
 
     def requested_by(self, row: Product, /) -> list[ClaimKey]:
         """Return what an unfinished change of a product is claiming."""

@@ -6,31 +6,52 @@ from typing import TYPE_CHECKING, Any
 
 from store_manager.errors import FieldError, RequestInvalid
 from store_manager.models.product_details import FIXED
-from store_manager.models.products import USUAL_PRICE_PER
+from store_manager.models.products import BY_LOCATION, LATER_DETAILS, USUAL_PRICE_PER
 from store_manager.money import round_amount
-from store_manager.services.common import texts, words
+from store_manager.services.common import texts, upgrades, words
+from store_manager.services.shop import locations
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
 
     from store_manager.models.products import Product
 
+_CLEARED_WITH = {
+    "sale_price": ("sale_from", "sale_until"),
+    "family": ("options",),
+    "reorder_points": ("reorder_targets",),
+}
+"""The values that make no sense without another one."""
+
 
 def complete(values: dict[str, Any], *, is_new: bool) -> dict[str, Any]:
     """Return the given values with those that follow from them."""
     implied: dict[str, Any] = {"price_per": USUAL_PRICE_PER} if is_new and values.get("unit") else {}
-    for name, dependents in (("sale_price", ("sale_from", "sale_until")), ("family", ("options",))):
+    for name, dependents in _CLEARED_WITH.items():
         if name in values and values[name] is None:
             implied |= dict.fromkeys(dependents)
     return implied | {name: None if value == [] else value for name, value in values.items()}
 
 
 def check(product: Product, before: Product | None = None) -> None:
-    """Raise `RequestInvalid` if the values of a new or changed product contradict each other."""
+    """Raise `RequestInvalid` if the values of a new or changed product contradict each other.
+
+    Raises `UpgradeUnfinished` for a detail that servers of version 1.0.0 do not know.
+    """
+    _check_later_details(product, before)
     fixed = [name for name in FIXED if before and getattr(before, name) != getattr(product, name)]
     errors = [FieldError(name, "can't change: retire the product and create another") for name in fixed]
-    if errors := errors or [*_find_wrong_prices(product, before), *_find_errors(product)]:
+    if errors := errors or [*_find_wrong_prices(product, before), *_find_errors(product), *_find_wrong_levels(product)]:
         raise RequestInvalid(f"`{errors[0].param}` {errors[0].message}.", errors)
+
+
+def _check_later_details(product: Product, before: Product | None) -> None:
+    for name in LATER_DETAILS:
+        value, former = getattr(product, name), getattr(before, name, None)
+        if value is not None and value != former:
+            upgrades.require_finished(f"Setting `{name}`")
+            for code in sorted(value.keys() - (former or {}).keys()) if name in BY_LOCATION else ():
+                locations.resolve(code, name, allows_closed=True)
 
 
 def _find_wrong_prices(product: Product, before: Product | None) -> Iterator[FieldError]:
@@ -43,6 +64,14 @@ def _find_wrong_prices(product: Product, before: Product | None) -> Iterator[Fie
             yield FieldError(name, "must not be negative")
         elif product.currency and price != round_amount(price, product.currency):
             yield FieldError(name, f"has more decimal places than {product.currency}")
+
+
+def _find_wrong_levels(product: Product) -> Iterator[FieldError]:
+    points, targets = product.reorder_points or {}, product.reorder_targets or {}
+    if points.keys() != targets.keys():
+        yield FieldError("reorder_targets", "and `reorder_points` must name the same locations")
+    elif below := [code for code in points if targets[code] < points[code]]:
+        yield FieldError("reorder_targets", f"must be at least the reorder point, at {', '.join(below)}")
 
 
 def _find_errors(product: Product) -> Iterator[FieldError]:

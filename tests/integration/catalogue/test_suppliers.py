@@ -74,3 +74,35 @@ def test_a_repeated_request_finds_its_supplier_and_of_two_at_once_one_wins(clien
 @pytest.mark.usefixtures("during_upgrade")
 def test_suppliers_wait_for_the_end_of_an_upgrade(client, word):
     assert client.post("/suppliers", json={"name": word}).json["code"] == "UPGRADE_UNFINISHED"
+    url = f"/products/{shops.new_product().product_id}"
+    assert client.patch(url, json={"pack_size": 6}).json["code"] == "UPGRADE_UNFINISHED"
+    lines = [{"sku": word, "name": "Screw", "price": 1, "purchase_cost": 1}]
+    assert client.post("/batches/products", json={"lines": lines}).json["code"] == "UPGRADE_UNFINISHED"
+    assert client.patch(url, json={"supplier": word, "pack_size": None}).status_code == 200
+
+
+@pytest.mark.usefixtures("chain")
+def test_a_product_says_how_it_is_bought(client, word):
+    levels = {"reorder_points": {"main": 10, " North": 0}, "reorder_targets": {"main": 40, "north": 5}}
+    values = {"sku": word, "name": "Screw", "price": 1, "pack_size": 6, "purchase_cost": "0.0125", **levels}
+    url = client.post("/products", json=values).headers["Location"]
+    product = client.get(url).json
+    assert (product["purchase_cost"], product["reorder_points"]) == ("0.0125", {"main": 10, "north": 0})
+    assert "main: 40; north: 5" in client.get(f"/products?sku={word}", headers={"Accept": "text/csv"}).text
+    for wrong in (
+        {"purchase_cost": "0.00001"},
+        {"purchase_cost": -1},
+        {"pack_size": 0},
+        {"reorder_points": {"nowhere": 1}},
+        {"reorder_points": {"main": -1, "north": 0}},
+        {"reorder_targets": {"main": 40}},
+        {"reorder_targets": {"main": 9, "north": 5}},
+    ):
+        assert [error["param"] for error in client.patch(url, json=wrong).json["errors"]] == list(wrong)
+
+    lines = [{"sku": word, "purchase_cost": 100, "reorder_points": {}}]
+    batch = client.post("/batches/products", json={"lines": lines}).json
+    assert (client.get(url).json["purchase_cost"], client.get(url).json["reorder_targets"]) == ("100.00", None)
+    client.delete(f"/batches/{batch['batch_id']}")
+    assert client.get(url).json | {"updated_at": None} == product | {"updated_at": None}
+    assert "0.0125" not in client.get("/changes?kind=PRODUCT&limit=5").text

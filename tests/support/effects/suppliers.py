@@ -1,6 +1,7 @@
 """Suppliers, and what to order from them."""
 
 from tests.support.effects import Call, case
+from tests.support.effects.batches import in_lines
 
 VALUES = {
     "contact": "Jane",
@@ -34,3 +35,30 @@ def list_suppliers(shop):
     supplier(shop)
     supplier(shop, "zenith")
     return shop.pages(f"/suppliers?search={shop.word}", {"?search": f"{shop.word} zen", "?retired": "true"})
+
+
+LEVELS = {"reorder_points": {"main": 5}, "reorder_targets": {"main": 20}}
+PURCHASING = {
+    "supplier_sku": "AC-1",
+    "pack_size": 6,
+    "purchase_cost": "0.1234",
+    "reorder_points": {"main": 6},
+    "reorder_targets": {"main": 21},
+}
+
+
+@case("create_product")
+def create_product(shop):
+    return Call("/products", {"sku": shop.word, "name": "Lamp", "price": 10, **LEVELS}, PURCHASING)
+
+
+@case("change_product")
+def change_product(shop):
+    url = f"/products/{shop.product()}"
+    return Call(url, LEVELS, PURCHASING, read=url)
+
+
+@case("batch_products")
+def batch_products(shop):
+    body = {"lines": [{"sku": shop.word, "name": "Lamp", "price": 10, **LEVELS}]}
+    return Call("/batches/products", body, in_lines(PURCHASING), read=f"/products?sku={shop.word}")
