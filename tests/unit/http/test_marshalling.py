@@ -22,6 +22,7 @@ from store_manager.controllers.batches.batches import BATCH_LINE
 from store_manager.controllers.orders import orders as orders_controller
 from store_manager.errors import ProductNotFound
 from store_manager.http import fields, marshalling, masks, origins
+from store_manager.http.column_types import MapField
 from store_manager.http.representations import Representation
 from store_manager.services.catalogue import products
 from store_manager.services.common.pages import Page
@@ -44,6 +45,8 @@ def make_value(field, dice):
         return None
     if type(field) is type(BATCH_LINE.model["problem"]):
         return ProductNotFound(str(number))
+    if isinstance(field, MapField):
+        return {"main": make_value(field.parts[1], dice)}
     values = {
         "uuid": UUID(int=number),
         "decimal": Decimal(number).scaleb(-dice.randrange(4)),

@@ -145,6 +145,8 @@ def test_swagger_says_which_calls_answer_csv(client: Any) -> None:
         "/products",
         "/users",
         "/keys",
+        "/suppliers",
+        "/locations",
         "/staff",
         "/devices",
         "/changes",
