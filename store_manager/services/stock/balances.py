@@ -41,16 +41,21 @@ from store_manager.models.stocks import (
 from store_manager.services.access import callers
 from store_manager.services.catalogue.products import is_on_sale
 from store_manager.services.common import clocks, outcomes, upgrades
-from store_manager.services.common.versions import ABSENT, version_stale_error
-from store_manager.services.indexes import changes, low_stock
+from store_manager.services.common.versions import version_stale_error
+from store_manager.services.indexes import changes
 from store_manager.services.stock.rules import Action, Balance, Decision, Operation, Refusal, decide
-from store_manager.services.stock.writers import CompletedOperation, StockWriters, await_completion, build_head
+from store_manager.services.stock.writers import (
+    CompletedOperation,
+    StockWriters,
+    await_completion,
+    build_change,
+    build_head,
+)
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Iterator, Mapping
     from datetime import datetime
 
-    from store_manager.database.queries import BatchPart
     from store_manager.models.products import Product
     from store_manager.services.common.idempotency_keys import IdempotencyKey
 
@@ -243,23 +248,26 @@ def change_units(product_id: UUID, operation: Operation, location: str = MAIN) -
     return changed
 
 
-def count_new(product: Product, operation: Operation, location: str = MAIN) -> list[BatchPart]:
-    """Give a product that was just created its first count, by one statement. A count by somebody else stands.
+class FirstCount(NamedTuple):
+    """The rows of a new stock, and what the list of changes says of it."""
 
-    Returns the writes that list the change and tidy the lists of low stock. The caller sends those of many products
-    together; no invariant depends on them.
+    head: Stock
+    change: stocks.StockChange
+    listed: Change
+
+
+def build_first_count(product: Product, operation: Operation) -> FirstCount:
+    """Return the rows by which a new product gets its first count at the main location, as of its creation.
+
+    Nothing is written, and the same arguments give the same rows. The units come at the product's cost, so call it only
+    once the upgrade is finished.
     """
-    place = StockPlace(product.product_id, location)
-    made_by = callers.caller_name()
-    operation = replace(
-        operation, expected_version=ABSENT, made_by=made_by, place=place, product=product, is_of_new_product=True
-    )
-    movement = await_completion(WRITERS.submit(place.stock_id, operation)).movement
-    if movement is None:
-        return []
-    change = _describe(product, location, movement, operation.quantity)
-    unlisted = low_stock.removals_of_first_count(product, operation.quantity) if location == MAIN else []
-    return [*changes.additions_of(change), *unlisted]
+    place, at = StockPlace(product.product_id, MAIN), product.created_at
+    decision = decide(Balance(), replace(operation, made_by=product.updated_by, product=product), None)
+    change = build_change(place.stock_id, decision, at, {})
+    change.movement.batch_id = operation.operation_id
+    listed = _describe(product, MAIN, change.movement, operation.quantity)
+    return FirstCount(build_head(place, decision.after, at), change, listed)
 
 
 def preview_changes(operations: list[tuple[UUID, Operation]], location: str = MAIN) -> list[UnitsChange | StoreError]:

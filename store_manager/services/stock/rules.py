@@ -57,8 +57,7 @@ class Operation:
     adds all its units, because a count has already taken them off.
     `is_sale` marks both steps of a sale in one call, where the second takes exactly the `quantity` of the first.
     `value` is that of the units that move, if the caller knows it. `unit_cost` is that of a delivery or a revaluation,
-    and needs the `product`. `place` may be left out at the main location. With `is_of_new_product`, the caller tidies
-    the lists of low stock.
+    and needs the `product`. `place` may be left out at the main location.
     """
 
     action: Action
@@ -74,7 +73,6 @@ class Operation:
     finds_missing: bool = False
     finds_all: bool = False
     is_sale: bool = False
-    is_of_new_product: bool = False
     consignment_id: UUID | None = None
     value: Decimal | None = None
     unit_cost: Decimal | None = None

@@ -299,8 +299,7 @@ def _commit_operations(
         removed = copied if copied is not None and copied.drained == drained else None
         after = build_head(place, last, at, removed.last_version if removed else drained)
         if stocks.commit(head, after, written, removed):
-            has_risen = last.available > balance.available and not operations[0].is_of_new_product
-            if is_main and product is not None and has_risen:
+            if is_main and product is not None and last.available > balance.available:
                 low_stock.remove_after_rise(product, balance.available, last.available, at)
             return _Committed(completed, after, lost_races)
         failed_versions.add(balance.version)
