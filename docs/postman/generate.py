@@ -479,6 +479,7 @@ FOLDERS: dict[str, tuple[Step, ...]] = {
         Step("list_presets", 200, checks=("answer.presets[0].preset === 'quebec'",)),
         Step("change_shop", 412, name="Change settings that were changed meanwhile", if_match='"999999999"'),
         Step("list_locations", 200, checks=("answer.locations[0].location === 'main'",)),
+        Step("report_locations", 200),
         Step("get_location", 200, path={"location": "main"}),
         Step("create_location", 400, name="Add a location with a reserved code", fields={"location": "all"}),
         Step("change_location", 400, name="Close the main location", path={"location": "main"}, body={"closed": True}),

@@ -10,6 +10,7 @@ from flask_restx import fields as restx
 
 from store_manager.controllers.catalogue.barcode_images import draw_for_label
 from store_manager.controllers.catalogue.product_fields import CHANGEABLE_DETAILS, DETAILS, shown_details
+from store_manager.controllers.shop.location_fields import LocationField
 from store_manager.errors import BarcodeTaken, Conflict, NotFound, ProductNotFound, SkuTaken, UpgradeUnfinished
 from store_manager.http.contexts import store
 from store_manager.http.fields import MoneyField, TextField, WholeField
@@ -36,6 +37,7 @@ from store_manager.http.representations import (
 from store_manager.models import Product
 from store_manager.services.access.roles import MANAGER, VIEWER
 from store_manager.services.catalogue import photos, products, scans
+from store_manager.services.shop import locations
 
 if TYPE_CHECKING:
     from uuid import UUID
@@ -71,7 +73,10 @@ SCAN = Representation(
 )
 SCAN_QUERY = Query(
     "ScanQuery",
-    {"code": TextField(description="What was scanned", limits={"minLength": 1, "maxLength": 200}, required=True)},
+    {
+        "code": TextField(description="What was scanned", limits={"minLength": 1, "maxLength": 200}, required=True),
+        "location": LocationField("Whose price turns a label's price into a quantity; by default `main`"),
+    },
 )
 
 
@@ -195,7 +200,7 @@ class ScannedProduct(StoreResource):
     )
     def get(self, query: dict[str, Any]) -> Response:
         """Find the product of a barcode, a SKU or a scale label."""
-        return answer(SCAN, scans.read(query["code"]))
+        return answer(SCAN, scans.read(query["code"], locations.resolve(query["location"])))
 
 
 @ns.route("/<product_id>/restoration")

@@ -14,6 +14,7 @@ from store_manager.dao import batches, changes
 from store_manager.database import context
 from store_manager.errors import DatabaseUnavailable, OutcomeUnknown, RequestInvalid
 from store_manager.models.batches import CUSTOMERS, REFUSED, UNKNOWN, BatchLine
+from store_manager.models.order_money import read_amounts
 from store_manager.models.product_details import ProductDetails
 from store_manager.services.batches.lines import Batch, Line, Problem
 from store_manager.services.common import clocks, outcomes, parallel
@@ -130,7 +131,12 @@ def _read_values(text: str | None) -> dict[str, Any] | None:
     if text is None:
         return None
     values: dict[str, Any] = json.loads(text)
-    readers = {"price": Decimal, "purchase_cost": Decimal, **ProductDetails.readers}
+    readers: dict[str, Any] = {
+        "price": Decimal,
+        "purchase_cost": Decimal,
+        "prices": read_amounts,
+        **ProductDetails.readers,
+    }
     return {
         name: readers[name](value) if name in readers and value is not None else value for name, value in values.items()
     }

@@ -5,6 +5,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, Any
 
 from store_manager.errors import FieldError, RequestInvalid
+from store_manager.models.locations import MAIN
 from store_manager.models.product_details import FIXED
 from store_manager.models.products import BY_LOCATION, LATER_DETAILS, USUAL_PRICE_PER
 from store_manager.money import round_amount
@@ -13,6 +14,7 @@ from store_manager.services.shop import locations
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
+    from decimal import Decimal
 
     from store_manager.models.products import Product
 
@@ -36,9 +38,13 @@ def complete(values: dict[str, Any], *, is_new: bool) -> dict[str, Any]:
 def check(product: Product, before: Product | None = None) -> None:
     """Raise `RequestInvalid` if the values of a new or changed product contradict each other.
 
-    Raises `UpgradeUnfinished` for a detail that servers of version 1.0.0 do not know.
+    Raises `UpgradeUnfinished` for a detail that servers of version 1.0.0 do not know, and `OperationNotAllowed`
+    for the price at a location where the caller may not work.
     """
     _check_later_details(product, before)
+    own, former = product.prices or {}, (before and before.prices) or {}
+    for location in {code for code, _ in own.items() ^ former.items()}:
+        locations.require_allowed(location)
     fixed = [name for name in FIXED if before and getattr(before, name) != getattr(product, name)]
     errors = [FieldError(name, "can't change: retire the product and create another") for name in fixed]
     if errors := errors or [*_find_wrong_prices(product, before), *_find_errors(product), *_find_wrong_levels(product)]:
@@ -56,14 +62,19 @@ def _check_later_details(product: Product, before: Product | None) -> None:
 
 def _find_wrong_prices(product: Product, before: Product | None) -> Iterator[FieldError]:
     """Check new prices here too, because the shell and migrations call the service without the API."""
-    for name in ("price", "sale_price"):
-        price = getattr(product, name)
-        if price is None or (before and price == getattr(before, name)):
-            continue
+    if MAIN in (product.prices or ()):
+        yield FieldError("prices", f"can't name {MAIN}: the price there is `price`")
+    for name, price in sorted(_list_prices(product) - (_list_prices(before) if before else set())):
         if price < 0:
             yield FieldError(name, "must not be negative")
         elif product.currency and price != round_amount(price, product.currency):
             yield FieldError(name, f"has more decimal places than {product.currency}")
+
+
+def _list_prices(product: Product) -> set[tuple[str, Decimal]]:
+    named = [("price", product.price), ("sale_price", product.sale_price)]
+    named += [("prices", price) for price in (product.prices or {}).values()]
+    return {(name, price) for name, price in named if price is not None}
 
 
 def _find_wrong_levels(product: Product) -> Iterator[FieldError]:

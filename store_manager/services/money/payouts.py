@@ -58,7 +58,7 @@ def pay_out(
     if methods.card_method(method):
         raise field_error("method", "can't be a gift card or store credit")
     known = gift_cards.get(card_id)
-    shift = shifts.current_number(till) if till else None
+    shift = shifts.current(till) if till else None
     step = shop.current().cash_step if methods.is_cash(method) else None
     call_id = uuid4()
 
@@ -79,7 +79,8 @@ def pay_out(
             by,
             rounding=rounding,
             till=till,
-            shift=shift,
+            shift=shift.shift if shift else None,
+            location=shift.location if shift else None,
             operation=str(call_id),
             step_key=digest,
             shop_version=shop.current().version,

@@ -38,6 +38,7 @@ from store_manager.services.indexes import changes, sales_sums
 from store_manager.services.orders import baskets, concessions, lifecycle, settling
 from store_manager.services.orders.intents import CHANGING, Intent
 from store_manager.services.orders.lifecycle import CONCURRENT_CHANGE_WAIT
+from store_manager.services.shop import locations
 from store_manager.services.stock import reservations
 
 if TYPE_CHECKING:
@@ -113,7 +114,7 @@ def _change_lines(order: Order, lines: list[OrderRow], items: list[Item]) -> Ord
                 parallel.run_in_background(intent.withdraw)
                 return None
             # 3. Reserve the additional units.
-            if short := reservations.change(begun, more, made_by):
+            if short := reservations.change(begun, more, made_by, order.location):
                 if settling.apply_effects(begun, more):
                     parallel.run_in_background(intent.withdraw)
                 raise _stock_short_error(short, items, before)
@@ -124,7 +125,8 @@ def _change_lines(order: Order, lines: list[OrderRow], items: list[Item]) -> Ord
             return None
         # 5. Release the units that are not needed any more.
         parallel.run(
-            partial(reservations.change, changed, fewer, made_by), partial(sales_sums.note_change, head.created_at)
+            partial(reservations.change, changed, fewer, made_by, order.location),
+            partial(sales_sums.note_change, head.created_at),
         )
         order_rows.mark_settled(changed)
     parallel.run_in_background(intent.withdraw)
@@ -153,16 +155,19 @@ def _plan(order: Order, items: list[Item], discounts: Sequence[Discount] | None,
             baskets.check_unit(number, item, sold_as[item.product_id].unit)
     lines, additions = _keep_units(order, items)
     if additions:
+        locations.resolve(order.location)
         found = _find_products(order, items, list(additions.values()))
         baskets.check_items(additions.items(), found)
         customer = users.find(head.user_id) if head.user_id and not terms.rates else None
-        rates, present = baskets.find_terms(found.values(), customer, head.created_at, timezone)
+        rates, present = baskets.find_terms(found.values(), customer, head.created_at, timezone, order.location)
         terms = _merge_terms(terms, present)
         for item in additions.values():
             key = item.product_id
             # An order reserves all its units of a product or none, even if `tracked` has changed since.
             product = found[key].replace(tracked=sold_as[key].tracked) if key in sold_as else found[key]
-            new = baskets.build_line(head.order_id, len(lines), product, item, rates[key], at=clocks.now())
+            new = baskets.build_line(
+                head.order_id, len(lines), product.at(order.location), item, rates[key], at=clocks.now()
+            )
             _add(lines, new, head.currency)
     if len(lines) > MAX_ROWS:
         message = "The items of this order were changed too often. Cancel it, and place another one."

@@ -67,7 +67,7 @@ def repeat(order_id: UUID, currency: str, key: IdempotencyKey | None = None, tim
         Item(row.product_id, row.quantity, row.unit_price if row.product_id in with_open_price else None, pricing.unit)
         for row, *_, pricing in lines
     ]
-    return place(former.head.user_id, items, currency, key, timezone=timezone)
+    return place(former.head.user_id, items, currency, key, timezone=timezone, location=former.location)
 
 
 def submit(make_draft: Callable[[UUID, datetime], Draft], key: IdempotencyKey | None) -> Order:

@@ -56,6 +56,7 @@ def make_value(field, dice):
         "integer": number,
         "number": number / 7,
         "boolean": bool(number),
+        "array": {"main", "é" * number.bit_length()},
         "object": {"price": Decimal(number), "name": "x"},
     }
     return values.get(field.__schema_format__, values[field.__schema_type__])
