@@ -19,11 +19,14 @@ from store_manager.http.contexts import store
 from store_manager.http.fields import COST_IS_SHOWN, SEES_COST, SEES_PEOPLE, STAFF_IS_SHOWN
 from store_manager.http.problems import OriginNotAllowed
 from store_manager.models.access_keys import DEVICE, KEY, SESSION
+from store_manager.models.locations import ALL
 from store_manager.services.access import callers
 from store_manager.services.access.roles import EVERY_ROLE, NO_KEY
+from store_manager.services.common import upgrades
+from store_manager.services.shop import locations
 
 if TYPE_CHECKING:
-    from collections.abc import Mapping
+    from collections.abc import Collection, Mapping
     from uuid import UUID
 
     from flask import Response
@@ -130,8 +133,25 @@ def require_grantable(role: str) -> None:
         raise OperationNotAllowed(f"The role {caller.role} does not include all that {role} does.")
 
 
-def require_revocable(role: str) -> None:
-    """Raise unless the caller may end or change the access of somebody with this role."""
+def read_limit(named: Collection[str] | None) -> set[str]:
+    """Return the locations to which a request limits somebody; none means all. Raises unless the caller has them."""
+    limit = {locations.resolve(text, "locations", allows_closed=True) for text in named or ()}
+    if limit:
+        upgrades.require_finished("A limit to locations")
+        if callers.caller() is None:
+            raise field_error("locations", "must be empty for the first key, which has to manage all others")
+    _require_within_own_limit(limit)
+    return limit
+
+
+def _require_within_own_limit(limit: Collection[str]) -> None:
+    for location in limit or (ALL,):
+        locations.require_allowed(location)
+
+
+def require_revocable(role: str, limit: Collection[str] = ()) -> None:
+    """Raise unless the caller may end or change the access of somebody with this role and these locations."""
+    _require_within_own_limit(limit)
     if role in store().roles:  # a role that the settings no longer have is of no use to anybody
         require_grantable(role)
 

@@ -31,7 +31,10 @@ def describe_request(caller: Caller, operation: str) -> dict[str, str]:
 
 
 def apply(caller: Caller, *, is_keyed: bool) -> Caller:
-    """Return the caller with the approver of the header. Raises `ApprovalInvalid` and `RequestInvalid`."""
+    """Return the caller with the approver of the header, at the locations that both have.
+
+    Raises `ApprovalInvalid` and `RequestInvalid`.
+    """
     errors: list[FieldError] = []
     approval_id = requests.read_id(HEADER, request.environ[ENVIRON_KEY], errors)
     if approval_id is None:
@@ -41,7 +44,15 @@ def apply(caller: Caller, *, is_keyed: bool) -> Caller:
     store().connector.require()
     is_repeatable = is_keyed and requests.KEY_HEADER in request.headers
     approver, approved_at = approvals.use(approval_id, _digest_request(caller), is_repeatable=is_repeatable)
-    return caller._replace(approver_name=approver.name, approver_role=approver.role, approved_at=approved_at)
+    shared = tuple(sorted(approver.locations.intersection(caller.locations or approver.locations)))
+    if approver.locations and not shared:
+        raise ApprovalInvalid(f"{approver.name} works at other locations.")
+    return caller._replace(
+        approver_name=approver.name,
+        approver_role=approver.role,
+        approved_at=approved_at,
+        locations=shared or caller.locations,
+    )
 
 
 def _can_be_approved(caller: Caller) -> bool:

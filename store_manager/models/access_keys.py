@@ -5,7 +5,7 @@ from __future__ import annotations
 from cassandra.cqlengine import columns
 
 from store_manager.models.base import StoreModel
-from store_manager.models.exposure import hidden, shown, writable
+from store_manager.models.exposure import RARELY_SET, hidden, shown, writable
 
 KEY, SESSION, LINK = "KEY", "SESSION", "LINK"
 """The kinds: a key that programs send, the key of a signed-in browser, and a link that signs one in, once."""
@@ -59,6 +59,9 @@ class AccessKey(StoreModel):
     created_by = shown(columns.Text(), "Who created it; null if it was created by `store-manager keys`")
     ends_at = shown(columns.DateTime(), "When it expires, UTC")
     revoked_at = shown(columns.DateTime(), "When it was revoked, UTC; null if it was not")
+    locations = writable(
+        columns.Set(columns.Text), "The only locations at which it may work; empty for all", example=[], **RARELY_SET
+    )
     session_digest = hidden(columns.Text())
     """Of a DEVICE: the SHA-256 of the secret of its present or last session."""
     session_ends_at = hidden(columns.DateTime())

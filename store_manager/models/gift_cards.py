@@ -95,6 +95,8 @@ class CardOperation(StoreModel):
     note = shown(columns.Text(), "Why the money was voided", example="Sold by mistake")
     import_id = hidden(columns.UUID())
     """The import that brought in an opening balance, or whose undo took it off."""
+    location = hidden(columns.Text())
+    """For the void of an unpaid load, the location of its sale; null for the main one."""
 
     @property
     def owed(self) -> Decimal:

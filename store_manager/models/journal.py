@@ -10,6 +10,7 @@ import orjson
 from cassandra.cqlengine import columns
 
 from store_manager.models.base import StoreModel
+from store_manager.models.locations import ALL, MAIN
 from store_manager.money import ZERO
 
 SHARDS = 16
@@ -47,10 +48,16 @@ class Figure(StrEnum):
     # By kind of card: what was added to the balances without an order or a payout. A void is negative.
     BALANCES_OPENED = auto()
     BALANCES_VOIDED = auto()
+    # By location: 1 in each document that does not belong to the main location.
+    DOCUMENTS = auto()
 
 
 class Figures(dict[str, Decimal]):
-    """The amounts of a document, a shift or a period, by `kind:name`. Zeros are left out."""
+    """The amounts of a document, a shift or a period, by `kind:name`. Zeros are left out.
+
+    The sum of a period covers the whole chain. It repeats the part of each branch as `location/kind:name`, and the
+    rest belongs to the main location.
+    """
 
     def add(self, kind: Figure, amount: Decimal | int, name: str = "") -> Self:
         """Add an amount to one figure."""
@@ -70,6 +77,32 @@ class Figures(dict[str, Decimal]):
     def names(self, *kinds: Figure) -> list[str]:
         """Return the methods or taxes that have a figure of these kinds, sorted."""
         return sorted({name for kind, _, name in (key.partition(":") for key in self) if kind in kinds})
+
+    def mark(self, location: str | None) -> Self:
+        """Note the location of a document. None is the main one."""
+        return self.add(Figure.DOCUMENTS, 1, location) if location and location != MAIN else self
+
+    @property
+    def location(self) -> str:
+        """The location of a document."""
+        return next(iter(self.names(Figure.DOCUMENTS)), MAIN)
+
+    def add_document(self, document: Figures) -> Self:
+        """Add a document to the sum of a period."""
+        if (location := document.location) != MAIN:
+            self.add_all({f"{location}/{key}": amount for key, amount in document.items()})
+        return self.add_all(document)
+
+    def at(self, location: str) -> Figures:
+        """Return the part of a period's sum that belongs to a location, or to `ALL`."""
+        part = Figures()
+        for key, amount in self.items():
+            branch = key.partition(":")[0].rpartition("/")[0]
+            if not branch and location in (MAIN, ALL):
+                part.add_all({key: amount})
+            elif branch and location in (MAIN, branch):
+                part.add_all({key.removeprefix(f"{branch}/"): -amount if location == MAIN else amount})
+        return part
 
     def encode(self) -> str:
         """Return the figures as JSON."""

@@ -205,6 +205,8 @@ class Entry(JsonValue):
 
     A correction `of_refund` has the opposite signs. `moved_at` is when the corrected money changed hands, and
     `was_counted` says that the drawer has been counted since.
+
+    `location` is where the money changed hands, if that is not the location of the order.
     """
 
     number: int
@@ -229,6 +231,7 @@ class Entry(JsonValue):
     of_refund: bool = False
     moved_at: datetime | None = None
     was_counted: bool = False
+    location: str | None = None
 
     @property
     def change(self) -> Decimal | None:

@@ -24,7 +24,7 @@ USUAL_PRICE_PER = 1000
 _PRICE: dict[str, Any] = {"minimum": 0, "maximum": 1_000_000_000}
 _NAME: dict[str, Any] = {"minLength": 1, "maxLength": 200, "format": "code"}
 
-BY_LOCATION = ("reorder_points", "reorder_targets")
+BY_LOCATION = ("reorder_points", "reorder_targets", "prices")
 """The maps whose keys are the codes of locations."""
 LATER_DETAILS = ("supplier_sku", "pack_size", "purchase_cost", *BY_LOCATION)
 """The details that servers of version 1.0.0 do not know. They can be set once the upgrade is finished."""
@@ -175,6 +175,12 @@ class Product(StoreModel):
         example={"main": 40},
         **RARELY_SET,
     )
+    prices = writable(
+        columns.Map(columns.Text, columns.Decimal, default=None),
+        "The prices that replace `price` at other locations than `main`, by location",
+        example={"north": "31.99"},
+        **RARELY_SET,
+    )
     option_names = hidden(columns.List(columns.Text, default=None))
     """The order in which the options were given, because Cassandra sorts a map."""
     requested_claims = hidden(columns.List(columns.List(columns.Text), default=None))
@@ -219,6 +225,10 @@ class Product(StoreModel):
     def details(self) -> Self | None:
         """The product itself, or None if it is plain: then a response omits the columns from `family` on."""
         return None if _read_details(vars(self)) == _PLAIN else self
+
+    def at(self, location: str) -> Self:
+        """Return the product with a location's regular price as its `price`. The result must not be stored."""
+        return self.replace(price=self.prices[location]) if self.prices and location in self.prices else self
 
     def price_at(self, at: datetime) -> Decimal:
         """Return the price at a time (naive UTC): the sale price while the sale lasts, unless it is higher."""

@@ -5,7 +5,7 @@ from __future__ import annotations
 from cassandra.cqlengine import columns
 
 from store_manager.models.base import StoreModel
-from store_manager.models.exposure import hidden, shown, writable
+from store_manager.models.exposure import RARELY_SET, hidden, shown, writable
 
 MAX_PIN_ATTEMPTS = 5
 """How many wrong PINs in a row lock a person's PIN."""
@@ -53,6 +53,12 @@ class StaffMember(StoreModel):
     """Set when the recovery code is first used."""
     created_at = shown(columns.DateTime(), "When the person was added, UTC")
     removed_at = hidden(columns.DateTime())
+    locations = writable(
+        columns.Set(columns.Text),
+        "The only locations at which the person may work; empty for all",
+        example=[],
+        **RARELY_SET,
+    )
 
     @property
     def has_pin(self) -> bool:

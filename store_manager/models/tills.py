@@ -40,6 +40,8 @@ class Shift(StoreModel):
     counted = shown(columns.Decimal(), "The cash that was counted; null without a count", example="329.85")
     left_in_drawer = shown(columns.Decimal(), "The cash that stayed for the next shift", example="100.00")
     note = shown(columns.Text(), "A remark on the closing", example="One roll of coins is unopened")
+    location = hidden(columns.Text())
+    """The location of the till; null for the main one."""
 
 
 class Posting(StoreModel):

@@ -45,7 +45,7 @@ def test_an_empty_shop_leads_its_owner_to_the_first_sale(page, site, monkeypatch
         assert page.text().count("Done") == 3
         links = [page.find("a", name).get_attribute("href") for name in ("Import a file", "Open the counter")]
         assert [link.rpartition("/")[2] for link in links] == ["import", "counter?lang=en"]
-    assert site.get("/shop")["tills"] == [{"till": "entree-2", "name": "Entrée 2"}]
+    assert site.get("/shop")["tills"] == [{"till": "entree-2", "name": "Entrée 2", "location": "main"}]
     items = [{"product_id": site.product(price="100")["product_id"], "quantity": 1}]
     with monkeypatch.context() as unsold:
         unsold.setattr(finding, "find_page", lambda *_, **__: Page([], None))

@@ -18,7 +18,8 @@ def chain_of_shops():
     """Add the locations `north` and `south`."""
     try:
         for code in (NORTH, SOUTH):
-            locations.create({"location": code, "name": code.title()})
+            if not shop.read().find_location(code):
+                locations.create({"location": code, "name": code.title()})
         yield
     finally:
         remove_locations()
@@ -29,7 +30,7 @@ def remove_locations():
 
     def remove(before):
         tills = tuple(one for one in before.tills if one.location == MAIN)
-        return replace(before, locations=(), tills=tills, former_tills=())
+        return replace(before, locations=(), tills=tills)
 
     shop.update(remove)
 
@@ -39,6 +40,13 @@ def chain(database):  # noqa: ARG001
     """The store has the locations `main`, `north` and `south` during this test."""
     with chain_of_shops():
         yield
+
+
+@pytest.fixture(autouse=True)
+def _one_time_zone_without_database(request, monkeypatch):
+    """A unit test has no settings to read, so every location has the time zone of the store."""
+    if request.path.is_relative_to(request.config.rootpath / "tests" / "unit"):
+        monkeypatch.setattr(locations, "timezone_of", lambda _, default: default)
 
 
 def add_till(location):

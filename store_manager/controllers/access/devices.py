@@ -14,8 +14,10 @@ from store_manager.http.fields import FlagField, IdField, TextField, TimeField
 from store_manager.http.operations import Answer, Contract, StoreResource, answer, nothing, operation, path_id
 from store_manager.http.representations import Input, Representation, shown_fields
 from store_manager.models.access_keys import DEVICE, AccessKey
+from store_manager.models.locations import ALL
 from store_manager.services.access import callers, devices, staff
 from store_manager.services.common.pages import Page
+from store_manager.services.shop import locations
 
 if TYPE_CHECKING:
     from uuid import UUID
@@ -96,6 +98,7 @@ class OneDevice(StoreResource):
     )
     def delete(self, device_id: UUID) -> Response:
         """Revoke a device, and end its session within seconds."""
+        locations.require_allowed(ALL)  # a device serves every location
         devices.revoke(device_id)
         store().keys.read_if_possible()
         return nothing()

@@ -9,8 +9,8 @@ from flask import request
 from flask_restx import Namespace
 from flask_restx import fields as restx
 
-from store_manager.errors import AccessKeyLimit, AccessKeyNotFound, Conflict
-from store_manager.http.access import require_grantable, require_revocable
+from store_manager.errors import AccessKeyLimit, AccessKeyNotFound, Conflict, UpgradeUnfinished
+from store_manager.http.access import read_limit, require_grantable, require_revocable
 from store_manager.http.contexts import store
 from store_manager.http.fields import TextField, WholeField
 from store_manager.http.operations import Answer, Contract, StoreResource, answer, nothing, operation, path_id
@@ -116,7 +116,7 @@ class Keys(StoreResource):
             {201: Answer("The new key, with its secret", ACCESS_KEY_SECRET)},
             body=ACCESS_KEY_NEW,
             needs=OWNER,
-            refuses=(AccessKeyLimit,),
+            refuses=(AccessKeyLimit, UpgradeUnfinished),
             writes=True,
         ),
     )
@@ -127,7 +127,7 @@ class Keys(StoreResource):
         than their own. A name has two keys at most, so that a program can change its key without a gap.
         """
         require_grantable(body["role"])
-        new = keys.create(**body)
+        new = keys.create(**body | {"locations": read_limit(body.get("locations"))})
         store().keys.read_if_possible()
         return answer(ACCESS_KEY_SECRET, new, status=201)
 
@@ -143,7 +143,7 @@ class Links(StoreResource):
             {201: Answer("The link", LINK)},
             body=LINK_NEW,
             needs=OWNER,
-            refuses=(Conflict,),
+            refuses=(Conflict, UpgradeUnfinished),
             writes=True,
         ),
     )
@@ -153,7 +153,7 @@ class Links(StoreResource):
         Open it there within 15 minutes, or scan its QR code. It leads to the host by which you call the store.
         """
         require_grantable(body["role"])
-        new = keys.create_link(**body)
+        new = keys.create_link(**body | {"locations": read_limit(body.get("locations"))})
         store().keys.read_if_possible()
         return answer(LINK, Link(new.key, keys.url_of(new, store_url())), status=201)
 
@@ -176,7 +176,7 @@ class OneKey(StoreResource):
     def delete(self, key_id: UUID) -> Response:
         """Revoke an access key, or end the session of a signed-in browser, within seconds."""
         key = keys.get(key_id)
-        require_revocable(key.role)
+        require_revocable(key.role, key.locations)
         keys.revoke(key)
         store().keys.read_if_possible()
         return nothing()

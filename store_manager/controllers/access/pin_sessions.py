@@ -124,7 +124,9 @@ def _sign_in(device: access.Device, member: StaffMember, status: int = 201) -> R
     if former_id not in (None, device.device_id):
         keys.end_former_session(former_id)
     context.keys.read_if_possible()
-    caller = callers.Caller(member.name, member.role, device.device_id, member.staff_id)
+    caller = callers.Caller(
+        member.name, member.role, device.device_id, member.staff_id, locations=tuple(sorted(member.locations))
+    )
     response = answer(SESSION_SHOWN, show_session(caller), status=status)
     access.set_session_cookie(response, secret, hours)
     access.set_device_cookie(response, device)  # browsers keep a cookie for 400 days at most

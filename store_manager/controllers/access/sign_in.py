@@ -45,6 +45,9 @@ SESSION_SHOWN = Representation(
         "roles": restx.List(
             TextField(example="clerk"), required=True, description="The roles that the caller may give to others"
         ),
+        "locations": restx.List(
+            TextField(example="main"), required=True, description="The caller's only locations; empty for all"
+        ),
     },
 )
 SIGN_IN = Input(
@@ -60,6 +63,7 @@ class _Shown:
     staff_id: UUID | None
     operations: list[str]
     roles: list[str]
+    locations: tuple[str, ...]
 
 
 def show_session(caller: callers.Caller | None) -> _Shown:
@@ -67,7 +71,9 @@ def show_session(caller: callers.Caller | None) -> _Shown:
     roles = store().roles
     own = roles.get(OWNER if caller is None else caller.role, frozenset())
     given = [role for role, operations in roles.items() if operations <= own]
-    return _Shown(caller and caller.name, caller and caller.role, caller and caller.staff_id, sorted(own), given)
+    if caller is None:
+        return _Shown(None, None, None, sorted(own), given, ())
+    return _Shown(caller.name, caller.role, caller.staff_id, sorted(own), given, caller.locations)
 
 
 @ns.route("")

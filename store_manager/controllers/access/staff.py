@@ -8,8 +8,8 @@ from typing import TYPE_CHECKING, Any
 from flask_restx import Namespace
 
 from store_manager.controllers.money.money_fields import collection_of
-from store_manager.errors import Conflict, LastOwner, NameTaken, StaffMemberNotFound
-from store_manager.http.access import require_grantable, require_revocable
+from store_manager.errors import Conflict, LastOwner, NameTaken, StaffMemberNotFound, UpgradeUnfinished
+from store_manager.http.access import read_limit, require_grantable, require_revocable
 from store_manager.http.contexts import store
 from store_manager.http.fields import FlagField, TextField
 from store_manager.http.operations import Answer, Contract, StoreResource, answer, nothing, operation, path_id
@@ -46,10 +46,11 @@ class PinField(TextField):
 STAFF_MEMBER = Representation(
     "StaffMember",
     {
-        **shown_fields(StaffMember),
+        **shown_fields(StaffMember, leave=("locations",)),
         "has_pin": FlagField(description="False after a restore or a leak, until an owner sets a PIN", required=True),
         "is_locked": FlagField(description="Whether too many wrong PINs were tried", required=True),
         "has_recovery_code": FlagField(description="Whether this owner has an unused recovery code", required=True),
+        **shown_fields(StaffMember, only=("locations",)),
     },
 )
 STAFF = collection_of("Staff", "staff", STAFF_MEMBER, "Everybody, by name")
@@ -70,6 +71,7 @@ STAFF_MEMBER_CHANGE = Input(
     "StaffMemberChange",
     {
         **{name: given_field(StaffMember.column(name), required=False, nullable=False) for name in ("name", "role")},
+        "locations": given_field(StaffMember.column("locations"), required=False),
         "pin": PinField(NEW_PIN, required=False),
     },
     min_fields=1,
@@ -92,7 +94,7 @@ class Staff(StoreResource):
             "create_staff_member",
             {201: Answer("The new member of staff", STAFF_MEMBER)},
             body=STAFF_MEMBER_NEW,
-            refuses=(NameTaken, Conflict),
+            refuses=(NameTaken, Conflict, UpgradeUnfinished),
             writes=True,
         ),
     )
@@ -104,6 +106,7 @@ class Staff(StoreResource):
         if callers.caller() is None:
             raise Conflict("Nobody has to sign in to this store yet. Make its first owner at /sign-in.")
         require_grantable(body["role"])
+        body["locations"] = read_limit(body.get("locations"))
         return answer(STAFF_MEMBER, staff.create(**body), status=201)
 
 
@@ -144,17 +147,19 @@ class OneStaffMember(StoreResource):
             "change_staff_member",
             {200: Answer("The changed member of staff", STAFF_MEMBER)},
             body=STAFF_MEMBER_CHANGE,
-            refuses=(StaffMemberNotFound, NameTaken, LastOwner),
+            refuses=(StaffMemberNotFound, NameTaken, LastOwner, UpgradeUnfinished),
             writes=True,
         ),
     )
     def patch(self, staff_id: UUID, body: dict[str, Any]) -> Response:
-        """Change a person's name, role or PIN.
+        """Change a person's name, role, locations or PIN.
 
         A new PIN unlocks the person, ends their sessions, and voids their recovery code.
         """
         if "role" in body:
             require_grantable(body["role"])
+        if "locations" in body:
+            body["locations"] = read_limit(body["locations"])
         member = staff.change(staff_id, body, require_revocable)
         store().keys.read_if_possible()
         return answer(STAFF_MEMBER, member)

@@ -8,6 +8,7 @@ from flask_restx import Namespace
 from flask_restx import fields as restx
 
 from store_manager.controllers.catalogue.products import PRODUCT
+from store_manager.controllers.shop.location_fields import LOCATION
 from store_manager.http.fields import IdField, TextField, TimeField, WholeField
 from store_manager.http.operations import (
     READS_CATALOGUE,
@@ -21,6 +22,7 @@ from store_manager.http.pagination import MAX_ENTRIES, NEXT, page_query
 from store_manager.http.representations import Input, Representation
 from store_manager.services.access.roles import VIEWER
 from store_manager.services.catalogue import copies
+from store_manager.services.shop import locations
 
 if TYPE_CHECKING:
     from flask import Response
@@ -72,7 +74,8 @@ AVAILABILITY_LOOKUP = Input(
     {
         "product_ids": restx.List(
             IdField(), required=True, min_items=1, max_items=MAX_ENTRIES, description="The products"
-        )
+        ),
+        **LOCATION,
     },
     example={"product_ids": [IdField.__schema_example__]},
 )
@@ -116,4 +119,6 @@ class Availability(StoreResource):
     )
     def post(self, body: dict[str, Any]) -> Response:
         """Read the products of a basket with their available units. Nothing is reserved."""
-        return answer(AVAILABILITY, copies.find_availability(body["product_ids"]))
+        return answer(
+            AVAILABILITY, copies.find_availability(body["product_ids"], locations.resolve(body.get("location")))
+        )

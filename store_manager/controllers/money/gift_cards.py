@@ -10,6 +10,7 @@ from flask_restx import Namespace
 
 from store_manager.controllers.money.money_fields import PositiveAmountField, amount, list_of, text
 from store_manager.controllers.money.receipts import PAYOUT_RECEIPT, PRINT_OPTIONS, answer_page
+from store_manager.controllers.orders.order_inputs import read_location
 from store_manager.errors import (
     Contended,
     FieldError,
@@ -36,11 +37,13 @@ from store_manager.http.operations import (
 )
 from store_manager.http.representations import Fields, Input, Query, Representation, shown_fields
 from store_manager.models.gift_cards import GIFT_CARD, NEW_CODE, OPENING, STORE_CREDIT, VOID, CardOperation, GiftCard
+from store_manager.models.locations import ALL, MAIN
 from store_manager.money import ZERO
 from store_manager.services.access.roles import CLERK, MANAGER
 from store_manager.services.money import gift_cards, payouts, receipts, voids
 from store_manager.services.orders import lifecycle, store_credit
 from store_manager.services.reports import card_balances
+from store_manager.services.shop import locations
 
 if TYPE_CHECKING:
     from flask import Response
@@ -248,6 +251,7 @@ class BalanceReport(StoreResource):
 
         It reads every card. Sales that are made meanwhile can make the totals differ.
         """
+        locations.require_allowed(ALL)
         return answer(BALANCES, card_balances.read(store().settings.store_currency, query.get("cursor")))
 
 
@@ -342,6 +346,7 @@ class Payouts(StoreResource):
     )
     def post(self, card_id: UUID, body: dict[str, Any], key: IdempotencyKey | None) -> Response:
         """Pay out the balance of a card, or a part of it."""
+        locations.require_allowed(read_location(body) or MAIN)
         payout = payouts.pay_out(card_id, key.resource_id if key else uuid4(), digest=key.digest if key else "", **body)
         if key and payout.replayed:
             key.mark_replayed()

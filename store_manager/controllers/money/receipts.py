@@ -8,6 +8,7 @@ from functools import partial
 from string import ascii_uppercase
 from typing import TYPE_CHECKING, Any, NamedTuple
 from urllib.parse import quote
+from zoneinfo import ZoneInfo
 
 from flask import Response, render_template
 from flask_restx import Namespace
@@ -199,6 +200,7 @@ def _draw_code(number: str) -> _Code:
 
 def _render(receipt: receipts.Receipt, language: str, paper: str, buyer: str | None) -> str:
     texts, places = TEXTS[language], money.decimal_places(receipt.currency)
+    timezone = ZoneInfo(receipt.shop.timezone) if receipt.shop.timezone else store().settings.timezone
     separators = _FRENCH_NUMBERS if language == "fr" else {}
 
     def write_amount(value: Decimal) -> str:
@@ -211,7 +213,7 @@ def _render(receipt: receipts.Receipt, language: str, paper: str, buyer: str | N
         paper=paper,
         buyer=buyer,
         texts=texts,
-        time=receipt.at.replace(tzinfo=UTC).astimezone(store().settings.timezone).strftime("%Y-%m-%d %H:%M"),
+        time=receipt.at.replace(tzinfo=UTC).astimezone(timezone).strftime("%Y-%m-%d %H:%M"),
         till_name=next((one.name for one in receipt.shop.tills if one.till == receipt.till), None) or receipt.till,
         code=_draw_code(receipt.reference),
         marks={one.tax.code: mark for one, mark in zip(receipt.taxes, ascii_uppercase, strict=False)},

@@ -17,6 +17,8 @@ from store_manager.controllers.money.money_fields import (
     summary_fields,
     text,
 )
+from store_manager.controllers.orders.order_inputs import require_own_till
+from store_manager.controllers.shop.location_fields import LocationField
 from store_manager.controllers.shop.shop import TILL_CODE
 from store_manager.errors import (
     InsufficientBalance,
@@ -27,12 +29,13 @@ from store_manager.errors import (
 from store_manager.http.fields import MoneyField, WholeField
 from store_manager.http.operations import READS_OTHER, Answer, Contract, StoreResource, answer, operation
 from store_manager.http.pagination import page_of, page_query
-from store_manager.http.representations import Input, Representation, shown_fields
+from store_manager.http.representations import Input, Query, Representation, shown_fields
 from store_manager.models.tills import Posting, Shift
 from store_manager.services.access.roles import CLERK, MANAGER
 from store_manager.services.common.pages import Page
 from store_manager.services.money import shifts
 from store_manager.services.reports import closings
+from store_manager.services.shop import locations
 
 if TYPE_CHECKING:
     from flask import Response
@@ -69,6 +72,7 @@ TILL = Representation(
     {
         "till": text("The till's code", "front", required=True),
         "name": text("Its name for people", "Front counter", required=True),
+        "location": LocationField("Its location", required=True),
         "open_shift": restx.Nested(SHIFT.model, description="Its open shift", required=True),
     },
 )
@@ -79,6 +83,7 @@ RECEIPT_PAGE = page_of(
 )
 MOVEMENT = Representation("CashMovement", shown_fields(Posting, leave=("number", "order_id", "entry")))
 MOVEMENTS = collection_of("CashMovements", "cash_movements", MOVEMENT, "The movements, oldest first")
+TILL_QUERY = Query("TillQuery", {"location": LocationField("Only the tills of this location")})
 PAGE_QUERY = page_query("TillPageQuery")
 
 MOVEMENT_NEW = Input(
@@ -112,6 +117,7 @@ _SHIFT_PATH = _TILL_PATH | {"shift": {**_IN_PATH, "type": "integer", "descriptio
 def _read_till(till: str) -> str:
     if not re.fullmatch(TILL_CODE, code := till.strip().lower()):
         raise field_error("till", "must be a till's code, such as front")
+    require_own_till(code)
     return code
 
 
@@ -129,13 +135,16 @@ def _reading(name: str, result: Answer, needs: str = CLERK, **options: Any) -> C
 class Tills(StoreResource):
     """All tills."""
 
-    @operation(ns, Contract("list_tills", {200: Answer("The tills", TILLS)}, needs=CLERK, reads=READS_OTHER))
-    def get(self) -> Response:
+    @operation(
+        ns, Contract("list_tills", {200: Answer("The tills", TILLS)}, query=TILL_QUERY, needs=CLERK, reads=READS_OTHER)
+    )
+    def get(self, query: dict[str, Any]) -> Response:
         """List the tills with their open shifts.
 
         `PATCH /shop` adds a till. A till always has an open shift.
         """
-        return answer(TILLS, Page(closings.list_tills(), None))
+        location = query["location"] and locations.resolve_allowed(query["location"], allows_closed=True)
+        return answer(TILLS, Page(closings.list_tills(location), None))
 
 
 @ns.route("/<till>")

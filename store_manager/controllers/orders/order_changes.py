@@ -8,11 +8,15 @@ from store_manager.controllers.orders.order_inputs import (
     BASKET_EXAMPLE,
     PAYOUT,
     PRICING,
+    RETURN_LOCATION,
     RETURNED_ITEM,
     SOLD_ITEM,
     items_field,
     read_basket,
+    read_location,
     read_refund_methods,
+    require_own_order,
+    require_own_till,
 )
 from store_manager.controllers.orders.order_responses import ORDER
 from store_manager.controllers.orders.orders import ns
@@ -61,6 +65,7 @@ RETURN = Input(
         ),
         "note": TextField(description="Any text", limits={"maxLength": 500}, nullable=True, example="Too small"),
         **PAYOUT,
+        "location": RETURN_LOCATION,
     },
     example={**BASKET_EXAMPLE, "note": "Too small"},
 )
@@ -90,6 +95,7 @@ class Items(StoreResource):
         discounts stay unless `discounts` replaces them. If there is not enough stock, the order stays as it was, and
         the response names each short item.
         """
+        require_own_order(order_id)
         basket = read_basket(body)
         order = order_items.change(
             order_id,
@@ -127,6 +133,9 @@ class Cancellations(StoreResource):
 
         If no unit is left, the order is FULFILLED, or CANCELLED if none was handed over. The body is optional.
         """
+        require_own_order(order_id)
+        if body.get("till"):
+            require_own_till(body["till"])
         items = [ReturnedItem(**item) for item in body.get("items", ())]
         order = handovers.give_up(
             order_id, items, refund_methods=read_refund_methods(body), till=body.get("till"), version=version, key=key
@@ -156,7 +165,7 @@ class Returns(StoreResource):
         """Return units that were handed over, or refund money without units.
 
         Each unit can be returned only once. The store does not pay anybody: it records the refund.
-        Sales reports take both off the day of the order.
+        Sales reports take both off the day and the location of the order.
         """
         if "items" not in body and not body.get("refund"):
             raise field_error("items", "is required, unless `refund` is more than 0")
@@ -165,6 +174,7 @@ class Returns(StoreResource):
             [ReturnedItem(**item) for item in body.get("items", ())],
             refund_methods=read_refund_methods(body),
             till=body.get("till"),
+            location=read_location(body),
             refund=body.get("refund"),
             note=body.get("note"),
             version=version,

@@ -3,11 +3,12 @@
 from __future__ import annotations
 
 from functools import partial
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from flask_restx import fields as restx
 
 from store_manager.controllers.catalogue.product_fields import DETAILS
+from store_manager.controllers.shop.location_fields import LocationField
 from store_manager.errors import GiftCardNotFound, InsufficientBalance, field_error
 from store_manager.http.access import CHANGES_PRICES, may, require_operation, require_price_change
 from store_manager.http.contexts import store
@@ -15,11 +16,17 @@ from store_manager.http.fields import FlagField, IdField, MoneyField, PercentFie
 from store_manager.http.representations import Input, given_field
 from store_manager.models import OrderRow, Product
 from store_manager.models.base import MAX_QUANTITY
+from store_manager.models.locations import ALL, MAIN
 from store_manager.models.order_money import Discount
 from store_manager.services.access import callers
-from store_manager.services.money import methods
+from store_manager.services.money import methods, shifts
+from store_manager.services.orders import lifecycle
 from store_manager.services.orders.baskets import Basket, CardLoad, Item, have_open_prices
 from store_manager.services.orders.entries import MAX_PAYMENTS, Tender
+from store_manager.services.shop import locations
+
+if TYPE_CHECKING:
+    from uuid import UUID
 
 MAX_LINES = 1_500
 MAX_DISCOUNTS = 100
@@ -50,6 +57,12 @@ TILL = TextField(
     limits={"minLength": 1, "maxLength": 64, "format": "code"},
     nullable=True,
     example="front",
+)
+LOCATION = LocationField(
+    "Whose stock, prices and taxes apply; by default the till's location, or `main`", nullable=True
+)
+RETURN_LOCATION = LocationField(
+    "Where the units come back; by default the till's location, or that of the order", nullable=True
 )
 RESTOCK = FlagField(
     description="True puts the units back into the stock, which is the default; false writes them off", example=True
@@ -161,6 +174,30 @@ def may_choose_prices() -> bool:
     return may(CHANGES_PRICES)
 
 
+def read_location(body: dict[str, Any]) -> str | None:
+    """Return the location of a request's till, or else the one that it names, if any. It may be closed.
+
+    Raises `RequestInvalid` if it is unknown, or if the two contradict each other.
+    """
+    named, till = body.get("location"), body.get("till")
+    of_till = shifts.find_location(till) if till else None
+    if of_till and named not in (None, of_till):
+        raise field_error("location", f"must be {of_till}, where the till {till} is")
+    return of_till or (named and locations.resolve(named, allows_closed=True))
+
+
+def require_own_order(order_id: UUID) -> None:
+    """Raise `OperationNotAllowed` unless the caller may work at an order's location. Only a limit costs a read."""
+    if not locations.is_allowed(ALL):
+        locations.require_allowed(lifecycle.get(order_id, serial=True).location)
+
+
+def require_own_till(till: str) -> None:
+    """Raise `OperationNotAllowed` unless the caller may work at a till's location. An unknown till passes."""
+    if not locations.is_allowed(ALL) and (location := shifts.find_location(till)):
+        locations.require_allowed(location)
+
+
 def read_basket(body: dict[str, Any], *, is_offline: bool = False) -> Basket:
     """Return the basket of a request. Raises `RequestInvalid`, and `OperationNotAllowed` unless the sale is offline."""
     items = [Item(**item) for item in body.get("items", ())]
@@ -189,6 +226,7 @@ def read_basket(body: dict[str, Any], *, is_offline: bool = False) -> Basket:
         settings.timezone,
         discounts=[Discount(**discount, by=callers.caller_name()) for discount in given],
         gift_cards=loads,
+        location=MAIN if is_offline else read_location(body) or MAIN,
         **{name: body.get(name) for name in ("user_id", "expected_total", "note", "pickup_at")},
     )
 

@@ -8,6 +8,7 @@ from flask_restx import fields as restx
 
 from store_manager.controllers.catalogue.product_fields import shown_details
 from store_manager.controllers.orders.order_table import page_of_orders
+from store_manager.controllers.shop.location_fields import LocationField
 from store_manager.http.fields import (
     CostField,
     FlagField,
@@ -99,6 +100,7 @@ ORDER_SUMMARY = Representation(
             description="Its short number, for receipts and phone calls", required=True, example=NUMBER
         ),
         **shown_fields(OrderRow, static=True, under="head"),
+        "location": LocationField("The location that sells it", required=True),
         "refunded": MoneyField(description="The sum of the refunds in `returns`", required=True, example="0.00"),
         "lines": restx.List(
             restx.Nested(LINE_SUMMARY.model),
@@ -160,6 +162,7 @@ QUOTE = Representation(
     "Quote",
     {
         **shown_fields(OrderRow, only=("order_total", "currency"), under="head"),
+        "location": LocationField("The location whose prices and taxes apply", required=True),
         **PRICES,
         "lines": _list_of(QUOTE_LINE, "A line for each item, then one for each gift card", "present_lines"),
     },
@@ -189,6 +192,7 @@ ORDER_RETURN = Representation(
     {
         **RETURN_SUMMARY.model,
         "items": _list_of(REFUNDED_ITEM, "What came back. A refund without units has the quantity 0"),
+        "location": LocationField("Where it was booked", required=True),
         "kind": TextField(
             description="GIVEN_UP if the units never left the shop",
             required=True,
@@ -220,6 +224,7 @@ ENTRY = Representation(
             required=True,
         ),
         "till": TextField(description="The till", example="front", **OPTIONAL),
+        "location": LocationField("Where the money changed hands; null for the order's location", **OPTIONAL),
         "payment": WholeField(description="The entry that it refunds or corrects", example=1, **OPTIONAL),
     },
 )

@@ -1,4 +1,4 @@
-"""The list of orders. For bookkeeping, its table also has each line's cost and refund, and the store's day."""
+"""The list of orders. For bookkeeping, its table also has each line's cost and refund, and the local day."""
 
 from __future__ import annotations
 
@@ -11,6 +11,7 @@ from store_manager.http.fields import DayField, MoneyField
 from store_manager.http.pagination import page_of
 from store_manager.http.representations import Representation
 from store_manager.services.common import clocks
+from store_manager.services.shop import locations
 
 if TYPE_CHECKING:
     from datetime import date
@@ -25,9 +26,9 @@ def page_of_orders(order: Representation) -> Representation:
     more = {"lines": restx.List(line, attribute=lines.attribute), "day": DayField(attribute=_day_of)}
     page = page_of("OrderPage", "orders", order, lines="lines")
     page.table = page_of("OrderTable", "orders", Representation("OrderRows", {**order.model, **more}), lines="lines")
-    page.table.last_columns = ("lines.payable", "lines.refunded", "day", "lines.unit", "lines.price_per")
+    page.table.last_columns = ("lines.payable", "lines.refunded", "day", "lines.unit", "lines.price_per", "location")
     return page
 
 
 def _day_of(order: Order) -> date:
-    return clocks.day_of(order.head.created_at, store().settings.timezone)
+    return clocks.day_of(order.head.created_at, locations.timezone_of(order.location, store().settings.timezone))

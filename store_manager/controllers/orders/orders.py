@@ -13,6 +13,7 @@ from store_manager.controllers.orders.order_inputs import (
     CARD_ERRORS,
     GIFT_CARDS,
     ITEM,
+    LOCATION,
     MAX_LINES,
     PRICING,
     SALE_ITEMS,
@@ -22,9 +23,12 @@ from store_manager.controllers.orders.order_inputs import (
     items_field,
     read_basket,
     read_tender,
+    require_own_order,
+    require_own_till,
     require_plain_method,
 )
 from store_manager.controllers.orders.order_responses import NUMBER, ORDER, ORDER_PAGE, QUOTE
+from store_manager.controllers.shop.location_fields import LocationField
 from store_manager.errors import (
     GiftCardNotFound,
     OrderGivenUp,
@@ -66,6 +70,7 @@ from store_manager.services.access.roles import CLERK, MANAGER
 from store_manager.services.common.clocks import bounds_of_day
 from store_manager.services.orders import baskets, corrections, finding, handovers, lifecycle, placing
 from store_manager.services.orders.placing import Item
+from store_manager.services.shop import locations
 
 if TYPE_CHECKING:
     from uuid import UUID
@@ -81,7 +86,7 @@ ns = Namespace("orders", description="Orders, from reservation to hand-over")
 
 ORDER_NEW = Input(
     "OrderNew",
-    {"user_id": USER_ID, **fields_on_create(OrderRow), "items": items_field(), **PRICING},
+    {"user_id": USER_ID, **fields_on_create(OrderRow), "items": items_field(), **PRICING, "location": LOCATION},
     example={"user_id": IdField.__schema_example__, "note": "Ring twice", **BASKET_EXAMPLE},
 )
 QUOTE_NEW = Input(
@@ -91,6 +96,7 @@ QUOTE_NEW = Input(
         "items": SALE_ITEMS,
         "gift_cards": GIFT_CARDS,
         "discounts": PRICING["discounts"],
+        "location": LOCATION,
     },
     example=BASKET_EXAMPLE,
 )
@@ -126,12 +132,13 @@ ORDER_QUERY = page_query(
             example=NUMBER,
         ),
         "user_id": given_field(OrderRow.column("user_id"), required=False, nullable=False),
-        "day": DayField(description="The day on which the orders were placed, in the store's time zone"),
+        "day": DayField(description="The day on which the orders were placed, in the time zone of `location`"),
         "from": DayField(attribute="start", description="The first day on which they were placed"),
         "to": DayField(attribute="end", description="The last day on which they were placed"),
         "status": TextField(
             description="The present status of the orders", limits={"enum": list(STATUSES)}, example=CONFIRMED
         ),
+        "location": LocationField("Only the orders of this location; by default, those of all"),
         "sort": TextField(
             description="Which orders come first", limits={"enum": [NEWEST, OLDEST]}, default=NEWEST, example=OLDEST
         ),
@@ -140,13 +147,16 @@ ORDER_QUERY = page_query(
 _STEP_REFUSES = (OrderNotFound, OrderStateConflict)
 
 
-def _read_period(day: date | None, start: date | None, end: date | None) -> tuple[datetime, datetime] | None:
+def _read_period(
+    day: date | None, start: date | None, end: date | None, location: str
+) -> tuple[datetime, datetime] | None:
     """Return from when on and before when the listed orders were placed (naive UTC), or None for all times."""
     if not (day or start or end):
         return None
     if day and (start or end):
         raise field_error("day", "can't be combined with `from` or `to`")
-    first, last, timezone = day or start or date.min, day or end or date.max, store().settings.timezone
+    first, last = day or start or date.min, day or end or date.max
+    timezone = locations.timezone_of(location, store().settings.timezone)
     if last < first:
         raise field_error("to", f"is before `from` ({first.isoformat()})")
     return bounds_of_day(first, timezone)[0], bounds_of_day(last, timezone)[1]
@@ -173,7 +183,7 @@ class Orders(StoreResource):
 
         Without `user_id` it is a sale without a customer. Items without a `unit_price` get the present prices; only a
         role with `batch_prices` may choose another one, or give discounts. If there is not enough stock, the response
-        names each short line.
+        names each short line. A clerk may name any `location`, to reserve units for pick-up there.
         """
         details = vars(read_basket(body))
         order = placing.place(details.pop("user_id"), details.pop("items"), key=key, **details)
@@ -192,9 +202,10 @@ class Orders(StoreResource):
     def get(self, query: dict[str, Any]) -> Response:
         """List orders, newest first or oldest first.
 
-        Filter by `search`, `user_id`, `day`, `from`, `to` and `status`, alone or together.
+        Filter by `search`, `user_id`, `day`, `from`, `to`, `status` and `location`, alone or together.
         """
-        placed, sort = _read_period(query.pop("day"), query.pop("start"), query.pop("end")), query.pop("sort")
+        location, sort = locations.resolve(query["location"], allows_closed=True), query.pop("sort")
+        placed = _read_period(query.pop("day"), query.pop("start"), query.pop("end"), location)
         return answer(ORDER_PAGE, finding.find_page(placed=placed, oldest_first=sort == OLDEST, **query))
 
 
@@ -252,6 +263,7 @@ class OneOrder(StoreResource):
 
         Fields that are left out do not change; null clears one. The note can be cleared in any status.
         """
+        require_own_order(order_id)
         return answer(ORDER, lifecycle.change(order_id, body, version))
 
     @operation(
@@ -270,6 +282,7 @@ class OneOrder(StoreResource):
 
         An order that is already cancelled is returned as it is. A fulfilled order can't be cancelled.
         """
+        require_own_order(order_id)
         return answer(ORDER, lifecycle.cancel(order_id, version))
 
 
@@ -292,7 +305,7 @@ class Repetition(StoreResource):
     def post(self, order_id: UUID, key: IdempotencyKey | None) -> Response:
         """Place a new order of the same customer and products.
 
-        It gets the present prices, and neither the note nor the pick-up time.
+        It gets the same location and the present prices, and neither the note nor the pick-up time.
         """
         order = placing.repeat(order_id, store().settings.store_currency, key, store().settings.timezone)
         return answer(ORDER, order, status=201, location=f"/orders/{order.head.order_id}")
@@ -323,6 +336,10 @@ class Payment(StoreResource):
         The store does not contact any bank. The body is optional. Without `amount` it pays what is due, as far as the
         tendered cash or the balance of the card goes. Send partial payments with an `Idempotency-Key`.
         """
+        if body.get("till"):
+            require_own_till(body["till"])
+        else:
+            require_own_order(order_id)
         if body.keys() <= {"payment_method", "payment_reference"}:  # any method is only a name, as it always was
             method, reference = body.get("payment_method"), body.get("payment_reference")
             return answer(ORDER, lifecycle.pay(order_id, method, reference, version, key))
@@ -374,6 +391,7 @@ class Fulfilment(StoreResource):
 
         The order stays PAID until nothing is left. The body is optional.
         """
+        require_own_order(order_id)
         if "items" in body:
             items = [Item(**item) for item in body["items"]]
             return answer(ORDER, handovers.hand_over(order_id, items, version, key))

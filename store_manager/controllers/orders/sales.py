@@ -9,6 +9,7 @@ from flask_restx import fields as restx
 
 from store_manager.controllers.orders import order_inputs as inputs
 from store_manager.controllers.orders.order_responses import OPTIONAL, ORDER
+from store_manager.controllers.shop.location_fields import LocationField
 from store_manager.errors import (
     GiftCardNotFound,
     OrderGivenUp,
@@ -30,6 +31,7 @@ from store_manager.services.access.roles import CLERK, MANAGER
 from store_manager.services.orders import corrections, exchanges, sales
 from store_manager.services.orders.offline import OfflineSale
 from store_manager.services.orders.refunds import ReturnedItem
+from store_manager.services.shop import locations
 
 if TYPE_CHECKING:
     from uuid import UUID
@@ -68,6 +70,7 @@ SALE_NEW = Input(
         **inputs.PRICING,
         "user_id": inputs.USER_ID,
         "till": inputs.TILL,
+        "location": inputs.LOCATION,
         "note": NOTE,
         "sold_at": TimeField(description="Only for an offline sale: when it happened"),
         "sold_by": TextField(
@@ -85,6 +88,7 @@ EXCHANGE_NEW = Input(
         "payments": inputs.PAYMENTS,
         **inputs.PRICING,
         **inputs.PAYOUT,
+        "location": inputs.RETURN_LOCATION,
     },
     example={"returned": [inputs.ITEM_EXAMPLE], **inputs.BASKET_EXAMPLE},
 )
@@ -97,6 +101,7 @@ RETURN_NEW = Input(
         "user_id": inputs.USER_ID,
         "note": NOTE,
         **inputs.PAYOUT,
+        "location": inputs.LOCATION,
     },
     example={**inputs.BASKET_EXAMPLE, "method": "CASH"},
 )
@@ -137,10 +142,17 @@ class Sales(StoreResource):
         tenders, till = inputs.read_tenders(body), body.get("till")
         if "sold_at" in body:
             reported = OfflineSale(
-                basket, tenders, body["sold_at"], till, may_discount, may_discount and may(inputs.PAYS_OUT)
+                basket,
+                tenders,
+                body["sold_at"],
+                till,
+                may_discount,
+                may_discount and may(inputs.PAYS_OUT),
+                body.get("location"),
             )
             sale = sales.book_offline(reported, key)
         else:
+            locations.require_allowed(basket.location)
             sale = sales.sell(basket, tenders, till, key)
         return answer(SALE, sale, status=201, location=f"/orders/{sale.head.order_id}")
 
@@ -154,13 +166,15 @@ class FlaggedSales(StoreResource):
         Contract(
             "list_flagged_sales",
             {200: Answer("A page of sales", FLAGGED_PAGE)},
-            query=page_query("FlaggedSaleQuery"),
+            query=page_query("FlaggedSaleQuery", {"location": LocationField("Only those of this location")}),
             needs=MANAGER,
             reads=READS_OTHER,
         ),
     )
     def get(self, query: dict[str, Any]) -> Response:
         """List the offline sales whose flags are not cleared, oldest first."""
+        if query["location"]:
+            locations.resolve_allowed(query["location"], allows_closed=True)
         return answer(FLAGGED_PAGE, corrections.find_flagged(**query))
 
 
@@ -219,6 +233,7 @@ class Exchanges(StoreResource):
             inputs.read_tenders(body),
             refund_methods=inputs.read_refund_methods(body),
             till=body.get("till"),
+            location=inputs.read_location(body),
             key=key,
         )
         return answer(EXCHANGE, done, status=201, location=f"/orders/{done.sale.head.order_id}")
@@ -251,7 +266,7 @@ class ReturnsWithoutOrder(StoreResource):
         )
         if not refund_methods:
             raise field_error("method", "is required: there is no payment to go back to")
-        order = exchanges.return_without_order(
-            inputs.read_basket(body), restock, refund_methods[0], body.get("till"), key
-        )
+        basket = inputs.read_basket(body)
+        locations.require_allowed(basket.location)
+        order = exchanges.return_without_order(basket, restock, refund_methods[0], body.get("till"), key)
         return answer(ORDER, order, status=201, location=f"/orders/{order.head.order_id}")

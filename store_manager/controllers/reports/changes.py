@@ -16,7 +16,9 @@ from store_manager.models.changes import ACCESS_KEY, KINDS, STAFF, Change
 from store_manager.models.exposure import exposure_of
 from store_manager.services.access.roles import MANAGER
 from store_manager.services.common.clocks import bounds_of_day
+from store_manager.services.common.pages import Page
 from store_manager.services.indexes import changes
+from store_manager.services.reports import own_changes
 
 if TYPE_CHECKING:
     from flask import Response
@@ -88,4 +90,4 @@ class Changes(StoreResource):
             if change.kind in (ACCESS_KEY, STAFF) and not STAFF_IS_SHOWN.get():
                 change.label = None  # a key has the name of its holder
                 change.details = None if change.kind == STAFF else change.details
-        return answer(CHANGE_PAGE, page)
+        return answer(CHANGE_PAGE, Page(own_changes.select(page.items), page.next))

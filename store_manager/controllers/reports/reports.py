@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from datetime import date, timedelta
 from typing import TYPE_CHECKING, Any
 
@@ -10,16 +10,19 @@ from flask_restx import Namespace
 from flask_restx import fields as restx
 
 from store_manager.controllers.money.money_fields import METHOD_TAKINGS, amount, list_of, summary_fields, text
+from store_manager.controllers.shop.location_fields import LocationField
 from store_manager.errors import FieldError, ReportNotReady, RequestInvalid
 from store_manager.http.contexts import store
-from store_manager.http.fields import DayField, IdField, MoneyField, TextField, WholeField
+from store_manager.http.fields import CostField, DayField, IdField, MoneyField, TextField, WholeField
 from store_manager.http.operations import READS_REPORT, Answer, Contract, StoreResource, answer, operation
 from store_manager.http.pagination import limit_field
 from store_manager.http.representations import Query, Representation
+from store_manager.models.locations import ALL, MAIN
 from store_manager.services.access.roles import MANAGER
 from store_manager.services.common import clocks
-from store_manager.services.reports import accounting, sales
+from store_manager.services.reports import accounting, comparisons, sales
 from store_manager.services.reports.sales import DayRange
+from store_manager.services.shop import locations
 
 if TYPE_CHECKING:
     from flask import Response
@@ -29,9 +32,11 @@ DEFAULT_DAYS = 30
 
 ns = Namespace("reports", path="/orders/reports", description="Sales reports")
 
+_LOCATION = LocationField("The location, whose time zone applies; by default `main`. `all` is the whole chain")
 _DAYS = {
     "from": DayField(attribute="start", description=f"First day; by default, the report covers {DEFAULT_DAYS} days"),
     "to": DayField(attribute="end", description="Last day; by default, today"),
+    "location": _LOCATION,
 }
 REPORT_QUERY = Query("ReportQuery", {**_DAYS, **limit_field("entries")})
 DAYS_QUERY = Query("DaysQuery", _DAYS)
@@ -84,7 +89,9 @@ TAKINGS = Representation(
     },
     rows=("methods",),
 )
-TAKINGS_QUERY = Query("TakingsQuery", {"day": DayField(description="The day; by default, today")})
+TAKINGS_QUERY = Query(
+    "TakingsQuery", {"day": DayField(description="The day; by default, today"), "location": _LOCATION}
+)
 
 
 @dataclass(frozen=True)
@@ -156,13 +163,46 @@ _CURSOR = TextField(
 )
 JOURNAL_QUERY = Query("JournalQuery", {**_DAYS, "per": _PER, "cursor": _CURSOR})
 
+_FIGURES = {
+    "orders": DAY_SALES.model["orders"],
+    "quantity": DAY_SALES.model["quantity"],
+    "revenue": amount("After discounts and returns, without taxes"),
+    "margin": CostField(description="The revenue whose cost is known, less that cost", required=True, nullable=True),
+    "takings": amount("What was paid there by any method, less what was paid back"),
+    "taxes": amount("The taxes that were collected there, less those that were paid back"),
+}
+LOCATION_FIGURES = Representation(
+    "LocationFigures",
+    {
+        "location": LocationField("The location; `all` in the total", required=True),
+        "name": text("Its name; null in the total", "North shop", required=True, nullable=True),
+        **_FIGURES,
+    },
+)
+COMPARISON = Representation(
+    "LocationComparison",
+    {
+        **{name: SALES_BY_DAY.model[name] for name in ("from", "to", "currency")},
+        "locations": list_of(LOCATION_FIGURES, "Each location, then their total", attribute="entries"),
+    },
+    rows=("locations",),
+)
+COMPARISON_QUERY = Query("LocationComparisonQuery", {name: _DAYS[name] for name in ("from", "to")})
+
 
 def days_of(query: dict[str, Any]) -> DayRange:
-    """Return the days that a query names, or the default ones."""
-    timezone = store().settings.timezone
+    """Return the days and the location that a query names, or the default ones. Raises `OperationNotAllowed`."""
+    location = ALL if query["location"] == ALL else locations.resolve(query["location"], allows_closed=True)
+    locations.require_allowed(location)
+    return days_at(location, query)
+
+
+def days_at(location: str, query: dict[str, Any]) -> DayRange:
+    """Return the days that a query names, or the default ones, in a location's time zone."""
+    timezone = locations.timezone_of(MAIN if location == ALL else location, store().settings.timezone)
     last: date = query["end"] or clocks.day_of(clocks.now(), timezone)
     first = query["start"] or last - min(timedelta(days=DEFAULT_DAYS - 1), last - date.min)
-    return DayRange(first, last, timezone)
+    return DayRange(first, last, timezone, location)
 
 
 def answer_report(representation: Representation, days: DayRange, entries: Any, cursor: str | None = None) -> Response:
@@ -186,12 +226,37 @@ class SalesByDayReport(StoreResource):
         ),
     )
     def get(self, query: dict[str, Any]) -> Response:
-        """Show the number of orders, the units and the revenue of each day, in the store's time zone.
+        """Show the number of orders, the units and the revenue of each day, in the location's time zone.
 
         Confirmed, paid and fulfilled orders count. Days without any are left out.
         """
         days = days_of(query)
         return answer_report(SALES_BY_DAY, days, sales.sum_by_day(days))
+
+
+@ns.route("/locations")
+class LocationsReport(StoreResource):
+    """The locations side by side."""
+
+    @operation(
+        ns,
+        Contract(
+            "report_locations",
+            {200: Answer("The figures of each location", COMPARISON)},
+            query=COMPARISON_QUERY,
+            needs=MANAGER,
+            refuses=(ReportNotReady,),
+            reads=READS_REPORT,
+        ),
+    )
+    def get(self, query: dict[str, Any]) -> Response:
+        """Compare the sales, margins, takings and taxes of the locations.
+
+        Each location counts the days of its own time zone. The last entry is the total of the others. A caller who is
+        limited to locations gets only those.
+        """
+        days, settings = days_at(ALL, query), store().settings
+        return answer_report(COMPARISON, days, comparisons.compare(days, settings.timezone, settings.store_currency))
 
 
 @ns.route("/best-sellers")
@@ -262,9 +327,8 @@ class TakingsReport(StoreResource):
 
         Money counts on the day on which it was paid or paid back, also for orders of another day.
         """
-        timezone = store().settings.timezone
-        day = query["day"] or clocks.day_of(clocks.now(), timezone)
-        days = DayRange(day, day, timezone)
+        days = days_of({**query, "start": None, "end": query["day"]})
+        days = replace(days, start=days.end)
         return answer_report(TAKINGS, days, accounting.summarise(days).methods)
 
 

@@ -11,7 +11,7 @@ from flask_restx import Namespace
 from store_manager.controllers.money.money_fields import collection_of, list_of, text
 from store_manager.controllers.shop.location_fields import LocationField
 from store_manager.controllers.shop.shop import TAX_CLASS, TILL_CODE, CodeField
-from store_manager.errors import NotFound, UpgradeUnfinished
+from store_manager.errors import Conflict, NotFound, UpgradeUnfinished
 from store_manager.http.fields import FlagField, TextField
 from store_manager.http.operations import READS_OTHER, Answer, Contract, StoreResource, answer, operation
 from store_manager.http.representations import Fields, Input, Representation
@@ -22,6 +22,8 @@ from store_manager.services.shop import locations, shop
 
 if TYPE_CHECKING:
     from flask import Response
+
+    from store_manager.services.common.idempotency_keys import IdempotencyKey
 
 ns = Namespace("locations", path="/locations", description="The shops and warehouses of a chain")
 
@@ -109,17 +111,18 @@ class Locations(StoreResource):
             "create_location",
             {201: Answer("The new location", LOCATION, located=True)},
             body=NEW_LOCATION,
-            refuses=(UpgradeUnfinished,),
+            refuses=(Conflict, UpgradeUnfinished),
             writes=True,
+            keyed=True,
         ),
     )
-    def post(self, body: dict[str, Any]) -> Response:
+    def post(self, body: dict[str, Any], key: IdempotencyKey | None) -> Response:
         """Add a location.
 
-        A chain has at most 50. A location can be closed, but not deleted. Repeating the request changes nothing.
+        A chain has at most 50. A location can be closed, but not deleted.
         """
         locations.require_allowed(ALL)
-        created = locations.create(body)
+        created = locations.create(body, key)
         return answer(LOCATION, created, status=201, location=f"/locations/{created.location}")
 
 

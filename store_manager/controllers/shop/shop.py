@@ -256,7 +256,7 @@ class ShopSettings(StoreResource):
         """
         locations.require_allowed(ALL)
         changes = presets.expand(body, store().settings.store_currency)
-        return answer(SHOP, shop.change(changes, version, shifts.require_removable))
+        return answer(SHOP, shop.change(changes, version, shifts.require_removable, shifts.find_first_location))
 
 
 @ns.route("/presets")

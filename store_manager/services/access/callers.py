@@ -162,7 +162,7 @@ def _list_pin_sessions(keys: Iterable[AccessKey], members: Iterable[StaffMember]
     for device in keys:
         if member := by_pin.get(device.pin_id):
             ends_at = min(device.ends_at, device.session_ends_at)
-            person = {"name": member.name, "role": member.role}
+            person = {"name": member.name, "role": member.role, "locations": member.locations}
             yield _Held(
                 device.replace(kind=SESSION, digest=device.session_digest, ends_at=ends_at, **person), member.staff_id
             )
@@ -237,7 +237,7 @@ class AccessKeys:
         elif key.ends_at <= clocks.now():
             log.info("access_key_refused", reason="ended", name=key.name)
         else:
-            return Caller(key.name, key.role, key.key_id, staff_id)
+            return Caller(key.name, key.role, key.key_id, staff_id, locations=tuple(sorted(key.locations)))
         raise access_key_needed_error()
 
     def _look_again(self, digest: str) -> _Held | None:

@@ -25,6 +25,7 @@ from store_manager.services.common.outcomes import nothing_follows, unknown_at
 from store_manager.services.indexes import changes
 
 if TYPE_CHECKING:
+    from collections.abc import Collection
     from datetime import datetime
 
 DEFAULT_DAYS, MAX_DAYS = 365, 3650
@@ -47,20 +48,20 @@ class NewKey(NamedTuple):
     secret: str
 
 
-def create(name: str, role: str, days: int = DEFAULT_DAYS) -> NewKey:
+def create(name: str, role: str, days: int = DEFAULT_DAYS, locations: Collection[str] = ()) -> NewKey:
     """Make a key. Raises AccessKeyLimit if the name has two already that have not ended, RequestInvalid for ours."""
     now, identity = clocks.now(), texts.identity_of(name)
     alive = [key for key in list_all() if key.kind == KEY and key.revoked_at is None and key.ends_at > now]
     if sum(texts.identity_of(key.name) == identity for key in alive) >= MAX_KEYS_OF_NAME:
         raise AccessKeyLimit(f"{name} has {MAX_KEYS_OF_NAME} keys already; revoke the one that is no longer used.")
-    return insert(KEY, name, role, now + timedelta(days=days))
+    return insert(KEY, name, role, now + timedelta(days=days), locations)
 
 
-def create_link(name: str, role: str) -> NewKey:
+def create_link(name: str, role: str, locations: Collection[str] = ()) -> NewKey:
     """Make a link that signs one browser in. Raises Conflict as long as there is no key: then nobody has to sign in."""
     if not any(key.kind in LASTING for key in access_keys.list_all()):
         raise Conflict("This store has no access key yet, so nobody has to sign in. Create a key first.")
-    return insert(LINK, name, role, clocks.now() + timedelta(minutes=LINK_MINUTES))
+    return insert(LINK, name, role, clocks.now() + timedelta(minutes=LINK_MINUTES), locations)
 
 
 def url_of(link: NewKey, store_url: str) -> str:
@@ -107,7 +108,7 @@ def sign_in_link_spent_error() -> SignInLinkSpent:
     return SignInLinkSpent("This link is invalid, expired or already used.")
 
 
-def insert(kind: str, name: str, role: str | None, ends_at: datetime) -> NewKey:
+def insert(kind: str, name: str, role: str | None, ends_at: datetime, locations: Collection[str] = ()) -> NewKey:
     """Make a key of any kind. Raises RequestInvalid for a name that is reserved."""
     callers.require_usable_name(name)
     secret, maker = callers.make_secret(), callers.caller()
@@ -120,6 +121,7 @@ def insert(kind: str, name: str, role: str | None, ends_at: datetime) -> NewKey:
         created_at=clocks.now(),
         created_by=None if maker is None else maker.name,
         ends_at=ends_at,
+        locations=set(locations),
     )
     with nothing_follows():  # a key whose secret nobody was told lets nobody in
         access_keys.insert(key, _ttl_s(key))
@@ -129,6 +131,7 @@ def insert(kind: str, name: str, role: str | None, ends_at: datetime) -> NewKey:
 
 def _list_change(key: AccessKey, action: str, at: datetime) -> None:
     """List who let somebody in, or revoked that, if the database answers."""
+    limit = f"; locations: {', '.join(sorted(key.locations))}" if key.locations else ""
     change = Change(
         kind=ACCESS_KEY,
         key=key.key_id,
@@ -136,7 +139,7 @@ def _list_change(key: AccessKey, action: str, at: datetime) -> None:
         action=action,
         made_by=callers.caller_name(),
         label=key.name,
-        details=f"kind: {key.kind}; role: {key.role}" if key.role else f"kind: {DEVICE}",
+        details=f"kind: {key.kind}; role: {key.role}{limit}" if key.role else f"kind: {DEVICE}",
     )
     changes.add(change)
 

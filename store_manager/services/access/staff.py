@@ -2,7 +2,7 @@
 
 Every write is conditional on the version of the whole list. So these invariants hold on any number of servers:
 
-- Two people never have the same name, and the last owner with a PIN stays one.
+- Two people never have the same name, and the last owner with a PIN stays one, of all locations.
 - At most `MAX_PIN_ATTEMPTS` PINs are checked between two right ones. An attempt is counted before its PIN is checked,
   so parallel guesses and a process that dies give nobody more attempts.
 """
@@ -27,6 +27,7 @@ from store_manager.errors import (
     StaffMemberNotFound,
 )
 from store_manager.models.changes import CHANGED, CREATED, DELETED, LOCKED, RECOVERED, STAFF, UNLOCKED, Change
+from store_manager.models.locations import ALL
 from store_manager.models.staff import MAX_PIN_ATTEMPTS, StaffMember
 from store_manager.services.access import callers, pins
 from store_manager.services.access.roles import OWNER
@@ -35,7 +36,7 @@ from store_manager.services.common.outcomes import nothing_follows, unknown_at
 from store_manager.services.indexes import changes
 
 if TYPE_CHECKING:
-    from collections.abc import Callable
+    from collections.abc import Callable, Collection
 
 MAX_STAFF = 200
 
@@ -59,15 +60,19 @@ def list_all() -> list[StaffMember]:
 
 
 def has_owner(members: list[StaffMember]) -> bool:
-    """Tell whether one of these people is an owner with a PIN."""
-    return any(member.role == OWNER and member.has_pin for member in members)
+    """Tell whether one of these people is an owner of all locations with a PIN."""
+    return any(member.role == OWNER and member.has_pin and not member.locations for member in members)
 
 
-def create(name: str, role: str, pin: str) -> StaffMember:
+def create(name: str, role: str, pin: str, locations: Collection[str] = ()) -> StaffMember:
     """Add a person. Raises `NameTaken`, `RequestInvalid`, and `Conflict` beyond `MAX_STAFF`."""
     callers.require_usable_name(name)
-    new = StaffMember(staff_id=uuid4(), name=name, role=role, created_at=clocks.now(), **_new_pin(pin))
-    _list_change(_save(lambda _: new), CREATED, f"role: {role}")
+    new = StaffMember(
+        staff_id=uuid4(), name=name, role=role, locations=set(locations), created_at=clocks.now(), **_new_pin(pin)
+    )
+    _list_change(
+        _save(lambda _: new), CREATED, f"role: {role}" + (f"; locations: {_write_limit(new)}" if locations else "")
+    )
     return new
 
 
@@ -81,12 +86,12 @@ def create_first_owner(name: str, pin: str) -> Recoverable:
     return Recoverable(owner, code)
 
 
-def change(staff_id: UUID, given: dict[str, str], require_role: Callable[[str], None]) -> StaffMember:
-    """Change a person's name, role or PIN. A new PIN unlocks the person and ends their sessions and recovery code.
+def change(staff_id: UUID, given: dict[str, Any], require_role: Callable[[str, Collection[str]], None]) -> StaffMember:
+    """Change a person's name, role, locations or PIN. A new PIN unlocks them and ends their sessions and recovery code.
 
-    `require_role` raises unless the caller may manage the person's present role. Raises as `create`, and `LastOwner`.
+    `require_role` raises unless the caller may manage the person as they are now. Raises as `create`, and `LastOwner`.
     """
-    values: dict[str, Any] = {name: given[name] for name in ("name", "role") if name in given}
+    values: dict[str, Any] = {name: given[name] for name in ("name", "role", "locations") if name in given}
     if "name" in given:
         callers.require_usable_name(given["name"])
     if "pin" in given:
@@ -99,19 +104,25 @@ def change(staff_id: UUID, given: dict[str, str], require_role: Callable[[str], 
         for name in ("name", "role")
         if getattr(before, name) != getattr(after, name)
     ] + (["pin"] if "pin" in given else [])
+    if before.locations != after.locations:
+        details.append(f"locations: {_write_limit(before)} -> {_write_limit(after)}")
     if details:
         _list_change(after, CHANGED, "; ".join(details))
     return after
 
 
-def unlock(staff_id: UUID, require_role: Callable[[str], None]) -> None:
+def _write_limit(member: StaffMember) -> str:
+    return ", ".join(sorted(member.locations)) or ALL
+
+
+def unlock(staff_id: UUID, require_role: Callable[[str, Collection[str]], None]) -> None:
     """Give a person all attempts again, with the same PIN. Raises `StaffMemberNotFound`."""
     before, after = _update(staff_id, {"pin_attempts": 0}, require_role)
     if before.is_locked:
         _list_change(after, UNLOCKED)
 
 
-def remove(staff_id: UUID, require_role: Callable[[str], None]) -> None:
+def remove(staff_id: UUID, require_role: Callable[[str, Collection[str]], None]) -> None:
     """Remove a person, which ends their sessions. Raises `StaffMemberNotFound` and `LastOwner`."""
     _, removed = _update(staff_id, {**_NO_SECRETS, "removed_at": clocks.now()}, require_role)
     _list_change(removed, DELETED, f"role: {removed.role}")
@@ -209,14 +220,14 @@ def _pick(members: list[StaffMember], staff_id: UUID) -> StaffMember:
 
 
 def _update(
-    staff_id: UUID, values: dict[str, Any], require_role: Callable[[str], None]
+    staff_id: UUID, values: dict[str, Any], require_role: Callable[[str, Collection[str]], None]
 ) -> tuple[StaffMember, StaffMember]:
     """Set these values; return the person before and after."""
     read: list[StaffMember] = []
 
     def decide(members: list[StaffMember]) -> StaffMember:
         read.append(_pick(members, staff_id))
-        require_role(read[-1].role)
+        require_role(read[-1].role, read[-1].locations)
         return read[-1].replace(**values)
 
     after = _save(decide)

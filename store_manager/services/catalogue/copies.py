@@ -15,6 +15,8 @@ from store_manager.dao import products as product_rows
 from store_manager.dao import stocks
 from store_manager.errors import field_error
 from store_manager.models.changes import KEPT_DAYS, PRODUCT
+from store_manager.models.locations import MAIN
+from store_manager.models.stocks import stock_id_of
 from store_manager.services.catalogue import products
 from store_manager.services.common import clocks, parallel
 from store_manager.services.indexes import changes
@@ -72,9 +74,11 @@ def find_page(*, limit: int, cursor: str | None, since: datetime | None) -> Cata
     return CataloguePage(*_read(change.key for change in changed.items), changed.next, now - OVERLAP)
 
 
-def find_availability(product_ids: list[UUID]) -> Availability:
-    """Return these products with their available units. A product that was never counted has none."""
-    (on_sale, retired), found = parallel.run(partial(_read, product_ids), partial(stocks.find_many, product_ids))
+def find_availability(product_ids: list[UUID], location: str = MAIN) -> Availability:
+    """Return these products with their available units at a location. One that was never counted has none."""
+    stock_ids = {key: stock_id_of(key, location) for key in product_ids}
+    (on_sale, retired), heads = parallel.run(partial(_read, product_ids), partial(stocks.find_many, stock_ids.values()))
+    found = {key: heads[stock_id] for key, stock_id in stock_ids.items() if stock_id in heads}
     tracked = [product.product_id for product in on_sale if product.tracked]
     return Availability(
         on_sale, retired, [Available(key, found[key].available if key in found else 0) for key in tracked]

@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING
 
 from store_manager.errors import ProductNotFound
 from store_manager.models.claims import SCALE_CODE
+from store_manager.models.locations import MAIN
 from store_manager.money import minor_unit, round_amount, round_to_step
 from store_manager.services.catalogue import products
 from store_manager.services.common import clocks, scale_labels
@@ -28,7 +29,7 @@ class Scan:
     unit_price: Decimal | None = None
 
 
-def read(code: str) -> Scan:
+def read(code: str, location: str = MAIN) -> Scan:
     """Return what a barcode, a SKU or a scale label means, in this order. Raises `ProductNotFound`."""
     for name in ("barcode", "sku"):
         for product in products.find_named([{name: code}])[0]:
@@ -45,7 +46,7 @@ def read(code: str) -> Scan:
             if not product.unit:
                 return Scan(product, 1, price or None)
             is_price = settings.scale_label_value == scale_labels.PRICE
-            return Scan(product, (_quantity_for(price, product) if is_price else label.value) or None)
+            return Scan(product, (_quantity_for(price, product.at(location)) if is_price else label.value) or None)
     raise ProductNotFound(f"No product has the code {code}.")
 
 

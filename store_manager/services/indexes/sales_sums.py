@@ -10,6 +10,8 @@ by the first report that needs them, or in the background. They are kept, and st
    is settled, which recovery does if the call can't. If the period may be closed by then, the time is noted.
 4. A sum is valid if its orders were read after the last noted change.
 
+A sum holds all locations. The keys of a branch begin with its code and a slash, and those of the main location don't.
+
 No rule depends on how long a request or a late write takes. `MAX_CLOCK_SKEW` is how much the clocks of the servers may
 differ.
 """
@@ -31,6 +33,7 @@ from store_manager.dao import chunks, sales_sums
 from store_manager.dao.sales_sums import MAX_DAYS, NO_LIMIT, Place
 from store_manager.database import context
 from store_manager.errors import DatabaseUnavailable, OutcomeUnknown, ReportNotReady
+from store_manager.models.locations import ALL, MAIN
 from store_manager.models.orders import SALE_STATUSES
 from store_manager.models.sales import LARGE
 from store_manager.services.common import clocks, leases, parallel
@@ -77,22 +80,37 @@ def note_change(placed_at: datetime) -> None:
         sales_sums.note_change(places, changed_at=now + MAX_CLOCK_SKEW)
 
 
-def find(dimension: Dimension, start: datetime, end: datetime) -> Tally:
-    """Return what was sold from `start` until before `end` (naive UTC, whole quarter-hours).
+def find(dimension: Dimension, start: datetime, end: datetime, location: str = ALL) -> Tally:
+    """Return what one location or the whole chain sold. Takes and raises as `find_by_location`."""
+    found = find_by_location(dimension, start, end)
+    if location != ALL:
+        return found.get(location, {})
+    whole = found.pop(MAIN)
+    for tally in found.values():
+        tallies.add(whole, tally)
+    return whole
+
+
+def find_by_location(dimension: Dimension, start: datetime, end: datetime) -> dict[str, Tally]:
+    """Return what each location sold from `start` until before `end` (naive UTC, whole quarter-hours).
 
     Raises `ReportNotReady` if so many sums have to be made first that the request's time is over; those that were made
     are kept.
     """
     reading = Reading.of_days(start, end)
     if not reading.days:
-        return {}
+        return {MAIN: {}}
     first_month, last_month = (periods.containing(_midnight(edge(reading.days)))[0] for edge in (min, max))
     start, end = max(start, first_month.start), min(end, last_month.end)
     tally = reading.read_whole(dimension, periods.cut(start, min(end, reading.closed))).tally
     last_minutes = dict(reading.list_orders(max(start, reading.closed), end))
     for sums in _sum_orders(last_minutes).values():
         tallies.add(tally, sums[dimension].tally)
-    return tally
+    found = {MAIN: tally}
+    for key in [key for key in tally if isinstance(key, str) and "/" in key]:
+        location, _, plain = key.partition("/")
+        found.setdefault(location, {})[int(plain) if dimension is Dimension.TIME else plain] = tally.pop(key)
+    return found
 
 
 def find_wrong(length: Length, span: date) -> Iterator[tuple[Dimension, Period]]:
@@ -354,8 +372,10 @@ def _count(order: Order, placed_at: datetime, sums: dict[Dimension, Sum]) -> Non
         for one in sums.values():
             one.is_final = False
     if order.head.status in SALE_STATUSES:
+        branch = order.terms.location
         for dimension, tally in tallies.tally_order(order, placed_at).items():
-            tallies.add(sums[dimension].tally, tally)
+            keyed = {f"{branch}/{key}": sold for key, sold in tally.items()} if branch else tally
+            tallies.add(sums[dimension].tally, keyed)
 
 
 # In the background

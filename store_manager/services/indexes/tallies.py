@@ -129,7 +129,7 @@ def decode(parts: Iterable[str]) -> Tally:
 
 def encode(tally: Tally) -> list[str]:
     """Return a tally in parts, at least one; the same ones for the same sales."""
-    names = sorted(tally)
+    names = sorted(tally, key=lambda name: (isinstance(name, str), name))  # a branch's quarter-hours are texts
     parts = []
     for first in range(0, len(names) or 1, ENTRIES_PER_PART):
         some = names[first : first + ENTRIES_PER_PART]

@@ -99,6 +99,7 @@ def _build(order: Order, entries: tuple[Entry, ...]) -> Booking:
         _add_taxes(figures, order, Figure.TAX_REFUNDED, taxes, items)
     elif first.was_counted:  # the count showed the wrong method as a difference, and the drawer is right since then
         figures.add(Figure.DIFFERENCE, -summaries.cash_taken(figures))
+    figures.mark(first.location or order.location)
     position = Position(first.at, ORDER, str(order.head.order_id), str(first.number))
     return Booking(position, kind, entries, figures, order.head.order_id, tuple(items))
 

@@ -49,7 +49,7 @@ def booking_of(card: GiftCard, operation: CardOperation) -> bookings.Booking | N
         return None
     part = f"{operation.kind.lower()} {uuid5(card.card_id, operation.operation)}"
     position = bookings.Position(operation.at, bookings.CARD, str(card.card_id), part)
-    figures = Figures().add(_FIGURES[operation.kind], operation.owed, card.kind)
+    figures = Figures().add(_FIGURES[operation.kind], operation.owed, card.kind).mark(operation.location)
     return bookings.Booking(position, operation.kind, (), figures)
 
 
@@ -58,7 +58,7 @@ def booking_of_payout(card: GiftCard, debit: CardOperation) -> bookings.Booking:
     refund = Entry.decode(debit.payout)
     figures = bookings.sum_entries((replace(refund, kind=PAYMENT, method=card.kind, rounding=ZERO), refund))
     position = bookings.Position(refund.at, bookings.CARD, str(card.card_id), debit.operation)
-    return bookings.Booking(position, bookings.PAYOUT, (refund,), figures)
+    return bookings.Booking(position, bookings.PAYOUT, (refund,), figures.mark(refund.location))
 
 
 def list_bookings(card: GiftCard) -> list[bookings.Booking]:

@@ -132,7 +132,7 @@ def sum_bookings(quarter_hours: list[Period]) -> Iterator[tuple[Period, Figures]
         while booking is not None and booking[0].at < end:
             if (left_s := context.remaining_s()) is not None and left_s < LAST_S:
                 raise ReportNotReady("There was no time to sum all payments of these days. What was summed is kept.")
-            figures.add_all(booking[1])
+            figures.add_document(booking[1])
             booking = next(bookings, None)
         yield period, figures
 

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING, NamedTuple
 
 from store_manager.dao import gift_cards as card_rows
@@ -104,7 +104,7 @@ def build(order: Order, entry: int | None = None) -> Receipt:
     booking = _choose(order, entry)
     # A receipt never appears without its number, even if recovery has not posted it yet.
     posting = shifts.find_posting(booking) or shifts.post(booking)
-    settings = shop.at_version(order.terms.shop_version)
+    settings = _find_settings(order.terms.shop_version, booking)
     is_payment = booking.kind in (SALE, DEPOSIT)
     payments = list(order.entries[: booking.entries[-1].number] if is_payment else booking.entries)
     paid = sum((one.amount for one in payments), ZERO)
@@ -142,7 +142,7 @@ def build_for_payout(card_id: UUID, payout_id: UUID, currency: str) -> Receipt:
         reference=number_of(payout_id),
         currency=currency,
         terms=Terms(),
-        shop=shop.at_version(refund.shop_version),
+        shop=_find_settings(refund.shop_version, booking),
         entry=refund.number,
         at=refund.at,
         till=refund.till,
@@ -154,6 +154,14 @@ def build_for_payout(card_id: UUID, payout_id: UUID, currency: str) -> Receipt:
         payments=[ReceiptPayment(refund, debit.balance_after if card.is_gift_card else None)],
         due=ZERO,
     )
+
+
+def _find_settings(version: int, booking: bookings.Booking) -> shop.Shop:
+    """Return a version of the settings as it applies at the location that took or paid the money."""
+    settings, location = shop.at_version(version), booking.figures.location
+    if settings.find_location(location) is None:  # it was opened after the sale
+        settings = replace(settings, locations=shop.read().locations)
+    return settings.at(location)
 
 
 def _choose(order: Order, entry: int | None) -> bookings.Booking:

@@ -35,6 +35,7 @@ from store_manager.errors import (
     field_error,
 )
 from store_manager.models.journal import Figure, Figures
+from store_manager.models.locations import MAIN
 from store_manager.models.tills import CASH_MOVEMENT, HEAD, MAX_POSTINGS, RECEIPT, Posting, Shift
 from store_manager.money import ZERO
 from store_manager.services.access import callers
@@ -64,16 +65,21 @@ def current(till: str) -> Shift:
     shift = (seen and shifts.find(till, seen.shift)) or _find_last(till)
     with outcomes.nothing_follows():
         if shift is None:
-            shop.current(till=till)
-            shift = _open(till, 1, clocks.now(), ZERO, 0)
+            shift = _open(till, 1, clocks.now(), ZERO, 0, shop.current(till=till).location_of_till(till))
         while shift.closed_at:
             shift = open_next(shift)
     return _remember(shift)
 
 
-def current_number(till: str) -> int:
-    """Return the number of the open shift, for an entry to name."""
-    return int(current(till).shift)
+def find_location(till: str) -> str | None:
+    """Return the location of a present or removed till, usually from memory. None for a till that never existed."""
+    return shop.current().location_of_till(till) or find_first_location(till) or shop.read().location_of_till(till)
+
+
+def find_first_location(till: str) -> str | None:
+    """Return the location of a till's shifts, or None if it has none."""
+    first = shifts.find(till, 1)
+    return None if first is None else first.location or MAIN
 
 
 def get(till: str, number: int, *, serial: bool = False) -> Shift:
@@ -110,7 +116,7 @@ def _remember(shift: Shift) -> Shift:
     return shift
 
 
-def _open(till: str, number: int, at: datetime, cash: Decimal, last_number: int) -> Shift:
+def _open(till: str, number: int, at: datetime, cash: Decimal, last_number: int, location: str | None) -> Shift:
     shift = Shift(
         till=till,
         shift=number,
@@ -122,6 +128,7 @@ def _open(till: str, number: int, at: datetime, cash: Decimal, last_number: int)
         opening_cash=cash,
         receipts_before=last_number,
         last_number=last_number,
+        location=None if location == MAIN else location,
     )
     return shift if shifts.create(shift) else get(till, number, serial=True)
 
@@ -132,7 +139,9 @@ def open_next(closed: Shift) -> Shift:
     if following is not None:
         return following
     journal.add(*closing_document(closed))
-    return _open(closed.till, closed.shift + 1, closed.closed_at, closed.left_in_drawer, closed.last_number)
+    return _open(
+        closed.till, closed.shift + 1, closed.closed_at, closed.left_in_drawer, closed.last_number, closed.location
+    )
 
 
 def expected_cash(shift: Shift) -> Decimal:
@@ -179,7 +188,7 @@ def closing_document(closed: Shift) -> tuple[Position, Figures]:
     if closed.counted is not None:
         figures.add(Figure.DIFFERENCE, closed.counted - expected_cash(closed))
         figures.add(Figure.CASH_OUT, closed.counted - closed.left_in_drawer)
-    return Position(closed.closed_at, TILL, closed.till, str(closed.shift)), figures
+    return Position(closed.closed_at, TILL, closed.till, str(closed.shift)), figures.mark(closed.location)
 
 
 def post(booking: Booking) -> Posting | None:

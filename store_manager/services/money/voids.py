@@ -6,6 +6,7 @@ from typing import TYPE_CHECKING
 from uuid import UUID, uuid4
 
 from store_manager.dao import gift_cards as card_rows
+from store_manager.dao import orders
 from store_manager.errors import InsufficientBalance, KeyReused
 from store_manager.models.gift_cards import VOID, CardOperation, GiftCard
 from store_manager.money import ZERO
@@ -61,5 +62,7 @@ def _list_held_loads(card_id: UUID) -> list[CardOperation]:
 
 def _void_held(card: GiftCard, load: CardOperation, note: str | None) -> CardOperation:
     """Return what has ended the hold of a load: this void, an earlier one, or the review of the sale."""
-    end = CardOperation(kind=VOID, amount=ZERO, held=-load.held, order_id=load.order_id, note=note)
+    sale = orders.find(load.order_id)
+    location = sale.terms.location if sale else None
+    end = CardOperation(kind=VOID, amount=ZERO, held=-load.held, order_id=load.order_id, note=note, location=location)
     return card_bookings.apply_and_book(card, gift_cards.end_of_hold(load.operation), lambda _: end).operation

@@ -12,11 +12,13 @@ from datetime import UTC
 from functools import partial
 from typing import TYPE_CHECKING, NamedTuple
 from uuid import UUID, uuid4
+from zoneinfo import ZoneInfo
 
 from store_manager.dao import products, users
 from store_manager.errors import FieldError, GiftCardNotFound, ReferenceInvalid, TotalChanged, field_error
 from store_manager.models.base import MAX_QUANTITY
 from store_manager.models.claims import ACTIVE
+from store_manager.models.locations import MAIN
 from store_manager.models.order_money import LinePricing, Terms, read_pricing
 from store_manager.models.orders import PENDING, Order, OrderRow
 from store_manager.models.products import RETIRED
@@ -25,7 +27,7 @@ from store_manager.services.access import callers
 from store_manager.services.catalogue.products import is_on_sale
 from store_manager.services.common import clocks, parallel, texts
 from store_manager.services.money import gift_cards, pricing
-from store_manager.services.shop import shop
+from store_manager.services.shop import locations, shop
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Mapping, Sequence
@@ -74,7 +76,10 @@ class CardLoad(NamedTuple):
 
 @dataclass
 class Basket:
-    """What a customer wants to buy. The `line` of a discount is an index of `items`; `pickup_at` is naive UTC."""
+    """What a customer wants to buy. The `line` of a discount is an index of `items`; `pickup_at` is naive UTC.
+
+    `timezone` is that of the store. It applies unless the `location` has its own.
+    """
 
     items: Sequence[Item]
     currency: str
@@ -85,6 +90,7 @@ class Basket:
     expected_total: Decimal | None = None
     note: str | None = None
     pickup_at: datetime | None = None
+    location: str = MAIN
 
 
 class Draft(NamedTuple):
@@ -103,8 +109,9 @@ def draft(basket: Basket, order_id: UUID, at: datetime, *, allows_retired: bool 
     """Return the PENDING order of a basket.
 
     Raises `ReferenceInvalid` that names the user and each product that can't be ordered, `GiftCardNotFound`,
-    `RequestInvalid` for a discount that does not fit, and `TotalChanged`.
+    `RequestInvalid` for a discount that does not fit or a closed location, and `TotalChanged`.
     """
+    locations.resolve(basket.location)
     found, user = read_references(basket)
     invalid = [
         FieldError(f"items[{number}].product_id", f"no such product, or it is retired: {item.product_id}")
@@ -146,8 +153,12 @@ def have_open_prices(items: Sequence[Item]) -> bool:
 
 
 def read_references(basket: Basket) -> tuple[dict[UUID, Product], User | None]:
-    """Return those products of a basket that exist, and its customer if that is an active user."""
-    find_products = partial(products.find_many, [item.product_id for item in basket.items])
+    """Return those products of a basket that exist, with its location's prices, and its customer if that is active."""
+
+    def find_products() -> dict[UUID, Product]:
+        found = products.find_many([item.product_id for item in basket.items])
+        return {key: product.at(basket.location) for key, product in found.items()}
+
     if basket.user_id is None:
         return find_products(), None
     found, user = parallel.run(find_products, partial(users.find, basket.user_id))
@@ -164,7 +175,7 @@ def build_order(
     allows_unknown_cards: bool = False,
 ) -> Order:
     """Return a PENDING order, priced with the tax rates of `at` (naive UTC). `found` has all its products."""
-    rates, terms = find_terms(found.values(), user, at, basket.timezone)
+    rates, terms = find_terms(found.values(), user, at, basket.timezone, basket.location)
     lines = [
         build_line(order_id, number, found[item.product_id], item, rates[item.product_id], at=at)
         for number, item in enumerate(basket.items)
@@ -191,12 +202,12 @@ def build_order(
 
 
 def find_terms(
-    sold: Iterable[Product], user: User | None, at: datetime, timezone: tzinfo
+    sold: Iterable[Product], user: User | None, at: datetime, timezone: tzinfo, location: str = MAIN
 ) -> tuple[dict[UUID, dict[str, Decimal]], Terms]:
     """Return the tax rates of each product at this time (naive UTC), and the terms of an order of these products."""
     classes = {product.product_id: product.tax_class for product in sold}
-    settings = shop.current(tax_classes={name for name in classes.values() if name})
-    day = clocks.day_of(at, timezone)
+    settings = shop.current(tax_classes={name for name in classes.values() if name}).at(location)
+    day = clocks.day_of(at, ZoneInfo(settings.timezone) if settings.timezone else timezone)
     rates = {product_id: settings.rates(name, day) for product_id, name in classes.items()}
     exempt_from = settings.exemptions(user)
     return rates, Terms(
@@ -205,6 +216,7 @@ def find_terms(
         rates={code: percent for of_product in rates.values() for code, percent in of_product.items()},
         exempt_from=exempt_from,
         exemption=user.tax_exemption if user and exempt_from else None,
+        location=None if location == MAIN else location,
     )
 
 

@@ -18,6 +18,7 @@ from store_manager.services.common.pages import Page, read_page
 from store_manager.services.indexes import changes
 from store_manager.services.money import bookings, methods, shifts
 from store_manager.services.orders import entries, lifecycle, settling, takings
+from store_manager.services.shop import locations
 
 if TYPE_CHECKING:
     from decimal import Decimal
@@ -38,6 +39,7 @@ def correct_method(order_id: UUID, method: str, number: int | None = None, versi
 
     def step(order: Order) -> Order | None:
         wrong = _find_entry(order, number)
+        locations.require_allowed(wrong.location or order.location)
         if methods.key(wrong.method) == methods.key(method):
             return order
         if wrong.kind == REFUND:
@@ -45,7 +47,7 @@ def correct_method(order_id: UUID, method: str, number: int | None = None, versi
         if sum(entry.kind == CORRECTION for entry in order.entries) >= 2 * MAX_CORRECTIONS:
             message = f"The order has {MAX_CORRECTIONS} corrections, and can't have more."
             raise OrderStateConflict(message, order_status=order.head.status)
-        stamp = entries.make_stamp(clocks.now(), wrong.till, allows_removed=True)
+        stamp = entries.make_stamp(clocks.now(), wrong.till, allows_removed=True)._replace(location=wrong.location)
         shown = method if wrong.completes else order.head.payment_method
         planned = _plan_correction(order, wrong, method, stamp)
         with lifecycle.changing(order, stamp.at, changes.additions_of_order(order_id, stamp.at, stamp.by)):
@@ -118,14 +120,19 @@ def _find_rounding(order: Order, wrong: Entry, method: str) -> Decimal:
     return entries.round_cash(order, replace(wrong, method=method), others, is_chosen=True)
 
 
-def find_flagged(*, limit: int, cursor: str | None) -> Page[Order]:
-    """Return a page of the offline sales whose flags are not cleared, oldest first."""
+def find_flagged(*, limit: int, cursor: str | None, location: str | None = None) -> Page[Order]:
+    """Return a page of the offline sales whose flags are not cleared, oldest first.
+
+    Without a `location`, these are the sales of all locations at which the caller may work.
+    """
     return read_page(
         partial(listings.walk, listings.OPEN_ORDERS, FLAGGED, oldest_first=True),
         order_rows.find_many,
         cursor=cursor,
         limit=limit,
-        keep=lambda order: order.terms.review is None,
+        keep=lambda order: (
+            order.terms.review is None and location in (None, order.location) and locations.is_allowed(order.location)
+        ),
         oldest_first=True,
     )
 
@@ -134,6 +141,7 @@ def clear_flags(order_id: UUID, note: str | None = None) -> Order:
     """Record who has dealt with the flags of a sale; they stay in the order. Raises as `lifecycle.advance`."""
 
     def step(order: Order) -> Order | None:
+        locations.require_allowed(order.location)
         known, review = order.terms.review, Review(clocks.now(), callers.caller_name(), note)
         if known and (known.by, known.note) == (review.by, note):
             return order

@@ -11,6 +11,7 @@ from dataclasses import dataclass, field, replace
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 from store_manager.errors import InsufficientBalance, field_error
+from store_manager.models.locations import MAIN
 from store_manager.models.order_money import PAYMENT, REFUND, Entry, sum_taxes
 from store_manager.money import ZERO, share
 from store_manager.services.access import callers
@@ -55,18 +56,24 @@ class Stamp(NamedTuple):
     step_key: str
     till: str | None
     shift: int | None
+    location: str | None = None
+    """That of the till, or the one that a return names. None means that of the order."""
 
     def entry(self, order: Order, earlier: Sequence[Entry], kind: str, amount: Decimal) -> Entry:
         """Return an entry for the next version of an order that follows the `earlier` entries of the same write."""
         number = len(order.entries) + len(earlier) + 1
-        return Entry(number, kind, order.head.version + 1, amount=amount, **self._asdict())
+        own = self._replace(location=None) if self.location == order.location else self
+        return Entry(number, kind, order.head.version + 1, amount=amount, **own._asdict())
 
 
 def make_stamp(at: datetime, till: str | None, step_key: str = "", *, allows_removed: bool = False) -> Stamp:
     """Return the stamp of the present request. Raises `RequestInvalid` for a till that the shop does not have."""
-    if till and not allows_removed:
+    if not till:
+        return Stamp(at, callers.caller_name(), step_key, None, None)
+    if not allows_removed:
         shop.current(till=till)
-    return Stamp(at, callers.caller_name(), step_key, till, shifts.current_number(till) if till else None)
+    shift = shifts.current(till)
+    return Stamp(at, callers.caller_name(), step_key, till, shift.shift, shift.location or MAIN)
 
 
 def with_tender(entry: Entry, tender: Tender) -> Entry:

@@ -6,7 +6,6 @@ from dataclasses import replace
 from typing import TYPE_CHECKING, NamedTuple
 from uuid import uuid5
 
-from store_manager.dao import stocks
 from store_manager.errors import ReferenceInvalid, RequestInvalid, StockShort, StoreError, field_error
 from store_manager.models.handovers import RETURNED, Handover, HandoverItem
 from store_manager.models.orders import FULFILLED, PENDING, Order
@@ -14,6 +13,7 @@ from store_manager.money import ZERO
 from store_manager.services.money import methods, pricing
 from store_manager.services.orders import baskets, entries, handovers, lifecycle, placing, refunds, sales, settling
 from store_manager.services.orders.entries import Tender
+from store_manager.services.stock import balances
 from store_manager.services.stock.reservations import ShortProduct
 
 if TYPE_CHECKING:
@@ -45,21 +45,23 @@ def exchange(
     *,
     refund_methods: Sequence[Tender] = (),
     till: str | None = None,
+    location: str | None = None,
     key: IdempotencyKey | None = None,
 ) -> Exchange:
-    """Take back units and sell a basket to the same customer.
+    """Take back units and sell a basket to the same customer, at a `location`: by default that of the order.
 
     `tenders` pay a higher price, `refund_methods` refund a lower one.
     The return becomes store credit, which pays for the sale. If the process dies or the sale is refused in between,
     the customer keeps the credit, and a request with the same key continues. Raises as `return_items` and `sell`.
     """
-    customer = lifecycle.get(order_id, serial=True).head.user_id
+    former = lifecycle.get(order_id, serial=True)
+    customer = former.head.user_id
     owner = customer or order_id
     _, user = baskets.read_references(replace(basket, items=(), user_id=customer))
-    basket = replace(basket, user_id=customer if user else None)
+    basket = replace(basket, user_id=customer if user else None, location=location or former.location)
 
     def return_items(order: Order) -> Order | None:
-        items, stamp = _choose_returned(order, returned), handovers.make_stamp(till, key)
+        items, stamp = _choose_returned(order, returned), handovers.make_return_stamp(order, till, location, key)
         amount = _check_sale(basket, items, refunds.money_for(order, items), tenders, stamp)
         credit = Tender(methods.STORE_CREDIT, EXCHANGE, amount)
         return handovers.add_handover(order, RETURNED, items, stamp, refund_methods=[credit, *refund_methods])
@@ -97,7 +99,7 @@ def _check_sale(
     if tenders and credit == order.due:
         raise field_error("payments", "must be left out: the returned units cover the total")
     sales.plan_payments(order.replace(order_total=order.due - credit), tenders, stamp)
-    heads, short = stocks.find_many(order.stock_demand), []
+    heads, short = balances.find_many(order.stock_demand, order.location), []
     for product_id, wanted in order.stock_demand.items():
         available = heads[product_id].available if product_id in heads else 0
         available += sum(item.quantity for item in returned if item.restock and item.product_id == product_id)
@@ -132,7 +134,7 @@ def return_without_order(
             )
             for line, is_restocked in zip(priced.present_lines, restock, strict=True)
         )
-        handover = Handover(1, RETURNED, baskets.FIRST_VERSION, at, stamp.by, items)
+        handover = Handover(1, RETURNED, baskets.FIRST_VERSION, at, stamp.by, items, location=priced.location)
         refund = pricing.Refund(handover.refund, handover.taxes)
         paid_back = entries.plan_refunds(priced.replace(version=0), refund, [way], stamp, handover.number)
         empty = [row.replace(quantity=0) for row in priced.lines]

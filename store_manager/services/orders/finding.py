@@ -22,6 +22,7 @@ from store_manager.models.orders import (
 from store_manager.services.common.pages import Page, read_page
 from store_manager.services.customers.users import find_users
 from store_manager.services.orders.numbers import read_id, read_number
+from store_manager.services.shop import locations
 
 if TYPE_CHECKING:
     from uuid import UUID
@@ -35,6 +36,7 @@ def find_page(
     user_id: UUID | None = None,
     placed: tuple[datetime, datetime] | None = None,
     status: str | None = None,
+    location: str | None = None,
     oldest_first: bool = False,
     limit: int,
     cursor: str | None,
@@ -43,10 +45,17 @@ def find_page(
 
     `search` is the number or id of an order, or words of its buyer. `placed` is from when on and before when it was
     placed (naive UTC). Raises `RequestInvalid` if the words fit too many users, or if there are none.
-    """
 
-    def has_status(order: Order) -> bool:
-        return bool(order.head.status == status if status else order.head.status != VOID)
+    A caller who is limited to locations finds the orders of others only by `search` or `user_id`, as for a return.
+    """
+    is_lookup = search is not None or user_id is not None
+    if location and not is_lookup:
+        locations.require_allowed(location)
+
+    def keep(order: Order) -> bool:
+        has_status = order.head.status == status if status else order.head.status != VOID
+        is_there = order.location == location if location else is_lookup or locations.is_allowed(order.location)
+        return bool(has_status and is_there)
 
     if search is not None:
         numbered = _find_by_number(search)
@@ -55,7 +64,7 @@ def find_page(
             found = [
                 order
                 for order in numbered
-                if has_status(order) and user_id in (None, order.head.user_id) and first <= order.head.created_at < last
+                if keep(order) and user_id in (None, order.head.user_id) and first <= order.head.created_at < last
             ]
             return Page(found, None)
     buyers = [] if search is None else _find_buyers(search)
@@ -70,7 +79,7 @@ def find_page(
         orders.find_many,
         cursor=cursor,
         limit=limit,
-        keep=has_status,
+        keep=keep,
         between=placed,
         oldest_first=oldest_first,
     )

@@ -21,6 +21,7 @@ from store_manager.services.indexes import changes
 from store_manager.services.money import pricing
 from store_manager.services.orders import entries, lifecycle, refunds, settling
 from store_manager.services.orders.refunds import ReturnedItem
+from store_manager.services.shop import locations
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
@@ -65,20 +66,21 @@ def return_items(
     note: str | None = None,
     refund_methods: Sequence[Tender] = (),
     till: str | None = None,
+    location: str | None = None,
     version: int | None = None,
     key: IdempotencyKey | None = None,
 ) -> Order:
     """Take back units that were handed over, or pay back a `refund` without units, and return the order.
 
     By default, the refund is what the units had cost. `refund_methods` are those of `entries.plan_refunds`.
-    Raises as `lifecycle.advance` and `refunds.for_return`.
+    Raises as `lifecycle.advance`, `refunds.for_return` and `make_return_stamp`.
     """
 
     def step(order: Order) -> Order | None:
         if not items:
             _require_status(order, PAID, FULFILLED)
-        moved = refunds.for_return(order, items, refund)
-        return add_handover(order, RETURNED, moved, make_stamp(till, key), note, refund_methods, money=refund)
+        moved, stamp = refunds.for_return(order, items, refund), make_return_stamp(order, till, location, key)
+        return add_handover(order, RETURNED, moved, stamp, note, refund_methods, money=refund)
 
     return lifecycle.advance(order_id, version, key, step)
 
@@ -136,7 +138,10 @@ def add_handover(
     if number > MAX_HANDOVERS:
         message = f"The order has {MAX_HANDOVERS} hand-overs and returns, and can't have more."
         raise OrderStateConflict(message, order_status=head.status)
-    handover = Handover(number, kind, head.version + 1, stamp.at, stamp.by, tuple(items), note, stamp.step_key)
+    location = stamp.location if kind == RETURNED and stamp.location else order.location
+    handover = Handover(
+        number, kind, head.version + 1, stamp.at, stamp.by, tuple(items), note, stamp.step_key, location
+    )
     paid_back = entries.plan_refunds(
         order, pricing.Refund(handover.refund, handover.taxes), refund_methods, stamp, number, money
     )
@@ -148,6 +153,15 @@ def add_handover(
 def make_stamp(till: str | None, key: IdempotencyKey | None) -> Stamp:
     """Return the stamp of a handover that is made now."""
     return entries.make_stamp(clocks.now(), till, lifecycle.step_key_of(key))
+
+
+def make_return_stamp(order: Order, till: str | None, location: str | None, key: IdempotencyKey | None) -> Stamp:
+    """Return the stamp of a return at the till's location, else at the named one, else at that of the order.
+
+    Raises as `locations.resolve_allowed`.
+    """
+    stamp = make_stamp(till, key)
+    return stamp._replace(location=locations.resolve_allowed(stamp.location or location or order.location))
 
 
 def _leaves_nothing(order: Order, chosen: Sequence[refunds.Units]) -> bool:

@@ -12,7 +12,8 @@ from enum import StrEnum
 from typing import TYPE_CHECKING
 
 from store_manager.dao import orders as order_rows
-from store_manager.errors import GiftCardNotFound, RequestInvalid
+from store_manager.errors import GiftCardNotFound, OperationNotAllowed, RequestInvalid
+from store_manager.models.locations import MAIN
 from store_manager.models.order_money import PAYMENT, Entry, Flag
 from store_manager.models.orders import PENDING
 from store_manager.models.products import Product
@@ -22,7 +23,7 @@ from store_manager.services.common import clocks
 from store_manager.services.indexes import order_listings, sales_sums
 from store_manager.services.money import gift_cards, methods, shifts
 from store_manager.services.orders import baskets, entries, store_credit, unpaid_loads
-from store_manager.services.shop import shop
+from store_manager.services.shop import locations, shop
 from store_manager.services.stock import reservations
 
 if TYPE_CHECKING:
@@ -53,6 +54,7 @@ class Difference(StrEnum):
     CUSTOMER = "CUSTOMER"
     CARD = "CARD"
     TILL = "TILL"
+    LOCATION = "LOCATION"
     TIME = "TIME"
     UNPAID_LOAD = unpaid_loads.UNPAID_LOAD
     NO_METHOD = unpaid_loads.NO_METHOD
@@ -60,7 +62,10 @@ class Difference(StrEnum):
 
 @dataclass(frozen=True)
 class OfflineSale:
-    """What a till reports. `sold_at` is naive UTC; the basket's `expected_total` is the total that the till charged."""
+    """What a till reports. `sold_at` is naive UTC; the basket's `expected_total` is the total that the till charged.
+
+    `location` is the one that the request names, which may not exist. `draft` chooses that of the basket.
+    """
 
     basket: baskets.Basket
     tenders: Sequence[entries.Tender]
@@ -68,13 +73,14 @@ class OfflineSale:
     till: str | None = None
     may_discount: bool = False
     may_pay_out: bool = False
+    location: str | None = None
 
 
 def draft(sale: OfflineSale, order_id: UUID, now: datetime) -> baskets.Draft:
     """Return the PENDING order of an offline sale, with its planned payments and the flags that are known so far."""
     flags: list[Flag] = []
     stamp = _make_stamp(sale, now, flags)
-    basket = sale.basket
+    basket = replace(sale.basket, location=_choose_location(sale.location, stamp.location, flags))
     found, user = baskets.read_references(basket)
     if basket.user_id and user is None:
         flags.append(Flag(Difference.CUSTOMER, actual=str(basket.user_id)))
@@ -113,6 +119,20 @@ def _make_stamp(sale: OfflineSale, now: datetime, flags: list[Flag]) -> entries.
     if (stamp.till or not sale.may_discount) and at < (earliest := _find_earliest(stamp, now)):
         flags.append(Flag(Difference.TIME, None, _write_time(earliest), _write_time(at)))
     return stamp
+
+
+def _choose_location(named: str | None, of_till: str | None, flags: list[Flag]) -> str:
+    """Return the location of the till, else the named one, else the main one. Flag what would be refused online."""
+    location = of_till or MAIN
+    try:
+        location = of_till or locations.resolve(named, allows_closed=True)
+        locations.resolve_allowed(location)
+    except (RequestInvalid, OperationNotAllowed):
+        flags.append(Flag(Difference.LOCATION, None, location, named or location))
+    else:
+        if named not in (None, location):
+            flags.append(Flag(Difference.LOCATION, None, location, named))
+    return location
 
 
 def _find_earliest(stamp: entries.Stamp, now: datetime) -> datetime:
@@ -254,8 +274,10 @@ def complete(order: Order) -> Order | None:
     """Reserve the units of a PENDING offline sale and decide it. Return None if another call has changed it first."""
     head, terms = order.head, order.terms
     since = terms.received_at or head.created_at
-    counted = reservations.find_counted(order.stock_demand, head.created_at)
-    found = reservations.reserve_sold(head.order_id, order.stock_demand, order.name_for(PENDING), since, counted)
+    counted = reservations.find_counted(order.stock_demand, head.created_at, order.location)
+    found = reservations.reserve_sold(
+        head.order_id, order.stock_demand, order.name_for(PENDING), since, counted, order.location
+    )
     flags, payments, demand = list(terms.flags), list[Entry](), order.demand
     for row in order.lines:
         if missing := found.pop(row.product_id, 0):
@@ -295,6 +317,7 @@ def has_same_content(sale: OfflineSale, order: Order) -> bool:
     basket = sale.basket
     return (
         basket.user_id == order.head.user_id
+        and sale.location in (None, order.location)
         and basket.expected_total in (None, order.head.order_total)
         and len(basket.items) + len(basket.gift_cards) == len(order.lines)
         and all(

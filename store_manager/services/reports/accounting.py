@@ -15,6 +15,7 @@ from uuid import UUID, uuid5
 
 from store_manager.errors import FieldError, RequestInvalid
 from store_manager.models.journal import Figure, Figures
+from store_manager.models.locations import ALL
 from store_manager.models.orders import number_of
 from store_manager.money import ZERO
 from store_manager.services.common import clocks
@@ -25,7 +26,7 @@ from store_manager.services.shop import shop
 
 if TYPE_CHECKING:
     from collections.abc import Iterable
-    from datetime import date, datetime
+    from datetime import date
 
     from store_manager.services.reports.sales import DayRange
 
@@ -70,7 +71,7 @@ class JournalLine(NamedTuple):
 
 def summarise(days: DayRange) -> summaries.Summary:
     """Return the sales, takings and taxes of these days. Raises `ReportNotReady`."""
-    return summaries.Summary(journal.total(*_bounds(days)))
+    return summaries.Summary(journal.total(*days.bounds).at(days.location))
 
 
 def journal_per_document(days: DayRange, cursor: str | None = None) -> Page[JournalLine]:
@@ -78,11 +79,12 @@ def journal_per_document(days: DayRange, cursor: str | None = None) -> Page[Jour
 
     Raises `RequestInvalid` if there are more, and no cursor shows that the caller expects pages.
     """
-    (start, end), after = _bounds(days), "" if cursor in (None, FIRST_PAGE) else decode_cursor(cursor, _CURSOR) or ""
+    (start, end), after = days.bounds, "" if cursor in (None, FIRST_PAGE) else decode_cursor(cursor, _CURSOR) or ""
     if after:
         start = max(start, bookings.Position.parse(after).at)
     later = dropwhile(lambda booking: str(booking[0]) <= after, journal.walk(start, end))
-    found = list(islice(later, MAX_DOCUMENTS + 1))
+    own = (booking for booking in later if days.location in (ALL, booking[1].location))
+    found = list(islice(own, MAX_DOCUMENTS + 1))
     page, has_more = found[:MAX_DOCUMENTS], len(found) > MAX_DOCUMENTS
     if has_more and cursor is None:
         advice = f"must be day, or the period must be shorter; or read it in pages with `cursor={FIRST_PAGE}`"
@@ -95,12 +97,10 @@ def journal_per_day(days: DayRange) -> list[JournalLine]:
     """Return the lines of one summary document for each day. Raises `ReportNotReady`, `RequestInvalid`."""
     if (days.end - days.start).days >= MAX_DAYS:
         raise RequestInvalid("The period is too long.", [FieldError("to", f"must be within {MAX_DAYS} days of `from`")])
-    edges = (
-        row.start + offset for row in journal.list_days(*_bounds(days)) for offset in (0 * periods.DAY, periods.DAY)
-    )
+    edges = (row.start + offset for row in journal.list_days(*days.bounds) for offset in (0 * periods.DAY, periods.DAY))
     local_days = sorted({clocks.day_of(edge, days.timezone) for edge in edges})
     return _list_lines(
-        (day, f"day/{day}", journal.total(*clocks.bounds_of_day(day, days.timezone)))
+        (day, f"day/{day}", journal.total(*clocks.bounds_of_day(day, days.timezone)).at(days.location))
         for day in local_days
         if days.start <= day <= days.end
     )
@@ -143,7 +143,3 @@ def _name(position: bookings.Position) -> str:
     if position.source == bookings.CARD:
         return f"payout/{number_of(UUID(position.part))}"
     return f"closing/{position.source_id}/{position.part}"
-
-
-def _bounds(days: DayRange) -> tuple[datetime, datetime]:
-    return clocks.bounds_of_day(days.start, days.timezone)[0], clocks.bounds_of_day(days.end, days.timezone)[1]

@@ -12,11 +12,12 @@ from typing import TYPE_CHECKING, NamedTuple
 from store_manager.dao import shifts as shift_rows
 from store_manager.errors import ShiftNotFound
 from store_manager.models.journal import Figure, Figures
+from store_manager.models.locations import MAIN
 from store_manager.models.tills import CASH_MOVEMENT, RECEIPT, Posting, Shift
 from store_manager.money import ZERO
 from store_manager.services.common.pages import Page, decode_cursor, encode_cursor
 from store_manager.services.money import shifts, summaries
-from store_manager.services.shop import shop
+from store_manager.services.shop import locations, shop
 
 if TYPE_CHECKING:
     from collections.abc import Iterable
@@ -79,6 +80,11 @@ class TillState(NamedTuple):
     name: str
     open_shift: ShiftReport
 
+    @property
+    def location(self) -> str:
+        """The location of the till."""
+        return self.open_shift.row.location or MAIN
+
 
 def get_till(till: str) -> TillState:
     """Return a till. Raises `ShiftNotFound`."""
@@ -86,10 +92,12 @@ def get_till(till: str) -> TillState:
     return TillState(till, next((one.name for one in shop.current().tills if one.till == till), None) or till, report)
 
 
-def list_tills() -> list[TillState]:
-    """Return the tills of the shop's settings."""
+def list_tills(location: str | None = None) -> list[TillState]:
+    """Return the tills of a location, by default of all locations at which the caller may work."""
     found = []
     for one in shop.read().tills:
+        if location not in (None, one.location) or not locations.is_allowed(one.location):
+            continue
         with suppress(ShiftNotFound):  # a colleague has just removed this till, before its first shift
             found.append(get_till(one.till))
     return found

@@ -9,31 +9,40 @@ from uuid import UUID
 
 from store_manager.dao import users
 from store_manager.errors import FieldError, RequestInvalid
+from store_manager.models.locations import ALL
 from store_manager.services.common import clocks
 from store_manager.services.indexes import sales_sums
 from store_manager.services.indexes.tallies import EPOCH, Dimension, to_money, to_time
 
 if TYPE_CHECKING:
-    from datetime import date
+    from datetime import date, datetime, tzinfo
     from decimal import Decimal
-    from zoneinfo import ZoneInfo
 
     from store_manager.services.indexes.tallies import Tally
 
 
 @dataclass(frozen=True)
 class DayRange:
-    """The days from `start` to `end`, both included, of a time zone. Raises `RequestInvalid` if there are none."""
+    """The days from `start` to `end`, both included, of a time zone, at one location or in the whole chain.
+
+    Raises `RequestInvalid` if there are none.
+    """
 
     start: date
     end: date
-    timezone: ZoneInfo
+    timezone: tzinfo
+    location: str = ALL
 
     def __post_init__(self) -> None:
         """Refuse an empty range."""
         if self.end < self.start:
             problem = FieldError("to", f"is before `from` ({self.start.isoformat()})")
             raise RequestInvalid("The range is empty.", [problem])
+
+    @property
+    def bounds(self) -> tuple[datetime, datetime]:
+        """When the first day begins, and when the last one ends (naive UTC)."""
+        return clocks.bounds_of_day(self.start, self.timezone)[0], clocks.bounds_of_day(self.end, self.timezone)[1]
 
 
 @dataclass(frozen=True)
@@ -115,6 +124,4 @@ def sum_sales(dimension: Dimension, days: DayRange) -> Tally:
 
 def sum_with_write_offs(dimension: Dimension, days: DayRange) -> Tally:
     """Return what was sold on these days, or sold and then written off."""
-    start, _ = clocks.bounds_of_day(days.start, days.timezone)
-    _, end = clocks.bounds_of_day(days.end, days.timezone)
-    return sales_sums.find(dimension, start, end)
+    return sales_sums.find(dimension, *days.bounds, days.location)

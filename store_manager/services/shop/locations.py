@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING, Any
 from zoneinfo import ZoneInfo
 
 from store_manager.database import context
-from store_manager.errors import FieldError, NotFound, OperationNotAllowed, RequestInvalid, field_error
+from store_manager.errors import Conflict, FieldError, NotFound, OperationNotAllowed, RequestInvalid, field_error
 from store_manager.models.locations import ALL, MAIN, MAX_LOCATIONS
 from store_manager.services.access import callers
 from store_manager.services.common import texts, upgrades
@@ -16,6 +16,8 @@ from store_manager.services.shop.shop import Location, Shop
 
 if TYPE_CHECKING:
     from datetime import tzinfo
+
+    from store_manager.services.common.idempotency_keys import IdempotencyKey
 
 
 def resolve(text: str | None, param: str = "location", *, allows_closed: bool = False) -> str:
@@ -86,22 +88,27 @@ def get(text: str, settings: Shop | None = None) -> Location:
     return found
 
 
-def create(values: dict[str, Any]) -> Location:
-    """Add a location. A repeated request returns the same location.
+def create(values: dict[str, Any], key: IdempotencyKey | None = None) -> Location:
+    """Add a location, once for each key.
 
-    Raises `UpgradeUnfinished`, and `RequestInvalid` if the code is taken or the values contradict the settings.
+    Raises `UpgradeUnfinished`, `KeyReused`, `Conflict` if the code is taken or the chain is full, and `RequestInvalid`
+    if the values contradict the settings.
     """
     upgrades.require_finished("A second location")
-    new = Location.from_json(values)
+    new = replace(Location.from_json(values), request=(str(key.resource_id), key.digest) if key else ())
+    if new.location == ALL:
+        raise field_error("location", f"can't be {ALL}: reports use that word for the whole chain")
 
     def add(before: Shop) -> Shop:
-        existing = before.find_location(new.location)
-        if existing == new:
-            return before
-        if existing or new.location == ALL:
-            raise field_error("location", f"is taken by {existing.name if existing else 'reports of the whole chain'}")
+        for one in before.locations:
+            if key and one.request[:1] == new.request[:1]:
+                key.require_same_request(one.request[1])
+                key.mark_replayed()
+                return before
+        if existing := before.find_location(new.location):
+            raise Conflict(f"The location {existing.name} already has the code {new.location}.")
         if len(before.all_locations) >= MAX_LOCATIONS:
-            raise field_error("location", f"is one too many: a chain has at most {MAX_LOCATIONS} locations")
+            raise Conflict(f"A chain has at most {MAX_LOCATIONS} locations, including the closed ones.")
         return _with_location(before, new)
 
     return get(new.location, shop.update(add))

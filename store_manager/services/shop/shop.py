@@ -81,6 +81,8 @@ class Location(JsonValue):
     tax_classes: tuple[TaxClass, ...] = ()
     """The classes that have other taxes here."""
     closed: bool = False
+    request: tuple[str, ...] = ()
+    """The idempotency key and the digest of the request that added it."""
 
 
 @dataclass
@@ -108,8 +110,6 @@ class Shop(JsonValue):
     tax_classes: tuple[TaxClass, ...] = ()
     default_tax_class: str | None = None
     tills: tuple[Till, ...] = ()
-    former_tills: tuple[Till, ...] = ()
-    """The removed tills of other locations than the main one: their shifts still belong there."""
     locations: tuple[Location, ...] = ()
     """Empty until the first location is added or changed."""
     accounts: tuple[Account, ...] = ()
@@ -134,9 +134,9 @@ class Shop(JsonValue):
         """Return the location with this code."""
         return next((one for one in self.all_locations if one.location == code), None)
 
-    def location_of_till(self, till: str) -> str:
-        """Return the location of a present or former till."""
-        return next((one.location for one in (*self.tills, *self.former_tills) if one.till == till), MAIN)
+    def location_of_till(self, till: str) -> str | None:
+        """Return the location of a till, or None if the settings lack the till."""
+        return next((one.location for one in self.tills if one.till == till), None)
 
     def at(self, location: str) -> Shop:
         """Return the settings as they apply at a location: with its address, phone and taxes of each class."""
@@ -251,11 +251,15 @@ def at_version(version: int) -> Shop:
 
 
 def change(
-    changes: dict[str, Any], version: int | None = None, require_removable: Callable[[str], None] = lambda _: None
+    changes: dict[str, Any],
+    version: int | None = None,
+    require_removable: Callable[[str], None] = lambda _: None,
+    find_former_location: Callable[[str], str | None] = lambda _: None,
 ) -> Shop:
     """Store a new version with these changes, if the newest one is `version`. None accepts any version.
 
     `require_removable` gets each till that the change removes, and raises to keep it.
+    `find_former_location` gets each new till of a chain, and returns the location of its earlier shifts, if any.
     Raises `VersionStale`, `UpgradeUnfinished`, and `RequestInvalid` if the settings would contradict each other or the
     products.
     """
@@ -265,7 +269,7 @@ def change(
         versions.check_version(before.version, version)
         after = replace(before, **{name: getattr(given, name) for name in changes})
         if "tills" in changes:
-            after = _keep_locations_of_tills(before, after, changes["tills"])
+            after.tills = tuple(_locate_tills(before, changes["tills"], find_former_location))
         if after == before:
             return before
         if (after.scale_label_layout, after.scale_label_value) != (before.scale_label_layout, before.scale_label_value):
@@ -292,21 +296,19 @@ def update(apply: Callable[[Shop], Shop]) -> Shop:
     raise Contended("Other requests kept changing the shop's settings.")
 
 
-def _keep_locations_of_tills(before: Shop, after: Shop, given: list[dict[str, Any]]) -> Shop:
-    """Return the new settings with each known till at its location. Raises `RequestInvalid` if one would move."""
-    known = {one.till: one for one in (*before.former_tills, *before.tills)}
-    tills = []
-    for index, till in enumerate(after.tills):
-        param, former = f"tills[{index}].location", known.get(till.till)
-        if former and "location" in given[index] and till.location != former.location:
-            raise field_error(param, f"must stay {former.location}: give another location a till with a new code")
-        if not former and ((found := before.find_location(till.location)) is None or found.closed):
-            are_open = [one.location for one in before.all_locations if not one.closed]
+def _locate_tills(
+    before: Shop, given: list[dict[str, Any]], find_former_location: Callable[[str], str | None]
+) -> Iterator[Till]:
+    """Yield these tills, each known one at its location. Raises `RequestInvalid` if one would move."""
+    are_open = [one.location for one in before.all_locations if not one.closed]
+    for index, values in enumerate(given):
+        till, param = Till.from_json(values), f"tills[{index}].location"
+        former = before.location_of_till(till.till) or (find_former_location(till.till) if before.is_chain else None)
+        if former and values.get("location", former) != former:
+            raise field_error(param, f"must stay {former}: give another location a till with a new code")
+        if not former and till.location not in are_open:
             raise field_error(param, f"must be an open location: {', '.join(are_open)}")
-        tills.append(replace(till, location=(former or till).location))
-    kept = {one.till for one in tills}
-    removed = (one for one in known.values() if one.till not in kept and one.location != MAIN)
-    return replace(after, tills=tuple(tills), former_tills=tuple(removed))
+        yield replace(till, location=former or till.location)
 
 
 def find_class_errors(shop: Shop, location: Location) -> Iterator[FieldError]:

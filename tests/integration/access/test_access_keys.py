@@ -138,7 +138,7 @@ def test_the_command_line_makes_lists_revokes_and_clears_keys(
     client.patch(f"/staff/{hire('Bob', 'clerk', other)}", json={"pin": "1470"}, headers=bearer(child))
     eve = hire("Eve", "owner", child)
     callers.set_caller(callers.Caller("Eve", "owner", uuid4()))  # signed in by her PIN
-    staff.change(UUID(eve), {"name": "Zed"}, lambda _: None)
+    staff.change(UUID(eve), {"name": "Zed"}, lambda *_: None)
     callers.set_caller(callers.Caller("Zed", "owner", uuid4()))
     by_eve = access_keys.create("back door", "owner").secret
     callers.set_caller(None)

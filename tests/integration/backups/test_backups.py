@@ -28,6 +28,7 @@ from store_manager.services.orders.baskets import Basket, CardLoad, Item
 from store_manager.services.orders.entries import Tender
 from store_manager.services.orders.offline import OfflineSale
 from store_manager.services.orders.refunds import ReturnedItem
+from store_manager.services.shop import locations
 from store_manager.services.stock import balances
 from store_manager.services.upkeep import backup_records
 from tests.support import audits, backups, crashes, shops
@@ -105,6 +106,20 @@ def an_order_takes_many_steps_after_its_stock_was_read(shop):
     handovers.return_items(order_id, unit, till=shop.till)
     yield RESTORED
     assert shop.state() == (19, 2, Decimal("34.49"), 3)
+
+
+@story
+def a_branch_sells_and_another_takes_back_after_the_stocks_were_read(shop):
+    for code in ("quay", "hill"):
+        locations.create({"location": code, "name": code})
+    balances.count(shop.product, 9, None, location="quay")
+    yield "orders"
+    sale = sales.sell(Basket(shop.items(3), "CAD", location="quay"), [CASH])
+    placing.place(None, shop.items(2), "CAD", location="quay")
+    handovers.return_items(sale.head.order_id, [ReturnedItem(shop.product, 1)], location="hill")
+    yield RESTORED
+    stocks = [balances.find(shop.product, code) for code in ("main", "quay", "hill")]
+    assert [(one.on_hand, one.reserved) for one in stocks] == [(20, 0), (6, 2), (1, 0)]
 
 
 @story

@@ -190,7 +190,7 @@ def read_till(counter):
 
 
 def close(till):
-    return shifts.close(till, shifts.current_number(till), None, counted=Decimal(0))
+    return shifts.close(till, shifts.current(till).shift, None, counted=Decimal(0))
 
 
 def test_each_sale_is_in_one_shift_while_servers_post_it_twice_and_close(counter):

@@ -9,10 +9,12 @@ from tests.support.locations import limit_caller
 
 @pytest.mark.usefixtures("chain")
 def test_a_location_is_added_changed_closed_and_reopened(api):
-    new = {"location": " East ", "name": "East", "timezone": "america/halifax"}
+    new = {"location": " East ", "name": "East", "timezone": "america/halifax", "key": "open-east"}
     created = api.call("POST", "/locations", status=201, **new)
     assert (created["location"], created["timezone"], created["closed"]) == ("east", "America/Halifax", False)
     assert api.call("POST", "/locations", **new) == created
+    api.call("POST", "/locations", status=409, location="east", name="Other")
+    assert api.send("POST", "/locations", **new | {"location": "west"}).json["code"] == "IDEMPOTENCY_KEY_REUSED"
     listed = api.call("GET", "/locations")["locations"]
     assert [one["location"] for one in listed] == ["main", "north", "south", "east"]
 
@@ -31,7 +33,6 @@ def test_a_location_is_added_changed_closed_and_reopened(api):
 def test_a_wrong_location_is_refused_and_nothing_is_written(api, monkeypatch):
     version = api.call("GET", "/shop")["version"]
     for param, values in [
-        ("location", {"location": "north"}),
         ("location", {"location": "all"}),
         ("location", {"location": "east shop"}),
         ("name", {"name": "NORTH"}),
@@ -59,6 +60,7 @@ def test_a_till_keeps_its_location_for_good(api, till):
     put({"till": till, "location": "north"}, status=400)
     put({"till": code, "location": "North"})
     assert put({"till": code, "name": "Front"})["tills"] == [{"till": code, "name": "Front", "location": "north"}]
+    api.call("GET", f"/tills/{code}")
     put()
     assert "north" in put({"till": code, "location": "main"}, status=400)["errors"][0]["message"]
     assert put({"till": code})["tills"][0]["location"] == "north"

@@ -152,6 +152,7 @@ def test_the_filters_of_orders_reach_the_service_with_the_day_in_the_time_zone_o
         user_id=ID,
         placed=(begin, begin + timedelta(days=1)),
         status="PAID",
+        location=None,
         oldest_first=True,
         limit=20,
         cursor=None,
@@ -214,7 +215,15 @@ def test_a_return_is_read_with_its_defaults_and_answered_in_the_order(
 
     assert (answered.status_code, answered.headers["Location"]) == (201, f"/orders/{ID}")
     take_back.assert_called_once_with(
-        ID, [ReturnedItem(ID, 1)], refund_methods=[], till=None, refund=None, note=None, version=None, key=None
+        ID,
+        [ReturnedItem(ID, 1)],
+        refund_methods=[],
+        till=None,
+        location=None,
+        refund=None,
+        note=None,
+        version=None,
+        key=None,
     )
     assert (answered.json["refunded"], answered.json["lines"][0]["returned"]) == ("29.99", 1)
     assert answered.json["returns"] == [
@@ -224,6 +233,7 @@ def test_a_return_is_read_with_its_defaults_and_answered_in_the_order(
             "refund": "29.99",
             "note": "Too small",
             "kind": "RETURNED",
+            "location": "main",
             "items": [{"product_id": str(ID), "quantity": 1, "restock": True, "line": 0, "refund": "29.99"}],
         }
     ]

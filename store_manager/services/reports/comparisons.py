@@ -1,0 +1,63 @@
+"""The locations of a chain side by side."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, replace
+from functools import cache, partial
+from typing import TYPE_CHECKING
+
+from store_manager.models.locations import ALL
+from store_manager.money import ZERO, round_amount
+from store_manager.services.indexes import sales_sums
+from store_manager.services.indexes.tallies import COSTS, Dimension, to_money
+from store_manager.services.money import journal, summaries
+from store_manager.services.shop import locations, shop
+
+if TYPE_CHECKING:
+    from datetime import tzinfo
+    from decimal import Decimal
+
+    from store_manager.services.reports.sales import DayRange
+
+_SUMMED = ("orders", "quantity", "revenue", "margin", "takings", "taxes")
+
+
+@dataclass(frozen=True)
+class LocationFigures:
+    """What a location has sold, and the money that changed hands there."""
+
+    location: str
+    name: str | None
+    orders: int
+    quantity: int
+    revenue: Decimal
+    margin: Decimal
+    takings: Decimal
+    taxes: Decimal
+
+
+def compare(days: DayRange, store_timezone: tzinfo, currency: str) -> list[LocationFigures]:
+    """Return the figures of each location that the caller may see, then their total. Raises `ReportNotReady`."""
+    # A sum holds all locations, so those of one time zone share their reads.
+    find_sold, find_booked = cache(partial(sales_sums.find_by_location, Dimension.TIME)), cache(journal.total)
+    found = []
+    for one in shop.read().all_locations:
+        if not locations.is_allowed(one.location):
+            continue
+        bounds = replace(days, timezone=locations.timezone_of(one.location, store_timezone)).bounds
+        sold = find_sold(*bounds).get(one.location, {}).values()
+        costed_revenue, cost = (sum(entry[COSTS + place] for entry in sold if entry[COSTS:]) for place in (0, 1))
+        booked = summaries.Summary(find_booked(*bounds).at(one.location))
+        found.append(
+            LocationFigures(
+                one.location,
+                one.name,
+                orders=sum(entry[0] for entry in sold),
+                quantity=sum(entry[1] for entry in sold),
+                revenue=to_money(sum(entry[2] for entry in sold)),
+                margin=to_money(costed_revenue) - round_amount(to_money(cost), currency),
+                takings=sum((method.total for method in booked.methods), ZERO),
+                taxes=sum((tax.total for tax in booked.taxes), ZERO),
+            )
+        )
+    return [*found, LocationFigures(ALL, None, *(sum(getattr(one, name) for one in found) for name in _SUMMED))]

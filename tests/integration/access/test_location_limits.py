@@ -1,0 +1,60 @@
+"""Staff and keys that are limited to locations."""
+
+import pytest
+
+from tests.support.locations import NORTH, SOUTH
+from tests.support.staff import PIN, Team, reopen
+
+
+@pytest.fixture
+def team(app):
+    try:
+        yield Team(app)
+    finally:
+        reopen(app)
+
+
+@pytest.mark.usefixtures("chain")
+def test_a_limited_owner_can_not_widen_any_limit(app, team):
+    ada, owner = team.add("Ada", "owner"), team.owner
+    assert owner.patch(f"/staff/{ada}", json={"locations": ["west"]}).status_code == 400
+    assert owner.patch(f"/staff/{ada}", json={"locations": [" North"]}).json["locations"] == [NORTH]
+    assert owner.patch(f"/staff/{team.owner_id}", json={"locations": [SOUTH]}).json["code"] == "LAST_OWNER"
+    wide = owner.post("/keys", json={"name": "Web", "role": "viewer"}).json
+    north = team.till_of(ada)
+    assert north.get("/session").json["locations"] == [NORTH]
+    for wider in ({}, {"locations": []}, {"locations": [NORTH, SOUTH]}):
+        body = {"name": "Bo", "role": "manager"} | wider
+        for path, more in (("/keys", {}), ("/keys/links", {}), ("/staff", {"pin": PIN})):
+            assert north.post(path, json=body | more).status_code == 403
+    assert north.patch(f"/staff/{ada}", json={"locations": None}).status_code == 403
+    assert north.patch(f"/staff/{team.owner_id}", json={"pin": PIN}).status_code == 403
+    assert north.delete(f"/keys/{wide['key_id']}").status_code == 403
+
+    limited = {"name": "Bo", "role": "manager", "locations": [NORTH]}
+    headers = {"Authorization": f"Bearer {north.post('/keys', json=limited).json['secret']}"}
+    for location, status in ((NORTH, 200), (SOUTH, 403)):
+        assert app.test_client().get(f"/tills?location={location}", headers=headers).status_code == status
+    code = north.post("/keys/links", json=limited).json["url"].partition("#")[2]
+    phone = team.enrol("Phone")
+    phone.post("/session", json={"code": code})
+    assert phone.get("/session").json["locations"] == [NORTH]
+
+
+@pytest.mark.usefixtures("chain")
+def test_an_approval_holds_only_where_the_manager_works(team):
+    manager, till = team.add("Max", "manager"), team.till_of(team.add("Ada"))
+    team.owner.patch(f"/staff/{manager}", json={"locations": [NORTH]})
+    items = [{"product_id": team.product(), "quantity": 1}]
+    for location, status in ((SOUTH, 403), (NORTH, 201)):
+        body = {"items": items, "method": "CASH", "location": location}
+        request = till.post("/returns", json=body).json["approval_request"]
+        approval = till.post("/session/approvals", json={"request": request, "staff_id": manager, "pin": PIN}).json
+        assert till.post("/returns", json=body, headers={"Approval": approval["approval_id"]}).status_code == status
+
+
+@pytest.mark.usefixtures("during_upgrade")
+def test_a_limit_waits_for_the_end_of_the_upgrade(team):
+    body = {"name": "Bo", "role": "clerk"}
+    assert team.owner.post("/keys", json=body | {"locations": ["main"]}).json["code"] == "UPGRADE_UNFINISHED"
+    assert team.owner.post("/keys", json=body).status_code == 201
