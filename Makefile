@@ -7,7 +7,7 @@ unexport PYTHONDONTWRITEBYTECODE
 
 PYTHON ?= python3
 NODES ?= 1
-DRILLS ?= repair backup restore join labs histories stateful crashes machines growth datacenters cassandra5 testcontainers clients releases sample
+DRILLS ?= repair backup unattended restore join labs histories stateful crashes machines growth datacenters cassandra5 testcontainers clients releases sample
 VENV := .venv
 BIN := $(VENV)/bin
 INSTALLED := $(VENV)/.installed
@@ -29,8 +29,8 @@ run: $(INSTALLED)  ## Start the store on a real Cassandra of its own (NODES=3 fo
 	@exec $(BIN)/store-manager run --nodes $(NODES) --die-with-parent
 
 .PHONY: reset
-reset: $(INSTALLED)  ## Remove the data of `make run`
-	@$(BIN)/store-manager reset --yes
+reset: $(INSTALLED)  ## Remove the data of `make run`; on a terminal, ask first if it has sales
+	@$(BIN)/store-manager reset --ask-if-sold
 
 .PHONY: test
 test: $(INSTALLED) $(MERMAID)/node_modules $(AXE)/node_modules $(if $(TESTS),,$(CLASS_ARCHIVE) test-pages)  ## Run the tests on a real Cassandra (TESTS=… for some, ARGS=… for pytest)
@@ -78,7 +78,7 @@ schema-drill: $(INSTALLED)  ## Change the schema by twenty at once, among faults
 	@$(BIN)/python -m benchmarks.schema_drill $(ARGS)
 
 .PHONY: drill
-drill: $(INSTALLED)  ## Practise what takes long, before a release: repair, backup, restore, join, labs, histories, stateful, crashes, machines, growth, datacenters, cassandra5, testcontainers, clients, releases, sample (DRILLS=restore for one)
+drill: $(INSTALLED)  ## Practise what takes long, before a release: repair, backup, unattended, restore, join, labs, histories, stateful, crashes, machines, growth, datacenters, cassandra5, testcontainers, clients, releases, sample (DRILLS=restore for one)
 	@# A process has one connection to the database, so each drill gets its own process.
 	@failed=''; for drill in $(DRILLS); do $(BIN)/python -m pytest $(ARGS) tests/drills/drill_$$drill.py || failed+=" $$drill"; done; \
 	  test -z "$$failed" || { echo "error: these drills failed:$$failed" >&2; exit 1; }

@@ -29,6 +29,7 @@ install_other_programs() {
         command -v chromium-headless-shell >/dev/null || missing+=(chromium-headless-shell)
         command -v hledger >/dev/null || missing+=(hledger)
         command -v age >/dev/null || missing+=(age)
+        command -v systemd-analyze >/dev/null || missing+=(systemd)
         command -v iptables >/dev/null || missing+=(iptables)
         engine_answers || command -v dockerd >/dev/null || missing+=(docker.io)
         command -v docker >/dev/null || missing+=(docker.io)

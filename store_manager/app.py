@@ -18,7 +18,7 @@ from store_manager.controllers.orders import order_changes, sales
 from store_manager.controllers.reports import changes, margins, reports
 from store_manager.controllers.shop import counter, locations, office, shop
 from store_manager.controllers.stock import stocks
-from store_manager.controllers.system import explanations, health
+from store_manager.controllers.system import backups, explanations, health
 from store_manager.database.connections import connect
 from store_manager.database.connectors import DatabaseConnector
 from store_manager.errors import DatabaseUnavailable, SchemaBehind, SettingError
@@ -61,6 +61,7 @@ NAMESPACES = (
     pin_sessions.ns,
     changes.ns,
     cluster_api.ns,
+    backups.ns,
     health.ns,
     explanations.ns,
 )

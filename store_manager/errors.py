@@ -129,6 +129,12 @@ class SpreadsheetUnreadable(StoreError):
     code = "SPREADSHEET_UNREADABLE"
 
 
+class BackupFailed(StoreError):
+    """No backup was made. Earlier backups are unchanged."""
+
+    code = "BACKUP_FAILED"
+
+
 class NotFound(StoreError):
     """The requested resource does not exist."""
 

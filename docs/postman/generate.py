@@ -87,6 +87,7 @@ FOLDERS: dict[str, tuple[Step, ...]] = {
         Step("get_health", 200, checks=("answer.nodes.length > 0",)),
         Step("get_health_check", 200),
         Step("get_metrics", 200),
+        Step("download_backup", 200),
         Step("get_cluster", 200, checks=("answer.nodes.length > 0", "answer.ranges.length > 0")),
     ),
     "2 Products": (

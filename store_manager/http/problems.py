@@ -185,6 +185,7 @@ PROBLEM_TYPES: dict[str, ProblemType] = {
         retry_after_s=2,
     ),
     "OVERLOADED": ProblemType(503, "The service is overloaded", "Nothing was changed. Try again.", retry_after_s=1),
+    "BACKUP_FAILED": ProblemType(503, "No backup was made", "`detail` says why. Correct that, and try again."),
     "SCHEMA_BEHIND": ProblemType(
         503, "The database schema is outdated", "Operators: run `store-manager schema sync`.", retry_after_s=10
     ),

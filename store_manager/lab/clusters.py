@@ -231,6 +231,7 @@ class Cluster:
         node = self.node(number)
         with self._exclusive():
             process = self._require_process(node)
+            node.stop_mark_path.touch()
             processes.terminate(process)
             if not processes.wait_until_ended(process, STOP_TIMEOUT_S):
                 raise LabError(f"Node {number} ({node.address}) did not stop within {STOP_TIMEOUT_S:.0f} s: kill it.")
@@ -239,7 +240,9 @@ class Cluster:
     def kill(self, number: int) -> None:
         """Kill a node (SIGKILL), as a power failure would."""
         node = self.node(number)
-        lifecycle.kill(node, self._require_process(node))
+        process = self._require_process(node)
+        node.stop_mark_path.touch()
+        lifecycle.kill(node, process)
 
     def freeze(self, number: int) -> None:
         """Suspend a node (SIGSTOP): its connections stay open, and it does not answer."""
@@ -281,7 +284,9 @@ class Cluster:
         with self._exclusive():
             cuts.remove(self.network)
             running = {node: process for node in self.nodes if (process := self.process(node))}
-            for process in running.values():
+            for node, process in running.items():
+                with suppress(OSError):  # on a full disk too, the nodes must end
+                    node.stop_mark_path.touch()
                 processes.terminate(process)
             deadline_s = time.monotonic() + DOWN_TIMEOUT_S
             try:

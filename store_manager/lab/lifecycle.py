@@ -59,6 +59,7 @@ def launch(
             gid = None if cuts.missing_requirement() else node.gid
             started[node] = processes.spawn(command, node.console_path, owner_pid, gid)
             processes.record(started[node], node.process_path)
+            node.stop_mark_path.unlink(missing_ok=True)
         wait_until_up(cluster, started, started_s, on_progress)
     except BaseException:
         for node, process in started.items():

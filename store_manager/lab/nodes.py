@@ -152,6 +152,11 @@ class Node:
         return self.directory / "process.json"
 
     @property
+    def stop_mark_path(self) -> Path:
+        """The file that exists while it is stopped on purpose."""
+        return self.directory / "stopped"
+
+    @property
     def log_path(self) -> Path:
         """Cassandra's log."""
         return self.directory / "logs" / "system.log"

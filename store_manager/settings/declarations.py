@@ -85,7 +85,8 @@ class Setting:
 
     def invalid_error(self, text: str) -> SettingError:
         """Return the error for a value that is not allowed; it does not show that of a secret."""
-        value = "has a value that is not allowed: it" if self.secret else f"is {text!r}, but"
+        is_secret = self.secret or "AGE-SECRET-KEY" in text.upper()  # mistaken for the public key
+        value = "has a value that is not allowed: it" if is_secret else f"is {text!r}, but"
         message = f"{self.name} {value} must be {self.type.allowed}"
         if text.startswith("tcp://"):
             service = self.name.removesuffix("_PORT").lower().replace("_", "-")
@@ -238,6 +239,37 @@ class Settings:
         "Interval of recovery, which finishes interrupted orders; 0: only `store-manager recover` does",
         between(0, 3600, float),
         unit="s",
+    )
+    backup_to: str = _declare(
+        "", "Folder or `s3://BUCKET/FOLDER` into which `run` backs up; empty: no scheduled backups", TEXT
+    )
+    backup_every_hours: int = _declare(1, "Interval of those backups", between(1, 8760, int), unit="h")
+    backup_keep: int = _declare(
+        30, "How many of the newest stay; the first backup of as many days stays too", between(1, 10_000, int)
+    )
+    backup_public_keys: tuple[str, ...] = _declare(
+        (),
+        "Keys for which every backup is encrypted, from `store-manager backup-key`; a storage needs one",
+        list_of(r"age1[a-z0-9]{58}", "public keys of 62 characters that begin with age1"),
+    )
+    backup_s3_endpoint: str = _declare(
+        "",
+        "URL of the S3-compatible storage, such as `https://s3.ca-central-1.amazonaws.com`",
+        matching(r"https?://[A-Za-z0-9._-]+(:\d{1,5})?(/[\w./-]*)?", "a URL that begins with https:// or http://"),
+    )
+    backup_s3_region: str = _declare("us-east-1", "Its region", matching(r"[A-Za-z0-9_-]+", "letters, digits, _ and -"))
+    backup_s3_access_key_id: str = _declare(
+        "", "Its access key", matching(r"[!-~]+", "a word without spaces or accents")
+    )
+    backup_s3_secret_access_key: str = _declare("", "The secret of that key", TEXT, secret=True)
+    disk_alarm_path: str = _declare(
+        "", "A folder on the disk of Cassandra's data; empty: `run` watches its nodes' disk, and `serve` none", TEXT
+    )
+    disk_alarm_mb: int = _declare(
+        2000,
+        "Free space below which `/health` and the back office warn; 0: never",
+        between(0, 100_000_000, int),
+        unit="MB",
     )
     http_host: str = _declare(
         "127.0.0.1",

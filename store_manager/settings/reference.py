@@ -24,6 +24,7 @@ _GROUPS = {
     "CASSANDRA_USERNAME": "Access to the nodes",
     "CASSANDRA_CONNECT_TIMEOUT_S": "Timeouts\n\n[Failures](time-budget.md) explains them.",
     "ORDER_PENDING_LIMIT_S": "Recovery and repairs",
+    "BACKUP_TO": "Backups and the disk\n\n[Back up and restore](../how-to/restore.md) has the steps.",
     "HTTP_HOST": "The API",
     "SCHEMA_BEHIND": "The schema",
     "STORE_CURRENCY": "The shop",

@@ -18,7 +18,7 @@ from store_manager.http.fields import FlagField, NumberField, TextField
 from store_manager.http.operations import Answer, Contract, StoreResource, answer, operation
 from store_manager.http.representations import Representation
 from store_manager.services.access.roles import MONITOR, NO_KEY
-from store_manager.services.upkeep import backup_records, repair_alarms
+from store_manager.services.upkeep import backup_records, disks, repair_alarms
 
 if TYPE_CHECKING:
     from collections.abc import Iterator, Mapping
@@ -46,6 +46,10 @@ class Condition:
     repairs_overdue: int | None = None
     backup_age_s: float | None = None
     backup_overdue: bool | None = None
+    backup_file: str | None = None
+    backup_failure: str | None = None
+    disk_free_mb: int | None = None
+    disk_nearly_full: bool = False
 
     @property
     def build(self) -> str:
@@ -129,6 +133,17 @@ SUMMARY = Representation(
             nullable=True,
             example=3600.0,
         ),
+        "backup_file": TextField(description="Where that backup was written", required=True, nullable=True),
+        "backup_failure": TextField(
+            description="Why a scheduled backup has failed since; null if none has", required=True, nullable=True
+        ),
+        "disk_free_mb": NumberField(
+            description="Free space on the disk of `DISK_ALARM_PATH`; null if none is watched",
+            required=True,
+            nullable=True,
+            example=52000,
+        ),
+        "disk_nearly_full": FlagField(description="Whether that is less than `DISK_ALARM_MB`", required=True),
         "nodes": restx.List(restx.Nested(NODE.model), required=True, description="The nodes of the cluster"),
     },
 )
@@ -155,6 +170,9 @@ def _examine() -> Condition:
 def _examine_with_upkeep() -> Condition:
     """Return the condition with the nodes' settings, the repairs and the backup. Probes come too often for these."""
     condition, context = _examine(), store()
+    room = disks.measure(context.settings.disk_alarm_path, context.settings.disk_alarm_mb)
+    reasons = [*condition.reasons, *filter(None, [room.warning])]
+    condition = replace(condition, reasons=reasons, disk_free_mb=room.free_mb, disk_nearly_full=room.is_nearly_full)
     if condition.status == UNAVAILABLE:
         return condition
     settings, database = context.settings, context.connector.require()
@@ -168,11 +186,13 @@ def _examine_with_upkeep() -> Condition:
             paxos_hours=settings.paxos_repair_alarm_hours,
         )
         age_s = backup_records.find_age_s()
+        file, failure = backup_records.find_file_and_failure()
     except StoreError as error:
         reasons.append(f"It is not known whether a backup or a repair is overdue: {error.message}")
     else:
         backup = backup_records.describe_overdue(age_s, settings.backup_alarm_hours)
-        reasons += filter(None, (*repairs, backup))
+        reasons += filter(None, (*repairs, backup, failure and f"The last scheduled backup failed: {failure}"))
+        condition = replace(condition, backup_file=file, backup_failure=failure)
         condition = replace(condition, repairs_overdue=len(repairs), backup_age_s=age_s, backup_overdue=bool(backup))
     return replace(condition, status=DEGRADED if reasons else READY, reasons=reasons, unsafe_settings=unsafe)
 

@@ -20,6 +20,7 @@ NOT_JSON = {
     "GET /products/{product_id}/photo": "image/jpeg",
     "GET /products/{product_id}/barcode.svg": "image/svg+xml",
     "GET /metrics": "text/plain",
+    "GET /backup": "application/octet-stream",
     "GET /orders/{order_id}/receipt.html": "text/html",
     f"{PAYOUT_RECEIPT}.html": "text/html",
 }
@@ -95,6 +96,7 @@ def test_every_call_of_the_table_is_documented(operations: dict[str, Any]) -> No
         *("GET /cluster", "GET /cluster/trace/{product_id}"),
         *(f"GET /{name}" for name in ("health", "health-check", "livez", "readyz", "metrics")),
         "GET /problems/{code}",
+        "GET /backup",
         *("GET /keys", "POST /keys", "POST /keys/links", "DELETE /keys/{key_id}"),
         *("GET /session", "POST /session", "DELETE /session"),
         *("GET /session/device", "POST /session/device", "POST /session/pin", "PUT /session/pin"),
@@ -228,6 +230,7 @@ def test_every_get_of_what_is_stored_takes_a_level_and_says_who_answered(operati
         if operation["tags"] in (["staff"], ["devices"]):  # access is always read at the serial level
             continue
         if name in (
+            "GET /backup",
             "GET /shop/presets",
             "POST /gift-cards/lookup",
             "POST /orders/quote",
