@@ -21,6 +21,7 @@ services:
     environment: &settings
       CASSANDRA_HOSTS: cassandra
       CASSANDRA_REPLICATION_FACTOR: 1
+      BACKUP_PUBLIC_KEYS: ${BACKUP_PUBLIC_KEYS:-}
     networks: [inside]
     depends_on:
       cassandra: { condition: service_healthy }
@@ -40,6 +41,8 @@ services:
       MAX_BODY_BYTES: 500000
       STORE_SESSION_HOURS: ${STORE_SESSION_HOURS:-720}
       BACKUP_ALARM_HOURS: ${BACKUP_ALARM_HOURS:-36}
+      # A container's own files are on the disk of Docker's volumes.
+      DISK_ALARM_PATH: /
     networks: [inside]
     depends_on:
       schema: { condition: service_completed_successfully }
@@ -47,11 +50,17 @@ services:
   # The backups are in a folder of the machine, so `down --volumes` keeps them. Docker creates that folder for root.
   backup:
     extends: *store
-    command: [backup, /backups, --every-hours, "${SHOP_BACKUP_HOURS:-24}", --keep, "${SHOP_BACKUP_KEEP:-14}"]
+    command: [backup, --every-hours, "${SHOP_BACKUP_HOURS:-1}", --keep, "${SHOP_BACKUP_KEEP:-14}", --thin]
     restart: unless-stopped
     logging: *logging
     user: root
-    environment: *settings
+    environment:
+      <<: *settings
+      BACKUP_TO: ${BACKUP_TO:-/backups}
+      BACKUP_S3_ENDPOINT: ${BACKUP_S3_ENDPOINT:-}
+      BACKUP_S3_REGION: ${BACKUP_S3_REGION:-}
+      BACKUP_S3_ACCESS_KEY_ID: ${BACKUP_S3_ACCESS_KEY_ID:-}
+      BACKUP_S3_SECRET_ACCESS_KEY: ${BACKUP_S3_SECRET_ACCESS_KEY:-}
     volumes: ["${SHOP_BACKUPS:-./backups}:/backups"]
     healthcheck: { disable: true }
     networks: [inside]

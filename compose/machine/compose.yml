@@ -29,6 +29,9 @@ x-store: &store
     MAX_BODY_BYTES: 500000
     STORE_SESSION_HOURS: ${STORE_SESSION_HOURS:-720}
     BACKUP_ALARM_HOURS: ${BACKUP_ALARM_HOURS:-36}
+    BACKUP_PUBLIC_KEYS: ${BACKUP_PUBLIC_KEYS:-}
+    # A container's own files are on the disk of Docker's volumes.
+    DISK_ALARM_PATH: /
 
 services:
   cassandra:
@@ -115,8 +118,15 @@ services:
   backup:
     <<: *store
     restart: unless-stopped
-    command: [backup, /backups, --every-hours, "${SHOP_BACKUP_HOURS:-24}", --keep, "${SHOP_BACKUP_KEEP:-14}"]
+    command: [backup, --every-hours, "${SHOP_BACKUP_HOURS:-1}", --keep, "${SHOP_BACKUP_KEEP:-14}", --thin]
     user: root
+    environment:
+      <<: *settings
+      BACKUP_TO: ${BACKUP_TO:-/backups}
+      BACKUP_S3_ENDPOINT: ${BACKUP_S3_ENDPOINT:-}
+      BACKUP_S3_REGION: ${BACKUP_S3_REGION:-}
+      BACKUP_S3_ACCESS_KEY_ID: ${BACKUP_S3_ACCESS_KEY_ID:-}
+      BACKUP_S3_SECRET_ACCESS_KEY: ${BACKUP_S3_SECRET_ACCESS_KEY:-}
     volumes: ["./private/store:/private:ro", "${SHOP_BACKUPS:-./backups}:/backups"]
     healthcheck: { disable: true }
     depends_on: *after-schema

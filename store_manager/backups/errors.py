@@ -1,12 +1,14 @@
 """Errors of backups and restores."""
 
-from store_manager.errors import StoreError
+from store_manager.errors import BackupFailed, StoreError
+
+__all__ = ["BackupFailed", "BackupInvalid", "KeyspaceInUse", "RestoreRefused", "StorageFailed"]
 
 
-class BackupFailed(StoreError):
-    """No backup was made. Earlier backups are unchanged."""
+class StorageFailed(StoreError):
+    """A folder or a storage can't be read or written."""
 
-    code = "BACKUP_FAILED"
+    code = "STORAGE_FAILED"
 
 
 class BackupInvalid(StoreError):
@@ -19,3 +21,7 @@ class RestoreRefused(StoreError):
     """The keyspace can't take a backup."""
 
     code = "RESTORE_REFUSED"
+
+
+class KeyspaceInUse(RestoreRefused):
+    """The keyspace has a store."""

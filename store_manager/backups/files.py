@@ -15,7 +15,7 @@ import os
 import tempfile
 import zlib
 from collections import deque
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Callable, Iterable, Iterator, Mapping
 from contextlib import contextmanager
 from dataclasses import dataclass, field
 from datetime import UTC, datetime
@@ -26,7 +26,8 @@ import orjson
 from cassandra.cqlengine.usertype import UserType
 
 from store_manager import __version__
-from store_manager.backups.errors import BackupFailed, BackupInvalid
+from store_manager.backups.errors import BackupFailed, BackupInvalid, StorageFailed
+from store_manager.services.upkeep import disks
 
 if TYPE_CHECKING:
     from store_manager.dao.copies import RowCopy
@@ -58,8 +59,24 @@ class Manifest:
     """The orders that may be ahead of their stocks, cards and tills."""
 
 
+@dataclass(frozen=True)
+class OpenBackup:
+    """An unencrypted backup in an open file. Messages call it by its `address`."""
+
+    address: str
+    file: IO[bytes]
+
+    def __str__(self) -> str:
+        return self.address
+
+
+Source = Path | OpenBackup
+
+
 class Writer:
-    """Adds partitions to a backup."""
+    """Adds partitions to a backup. `size_bytes` is known once the file is stored."""
+
+    size_bytes = 0
 
     def __init__(self, stream: IO[bytes], manifest: Manifest) -> None:
         self._stream, self.manifest = stream, manifest
@@ -107,20 +124,46 @@ def _to_json_fields(fields: dict[str, Any]) -> object:
 
 
 @contextmanager
+def packing(file: IO[bytes], manifest: Manifest) -> Iterator[Writer]:
+    """Write a backup into an open file."""
+    with io.BufferedWriter(gzip.GzipFile("", "wb", 3, file), 1 << 16) as stream:
+        stream.write(FIRST_LINE)
+        yield Writer(stream, manifest)
+        stream.write(orjson.dumps(manifest, option=_OPTIONS))
+
+
+@contextmanager
 def writing(path: Path, manifest: Manifest) -> Iterator[Writer]:
-    """Write a file that only its owner can read. It gets its name once it is on the disk and verified."""
+    """Write a backup that gets its name once it is on the disk and verified."""
+    with replacing(path, verify) as file, packing(file, manifest) as writer:
+        yield writer
+
+
+@contextmanager
+def open_scratch() -> Iterator[IO[bytes]]:
+    """Yield a temporary file without a name, so that not even a crash leaves customers' data behind."""
+    folder = disks.find_scratch_folder()
+    try:
+        with tempfile.TemporaryFile(dir=folder) as file:
+            yield file
+    except OSError as error:
+        raise StorageFailed(
+            f"A temporary file in {folder} can't be written: {error.strerror or error}. Make room, or set TMPDIR"
+        ) from error
+
+
+@contextmanager
+def replacing(path: Path, check: Callable[[Path], object]) -> Iterator[IO[bytes]]:
+    """Write a file that only its owner can read. It gets its name once it is on the disk and has passed the check."""
     try:
         descriptor, name = tempfile.mkstemp(PARTIAL, f".{path.name}.", path.parent)
         partial = Path(name)
         try:
             with os.fdopen(descriptor, "wb") as file:
-                with io.BufferedWriter(gzip.GzipFile("", "wb", 3, file), 1 << 16) as stream:
-                    stream.write(FIRST_LINE)
-                    yield Writer(stream, manifest)
-                    stream.write(orjson.dumps(manifest, option=_OPTIONS))
+                yield file
                 file.flush()
                 os.fsync(file)
-            verify(partial)
+            check(partial)
             partial.replace(path)
         finally:
             partial.unlink(missing_ok=True)
@@ -133,7 +176,7 @@ def writing(path: Path, manifest: Manifest) -> Iterator[Writer]:
         raise BackupFailed(f"{path} can't be written: {error.strerror or error}") from error
 
 
-def verify(path: Path) -> Manifest:
+def verify(path: Source) -> Manifest:
     """Read a whole file, and return its manifest. Raises `BackupInvalid`."""
     try:
         return Manifest(**orjson.loads(b"".join(deque(_read_lines(path), maxlen=1))))
@@ -141,7 +184,7 @@ def verify(path: Path) -> Manifest:
         raise BackupInvalid(f"{path} is truncated: its last line is missing. Use another backup") from error
 
 
-def read(path: Path, manifest: Manifest) -> Iterator[tuple[str, list[Any]]]:
+def read(path: Source, manifest: Manifest) -> Iterator[tuple[str, list[Any]]]:
     """Yield the table and the rows of each line that counts."""
     for line in _read_lines(path):
         if line.startswith(b"["):
@@ -150,9 +193,11 @@ def read(path: Path, manifest: Manifest) -> Iterator[tuple[str, list[Any]]]:
                 yield table, rows
 
 
-def _read_lines(path: Path) -> Iterator[bytes]:
+def _read_lines(path: Source) -> Iterator[bytes]:
     try:
-        with gzip.open(path) as stream:
+        if isinstance(path, OpenBackup):
+            path.file.seek(0)
+        with gzip.open(path.file if isinstance(path, OpenBackup) else path) as stream:
             first = stream.readline(len(FIRST_LINE))
             if first != FIRST_LINE:
                 reason = "needs a later release" if first.startswith(FORMAT) else "is not a backup"

@@ -14,12 +14,11 @@ from store_manager.backups import files
 
 if TYPE_CHECKING:
     from collections.abc import Mapping
-    from pathlib import Path
 
     from store_manager.dao.copies import TableCopier
 
 
-def find(path: Path, manifest: files.Manifest, tables: Mapping[str, TableCopier]) -> set[str]:
+def find(path: files.Source, manifest: files.Manifest, tables: Mapping[str, TableCopier]) -> set[str]:
     """Return the names of the tables, columns and fields of user types that have values, and no declaration."""
     found = {f"table:{table}" for table in manifest.columns if table not in tables}
     known = {table: tables[table] for table in manifest.columns if table in tables}

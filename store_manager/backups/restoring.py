@@ -20,7 +20,7 @@ from cassandra.metadata import protect_name
 from store_manager.audit import runs as audits
 from store_manager.audit.findings import Finding, GracePeriod
 from store_manager.backups import files, leftovers, rolling_forward, tables
-from store_manager.backups.errors import BackupInvalid, RestoreRefused
+from store_manager.backups.errors import BackupInvalid, KeyspaceInUse, RestoreRefused
 from store_manager.dao import copies, facts
 from store_manager.database.failures import DRIVER_ERRORS
 from store_manager.errors import OutcomeUnknown
@@ -34,7 +34,6 @@ from store_manager.services.upkeep.backup_records import RESTORING
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Collection, Iterable, Iterator
-    from pathlib import Path
 
     from store_manager.database.connections import Database
     from store_manager.database.statements import BatchPart
@@ -60,11 +59,13 @@ class Restored:
 class Restore:
     """A verified backup, and a keyspace that can take it. Only `run` writes."""
 
-    def __init__(self, database: Database, settings: Settings, path: Path, skipped: Collection[str] = ()) -> None:
+    def __init__(
+        self, database: Database, settings: Settings, backup: files.Source, skipped: Collection[str] = ()
+    ) -> None:
         """Raise `BackupInvalid` or `RestoreRefused` unless the restore can be done without the `skipped` leftovers."""
-        self._database, self._settings, self._path = database, settings, path
+        self._database, self._settings, self.backup = database, settings, backup
         self._tables = tables.list_copiers()
-        self.manifest = files.verify(path)
+        self.manifest = files.verify(backup)
         self._require_known_schema(set(skipped))
         self._require_empty()
 
@@ -95,7 +96,7 @@ class Restore:
             if not keep_keys:
                 staff.clear_secrets()
         wrong = _repair(on_progress) and _repair(on_progress)  # a repair may have needed a later one
-        backup_records.record_backup(datetime.fromisoformat(self.manifest.began_at))
+        backup_records.record_backup(datetime.fromisoformat(self.manifest.began_at), str(self.backup))
         restores.record()
         facts.record(RESTORING, "")
         return Restored(valid, members, wrong)
@@ -103,7 +104,7 @@ class Restore:
     def _require_known_schema(self, skipped: set[str]) -> None:
         known = {one.name: one.checksum for one in migrations.read_all(self._settings, None)}
         unknown = [f"migration {name}" for name, _ in sorted(self.manifest.migrations.items() - known.items())]
-        gone = leftovers.find(self._path, self.manifest, self._tables)
+        gone = leftovers.find(self.backup, self.manifest, self._tables)
         lacking = ", ".join(unknown + [name.replace(":", " ") for name in sorted(gone - skipped)])
         if unknown:
             raise BackupInvalid(
@@ -128,7 +129,7 @@ class Restore:
         if "store_facts" in present and facts.find(RESTORING):
             return
         if used := [name for name in self._tables if name in present - tables.UPKEEP and copies.has_rows(name)]:
-            raise RestoreRefused(
+            raise KeyspaceInUse(
                 f"Keyspace {self._settings.cassandra_keyspace} is not empty: table {used[0]} has rows. Nothing was "
                 "written. Set CASSANDRA_KEYSPACE to a new name"
             )
@@ -163,7 +164,7 @@ class Restore:
 
     def _read_rows(self, names: Collection[str]) -> Iterator[tuple[str, dict[str, Any], int, int | None]]:
         """Yield the rows of these tables without leftovers: table, values, write time and expiry."""
-        for table, rows in files.read(self._path, self.manifest):
+        for table, rows in files.read(self.backup, self.manifest):
             for values, written_us, expires_s in rows if table in names else ():
                 yield table, leftovers.remove(values, self._tables[table], set()), written_us, expires_s
 

@@ -1,78 +1,169 @@
-"""Makes a backup: one file, or the next generation in a folder."""
+"""Makes a backup: one file, or the next generation in a folder or bucket."""
 
 from __future__ import annotations
 
 import time
-from datetime import UTC, datetime, timedelta
+from contextlib import contextmanager
+from dataclasses import dataclass, replace
+from pathlib import Path
 from typing import TYPE_CHECKING
 
-from store_manager.backups import files, tables
+from store_manager.backups import encryption, files, generations, places, tables
 from store_manager.backups.copying import StoreCopy
-from store_manager.backups.errors import BackupFailed
+from store_manager.backups.errors import BackupFailed, StorageFailed
+from store_manager.errors import SettingError
 from store_manager.schema import own_tables
 from store_manager.schema.tables import declared_tables
 from store_manager.services.common import clocks
 from store_manager.services.upkeep import backup_records
 
 if TYPE_CHECKING:
-    from collections.abc import Callable
-    from pathlib import Path
+    from collections.abc import Callable, Iterator, Sequence
+
+    from pyrage.x25519 import Recipient
 
     from store_manager.database.connections import Database
+    from store_manager.settings import Settings
 
 MARGIN_S = 30.0
 """How much earlier than its commit a write may be dated, by its duration and by the clocks of the nodes."""
 
-ABANDONED_S = 24 * 3600
-"""A partial file that has not grown for this long belongs to a process that was killed."""
-
-_DATED = "%Y-%m-%dT%H%M%SZ"
+TIMEOUT_S = 10.0
 
 
-def save(
-    database: Database, target: Path, *, keep: int | None = None, on_progress: Callable[[str, int], object]
-) -> tuple[Path, files.Manifest]:
-    """Back up into a file or a folder. In a folder, then delete all but the newest `keep` backups of this keyspace."""
+@dataclass(frozen=True)
+class Target:
+    """Where a backup goes, and who can decrypt it. Without a `name`, it gets a dated one.
+
+    A backup that `is_recorded` counts as the store's last one, in `/health` and in the back office.
+    """
+
+    place: places.Place
+    name: str | None = None
+    recipients: Sequence[Recipient] = ()
+    retention: generations.Retention | None = None
+    is_recorded: bool = True
+
+    @classmethod
+    def at(
+        cls,
+        address: str,
+        settings: Settings,
+        retention: generations.Retention | None = None,
+        *,
+        is_folder: bool = False,
+        is_recorded: bool = True,
+    ) -> Target:
+        """Return the target of an address, without reading it. Raises `SettingError`."""
+        is_remote = places.is_remote(address)
+        place, name = (places.open_place(address, settings), None) if is_folder else places.locate(address, settings)
+        if is_remote and name:
+            raise BackupFailed(f"A backup in a storage gets a dated name. Name only its folder: {place}")
+        if is_remote and not settings.backup_public_keys:
+            raise SettingError(
+                f"A backup in {place} must be encrypted: run `store-manager backup-key`, and set BACKUP_PUBLIC_KEYS",
+                setting="BACKUP_PUBLIC_KEYS",
+            )
+        return cls(place, name, encryption.parse_public_keys(settings.backup_public_keys), retention, is_recorded)
+
+
+@dataclass(frozen=True)
+class Saved:
+    """A verified backup. `unsaved_tables` are those that no Model declares."""
+
+    address: str
+    manifest: files.Manifest
+    size_bytes: int
+    unsaved_tables: list[str]
+
+
+def with_long_timeouts(settings: Settings) -> Settings:
+    """Return the settings with timeouts for whole pages and batches."""
+    return replace(
+        settings,
+        cassandra_read_timeout_s=max(settings.cassandra_read_timeout_s, TIMEOUT_S),
+        cassandra_write_timeout_s=max(settings.cassandra_write_timeout_s, TIMEOUT_S),
+    )
+
+
+def is_possible(database: Database) -> bool:
+    """Tell whether the keyspace has a store that is recent enough for a backup."""
+    return tables.list_present(database).keys() >= {"orders", "store_facts"}
+
+
+def save(database: Database, target: Target | Path, *, on_progress: Callable[[str, int], object]) -> Saved:
+    """Back up the store. Older backups are deleted only after the new one was read back from its place."""
+    if isinstance(target, Path):
+        target = Target(places.Folder(target.parent), target.name)
     keyspace, began_at, present = database.session.keyspace, clocks.now(), tables.list_present(database)
     if "orders" not in present:
         raise BackupFailed(f"There is no store in keyspace {keyspace}: check CASSANDRA_KEYSPACE")
     if "store_facts" not in present:
         raise BackupFailed(f"Keyspace {keyspace} is too old for a backup: take a snapshot, or run `schema sync` first")
     backup_records.require_finished_restore()
-    path = target / f"{keyspace}-{began_at:{_DATED}}.backup" if target.is_dir() else target
-    if path.exists() and not path.is_file():
-        raise BackupFailed(f"{path} is neither a regular file nor a folder")
-    earlier = [one for one in list_generations(target, keyspace) if one != path]
+    place = target.place
+    name = target.name or generations.name_of(keyspace, began_at) + (encryption.SUFFIX if target.recipients else "")
+    existing = _list_existing(target, keyspace)
     skew_s = min((node.clock_skew_s or 0 for node in database.health().nodes), default=0)
     since_us = int((time.time() + skew_s - MARGIN_S) * 1_000_000)
     manifest = files.Manifest(keyspace, began_at.isoformat())
-    with files.writing(path, manifest) as writer:
+    with _writing(target, name, manifest) as writer:
         StoreCopy(tables.list_copiers(present), writer, since_us, on_progress).run()
-        if (earlier or path.exists()) and not manifest.columns.keys() & {"products", "orders", "users"}:
-            raise BackupFailed(
-                f"Keyspace {keyspace} has no products, orders or customers, so {target} is left as it is"
-            )
-    backup_records.record_backup(began_at)
-    partial = target.glob(f".{keyspace}-*{files.PARTIAL}")
+        if existing and not manifest.columns.keys() & {"products", "orders", "users"}:
+            kept = place.address_of(name) if target.name else place
+            raise BackupFailed(f"Keyspace {keyspace} has no products, orders or customers, so {kept} is left as it is")
+    address = place.address_of(name)
+    if target.is_recorded:
+        backup_records.record_backup(began_at, address)
+    if not target.name:
+        _delete_old(target, keyspace, name, [one for one in existing if one != name])
+    return Saved(address, manifest, writer.size_bytes, list_unsaved_tables(database))
+
+
+def _list_existing(target: Target, keyspace: str) -> list[str]:
+    """Return the backups that a new one may replace, newest first."""
+    if target.name:
+        path = Path(target.place.address_of(target.name))
+        if path.exists() and not path.is_file():
+            raise BackupFailed(f"{path} is neither a regular file nor a folder")
+        return [target.name] if path.exists() else []
+    existing = generations.select(target.place.list_names(), keyspace)
+    # A new machine with the old settings would bury the lost shop's backups under those of its sample products.
+    is_thinned = target.retention is not None and target.retention.thins
+    if existing and is_thinned and target.is_recorded and backup_records.find_age_s() is None:
+        raise BackupFailed(
+            f"{target.place} has backups of another store, because this one has never made any. Restore the newest "
+            f"one, or choose another folder. If they can go, run `store-manager backup {target.place}` once"
+        )
+    return existing
+
+
+@contextmanager
+def _writing(target: Target, name: str, manifest: files.Manifest) -> Iterator[files.Writer]:
+    """Write a backup into its place. If it is to be encrypted, no unencrypted byte gets there."""
+    if not target.recipients:
+        path = Path(target.place.address_of(name))
+        with files.writing(path, manifest) as writer:
+            yield writer
+        writer.size_bytes = path.stat().st_size
+        return
+    with files.open_scratch() as plain, files.open_scratch() as encrypted:
+        with files.packing(plain, manifest) as writer:
+            yield writer
+        files.verify(files.OpenBackup(name, plain))
+        encryption.encrypt(plain, encrypted, target.recipients)
+        writer.size_bytes = encrypted.tell()
+        target.place.put(name, encrypted)
+
+
+def _delete_old(target: Target, keyspace: str, newest: str, earlier: list[str]) -> None:
+    expired = target.retention.choose_expired(newest, earlier) if target.retention else []
     try:
-        abandoned = [one for one in partial if time.time() - one.stat().st_mtime > ABANDONED_S]
-        for old in abandoned + (earlier[keep - 1 :] if keep else []):
-            old.unlink(missing_ok=True)
-    except OSError as error:
-        raise BackupFailed(f"{path} was written, but an old backup can't be deleted: {error}") from error
-    return path, manifest
-
-
-def list_generations(folder: Path, keyspace: str) -> list[Path]:
-    """Return the backups of a keyspace in a folder, newest first."""
-    return sorted(folder.glob(f"{keyspace}-####-##-##T######Z.backup".replace("#", "[0-9]")), reverse=True)
-
-
-def is_due(folder: Path, keyspace: str, interval: timedelta) -> bool:
-    """Tell whether no backup in a folder began within the last `interval`."""
-    now = datetime.now(UTC)
-    first, last = (f"{keyspace}-{moment:{_DATED}}" for moment in (now - interval, now))
-    return not any(first < one.stem <= last for one in list_generations(folder, keyspace))
+        for name in target.place.list_abandoned(keyspace) + expired:
+            target.place.delete(name)
+    except (StorageFailed, OSError) as error:
+        written = target.place.address_of(newest)
+        raise BackupFailed(f"{written} was written, but an old backup can't be deleted: {error}") from error
 
 
 def list_unsaved_tables(database: Database) -> list[str]:

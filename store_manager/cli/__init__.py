@@ -22,7 +22,8 @@ if TYPE_CHECKING:
 
 COMMANDS: Mapping[str, tuple[str, str]] = {
     "run": ("run", "Start the store on this machine, with its own Cassandra."),
-    "reset": ("run", "Remove all data of `run`."),
+    "reset": ("reset", "Remove all data of `run`."),
+    "autostart": ("autostart", "Write a systemd unit that starts `run` at boot."),
     "serve": ("serve", "Serve the API on an existing Cassandra cluster."),
     "schema": ("schema", "Synchronize a keyspace with the Models."),
     "keys": ("keys", "Create, list and revoke access keys."),
@@ -32,7 +33,8 @@ COMMANDS: Mapping[str, tuple[str, str]] = {
     "recover": ("recover", "Finish orders that a crash interrupted."),
     "audit": ("audit", "Check every invariant of a running store."),
     "backup": ("backups", "Back up a running store into one file."),
-    "restore": ("backups", "Restore a backup into an empty keyspace."),
+    "backup-key": ("backups", "Create the key that encrypts backups."),
+    "restore": ("restore", "Restore a backup into an empty keyspace."),
     "cluster": ("cluster", "Show and maintain the nodes of a cluster."),
     "shell": ("shell", "Open Python with the Models imported and connected."),
     "machines": ("machines", "Set up a shop on three machines."),
@@ -42,7 +44,7 @@ COMMANDS: Mapping[str, tuple[str, str]] = {
 """Each verb: the module of this package that has it under its name, and what it does."""
 
 
-NEED_LAB = {"run", "reset", "lab"}
+NEED_LAB = {"run", "reset", "autostart", "lab"}
 """The verbs that need the packages of the extra `lab`."""
 
 
@@ -99,8 +101,9 @@ def main() -> None:
 
 def _import_command(name: str) -> click.Command:
     module, _ = COMMANDS[name]
+    function = f"{name}_" if iskeyword(name) else name.replace("-", "_")
     try:
-        command: click.Command = getattr(import_module(f"{__name__}.{module}"), f"{name}_" if iskeyword(name) else name)
+        command: click.Command = getattr(import_module(f"{__name__}.{module}"), function)
     except ModuleNotFoundError as error:
         message = f"`store-manager {name}` is not part of this installation, which has no {error.name}"
         remedy = "install store-manager[lab]" if name in NEED_LAB else "install store-manager again"

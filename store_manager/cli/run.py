@@ -1,4 +1,4 @@
-"""`store-manager run` and `reset`: the whole store on this machine, on Cassandra nodes of its own."""
+"""`store-manager run`: the whole store on this machine, on Cassandra nodes of its own."""
 
 from __future__ import annotations
 
@@ -7,21 +7,21 @@ import signal
 import sys
 import threading
 import time
-from contextlib import closing, contextmanager
-from dataclasses import replace
-from pathlib import Path
+from contextlib import ExitStack, closing
 from typing import TYPE_CHECKING
 
 import click
-from rich.console import Console
 
 from store_manager import logs, readiness
+from store_manager.backups import files, restoring, saving
+from store_manager.backups.errors import KeyspaceInUse
+from store_manager.cli import own_backups, own_nodes, restore
+from store_manager.cli.progress import console, showing_steps
 from store_manager.cluster import replication
 from store_manager.database import connections
-from store_manager.lab import jars, owners
-from store_manager.lab.clusters import Cluster
+from store_manager.lab import owners
 from store_manager.lab.errors import LabError
-from store_manager.lab.nodes import CQL_PORT, DATA_CENTER, MAX_NODES
+from store_manager.lab.nodes import MAX_NODES
 from store_manager.schema.syncs import describe_progress, sync
 from store_manager.server import main as server
 from store_manager.services.common import upgrades
@@ -30,12 +30,12 @@ from store_manager.services.upkeep import finishing_upgrades, samples
 from store_manager.settings import Settings, load
 
 if TYPE_CHECKING:
-    from collections.abc import Callable, Iterator
+    from pathlib import Path
+
+    from store_manager.database.connections import Database
 
 READY_TIMEOUT_S = 60.0
 POLL_S = 0.2
-
-console = Console(stderr=True, highlight=False)
 
 
 @click.command()
@@ -43,8 +43,30 @@ console = Console(stderr=True, highlight=False)
     "--nodes", type=click.IntRange(1, MAX_NODES), default=1, show_default=True, help="Number of Cassandra nodes."
 )
 @click.option("--die-with-parent", is_flag=True, help="Exit when the parent process exits.")
-def run(nodes: int, *, die_with_parent: bool) -> None:
+@click.option(
+    "--upgrade-backup/--no-upgrade-backup", default=True, help="Whether to back up the data before they are upgraded."
+)
+@click.option(
+    "--restore",
+    "address",
+    metavar="FILE",
+    help="Start a new shop from this backup, or from the newest one of a folder or s3://BUCKET/FOLDER.",
+)
+@restore.restore_options
+def run(
+    nodes: int,
+    address: str | None = None,
+    key: Path | None = None,
+    confirm: tuple[str, ...] = (),
+    skip: tuple[str, ...] = (),
+    *,
+    die_with_parent: bool,
+    upgrade_backup: bool = True,
+    keep_keys: bool = False,
+) -> None:
     """Start the store with its own Cassandra nodes; Ctrl-C stops everything.
+
+    It restarts a node that dies, and backs up into BACKUP_TO if that is set.
 
     If CASSANDRA_HOSTS is set in the environment, the store uses that cluster instead, loads no sample data into it,
     and leaves it running. LAB_CASSANDRA=5.0 chooses Cassandra 5.0 for new nodes. On a terminal, it logs only warnings
@@ -55,102 +77,102 @@ def run(nodes: int, *, die_with_parent: bool) -> None:
             "`store-manager run` needs Linux, whose kernel ends the nodes together with the store; elsewhere, use "
             "WSL 2, the development container, or Docker: docker compose -f compose/one-node.yml up --build"
         )
+    if address is not None and not address.strip():
+        raise click.BadParameter("is empty", param_hint="--restore")
+    if not address and (key or confirm or skip or keep_keys):
+        raise click.UsageError("--key, --keep-keys, --confirm and --skip need --restore.")
     if die_with_parent:
         owners.die_with_parent(os.getppid())
     owners.hang_up_with_terminal()
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(128 + signal.SIGTERM))
     is_on_terminal = sys.stderr.isatty()
     settings = load(log_format="console", log_level="WARNING") if is_on_terminal else load()
-    # Both can fail, so they come before the nodes, which take long to start.
+    # These can fail, so they come before the nodes, which take long to start.
     settings.check_certificate()
     server.find_address(settings.http_host, settings.http_port)
-    with _cassandra(settings, nodes) as store_settings:
+    backup_target = own_backups.find_target(settings)
+    with ExitStack() as stack, ExitStack() as fetched:
+        backup = fetched.enter_context(restore.fetch(address, settings, key)) if address else None
+        if backup:
+            files.verify(backup)
+        elif own_nodes.are_used():
+            _mention_other_shops(nodes)
+        settings = stack.enter_context(own_nodes.running(settings, nodes))
         logs.configure("ERROR" if settings.log_level == "ERROR" else "WARNING", settings.log_format)
-        _prepare(store_settings)
+        if backup:
+            _restore(settings, nodes, backup, confirm, skip, keep_keys=keep_keys)
+            fetched.close()
+        elif upgrade_backup:
+            own_backups.save_before_upgrade(settings)
+        _prepare(settings)
         if is_on_terminal:
             logs.muted_warnings.add("database_warning")  # each worker would repeat them when it connects
-        threading.Thread(target=_announce, args=(store_settings,), daemon=True).start()
-        server.serve(store_settings)
+        threading.Thread(target=_announce, args=(settings,), daemon=True).start()
+        with own_backups.scheduled(settings, backup_target):
+            server.serve(settings)
 
 
-@contextmanager
-def _cassandra(settings: Settings, nodes: int) -> Iterator[Settings]:
-    """Start the nodes, yield the settings to use them, and stop them when the store ends."""
-    if not _uses_own_nodes():
-        yield settings
-        return
-    if settings.cassandra_hosts != Settings().cassandra_hosts:
-        console.print("`run` starts its own nodes. For the CASSANDRA_HOSTS of .env, use `store-manager serve`.")
-    cluster = _cluster(nodes)
-    # Apart from `up`: its progress bar can't be inside another one.
-    jars.fetch(_home() / "jars", jars.read_lock_file(cluster.release), console)
-    with _progress("Cassandra") as report:
-        cluster.up(report)
-    try:
-        yield replace(
-            settings,
-            cassandra_hosts=tuple(cluster.addresses),
-            cassandra_port=CQL_PORT,
-            cassandra_datacenter=DATA_CENTER,
-            cassandra_replication_factor=min(nodes, settings.cassandra_replication_factor),
-            # These nodes have neither TLS nor users, whatever `.env` says of another cluster.
-            cassandra_tls=False,
-            cassandra_tls_ca="",
-            cassandra_tls_cert="",
-            cassandra_tls_key="",
-            cassandra_username="",
-            cassandra_password="",
-        )
-    finally:
-        with _progress("Stopping Cassandra"):
-            cluster.down()
+def _mention_other_shops(nodes: int) -> None:
+    for other in own_nodes.list_shops():
+        if other != nodes:
+            click.echo(
+                f"Another shop, a {other}-node one, is in {own_nodes.find_home()}/store-{other}. "
+                f"This one has its own data. To move that shop here, back it up, then use `store-manager run --nodes "
+                f"{nodes} --restore FILE --keep-keys`.",
+                err=True,
+            )
 
 
-def _uses_own_nodes() -> bool:
-    return not os.environ.get("CASSANDRA_HOSTS")
+def _restore(
+    settings: Settings,
+    nodes: int,
+    backup: files.OpenBackup,
+    confirm: tuple[str, ...],
+    skip: tuple[str, ...],
+    *,
+    keep_keys: bool,
+) -> None:
+    """Restore a backup, unless there is a shop already."""
+    settings = saving.with_long_timeouts(settings)
+    with closing(connections.connect(settings)) as database:
+        try:
+            planned = restoring.Restore(database, settings, backup, skip)
+        except KeyspaceInUse as error:
+            if not own_nodes.are_used():
+                raise
+            raise KeyspaceInUse(
+                f"{own_nodes.find_cluster(nodes).directory} has a shop already, so nothing was restored. Start it "
+                f"without --restore, or delete it with `store-manager reset --nodes {nodes}`"
+            ) from error
+        restore.describe_backup(planned)
+        restore.carry_out(planned, settings.cassandra_keyspace, confirm, skip, keep_keys=keep_keys)
+        _replicate_system_keyspaces(database, settings)
 
 
-@contextmanager
-def _progress(title: str) -> Iterator[Callable[[str], None]]:
-    """Yield a function that shows a step: on a terminal each one replaces the last, elsewhere each is a line."""
-    if not console.is_terminal:
-        console.print(title)
-        yield console.print
-        return
-    with console.status(title) as status:
-        yield status.update
-
-
-def _cluster(nodes: int) -> Cluster:
-    cluster = Cluster(_home(), nodes, name=f"store-{nodes}", owned=True)
-    # The optimizing compiler slows a start, and pays off in a shop that stays. Several nodes would compile all at once.
-    return replace(cluster, production_jit=nodes == 1 and cluster.directory.is_dir())
-
-
-def _home() -> Path:
-    return Path(os.environ.get("LAB_HOME") or ".lab")
+def _replicate_system_keyspaces(database: Database, settings: Settings) -> None:
+    if own_nodes.are_used() and len(settings.cassandra_hosts) > 1:
+        with showing_steps("Replication of Cassandra's own keyspaces"):
+            replication.apply(database, replication.plan(database, settings.cassandra_keyspace))
 
 
 def _prepare(settings: Settings) -> None:
     """Sync the schema with the Models; on the first start of the store's own nodes, also load the sample data."""
     with closing(connections.connect(settings)) as database:
-        with _progress("Schema") as report:
+        with showing_steps("Schema") as report:
             synced = sync(
                 database, settings, on_progress=lambda progress: report(f"Schema: {describe_progress(progress)}")
             )
         if not synced.was_empty:
-            if _uses_own_nodes() and not upgrades.read():  # these nodes have no other server, so no old one
+            if own_nodes.are_used() and not upgrades.read():  # these nodes have no other server, so no old one
                 former_words.catch_up()
                 finishing_upgrades.finish()
             return
-        if not _uses_own_nodes():
+        if not own_nodes.are_used():
             console.print("The store is empty. `store-manager sample` loads sample data.")
             return
-        if len(settings.cassandra_hosts) > 1:
-            with _progress("Replication of Cassandra's own keyspaces"):
-                replication.apply(database, replication.plan(database, settings.cassandra_keyspace))
+        _replicate_system_keyspaces(database, settings)
         database.prepare()
-        with _progress("Sample") as report:
+        with showing_steps("Sample") as report:
             for line in samples.load(settings.store_currency):
                 report(f"Sample: {line}")
 
@@ -163,20 +185,3 @@ def _announce(settings: Settings) -> None:
             console.print(f"The store is ready: [bold]{settings.http_url}/[/bold]   (Ctrl-C stops it)")
             return
         time.sleep(POLL_S)
-
-
-@click.command()
-@click.option("--nodes", type=click.IntRange(1, MAX_NODES), help="Only the data of `run` with this number of nodes.")
-@click.option("--yes", is_flag=True, help="Do not ask for confirmation.")
-def reset(nodes: int | None, *, yes: bool) -> None:
-    """Delete all data of `store-manager run`; the downloaded Cassandra stays."""
-    counts = [nodes] if nodes else range(1, MAX_NODES + 1)
-    clusters = [cluster for cluster in map(_cluster, counts) if cluster.directory.is_dir()]
-    if not clusters:
-        click.echo("There is no data to remove.")
-        return
-    if not yes:
-        click.confirm(f"Remove all data in {', '.join(str(cluster.directory) for cluster in clusters)}?", abort=True)
-    for cluster in clusters:
-        cluster.destroy()
-        click.echo(f"Removed {cluster.directory}.")

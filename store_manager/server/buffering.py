@@ -21,12 +21,15 @@ from typing import TYPE_CHECKING, Any
 from store_manager.server import sockets
 
 if TYPE_CHECKING:
-    from collections.abc import Callable
+    from collections.abc import Callable, Iterable
 
     App = Callable[[dict[str, Any], Any], Any]
 
 PROBES = frozenset(("/livez", "/readyz", "/health", "/health-check", "/metrics"))
 PROBE_TURNS = 4
+
+IS_STREAMED = "store_manager.is_streamed"
+"""Set in the WSGI environment for a response that is too large for memory. It is sent after its turn has ended."""
 
 FINISHES_ORDER = re.compile(r"POST /orders/[^/]+/(payment|fulfilment|cancellations)|DELETE /orders/[^/]+")
 """The methods and paths of the urgent requests."""
@@ -175,7 +178,7 @@ def take_turns(
     """
     requests, probes = Turns(turns), Turns(PROBE_TURNS)
 
-    def answer(environ: dict[str, Any], start_response: Any) -> list[bytes]:
+    def answer(environ: dict[str, Any], start_response: Any) -> Iterable[bytes]:
         is_chunked = "HTTP_TRANSFER_ENCODING" in environ
         length = int(environ.get("CONTENT_LENGTH") or 0)
         file_limit = max_file_bytes(environ) if is_chunked or length > max_body_bytes else 0
@@ -190,8 +193,8 @@ def take_turns(
             return refuse(environ, start_response)  # type: ignore[no-any-return]
         try:
             body = app(environ, start_response)
-            if isinstance(body, list):
-                return body
+            if isinstance(body, list) or IS_STREAMED in environ:
+                return body  # type: ignore[no-any-return]
             with closing(body):
                 return list(body)  # granian sends a list in one piece, which costs less than an iterator
         finally:

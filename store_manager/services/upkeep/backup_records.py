@@ -11,10 +11,25 @@ from store_manager.services.common import clocks
 LAST_BACKUP, RESTORING = "last_backup", "restoring"
 """The names of two facts. `RESTORING` is empty once the restore has finished."""
 
+LAST_FILE, FAILURE = "last_backup_file", "backup_failure"
+"""Two more: where the last good backup is, and why a scheduled one has failed since."""
 
-def record_backup(began_at: datetime) -> None:
+
+def record_backup(began_at: datetime, file: str = "") -> None:
     """Record that a verified backup has everything up to this time (naive UTC)."""
     facts.record(LAST_BACKUP, began_at.isoformat())
+    facts.record(LAST_FILE, file)
+    facts.record(FAILURE, "")
+
+
+def record_failure(reason: str) -> None:
+    """Record why a scheduled backup failed. The next good backup clears it."""
+    facts.record(FAILURE, reason)
+
+
+def find_file_and_failure() -> tuple[str | None, str | None]:
+    """Return the address of the last good backup, and why a later one failed."""
+    return facts.find(LAST_FILE) or None, facts.find(FAILURE) or None
 
 
 def find_age_s() -> float | None:

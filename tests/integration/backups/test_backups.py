@@ -16,6 +16,7 @@ import pytest
 
 from store_manager.backups import files, restoring, saving, tables
 from store_manager.backups.errors import BackupFailed, BackupInvalid, RestoreRefused
+from store_manager.backups.generations import Retention
 from store_manager.dao import copies, facts, orders
 from store_manager.errors import DatabaseUnavailable, PinLocked, RecoveryCodeInvalid, StoreError
 from store_manager.services.access import devices, keys, staff
@@ -345,14 +346,14 @@ def test_only_the_oldest_generations_of_the_keyspace_are_deleted(database, resto
     others = ["notes.txt", "other-2020-01-01T000000Z.backup"]
     for name in dated + others:
         (tmp_path / name).touch()
-    path, _ = saving.save(database, tmp_path, keep=2, on_progress=quiet)
-    assert {one.name for one in tmp_path.iterdir()} == {path.name, dated[-1], *others}
+    saved = saving.save(database, saving.Target.at(str(tmp_path), restored.target, Retention(2)), on_progress=quiet)
+    assert {one.name for one in tmp_path.iterdir()} == {saved.address.rpartition("/")[2], dated[-1], *others}
 
 
 def test_an_older_backup_replaces_an_interrupted_restore_and_is_migrated(database, restored, tmp_path, monkeypatch):
     monkeypatch.setattr(saving, "MARGIN_S", 0)
     key, target, other = keys.create("Marie", "clerk").key, restored.target, restored.source
-    path, _ = saving.save(database, tmp_path / "again", on_progress=quiet)
+    saving.save(database, path := tmp_path / "again", on_progress=quiet)
     expired = [{"name": "expired", "value": "x"}, 1, 1]
     first, rest = gzip.decompress(path.read_bytes()).split(b"\n", 1)
     path.write_bytes(gzip.compress(b"\n".join([first, orjson.dumps(["store_facts", "expired", 0, [expired]]), rest])))

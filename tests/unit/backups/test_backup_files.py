@@ -5,7 +5,7 @@ from datetime import UTC, datetime, timedelta
 
 import pytest
 
-from store_manager.backups import files, saving, tables
+from store_manager.backups import files, generations, saving, tables
 from store_manager.backups.errors import BackupFailed, BackupInvalid
 from store_manager.dao.copies import RowCopy
 from store_manager.models import MODELS
@@ -47,9 +47,9 @@ def test_a_full_disk_leaves_the_last_backup_and_nothing_else(path):
 
 
 @pytest.mark.parametrize(("hours_ago", "is_due"), [(23, False), (25, True), (-500, True)])
-def test_the_files_of_the_folder_decide_whether_a_backup_is_due(tmp_path, hours_ago, is_due):
-    (tmp_path / f"store-{datetime.now(UTC) - timedelta(hours=hours_ago):%Y-%m-%dT%H%M%SZ}.backup").touch()
-    assert saving.is_due(tmp_path, "store", timedelta(hours=24)) == is_due
+def test_the_files_of_the_folder_decide_whether_a_backup_is_due(hours_ago, is_due):
+    name = f"store-{datetime.now(UTC) - timedelta(hours=hours_ago):%Y-%m-%dT%H%M%SZ}.backup"
+    assert generations.is_due([name], "store", timedelta(hours=24)) == is_due
 
 
 def test_a_backup_warns_only_of_tables_that_no_model_declares(monkeypatch):

@@ -111,6 +111,7 @@ def overdue(store_app: Flask, monkeypatch: pytest.MonkeyPatch) -> Any:
     monkeypatch.setitem(store_app.extensions, EXTENSION, replace(store_app.extensions[EXTENSION], connector=connector))
     monkeypatch.setattr(records, "find_repair", lambda _: SimpleNamespace(started_at=MADE))
     monkeypatch.setattr(backup_records, "find_age_s", lambda: None)
+    monkeypatch.setattr(backup_records, "find_file_and_failure", lambda: (None, None))
     return database
 
 

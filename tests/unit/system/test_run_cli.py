@@ -77,10 +77,12 @@ def test_settings_of_another_cassandra_do_not_apply_to_the_store_s_own(
     monkeypatch.setattr("store_manager.cli.run._prepare", used.append)
     (home / ".env").write_text("CASSANDRA_TLS=true\nCASSANDRA_USERNAME=u\nCASSANDRA_PASSWORD=p\n", encoding="utf-8")
     monkeypatch.chdir(home)
+    (home / "store-1").mkdir()
 
-    done = CliRunner().invoke(main, ["run", "--nodes", "2"])
+    done = CliRunner().invoke(main, ["run", "--nodes", "2", "--no-upgrade-backup"])
 
     assert done.exit_code == 0, done.output
+    assert f"Another shop, a 1-node one, is in {home}/store-1" in done.output
     (own,) = used
     assert (own.cassandra_hosts, own.cassandra_replication_factor) == (("127.0.0.1", "127.0.0.2"), 2)
     assert (own.cassandra_tls, own.cassandra_username, own.cassandra_password) == (False, "", "")

@@ -160,8 +160,20 @@ export async function download(path, query, filename) {
     const next = response.headers.get("Link")?.match(/<([^>]+)>;\s*rel="next"/)?.[1];
     address = next ? new URL(next, response.url).href : "";
   }
+  save(new Blob(parts, { type: "text/csv" }), filename);
+}
+
+/** Save a file under the name that the server gives it. The server may need minutes. @param {string} path */
+export async function downloadFile(path) {
+  const response = await send("GET", path, url(path), { headers: { Accept: "*/*" }, timeoutMs: 3_600_000 });
+  const file = await response.blob().catch(() => Promise.reject(new Unanswered()));
+  save(file, response.headers.get("Content-Disposition")?.match(/filename="(.+)"/)?.[1] ?? "");
+}
+
+/** @param {Blob} file @param {string} filename */
+function save(file, filename) {
   const link = document.createElement("a");
-  link.href = URL.createObjectURL(new Blob(parts, { type: "text/csv" }));
+  link.href = URL.createObjectURL(file);
   link.download = filename;
   link.click();
   setTimeout(() => URL.revokeObjectURL(link.href), 60000);

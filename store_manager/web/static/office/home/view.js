@@ -10,7 +10,7 @@ import { href, pageUrl } from "../../ui/routes.js";
 import { may, session, shop } from "../../ui/session.js";
 import { texts } from "../../ui/texts.js";
 import { Section } from "../section.js";
-import { judgeBackup, judgeNodes, judgeSelling } from "../state/findings.js";
+import { judgeBackup, judgeDisk, judgeNodes, judgeSchedule, judgeSelling } from "../state/findings.js";
 import { FirstSteps } from "./first-steps.js";
 
 /** @import { Operation } from "../../ui/schema.js" */
@@ -54,7 +54,13 @@ const CHECKS = [
     "get_health",
     async () => {
       const health = await call("GET", "/health");
-      return [judgeSelling(health), judgeNodes(health), judgeBackup(health)]
+      return [
+        judgeSelling(health),
+        ...judgeDisk(health),
+        judgeNodes(health),
+        judgeBackup(health),
+        ...judgeSchedule(health),
+      ]
         .filter(({ kind }) => kind !== "good")
         .map(({ text, values }) => ({ text: state(text, values), link: state("title"), address: href("state") }));
     },

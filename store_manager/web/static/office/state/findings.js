@@ -1,7 +1,9 @@
 // Says in plain words what /health reports.
 
+import { number } from "../../ui/formats.js";
+
 /** @import { Schema } from "../../ui/api.js" */
-/** @typedef {{ kind: "good" | "warn" | "bad", text: string, values?: Record<string, number> }} Finding `text` names a sentence. */
+/** @typedef {{ kind: "good" | "warn" | "bad", text: string, values?: Record<string, number | string> }} Finding `text` names a sentence. */
 
 const HOUR_S = 3600;
 
@@ -35,4 +37,18 @@ export function judgeBackup({ backup_age_s: ageS }) {
   }
   const count = Math.floor(ageS / HOUR_S);
   return count ? { kind: "good", text: "backup_hours", values: { count } } : { kind: "good", text: "backup_new" };
+}
+
+/** @param {Schema<"Health">} health @returns {Finding[]} */
+export const judgeSchedule = ({ backup_failure: failure }) => (failure ? [{ kind: "bad", text: "backup_failed" }] : []);
+
+/** Return nothing if the server watches no disk. @param {Schema<"Health">} health @returns {Finding[]} */
+export function judgeDisk({ disk_free_mb: freeMb, disk_nearly_full: isNearlyFull }) {
+  if (freeMb === null) {
+    return [];
+  }
+  const values = { free: number(freeMb / 1000, 1) };
+  return [
+    isNearlyFull ? { kind: "bad", text: "disk_nearly_full", values } : { kind: "good", text: "disk_free", values },
+  ];
 }

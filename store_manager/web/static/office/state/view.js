@@ -1,4 +1,4 @@
-// The state of the database's computers and of the backup, for a shop's owner.
+// The state of the database's computers, the disk and the backup, for a shop's owner.
 
 import { call, Unanswered } from "../../ui/api.js";
 import { Heading } from "../../ui/heading.js";
@@ -7,7 +7,8 @@ import { Action, Notice } from "../../ui/notice.js";
 import { h } from "../../ui/preact.js";
 import { texts } from "../../ui/texts.js";
 import { Entry, entryList, Section } from "../section.js";
-import { judgeBackup, judgeNodes, judgeSelling } from "./findings.js";
+import { Backup } from "./backup.js";
+import { judgeDisk, judgeNodes, judgeSelling } from "./findings.js";
 
 /** @import { Schema } from "../../ui/api.js" */
 /** @import { Finding } from "./findings.js" */
@@ -49,7 +50,8 @@ function describe(health) {
   const reasons = health.reasons.map((reason) => h("li", null, reason));
   return [
     notice(judgeSelling(health)),
-    h(Section, { title: t("backup") }, notice(judgeBackup(health)), h("p", { class: "soft" }, t("backup_text"))),
+    judgeDisk(health).map(notice),
+    h(Backup, { health }),
     h(Section, { title: t("nodes") }, notice(judgeNodes(health)), entryList(nodes)),
     reasons.length > 0 &&
       h(

@@ -1,0 +1,42 @@
+"""Gets a backup ready for a restore: finds it, downloads it, and decrypts it."""
+
+from __future__ import annotations
+
+from contextlib import ExitStack, contextmanager
+from typing import TYPE_CHECKING
+
+from store_manager.backups import encryption, files, generations, places
+from store_manager.backups.errors import BackupInvalid
+
+if TYPE_CHECKING:
+    from collections.abc import Callable, Iterator
+
+    from store_manager.settings import Settings
+
+
+@contextmanager
+def fetch(address: str, settings: Settings, read_key: Callable[[], bytes]) -> Iterator[files.OpenBackup]:
+    """Yield the backup at an address, or the newest one of a folder or bucket. `read_key` is called if it is encrypted.
+
+    A damaged backup is an error. An older one is never taken in its place, because it has fewer sales.
+    """
+    place, name = places.locate(address, settings)
+    name = name or _find_newest(place, settings.cassandra_keyspace)
+    with ExitStack() as stack:
+        file = stack.enter_context(place.reading(name))
+        if encryption.is_encrypted(file):
+            encrypted, file = file, stack.enter_context(files.open_scratch())
+            encryption.decrypt(encrypted, file, encryption.parse_secret_keys(read_key()), place.address_of(name))
+        yield files.OpenBackup(place.address_of(name), file)
+
+
+def _find_newest(place: places.Place, keyspace: str) -> str:
+    """Return the newest backup of this keyspace or, for a restore under a new name, of the only one in the place."""
+    names = place.list_names()
+    keyspaces = generations.list_keyspaces(names)
+    if not keyspaces:
+        raise BackupInvalid(f"{place} has no dated backup. Check the address, or name a file")
+    if keyspace not in keyspaces and len(keyspaces) > 1:
+        newest = (place.address_of(generations.select(names, one)[0]) for one in keyspaces)
+        raise BackupInvalid(f"{place} has backups of several keyspaces. Name one: {', '.join(newest)}")
+    return generations.select(names, keyspace if keyspace in keyspaces else keyspaces[0])[0]

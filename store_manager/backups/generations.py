@@ -1,0 +1,61 @@
+"""The dated backups of a keyspace in one place: their names, when the next is due, and which are deleted.
+
+Only a name of exactly this form counts. So no other file is ever deleted.
+"""
+
+from __future__ import annotations
+
+import re
+from dataclasses import dataclass
+from datetime import UTC, datetime, timedelta
+from typing import TYPE_CHECKING
+
+if TYPE_CHECKING:
+    from collections.abc import Iterable
+
+_DATED = "%Y-%m-%dT%H%M%SZ"
+_NAME = re.compile(r"(?P<keyspace>\w+)-(?P<time>(?P<day>\d{4}-\d\d-\d\d)T\d{6}Z)\.backup(\.age)?", re.ASCII)
+
+
+@dataclass(frozen=True)
+class Retention:
+    """Keeps the newest `count` backups. With `thins`, it also keeps the first backup of the last `count` days.
+
+    Only days with a backup count, so a shop that was closed for long, or a wrong clock, deletes no more than usual.
+    """
+
+    count: int
+    thins: bool = False
+
+    def choose_expired(self, newest: str, earlier: list[str]) -> list[str]:
+        """Return the `earlier` backups, given newest first, that can go now that `newest` is verified."""
+        first_of_day = {_parse(name)["day"]: name for name in (newest, *earlier)} if self.thins else {}
+        daily = {first_of_day[day] for day in sorted(first_of_day)[-self.count :]}
+        return [name for name in earlier[self.count - 1 :] if name not in daily]
+
+
+def name_of(keyspace: str, began_at: datetime) -> str:
+    """Return the name of an unencrypted backup that began at this time (UTC)."""
+    return f"{keyspace}-{began_at:{_DATED}}.backup"
+
+
+def select(names: Iterable[str], keyspace: str) -> list[str]:
+    """Return the backups of a keyspace among these files, newest first."""
+    return sorted((name for name in names if _parse(name).get("keyspace") == keyspace), reverse=True)
+
+
+def list_keyspaces(names: Iterable[str]) -> list[str]:
+    """Return the keyspaces that have backups among these files."""
+    return sorted({parts["keyspace"] for parts in map(_parse, names) if parts})
+
+
+def is_due(names: Iterable[str], keyspace: str, interval: timedelta) -> bool:
+    """Tell whether none of these files is a backup that began within the last `interval`."""
+    now = datetime.now(UTC)
+    first, last = (f"{moment:{_DATED}}" for moment in (now - interval, now))
+    return not any(first < _parse(name)["time"] <= last for name in select(names, keyspace))
+
+
+def _parse(name: str) -> dict[str, str]:
+    found = _NAME.fullmatch(name)
+    return found.groupdict() if found else {}

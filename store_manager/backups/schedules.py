@@ -1,0 +1,42 @@
+"""Makes a backup whenever one is due. The files of the place decide that, so a restart changes nothing."""
+
+from __future__ import annotations
+
+from contextlib import closing, suppress
+from dataclasses import dataclass
+from typing import TYPE_CHECKING
+
+from store_manager.backups import generations, saving
+from store_manager.database import connections
+from store_manager.errors import StoreError
+from store_manager.services.upkeep import backup_records
+
+if TYPE_CHECKING:
+    from collections.abc import Callable
+    from datetime import timedelta
+
+    from store_manager.settings import Settings
+
+CHECK_EVERY_S = 300
+"""How often a schedule looks whether a backup is due, and so how soon it tries again after a failure."""
+
+
+@dataclass(frozen=True)
+class Schedule:
+    """The backups of a store into one folder or bucket."""
+
+    settings: Settings
+    target: saving.Target
+    interval: timedelta
+
+    def save_if_due(self, on_progress: Callable[[str, int], object]) -> saving.Saved | None:
+        """Make a backup if one is due. A failure is recorded for the back office, and raised."""
+        try:
+            if not generations.is_due(self.target.place.list_names(), self.settings.cassandra_keyspace, self.interval):
+                return None
+            with closing(connections.connect(self.settings)) as database:
+                return saving.save(database, self.target, on_progress=on_progress)
+        except StoreError as error:
+            with suppress(StoreError), closing(connections.connect(self.settings)):
+                backup_records.record_failure(error.message)
+            raise

@@ -1,0 +1,107 @@
+"""The backups that `store-manager run` makes by itself: one before an upgrade, and those of BACKUP_TO."""
+
+from __future__ import annotations
+
+import threading
+from contextlib import closing, contextmanager, suppress
+from datetime import timedelta
+from typing import TYPE_CHECKING
+
+import click
+
+from store_manager.backups import saving
+from store_manager.backups.errors import BackupFailed
+from store_manager.backups.generations import Retention
+from store_manager.backups.schedules import CHECK_EVERY_S, Schedule
+from store_manager.cli import own_nodes
+from store_manager.cli.progress import showing_rows
+from store_manager.database import connections
+from store_manager.errors import StoreError
+from store_manager.models import MODELS
+from store_manager.schema import comparisons, migrations, own_tables
+from store_manager.services.common import upgrades
+
+if TYPE_CHECKING:
+    from collections.abc import Iterator
+
+    from store_manager.database.connections import Database
+    from store_manager.settings import Settings
+
+BEFORE_UPGRADES = Retention(5, thins=True)
+"""The first of a day stays, so an upgrade that fails again and again does not push out the untouched data."""
+
+STOP_TIMEOUT_S = 5.0
+
+
+class _StoreEnds(Exception):
+    """Interrupts a backup, which then removes its partial file."""
+
+
+def find_target(settings: Settings) -> saving.Target | None:
+    """Return where the scheduled backups go, if anywhere. Raises `SettingError`."""
+    if not settings.backup_to:
+        return None
+    return saving.Target.at(settings.backup_to, settings, Retention(settings.backup_keep, thins=True), is_folder=True)
+
+
+def save_before_upgrade(settings: Settings) -> None:
+    """Back up a store whose tables or rows this start will change. It goes to this machine, so no network is needed."""
+    with closing(connections.connect(saving.with_long_timeouts(settings))) as database:
+        if own_tables.is_keyspace_empty(database):
+            return
+        if not saving.is_possible(database):
+            click.echo("This store is too old for a backup, so it is upgraded without one.", err=True)
+        elif _needs_upgrade(database, settings):
+            click.echo(f"The store was backed up before its upgrade: {_save_here(database, settings)}", err=True)
+
+
+def _needs_upgrade(database: Database, settings: Settings) -> bool:
+    pending = migrations.choose_pending(migrations.read_all(settings, None), own_tables.find_migrations(database))
+    if pending or comparisons.plan(database, settings, MODELS).runnable:
+        return True
+    return own_nodes.are_used() and not upgrades.read()
+
+
+def _save_here(database: Database, settings: Settings) -> str:
+    folder = own_nodes.find_home() / "before-upgrade"
+    try:
+        folder.mkdir(parents=True, exist_ok=True)
+        target = saving.Target.at(str(folder), settings, BEFORE_UPGRADES, is_recorded=False)
+        with showing_rows() as report:
+            return saving.save(database, target, on_progress=report).address
+    except (StoreError, OSError) as error:
+        raise BackupFailed(
+            f"The store was not upgraded, because its backup failed: {error}. To upgrade without a backup, start it "
+            "once with `store-manager run --no-upgrade-backup`"
+        ) from error
+
+
+@contextmanager
+def scheduled(settings: Settings, target: saving.Target | None) -> Iterator[None]:
+    """Back up into the target every BACKUP_EVERY_HOURS, while the store runs."""
+    if target is None:
+        yield
+        return
+    schedule = Schedule(saving.with_long_timeouts(settings), target, timedelta(hours=settings.backup_every_hours))
+    stopping = threading.Event()
+    thread = threading.Thread(target=_follow, args=(schedule, stopping), name="backups", daemon=True)
+    thread.start()
+    try:
+        yield
+    finally:
+        stopping.set()
+        thread.join(STOP_TIMEOUT_S)
+
+
+def _follow(schedule: Schedule, stopping: threading.Event) -> None:
+    def end_if_stopping(_step: str, _rows: int) -> None:
+        if stopping.is_set():
+            raise _StoreEnds
+
+    while not stopping.is_set():
+        try:
+            with suppress(_StoreEnds):
+                schedule.save_if_due(end_if_stopping)
+        except Exception as error:  # noqa: BLE001 - whatever failed, the next backup must be tried
+            click.echo(f"The backup failed, and is tried again in {CHECK_EVERY_S} s: {error}", err=True)
+        stopping.wait(CHECK_EVERY_S)

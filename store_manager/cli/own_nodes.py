@@ -1,0 +1,121 @@
+"""The Cassandra nodes of `store-manager run`. Each number of nodes has a shop of its own, in LAB_HOME."""
+
+from __future__ import annotations
+
+import os
+import signal
+from contextlib import closing, contextmanager, suppress
+from dataclasses import replace
+from pathlib import Path
+from typing import TYPE_CHECKING
+
+import click
+
+from store_manager.cli.progress import console, showing_steps
+from store_manager.dao import copies
+from store_manager.database import connections
+from store_manager.errors import StoreError
+from store_manager.lab import jars
+from store_manager.lab.clusters import DEFAULT_NETWORK, Cluster
+from store_manager.lab.nodes import CQL_PORT, DATA_CENTER, MAX_NODES
+from store_manager.lab.restarts import Supervisor
+from store_manager.settings import Settings
+
+if TYPE_CHECKING:
+    from collections.abc import Iterator
+
+_NO_SALES = "no-sales"
+"""The file that `run` leaves in a shop's folder if the shop has no order when it stops."""
+
+
+def are_used() -> bool:
+    """Tell whether `run` starts nodes, because the environment names no cluster."""
+    return not os.environ.get("CASSANDRA_HOSTS")
+
+
+def find_home() -> Path:
+    """Return the folder with the nodes' data."""
+    return Path(os.environ.get("LAB_HOME") or ".lab")
+
+
+def find_cluster(nodes: int) -> Cluster:
+    """Return the cluster of this many nodes, which may not exist yet. One that exists keeps its addresses."""
+    home, name, network = find_home(), f"store-{nodes}", os.environ.get("LAB_NETWORK")
+    if not network:
+        network = Cluster.load(home, name).network if (home / name / "cluster.json").exists() else DEFAULT_NETWORK
+    # The optimizing compiler slows a start, and pays off in a shop that stays. Several nodes would compile all at once.
+    optimizes = nodes == 1 and (home / name).is_dir()
+    return Cluster(home, nodes, name=name, network=network, owned=True, production_jit=optimizes)
+
+
+def list_shops() -> list[int]:
+    """Return the numbers of nodes that have a folder."""
+    return [nodes for nodes in range(1, MAX_NODES + 1) if (find_home() / f"store-{nodes}").is_dir()]
+
+
+def may_have_sales(cluster: Cluster) -> bool:
+    """Tell whether a stopped shop has sales, or may have some: after a crash, only its nodes would know."""
+    record, mark = cluster.directory / "cluster.json", cluster.directory / _NO_SALES
+    # Every start writes the record, also one by `store-manager lab`.
+    return record.exists() and not (mark.exists() and mark.stat().st_mtime_ns > record.stat().st_mtime_ns)
+
+
+@contextmanager
+def running(settings: Settings, nodes: int) -> Iterator[Settings]:
+    """Start the nodes, yield the settings to use them, restart those that die, and stop them when the store ends."""
+    if not are_used():
+        console.print("CASSANDRA_HOSTS is set in the environment, so `run` uses that cluster and starts no node.")
+        yield settings
+        return
+    if settings.cassandra_hosts != Settings().cassandra_hosts:
+        console.print("`run` starts its own nodes. For the CASSANDRA_HOSTS of .env, use `store-manager serve`.")
+    cluster = find_cluster(nodes)
+    # Apart from `up`: its progress bar can't be inside another one.
+    jars.fetch(find_home() / "jars", jars.read_lock_file(cluster.release), console)
+    with showing_steps("Cassandra") as report:
+        cluster.up(report)
+    try:
+        own = _point_at(cluster, settings)
+        with Supervisor(cluster, (own.cassandra_replication_factor - 1) // 2, _say, _end_store):
+            yield own
+        _note_if_unsold(cluster, own)
+    finally:
+        with showing_steps("Stopping Cassandra"):
+            cluster.down()
+
+
+def _point_at(cluster: Cluster, settings: Settings) -> Settings:
+    return replace(
+        settings,
+        cassandra_hosts=tuple(cluster.addresses),
+        cassandra_port=CQL_PORT,
+        cassandra_datacenter=DATA_CENTER,
+        cassandra_replication_factor=min(cluster.node_count, settings.cassandra_replication_factor),
+        # These nodes have neither TLS nor users, whatever `.env` says of another cluster.
+        cassandra_tls=False,
+        cassandra_tls_ca="",
+        cassandra_tls_cert="",
+        cassandra_tls_key="",
+        cassandra_username="",
+        cassandra_password="",
+        disk_alarm_path=settings.disk_alarm_path or str(cluster.directory),
+    )
+
+
+def _say(text: str) -> None:
+    click.echo(text, err=True)
+
+
+def _end_store() -> None:
+    os.kill(os.getpid(), signal.SIGTERM)
+
+
+def _note_if_unsold(cluster: Cluster, settings: Settings) -> None:
+    """Let `make reset` know if it need not ask. Another keyspace on these nodes may be another shop."""
+    if not all(map(cluster.process, cluster.nodes)):
+        return
+    with suppress(StoreError, OSError), closing(connections.connect(settings)) as database:
+        keyspaces = database.cluster.metadata.keyspaces
+        shops = [name for name, keyspace in keyspaces.items() if "orders" in keyspace.tables]
+        if shops == [settings.cassandra_keyspace] and not copies.has_rows("orders"):
+            (cluster.directory / _NO_SALES).touch()

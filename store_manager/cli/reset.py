@@ -1,0 +1,34 @@
+"""`store-manager reset`: deletes the shops of `store-manager run`."""
+
+from __future__ import annotations
+
+import sys
+
+import click
+
+from store_manager.cli import own_nodes
+from store_manager.lab.nodes import MAX_NODES
+
+
+@click.command()
+@click.option("--nodes", type=click.IntRange(1, MAX_NODES), help="Only the data of `run` with this number of nodes.")
+@click.option("--yes", is_flag=True, help="Do not ask for confirmation.")
+@click.option("--ask-if-sold", is_flag=True, help="Ask only on a terminal, and only if a shop may have sales.")
+def reset(nodes: int | None, *, yes: bool, ask_if_sold: bool) -> None:
+    """Delete all data of `store-manager run`; the downloaded Cassandra and the backups stay."""
+    clusters = [own_nodes.find_cluster(count) for count in own_nodes.list_shops() if nodes in (None, count)]
+    if not clusters:
+        click.echo("There is no data to remove.")
+        return
+    sold = [cluster for cluster in clusters if own_nodes.may_have_sales(cluster)]
+    if not yes and (not ask_if_sold or (sold and _is_on_terminal())):
+        for cluster in sold:
+            click.echo(f"The shop in {cluster.directory} may have real sales. Only a backup can bring them back.")
+        click.confirm(f"Remove all data in {', '.join(str(cluster.directory) for cluster in clusters)}?", abort=True)
+    for cluster in clusters:
+        cluster.destroy()
+        click.echo(f"Removed {cluster.directory}.")
+
+
+def _is_on_terminal() -> bool:
+    return sys.stdin.isatty()

@@ -1,0 +1,43 @@
+"""`/backup`: a new backup of the whole store, for an owner to keep."""
+
+from __future__ import annotations
+
+import os
+
+from flask import Response, request
+from flask_restx import Namespace
+from werkzeug.wsgi import FileWrapper
+
+from store_manager.errors import BackupFailed
+from store_manager.http.contexts import store
+from store_manager.http.operations import Answer, Contract, StoreResource, operation
+from store_manager.server.buffering import IS_STREAMED
+from store_manager.services.upkeep import backup_downloads
+
+MEDIA_TYPE = "application/octet-stream"
+CHUNK_BYTES = 1 << 18
+
+ns = Namespace("backup", description="A copy of the whole store")
+
+
+@ns.route("")
+class Backup(StoreResource):
+    """A backup that is made for this request."""
+
+    @operation(
+        ns,
+        Contract("download_backup", {200: Answer("The backup file")}, refuses=(BackupFailed,), media_type=MEDIA_TYPE),
+    )
+    def get(self) -> Response:
+        """Make a backup, and download it.
+
+        It is encrypted if the store has `BACKUP_PUBLIC_KEYS`. The response begins when the backup is verified, which
+        takes minutes in a large store.
+        """
+        name, file = backup_downloads.make(store().settings)
+        request.environ[IS_STREAMED] = True
+        headers = {
+            "Content-Disposition": f'attachment; filename="{name}"',
+            "Content-Length": str(os.fstat(file.fileno()).st_size),
+        }
+        return Response(FileWrapper(file, CHUNK_BYTES), content_type=MEDIA_TYPE, headers=headers)

@@ -1,0 +1,52 @@
+// The last backup, and the button that downloads a new one.
+
+import { downloadFile, Unanswered } from "../../ui/api.js";
+import { Action, Notice, notify } from "../../ui/notice.js";
+import { h, useState } from "../../ui/preact.js";
+import { may } from "../../ui/session.js";
+import { texts } from "../../ui/texts.js";
+import { Section } from "../section.js";
+import { judgeBackup, judgeSchedule } from "./findings.js";
+
+/** @import { Schema } from "../../ui/api.js" */
+
+const t = texts("state");
+
+/** @param {{ health: Schema<"Health"> }} props */
+export function Backup({ health }) {
+  return h(
+    Section,
+    { title: t("backup") },
+    [judgeBackup(health), ...judgeSchedule(health)].map(({ kind, text, values }) =>
+      h(Notice, { kind }, t(text, values)),
+    ),
+    health.backup_file && h("p", { class: "details" }, t("backup_file", { file: health.backup_file })),
+    h("p", { class: "soft" }, t("backup_text")),
+    may("download_backup") && h(Download, null),
+  );
+}
+
+function Download() {
+  const [state, setState] = useState({ isBusy: false, failure: "" });
+  async function run() {
+    let failure = "";
+    setState({ isBusy: true, failure });
+    try {
+      await downloadFile("/backup");
+      notify(t("downloaded"));
+    } catch (error) {
+      if (!(error instanceof Unanswered && error.code === "BACKUP_FAILED")) {
+        throw error;
+      }
+      failure = error.message;
+    } finally {
+      setState({ isBusy: false, failure });
+    }
+  }
+  return [
+    h("div", { class: "buttons" }, h(Action, { run }, t("download"))),
+    state.isBusy && h(Notice, null, t("downloading")),
+    state.failure && h(Notice, { kind: "bad" }, t("download_failed"), " ", h("span", { lang: "en" }, state.failure)),
+    h("p", { class: "soft small" }, t("download_text")),
+  ];
+}

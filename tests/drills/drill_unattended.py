@@ -1,0 +1,181 @@
+"""A shop of `store-manager run` backs up to a real S3 server, loses its node and then its folder, and sells again."""
+
+import io
+import os
+import random
+import shutil
+import socket
+import subprocess
+import sys
+import threading
+import time
+from contextlib import contextmanager, suppress
+from dataclasses import replace
+
+import pytest
+import requests
+
+from store_manager.backups import encryption, files, places
+from store_manager.backups.errors import StorageFailed
+from store_manager.lab.clusters import Cluster
+from store_manager.settings import Settings
+from tests.support.operators import ROOT, SCRIPT
+from tests.support.storages import s3_server
+from tests.support.waiting import eventually, until
+
+NETWORK = "127.0.63"
+pytestmark = pytest.mark.timeout(1200)
+
+
+@pytest.fixture(scope="module")
+def storage(tmp_path_factory):
+    with s3_server(tmp_path_factory.mktemp("s3") / "data") as started:
+        yield started
+
+
+@contextmanager
+def line_cut_after(limit_bytes, endpoint):
+    """Yield another endpoint of the storage, which breaks each connection that has sent this much."""
+
+    def pass_on(source, target, left):
+        with suppress(OSError):
+            while left > 0 and (data := source.recv(65536)):
+                target.sendall(data)
+                left -= len(data)
+        for one in (source, target):
+            with suppress(OSError):
+                one.shutdown(socket.SHUT_RDWR)
+        source.close()
+
+    def accept():
+        with suppress(OSError):
+            while True:
+                client = listener.accept()[0]
+                server = socket.create_connection(("127.0.0.1", int(endpoint.rpartition(":")[2])))
+                for way in ((client, server, limit_bytes), (server, client, sys.maxsize)):
+                    threading.Thread(target=pass_on, args=way, daemon=True).start()
+
+    with socket.create_server(("127.0.0.1", 0)) as listener:
+        threading.Thread(target=accept, daemon=True).start()
+        yield f"http://127.0.0.1:{listener.getsockname()[1]}"
+        listener.shutdown(socket.SHUT_RDWR)
+
+
+def test_a_cut_upload_or_a_refused_login_is_explained_and_harms_no_backup(storage, monkeypatch):
+    monkeypatch.setenv("AWS_SESSION_TOKEN", "of-another-program")
+    settings = Settings(**{name.lower(): value for name, value in storage.environment.items()})
+    address, content = "s3://backups/faults", random.Random(1).randbytes(12_000_000)
+    bucket = places.Bucket(address, settings)
+    bucket.put("a.backup", io.BytesIO(content))
+    with line_cut_after(2_000_000, storage.endpoint) as cut:
+        for change, message in (
+            ({"backup_s3_endpoint": cut}, "connection was cut"),
+            ({"backup_s3_endpoint": "http://127.0.0.1:1"}, "does not answer"),
+            ({"backup_s3_secret_access_key": "wrong"}, "refused the login"),
+            ({"backup_s3_access_key_id": "wrong"}, "refused the login"),
+        ):
+            for name in ("a.backup", "b.backup"):
+                with pytest.raises(StorageFailed, match=message):
+                    places.Bucket(address, replace(settings, **change)).put(name, io.BytesIO(content[::-1]))
+    with pytest.raises(StorageFailed, match="refused the login"):
+        places.Bucket(address, replace(settings, backup_s3_secret_access_key="wrong")).list_names()
+    with pytest.raises(StorageFailed, match="no such bucket"):
+        places.Bucket("s3://missing", settings).list_names()
+    with pytest.raises(StorageFailed, match="no such file"), bucket.reading("b.backup"):
+        pass
+    with bucket.reading("a.backup") as file:
+        file.seek(0)
+        assert (bucket.list_names(), file.read() == content) == (["a.backup"], True)
+
+
+class Shop:
+    """A folder in which `store-manager` is typed."""
+
+    def __init__(self, folder, environment):
+        (folder / ".lab").mkdir(parents=True)
+        (ROOT / ".lab" / "jars").mkdir(parents=True, exist_ok=True)
+        (folder / ".lab" / "jars").symlink_to(ROOT / ".lab" / "jars")
+        with socket.create_server(("127.0.0.1", 0)) as probe:
+            port = probe.getsockname()[1]
+        self.folder, self.url, self.log = folder, f"http://127.0.0.1:{port}", folder / "run.log"
+        own = {"HTTP_PORT": str(port), "LAB_NETWORK": NETWORK, "LAB_HOME": "", "CASSANDRA_HOSTS": ""}
+        self.options = {"cwd": folder, "env": os.environ | own | environment, "stdin": subprocess.DEVNULL}
+
+    def type(self, *arguments, **environment):
+        options = self.options | {"env": self.options["env"] | environment}
+        command = [sys.executable, "-c", SCRIPT, *map(str, arguments)]
+        done = subprocess.run(command, capture_output=True, text=True, check=False, **options)
+        return done.returncode, done.stdout + done.stderr
+
+    @contextmanager
+    def running(self, *arguments):
+        command = [sys.executable, "-c", SCRIPT, "run", "--die-with-parent", *map(str, arguments)]
+        with self.log.open("w") as log, subprocess.Popen(command, stdout=log, stderr=log, **self.options) as process:
+            try:
+                eventually(lambda: process.poll() is not None or self.get("/products"), 400)
+                assert process.poll() is None, self.log.read_text()
+                yield process
+            finally:
+                process.terminate()
+                print(self.log.read_text()[-6000:])  # noqa: T201 - shown if the drill fails
+
+    def get(self, path):
+        with suppress(requests.RequestException):
+            return requests.get(self.url + path, timeout=60)
+        return None
+
+    def sell(self, key):
+        """Return the id of the order, or None if the store can't sell."""
+        if not (found := self.get("/products?sku=CABLE-C")):
+            return None
+        items = [{"product_id": found.json()["products"][0]["product_id"], "quantity": 1}]
+        sale = {"items": items, "tenders": [{"method": "CASH"}]}
+        response = requests.post(f"{self.url}/sales", json=sale, headers={"Idempotency-Key": key}, timeout=60)
+        assert response.ok or response.status_code >= 500 or "KEY_IN_USE" in response.text, response.text
+        return response.json()["order_id"] if response.ok else None
+
+    def kill_node(self):
+        cluster = Cluster.load(self.folder / ".lab", "store-1")
+        cluster.process(cluster.node(1)).kill()
+
+
+def test_a_shop_outlives_its_node_and_its_folder(storage, tmp_path):
+    secret, public = encryption.create_key()
+    (key := tmp_path / "shop.key").write_text(secret)
+    environment = storage.environment | {"BACKUP_TO": storage.address, "BACKUP_PUBLIC_KEYS": public}
+    shop = Shop(tmp_path / "old shop", environment)
+    with shop.running():
+        until(lambda: (health := shop.get("/health")) and health.json()["backup_file"], "the first backup is made")
+        assert shop.get("/health").json()["disk_free_mb"] > 0
+        sold = [until(lambda: shop.sell("first"))]
+        shop.kill_node()
+        killed_s = time.monotonic()
+        sold.append(until(lambda: shop.sell("second"), "the store sells again, within two minutes"))
+        print(f"The store sold again after {time.monotonic() - killed_s:.0f} s")  # noqa: T201
+        status, printed = shop.type("backup", CASSANDRA_HOSTS=f"{NETWORK}.1")
+        assert (status, "encrypted, verified" in printed) == (0, True), printed
+        for content in (shop.get("/backup").content, bytes(storage.client.get(storage.list_names()[-1]).bytes())):
+            subprocess.run(["age", "-d", "-i", key, "-o", tmp_path / "plain"], input=content, check=True)
+            assert files.verify(tmp_path / "plain").columns["orders"]
+    assert not (shop.folder / ".lab" / "store-1" / "no-sales").exists()
+    shutil.rmtree(shop.folder)
+
+    shop = Shop(tmp_path / "new shop", environment)
+    status, printed = shop.type("run", "--restore", storage.address)
+    assert (status, "--key FILE" in printed, (shop.folder / ".lab" / "store-1").exists()) == (1, True, False)
+    with shop.running("--restore", storage.address, "--key", key) as process:
+        assert "Audit: 0 wrong" in shop.log.read_text()
+        assert {order["order_id"] for order in shop.get("/orders").json()["orders"]} == set(sold)
+        until(lambda: shop.sell("third"))
+        shop.kill_node()
+        with until(lambda: occupy(f"{NETWORK}.1", 7000)):  # the node can't start without its port
+            assert process.wait(300) == 1
+        assert "is down after 3 restarts" in shop.log.read_text()
+    status, printed = shop.type("run", "--restore", storage.address, "--key", key)
+    assert (status, "has a shop already" in printed) == (1, True), printed
+
+
+def occupy(address, port):
+    with suppress(OSError):
+        return socket.create_server((address, port))
+    return None
