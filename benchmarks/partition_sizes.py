@@ -22,7 +22,7 @@ from rich.console import Console
 
 from benchmarks import harness
 from store_manager.app import create_app
-from store_manager.dao import changes, listings, low_stock, sales_sums, stocks, words
+from store_manager.dao import changes, consignments, listings, low_stock, sales_sums, stocks, words
 from store_manager.dao import intents as intent_rows
 from store_manager.database import connections
 from store_manager.models import journal, orders, sales, tills
@@ -72,6 +72,8 @@ BOUNDS = {
     "product_listing": Bound(PRODUCTS // listings.PRODUCTS.shards, "all products on one day"),
     "category_listing": Bound(PRODUCTS // listings.CATEGORIES.shards, "all products in one category"),
     "user_listing": Bound(CUSTOMERS // listings.USERS.shards, "all customers on one day"),
+    "consignments": Bound(4_500, "the most items of one transfer or purchase order"),
+    "consignment_listing": Bound(10_000, "10,000 transfers or purchase orders on one day"),
     "supplier_listing": Bound(10_000, "10,000 suppliers"),
     "order_listing": Bound(SALES_A_DAY // listings.ORDERS.shards, "a day"),
     "open_order_listing": Bound(SALES_A_DAY // listings.OPEN_ORDERS.shards, "a day, all in one status"),
@@ -83,6 +85,7 @@ BOUNDS = {
     "order_listing_directory": _directory(listings.ORDERS),
     "open_order_listing_directory": _directory(listings.OPEN_ORDERS),
     "user_order_listing_directory": _directory(listings.USER_ORDERS),
+    "consignment_listing_directory": _directory(consignments.LISTING),
     "order_intent_directory": _directory(intent_rows.INTENTS),
     "low_stock": Bound(PRODUCTS // low_stock.SHARDS, "all products are low"),
     "search_terms": Bound(80 * PRODUCTS // (words.BUCKETS * words.SHARDS), "80 terms for each product"),

@@ -12,6 +12,7 @@ from flask import Flask
 from store_manager.controllers.access import devices, keys, pin_sessions, sign_in, staff
 from store_manager.controllers.batches import batches, spreadsheets
 from store_manager.controllers.catalogue import copies, products, suppliers
+from store_manager.controllers.consignments import purchase_orders, transfers
 from store_manager.controllers.customers import users
 from store_manager.controllers.money import gift_cards, receipts, tills
 from store_manager.controllers.orders import order_changes, sales
@@ -55,6 +56,8 @@ NAMESPACES = (
     margins.ns,
     users.ns,
     suppliers.ns,
+    purchase_orders.ns,
+    transfers.ns,
     keys.ns,
     staff.ns,
     devices.ns,

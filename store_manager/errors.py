@@ -7,10 +7,11 @@ StoreError
 ├── PinWrong, PinLocked, ApprovalInvalid
 ├── RequestInvalid, ReferenceInvalid, KeyReused, VersionStale, SpreadsheetUnreadable
 ├── NotFound: ProductNotFound, StockNotFound, OrderNotFound, UserNotFound, AccessKeyNotFound,
-│             BatchNotFound, GiftCardNotFound, ShiftNotFound, StaffMemberNotFound, SupplierNotFound
+│             BatchNotFound, GiftCardNotFound, ShiftNotFound, StaffMemberNotFound, SupplierNotFound,
+│             TransferNotFound, PurchaseOrderNotFound
 ├── Conflict: SkuTaken, BarcodeTaken, EmailTaken, StockShort, StockFull, CountBelowReserved, OrderStateConflict,
 │             KeyInUse, KeySpent, AccessKeyLimit, ReferenceTaken, TotalChanged, InsufficientBalance, ShiftClosed,
-│             NameTaken, LastOwner, SupplierExists, UpgradeUnfinished
+│             NameTaken, LastOwner, SupplierExists, UpgradeUnfinished, ConsignmentStateConflict, TooManyUnits
 ├── DatabaseUnavailable (nothing was changed): Contended, OrderGivenUp
 └── OutcomeUnknown (a change may have been made)
 ```
@@ -165,6 +166,18 @@ class UserNotFound(NotFound):
     code = "USER_NOT_FOUND"
 
 
+class TransferNotFound(NotFound):
+    """There is no transfer with this id."""
+
+    code = "TRANSFER_NOT_FOUND"
+
+
+class PurchaseOrderNotFound(NotFound):
+    """There is no purchase order with this id."""
+
+    code = "PURCHASE_ORDER_NOT_FOUND"
+
+
 class SupplierNotFound(NotFound):
     """There is no supplier with this id, or it is retired and can't change."""
 
@@ -269,6 +282,18 @@ class OrderStateConflict(Conflict):
     """The order's status, or what was done with it already, does not allow the requested change."""
 
     code = "ORDER_STATE_CONFLICT"
+
+
+class ConsignmentStateConflict(Conflict):
+    """The status of a transfer or purchase order does not allow the requested step."""
+
+    code = "CONSIGNMENT_STATE_CONFLICT"
+
+
+class TooManyUnits(Conflict):
+    """More units would arrive than are outstanding, or go back than have arrived; `details["lines"]` names them."""
+
+    code = "TOO_MANY_UNITS"
 
 
 class InsufficientBalance(Conflict):

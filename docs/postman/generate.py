@@ -74,6 +74,9 @@ THE_PRODUCT = {"product_id": "{{product_id}}"}
 THE_ORDER = {"order_id": "{{order_id}}"}
 THE_USER = {"user_id": "{{user_id}}"}
 THE_SUPPLIER = {"supplier_id": "{{supplier_id}}"}
+THE_PURCHASE = {"purchase_order_id": "{{purchase_order_id}}"}
+NO_TRANSFER = {"transfer_id": "{{purchase_order_id}}"}
+ONE_UNIT = {"items": [{**THE_PRODUCT, "quantity": 1}]}
 THE_CARD = {"card_id": "{{card_id}}"}
 NO_PAYOUT = {**THE_CARD, "payout_id": "{{card_id}}"}
 NO_SHIFT = {"till": "no-such-till", "shift": "1"}
@@ -306,6 +309,26 @@ FOLDERS: dict[str, tuple[Step, ...]] = {
         Step("get_supplier", 200, path=THE_SUPPLIER, checks=("answer.lead_days === 7",)),
         Step("change_supplier", 200, path=THE_SUPPLIER, body={"lead_days": 3}, checks=("answer.lead_days === 3",)),
         Step("list_suppliers", 200, checks=("answer.suppliers.length > 0",)),
+        Step(
+            "create_purchase_order",
+            201,
+            body={**THE_SUPPLIER, "items": [{**THE_PRODUCT, "packs": 2, "pack_size": 6, "unit_cost": "12.4875"}]},
+            saves={"purchase_order_id": "answer.purchase_order_id"},
+        ),
+        Step("change_purchase_order", 200, path=THE_PURCHASE, body={"note": "Back door"}),
+        Step("dispatch_purchase_order", 200, path=THE_PURCHASE, checks=("answer.status === 'SENT'",)),
+        Step("print_purchase_order", 200, path=THE_PURCHASE),
+        Step("receive_purchase_order", 201, path=THE_PURCHASE, body=ONE_UNIT),
+        Step("return_to_supplier", 201, path=THE_PURCHASE, body=ONE_UNIT),
+        Step("close_purchase_order", 200, path=THE_PURCHASE, checks=("answer.status === 'CLOSED'",)),
+        Step("get_purchase_order", 200, path=THE_PURCHASE, checks=("answer.items[0].arrived === 1",)),
+        Step("list_purchase_orders", 200, checks=("answer.purchase_orders.length > 0",)),
+        Step("create_transfer", 400, name="Transfer goods to where they are", fields={"to": "main"}),
+        Step("list_transfers", 200),
+        *(
+            Step(f"{verb}_transfer", 404, path=NO_TRANSFER, checks=("answer.code === 'TRANSFER_NOT_FOUND'",))
+            for verb in ("get", "change", "dispatch", "receive", "close")
+        ),
     ),
     "7 Orders": (
         Step(

@@ -13,6 +13,7 @@ from functools import partial
 from typing import TYPE_CHECKING
 from uuid import UUID
 
+from store_manager.audit.consignments import judge_stock_movements
 from store_manager.audit.findings import Check, Code, Finding, GracePeriod, inspect_repeatedly
 from store_manager.audit.reservations import StockProofs
 from store_manager.dao import orders as order_rows
@@ -211,11 +212,15 @@ def _check_head(reading: _Reading, head: _Head) -> Iterator[Finding]:
 def _check_movements(product_id: UUID, head: _Head, proofs: StockProofs | None = None) -> Iterator[Finding]:
     """Yield what is wrong with the movements up to the version of the balance."""
     sums = _Sums(head.version)
+    consigned = {}
     for movement in _scan_movements(product_id, head):
         sums.add(movement, head.drained)
+        if movement.consignment_id:
+            consigned[movement.version] = movement
         if proofs:
             proofs.subtract_movement(movement, head.drained)
     sums.finish()
+    yield from judge_stock_movements(product_id, consigned.values())
     if sums.returned:
         text = f"has deleted movements that have reappeared: versions {_join_names(sums.returned)}"
         yield _finding(Code.MOVEMENT_RETURNED, product_id, text)

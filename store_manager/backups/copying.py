@@ -17,6 +17,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 from uuid import UUID
 
 from store_manager.audit.claims import PRODUCTS, USERS
+from store_manager.backups.consignments import CopiedConsignments
 from store_manager.backups.errors import BackupFailed
 from store_manager.models.base import MAX_QUANTITY
 from store_manager.models.claims import ACTIVE
@@ -72,18 +73,20 @@ class StoreCopy:
         self._holders: dict[tuple[str, str], UUID] = {}
         self._stale_orders: set[UUID] = set()
         self._stale_cards: set[UUID] = set()
+        self._consignments = CopiedConsignments(self._is_recent)
         self._observers: dict[str, Callable[[Any, list[RowCopy]], None]] = {
             "schema_migrations": self._note_migrations,
             "shifts": self._note_shift,
             "gift_cards": self._note_card,
             "stocks": self._note_stock,
             "orders": self._note_order,
+            "consignments": self._consignments.note_consignment,
             **{one.table: partial(self._note_holder, one) for one in (PRODUCTS, USERS)},
         }
 
     def run(self) -> None:
         """Copy every table."""
-        first = [table for table in (*BEFORE_THE_ORDERS, "orders") if table in self._tables]
+        first = [table for table in (*BEFORE_THE_ORDERS, "orders", "consignments") if table in self._tables]
         for table in first:
             self._copy_table(table)
         self._catch_up()
@@ -166,11 +169,15 @@ class StoreCopy:
                 self._copy_card(self._stale_cards.pop())
             while self._stale_orders:
                 self._copy_again("orders", self._stale_orders.pop())
+            while self._consignments.stale:
+                self._copy_again("consignments", self._consignments.stale.pop())
             tills = [till for till, last in self._needed_shifts.items() if self._first_open_shift(till) < last]
             self._stale_cards = self._find_short_cards()
             for product_id in self._find_short_stocks():
                 self._copy_stock(product_id)
-            if not (tills or self._stale_cards or self._stale_orders):
+            for stock_id in self._consignments.find_stale_stocks(lambda key: self._stocks[key].version):
+                self._copy_stock(stock_id)
+            if not (tills or self._stale_cards or self._stale_orders or self._consignments.stale):
                 return
         raise BackupFailed("The copy did not catch up with the store. Run `store-manager audit`, then try again")
 
@@ -212,7 +219,8 @@ class StoreCopy:
         if (drained := self._stocks[product_id].drained) > before.drained:
             for span in range(before.drained // LEDGER_SPAN, drained // LEDGER_SPAN + 1):
                 rows += self._copy_again("stock_ledger", product_id, span)
-        later = (row.values for row in rows if row.values["sequence"] > before.version)
+        later = [row.values for row in rows if row.values["sequence"] > before.version]
+        self._consignments.note_movements(later)
         self._stale_orders |= {one["order_id"] for one in later if "order_id" in one}
 
     def _find_short_stocks(self) -> list[UUID]:

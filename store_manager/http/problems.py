@@ -83,6 +83,8 @@ PROBLEM_TYPES: dict[str, ProblemType] = {
     "ORDER_NOT_FOUND": ProblemType(404, "Order not found", "Check the id."),
     "USER_NOT_FOUND": ProblemType(404, "User not found", "Check the id. Deleted users are not found."),
     "SUPPLIER_NOT_FOUND": ProblemType(404, "Supplier not found", "Check the id. Retired suppliers can only be read."),
+    "TRANSFER_NOT_FOUND": ProblemType(404, "Transfer not found", "Check the id."),
+    "PURCHASE_ORDER_NOT_FOUND": ProblemType(404, "Purchase order not found", "Check the id."),
     "BATCH_NOT_FOUND": ProblemType(404, "Batch not found", "Check the id. Batches are kept for 400 days."),
     "GIFT_CARD_NOT_FOUND": ProblemType(404, "Gift card not found", "Check the code."),
     "SHIFT_NOT_FOUND": ProblemType(404, "Till or shift not found", "`GET /tills` lists the tills and open shifts."),
@@ -112,6 +114,12 @@ PROBLEM_TYPES: dict[str, ProblemType] = {
         409,
         "The order does not allow this now",
         "`detail` says what it allows.",
+    ),
+    "CONSIGNMENT_STATE_CONFLICT": ProblemType(
+        409, "The transfer or purchase order does not allow this now", "`detail` says what it allows."
+    ),
+    "TOO_MANY_UNITS": ProblemType(
+        409, "More units than the transfer or purchase order has", "`lines` says how many can arrive or go back."
     ),
     "INSUFFICIENT_BALANCE": ProblemType(409, "The card or drawer holds too little", "`detail` says what is left."),
     "SHIFT_CLOSED": ProblemType(409, "The shift is already closed", "`GET /tills` names the open shift."),
@@ -211,8 +219,8 @@ SHORT_LINE = Representation(
     {
         "line": WholeField(required=True, description="The number of the line, from 0", example=0),
         "product_id": IdField(required=True, description="The product"),
-        "requested": WholeField(required=True, description="Units requested by the whole order", example=3),
-        "available": WholeField(required=True, description="Units that can be sold", example=1),
+        "requested": WholeField(required=True, description="Units of the product in the whole request", example=3),
+        "available": WholeField(required=True, description="Units that can be sold, sent or received", example=1),
     },
 )
 PROBLEM = Representation(
@@ -226,7 +234,7 @@ PROBLEM = Representation(
         ),
         "code": TextField(required=True, description="A stable code for programs", example="REQUEST_INVALID"),
         "errors": restx.List(restx.Nested(FIELD_ERROR.model), description="Every invalid field"),
-        "lines": restx.List(restx.Nested(SHORT_LINE.model), description="Every short line of an order"),
+        "lines": restx.List(restx.Nested(SHORT_LINE.model), description="Every line that asks for too many units"),
         "product_id": IdField(description="With `SKU_TAKEN` and `BARCODE_TAKEN`: the product that has it"),
         "user_id": IdField(description="With `EMAIL_TAKEN`: the user who has it"),
         "supplier_id": IdField(description="With `SUPPLIER_EXISTS`: the supplier that has the name"),

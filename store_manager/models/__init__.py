@@ -7,6 +7,7 @@ from store_manager.models.base import StoreModel
 from store_manager.models.batches import BatchLine
 from store_manager.models.changes import BusyDay, Change
 from store_manager.models.claims import Claim
+from store_manager.models.consignments import ConsignmentListing, ConsignmentListingDirectory, ConsignmentRow
 from store_manager.models.facts import StoreFact
 from store_manager.models.gift_cards import CardOperation, GiftCard
 from store_manager.models.journal import JournalDocument, JournalSum
@@ -80,6 +81,9 @@ MODELS: tuple[type[StoreModel], ...] = (
     UserListingDirectory,
     Supplier,
     SupplierListing,
+    ConsignmentRow,
+    ConsignmentListing,
+    ConsignmentListingDirectory,
     SearchTerm,
     Word,
     Change,
@@ -109,6 +113,9 @@ __all__ = [
     "CategoryListingDirectory",
     "Change",
     "Claim",
+    "ConsignmentListing",
+    "ConsignmentListingDirectory",
+    "ConsignmentRow",
     "GiftCard",
     "JournalDocument",
     "JournalSum",

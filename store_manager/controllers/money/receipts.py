@@ -41,7 +41,7 @@ TEXTS = read_texts("receipt")
 POLICY = "default-src 'none'; style-src 'self'; img-src data:; base-uri 'none'; frame-ancestors 'self'"
 """The store's own pages may put a receipt into a frame, to print it."""
 
-_FRENCH_NUMBERS = str.maketrans({",": "\N{NO-BREAK SPACE}", ".": ","})
+FRENCH_NUMBERS = str.maketrans({",": "\N{NO-BREAK SPACE}", ".": ","})
 _OR_NULL: dict[str, Any] = {"required": True, "nullable": True}
 _FITS_BARCODE = re.compile(r"[ -~]{1,10}")
 _BARCODE_MODULES = 176
@@ -201,7 +201,7 @@ def _draw_code(number: str) -> _Code:
 def _render(receipt: receipts.Receipt, language: str, paper: str, buyer: str | None) -> str:
     texts, places = TEXTS[language], money.decimal_places(receipt.currency)
     timezone = ZoneInfo(receipt.shop.timezone) if receipt.shop.timezone else store().settings.timezone
-    separators = _FRENCH_NUMBERS if language == "fr" else {}
+    separators = FRENCH_NUMBERS if language == "fr" else {}
 
     def write_amount(value: Decimal) -> str:
         return f"{value:,.{places}f}".translate(separators)

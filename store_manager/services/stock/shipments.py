@@ -35,9 +35,9 @@ class Moved(NamedTuple):
     version: int
 
 
-def sending_id_of(consignment_id: UUID, product_id: UUID) -> UUID:
-    """Return the id of the operation by which a consignment takes a product from its source."""
-    return uuid5(consignment_id, f"{product_id} sent")
+def sending_id_of(consignment_id: UUID, product_id: UUID, number: int) -> UUID:
+    """Return the id of the operation by which a product leaves with the step of this number."""
+    return uuid5(consignment_id, f"{product_id} sent {number}")
 
 
 def arrival_id_of(consignment_id: UUID, product_id: UUID, number: int) -> UUID:
@@ -47,6 +47,7 @@ def arrival_id_of(consignment_id: UUID, product_id: UUID, number: int) -> UUID:
 
 def send(
     consignment_id: UUID,
+    number: int,
     units: Mapping[UUID, int],
     location: str,
     *,
@@ -61,7 +62,7 @@ def send(
     operations = {
         product_id: Operation(
             Action.SEND,
-            sending_id_of(consignment_id, product_id),
+            sending_id_of(consignment_id, product_id, number),
             quantity,
             made_by=made_by,
             consignment_id=consignment_id,

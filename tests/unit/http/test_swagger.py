@@ -17,6 +17,7 @@ WHO_ANSWERED = {"Coordinator-Node", "Coordinator-Attempts", "Consistency-Level"}
 METHODS = {"get", "post", "put", "patch", "delete"}
 PAYOUT_RECEIPT = "GET /gift-cards/{card_id}/payouts/{payout_id}/receipt"
 NOT_JSON = {
+    "GET /purchase-orders/{purchase_order_id}/order.html": "text/html",
     "GET /products/{product_id}/photo": "image/jpeg",
     "GET /products/{product_id}/barcode.svg": "image/svg+xml",
     "GET /metrics": "text/plain",
@@ -24,6 +25,11 @@ NOT_JSON = {
     "GET /orders/{order_id}/receipt.html": "text/html",
     f"{PAYOUT_RECEIPT}.html": "text/html",
 }
+TRANSFER, PURCHASE = "/transfers/{transfer_id}", "/purchase-orders/{purchase_order_id}"
+CONSIGNMENT_STEPS = (
+    *(f"PATCH {TRANSFER}", f"PATCH {PURCHASE}", f"POST {PURCHASE}/returns"),
+    *(f"POST {url}/{step}" for url in (TRANSFER, PURCHASE) for step in ("dispatch", "arrivals", "closing")),
+)
 SHIFT = "/tills/{till}/shifts/{shift}"
 WITHOUT_DATABASE = {
     "GET /health": "Health",
@@ -92,6 +98,8 @@ def test_every_call_of_the_table_is_documented(operations: dict[str, Any]) -> No
         *("GET /batches", "GET /batches/{batch_id}", "DELETE /batches/{batch_id}"),
         "POST /spreadsheets",
         *("GET /suppliers", "POST /suppliers"),
+        *(f"{method} /{kind}" for method in ("GET", "POST") for kind in ("transfers", "purchase-orders")),
+        *(f"GET {TRANSFER}", f"GET {PURCHASE}", f"GET {PURCHASE}/order.html", *CONSIGNMENT_STEPS),
         *(f"{method} /suppliers/{{supplier_id}}" for method in ("GET", "PATCH", "DELETE")),
         *("GET /cluster", "GET /cluster/trace/{product_id}"),
         *(f"GET /{name}" for name in ("health", "health-check", "livez", "readyz", "metrics")),
@@ -158,7 +166,7 @@ def test_every_operation_with_a_body_documents_it_and_what_is_refused_of_it(oper
             assert {"413", "415"} <= set(operation["responses"]), name
             if not name.endswith(("/spreadsheets", "/photo")):  # they take a file
                 assert bodies[0]["schema"]["$ref"].startswith("#/definitions/"), name
-            is_optional = re.fullmatch("POST .*/(payment|fulfilment|cancellations|review|voids)", name)
+            is_optional = re.fullmatch("POST .*/(payment|fulfilment|cancellations|review|voids|.*_id./closing)", name)
             assert bodies[0]["required"] == (not is_optional), name
 
 
@@ -189,7 +197,7 @@ def test_every_list_bounds_its_limit(operations: dict[str, Any]) -> None:
     }
 
     assert limits.pop("GET /catalogue") == (1, 500, 500)
-    assert list(limits.values()) == [(1, 100, 20)] * 15
+    assert list(limits.values()) == [(1, 100, 20)] * 17
 
 
 def test_every_change_of_a_resource_with_versions_takes_if_match_and_documents_412(operations: dict[str, Any]) -> None:
@@ -209,6 +217,7 @@ def test_every_change_of_a_resource_with_versions_takes_if_match_and_documents_4
         *(f"POST /orders/{{order_id}}/{step}" for step in ("payment", "fulfilment", "returns", "cancellations")),
         "PATCH /orders/{order_id}/payment",
         "PUT /orders/{order_id}/items",
+        *CONSIGNMENT_STEPS,
     }
     assert all("412" in operations[name]["responses"] for name in conditional)
 
