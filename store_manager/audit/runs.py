@@ -18,6 +18,7 @@ from store_manager.audit import indexes
 from store_manager.audit.books import BookingCheck, JournalCheck, JournalSumCheck
 from store_manager.audit.changes import ChangeCheck
 from store_manager.audit.claims import PRODUCTS, USERS, ClaimCheck, HolderCheck
+from store_manager.audit.consignments import ConsignmentCheck
 from store_manager.audit.findings import Check, Finding, GracePeriod, Severity
 from store_manager.audit.gift_cards import CardCheck
 from store_manager.audit.orders import OrderCheck
@@ -61,6 +62,7 @@ def plan(grace: GracePeriod) -> list[Check[Any, Any]]:
         HolderCheck(grace, PRODUCTS),
         HolderCheck(grace, USERS),
         ClaimCheck(grace),
+        ConsignmentCheck(grace),
         OrderCheck(grace, [reservations.checksums, listed, bookings.checksums]),
         StockCheck(grace, reservations.checksums),
         reservations,

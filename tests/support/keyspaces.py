@@ -10,7 +10,7 @@ from uuid import uuid4
 
 from cassandra.cqlengine.connection import get_session
 
-from store_manager.dao import intents, journal, listings
+from store_manager.dao import consignments, intents, journal, listings
 from store_manager.services.indexes import busy_days
 from tests.support.places import sync_new_keyspace
 
@@ -79,6 +79,6 @@ def forget_buckets() -> None:
     journal.announced.clear()
     busy_days._announced.clear()
     busy_days._counts.clear()
-    for table in (*vars(listings).values(), intents.INTENTS):
+    for table in (*vars(listings).values(), intents.INTENTS, consignments.LISTING):
         if isinstance(table, listings.ListingTable):
             table.announced.clear()

@@ -22,10 +22,12 @@ from store_manager.dao import orders as order_rows
 from store_manager.dao.recovery import CHANGED, ENDING, PENDING, UNPAID
 from store_manager.database import context
 from store_manager.errors import DatabaseUnavailable, OutcomeUnknown, StoreError, VersionStale
+from store_manager.models.consignments import CONSIGNING
 from store_manager.models.orders import CONFIRMED, FINAL_STATUSES, REJECTED, VOID, Order, OrderRow
 from store_manager.models.orders import PENDING as PENDING_ORDER
 from store_manager.services.access import callers
 from store_manager.services.common import clocks, leases
+from store_manager.services.consignments import settling as consignment_settling
 from store_manager.services.indexes import order_listings
 from store_manager.services.money import card_bookings
 from store_manager.services.orders import lifecycle, placing, settling
@@ -115,7 +117,8 @@ def _plan_tasks(limits: Limits) -> list[tuple[_Task, str]]:
     ending = _Task(ENDING, ADVANCING, find_unended, finish_ending)
     changing = _Task(CHANGED, CHANGING, find_existing, finish_change)
     paying_out = _Task("payouts", card_bookings.PAYING_OUT, set, card_bookings.finish)
-    tasks = [(task, listings.time_of(pending_before)) for task in (placing, ending, changing, paying_out)]
+    consigning = _Task("consignments", CONSIGNING, set, consignment_settling.finish)
+    tasks = [(task, listings.time_of(pending_before)) for task in (placing, ending, changing, paying_out, consigning)]
     if limits.unpaid is not None:
         placed_before = now - limits.unpaid
         unpaid = _Task(UNPAID, PLACING, find_unpaid, lambda key: expire(key, placed_before=placed_before))

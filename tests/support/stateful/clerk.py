@@ -10,6 +10,7 @@ from uuid import uuid4
 
 from store_manager.app import create_app
 from tests.integration.reports.test_changes import made
+from tests.support.locations import chain_of_shops
 from tests.support.staff import PIN, Team, reopen
 from tests.support.stateful.model import cents
 from tests.support.stateful.oracle import REFUNDS, Holdings, Oracle, Request
@@ -413,6 +414,22 @@ class Clerk:
         self.oracle.judge_adjustment(
             self.read_holdings(), {key for _, key, _ in self.list_own_changes("STOCK") - known}
         )
+
+    @scheme()
+    def receive_more_than_came(self):
+        goods = self.add_product("1.00", {"cost": "0.50"})[0]
+        items = [{"product_id": goods, "quantity": 2}]
+        supplier_id = self.as_owner("POST", "/suppliers", {"name": uuid4().hex})["supplier_id"]
+        with chain_of_shops():
+            for kind, body in (
+                ("purchase_order", {"supplier_id": supplier_id}),
+                ("transfer", {"from": "main", "to": "north"}),
+            ):
+                path = f"/{kind.replace('_', '-')}s"
+                key = self.as_owner("POST", path, body | {"items": items})[f"{kind}_id"]
+                self.as_owner("POST", f"{path}/{key}/dispatch")
+                assert self.alone(f"receive_{kind}", {"items": items}, **{f"{kind}_id": key})
+                assert not self.alone(f"receive_{kind}", {"items": items}, **{f"{kind}_id": key})
 
     @scheme()
     def take_from_the_drawer(self):

@@ -1,0 +1,277 @@
+"""`/purchase-orders`: goods from suppliers. The use cases are in `store_manager.services.consignments.purchases`."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Any
+
+from flask import Response
+from flask_restx import Namespace
+
+from store_manager.controllers.consignments import consignment_fields as shared
+from store_manager.controllers.consignments import printed_orders
+from store_manager.controllers.consignments.consignment_fields import goods_fields, items_field, step_contract
+from store_manager.controllers.money.receipts import POLICY, PRINT_OPTIONS
+from store_manager.controllers.shop.location_fields import LocationField
+from store_manager.errors import (
+    ConsignmentStateConflict,
+    PurchaseOrderNotFound,
+    ReferenceInvalid,
+    StockShort,
+    TooManyUnits,
+    UpgradeUnfinished,
+)
+from store_manager.http.access import require_operation
+from store_manager.http.contexts import store
+from store_manager.http.fields import SEES_COST, CostField, FlagField, IdField, UnitCostField, WholeField
+from store_manager.http.operations import READS_OTHER, Answer, Contract, StoreResource, answer, operation, path_id
+from store_manager.http.pagination import page_of, page_query
+from store_manager.http.representations import Input, Query, shown_fields
+from store_manager.models.consignments import ConsignmentRow
+from store_manager.services.access.roles import CLERK, MANAGER
+from store_manager.services.consignments import purchases
+from store_manager.services.consignments.purchases import PURCHASE_ORDERS
+from store_manager.services.shop import shop
+
+if TYPE_CHECKING:
+    from uuid import UUID
+
+    from store_manager.services.common.idempotency_keys import IdempotencyKey
+
+ns = Namespace("purchase-orders", description="Goods that are ordered from a supplier")
+
+_COST = "What `price_per` units cost, without tax and freight"
+_OR_NULL: dict[str, Any] = {"required": True, "nullable": True}
+
+PURCHASE_ORDER = shared.represent(
+    "PurchaseOrder",
+    "purchase_order_id",
+    own={
+        **shown_fields(ConsignmentRow, only=("supplier_id", "supplier_name"), under="head"),
+        "location": LocationField("Where the goods go", attribute="head.destination", required=True),
+        "total": CostField(description="The value of what was ordered, without tax and freight", **_OR_NULL),
+    },
+    line={
+        **shared.line_fields("pack_size", "supplier_sku"),
+        "packs": WholeField(description="`quantity` in packs; null unless they are whole", example=2, **_OR_NULL),
+        "unit_cost": UnitCostField(description=_COST, attribute="row.unit_cost", **_OR_NULL),
+        "value": CostField(description="What the ordered units cost", attribute="row.value", **_OR_NULL),
+        **goods_fields("arrived", "Units that have arrived"),
+        **goods_fields("returned", "Units that went back to the supplier"),
+        "outstanding": WholeField(
+            description="Units that are still expected", attribute="outstanding.units", required=True, example=20
+        ),
+    },
+    step={"freight": CostField(description="The freight of an arrival", attribute="row.freight", **_OR_NULL)},
+    item={
+        "unit_cost": UnitCostField(description=f"{_COST}; null in a return", **_OR_NULL),
+        **shown_fields(ConsignmentRow, only=("freight",)),
+    },
+)
+PAGE = page_of("PurchaseOrderPage", "purchase_orders", PURCHASE_ORDER, lines="items")
+
+_UNITS = {
+    **shared.PRODUCT_ID,
+    "quantity": WholeField(description="Units; give this or `packs`", limits=shared.UNITS, example=24),
+    "packs": WholeField(description="Packs of `pack_size` units", limits=shared.UNITS, example=2),
+}
+_EXAMPLE = {"product_id": IdField.__schema_example__, "quantity": 24}
+_LINE = Input(
+    "PurchaseOrderItem",
+    {
+        **_UNITS,
+        "pack_size": WholeField(
+            description="Units in a pack; by default the draft's or the product's", limits=shared.UNITS, example=12
+        ),
+        "unit_cost": UnitCostField(description=f"{_COST}; by default the draft's or the product's"),
+    },
+    example={**_EXAMPLE, "unit_cost": "2.035"},
+)
+_ARRIVED = Input(
+    "PurchaseArrivalItem",
+    {**_UNITS, "unit_cost": UnitCostField(description=f"{_COST}, if not as ordered")},
+    example=_EXAMPLE,
+)
+NEW = Input(
+    "PurchaseOrderNew",
+    {
+        "supplier_id": IdField(description="The supplier", required=True),
+        "location": LocationField("Where the goods go; by default `main`"),
+        **items_field(_LINE, "What to order"),
+        **shared.DRAFT_FIELDS,
+    },
+)
+CHANGE = Input(
+    "PurchaseOrderChange",
+    {**items_field(_LINE, "Replaces all items", required=False), **shared.DRAFT_FIELDS},
+    min_fields=1,
+)
+ARRIVAL = Input(
+    "PurchaseArrival",
+    {
+        **items_field(_ARRIVED, "What has arrived"),
+        "freight": CostField(description="Freight and duties, which the items share by value", limits={"minimum": 0}),
+        "allow_more": FlagField(description="True to accept more units than were ordered", example=False),
+        **shared.NOTE,
+    },
+)
+RETURN = Input(
+    "PurchaseReturn",
+    {**items_field(Input("PurchaseReturnItem", _UNITS, example=_EXAMPLE), "What goes back"), **shared.NOTE},
+)
+QUERY = page_query(
+    "PurchaseOrderQuery", {**shared.FILTERS, "supplier_id": IdField(description="Only those of this supplier")}
+)
+PRINT_QUERY = Query("PurchaseOrderPrintQuery", {"lang": PRINT_OPTIONS["lang"]})
+
+_ID = path_id("purchase_order_id", "The purchase order's id")
+_CHANGED = {200: Answer("The changed purchase order", PURCHASE_ORDER)}
+_EXTENDED = {201: Answer("The purchase order with this step", PURCHASE_ORDER, located=True)}
+_REFUSES = (PurchaseOrderNotFound, ConsignmentStateConflict, ReferenceInvalid)
+_READING: dict[str, Any] = {"refuses": (PurchaseOrderNotFound,), "reads": READS_OTHER}
+
+
+@ns.route("")
+class PurchaseOrders(StoreResource):
+    """The collection of purchase orders."""
+
+    @operation(
+        ns,
+        step_contract(
+            "create_purchase_order",
+            {201: Answer("The draft", PURCHASE_ORDER, located=True)},
+            body=NEW,
+            if_match=False,
+            refuses=(ReferenceInvalid, UpgradeUnfinished),
+        ),
+    )
+    def post(self, body: dict[str, Any], key: IdempotencyKey | None) -> Response:
+        """Create the draft of a purchase order."""
+        supplier_id, location, items = body.pop("supplier_id"), body.pop("location", None), shared.read_items(body)
+        draft = purchases.create(supplier_id, location, items, store().settings.store_currency, key=key, **body)
+        return answer(PURCHASE_ORDER, draft, status=201, location=PURCHASE_ORDERS.url_of(draft))
+
+    @operation(
+        ns, Contract("list_purchase_orders", {200: Answer("A page", PAGE)}, query=QUERY, needs=CLERK, reads=READS_OTHER)
+    )
+    def get(self, query: dict[str, Any]) -> Response:
+        """List the purchase orders for your locations, newest first."""
+        return answer(PAGE, shared.find_page(PURCHASE_ORDERS.name, query))
+
+
+@ns.route("/<purchase_order_id>")
+@ns.doc(params=_ID)
+class OnePurchaseOrder(StoreResource):
+    """One purchase order."""
+
+    @operation(
+        ns, Contract("get_purchase_order", {200: Answer("The purchase order", PURCHASE_ORDER)}, needs=CLERK, **_READING)
+    )
+    def get(self, purchase_order_id: UUID) -> Response:
+        """Read a purchase order."""
+        return answer(PURCHASE_ORDER, PURCHASE_ORDERS.get(purchase_order_id))
+
+    @operation(ns, step_contract("change_purchase_order", _CHANGED, body=CHANGE, keyed=False, refuses=_REFUSES))
+    def patch(self, purchase_order_id: UUID, body: dict[str, Any], version: int | None) -> Response:
+        """Change the draft of a purchase order."""
+        items = shared.read_items(body)
+        return answer(PURCHASE_ORDER, purchases.change(purchase_order_id, version, items, **body))
+
+
+@ns.route("/<purchase_order_id>/order.html")
+@ns.doc(params=_ID)
+class PrintedPurchaseOrder(StoreResource):
+    """A purchase order as a page."""
+
+    @operation(
+        ns,
+        Contract(
+            "print_purchase_order",
+            {200: Answer("The page")},
+            query=PRINT_QUERY,
+            needs=MANAGER,
+            media_type="text/html",
+            **_READING,
+        ),
+    )
+    def get(self, purchase_order_id: UUID, query: dict[str, Any]) -> Response:
+        """Show a purchase order as a page for the supplier. It has costs, so it also needs `report_margins`."""
+        require_operation(SEES_COST)
+        language = query["lang"] or shop.current().language
+        page = printed_orders.render(PURCHASE_ORDERS.get(purchase_order_id), language, store().settings.timezone)
+        headers = {"Content-Language": language, "Content-Security-Policy": POLICY, "X-Frame-Options": "SAMEORIGIN"}
+        return Response(page, headers=headers, mimetype="text/html")
+
+
+@ns.route("/<purchase_order_id>/dispatch")
+@ns.doc(params=_ID)
+class PurchaseDispatch(StoreResource):
+    """The dispatch of a purchase order."""
+
+    @operation(ns, step_contract("dispatch_purchase_order", _CHANGED, refuses=_REFUSES))
+    def post(self, purchase_order_id: UUID, version: int | None, key: IdempotencyKey | None) -> Response:
+        """Record that a draft was sent to the supplier. Its items can no longer change, and count as incoming."""
+        return answer(PURCHASE_ORDER, purchases.dispatch(purchase_order_id, version, key))
+
+
+@ns.route("/<purchase_order_id>/arrivals")
+@ns.doc(params=_ID)
+class PurchaseArrivals(StoreResource):
+    """The arrivals of a purchase order."""
+
+    @operation(
+        ns,
+        step_contract(
+            "receive_purchase_order", _EXTENDED, body=ARRIVAL, needs=CLERK, refuses=(*_REFUSES, TooManyUnits)
+        ),
+    )
+    def post(
+        self, purchase_order_id: UUID, body: dict[str, Any], version: int | None, key: IdempotencyKey | None
+    ) -> Response:
+        """Add goods to the stock at their cost. The last ordered unit closes the order.
+
+        `freight`, `unit_cost` and `allow_more` change what the shop pays, so they need `change_purchase_order`.
+        """
+        items = shared.read_items(body)
+        if body.get("freight") or body.get("allow_more") or any(item.unit_cost is not None for item in items):
+            require_operation("change_purchase_order")
+        order = purchases.receive(purchase_order_id, items, version, key, **body)
+        return answer(PURCHASE_ORDER, order, status=201, location=PURCHASE_ORDERS.url_of(order))
+
+
+@ns.route("/<purchase_order_id>/returns")
+@ns.doc(params=_ID)
+class PurchaseReturns(StoreResource):
+    """The returns to the supplier."""
+
+    @operation(
+        ns, step_contract("return_to_supplier", _EXTENDED, body=RETURN, refuses=(*_REFUSES, TooManyUnits, StockShort))
+    )
+    def post(
+        self, purchase_order_id: UUID, body: dict[str, Any], version: int | None, key: IdempotencyKey | None
+    ) -> Response:
+        """Send goods that have arrived back to the supplier. They leave the stock at its average cost."""
+        items = shared.read_items(body)
+        order = purchases.return_items(purchase_order_id, items, version, key, **body)
+        return answer(PURCHASE_ORDER, order, status=201, location=PURCHASE_ORDERS.url_of(order))
+
+
+@ns.route("/<purchase_order_id>/closing")
+@ns.doc(params=_ID)
+class PurchaseClosing(StoreResource):
+    """The closing of a purchase order."""
+
+    @operation(
+        ns,
+        step_contract(
+            "close_purchase_order",
+            _CHANGED,
+            body=shared.CLOSING,
+            body_is_optional=True,
+            refuses=(PurchaseOrderNotFound,),
+        ),
+    )
+    def post(
+        self, purchase_order_id: UUID, body: dict[str, Any], version: int | None, key: IdempotencyKey | None
+    ) -> Response:
+        """Expect no more goods, or give a draft up. Goods can still be returned."""
+        return answer(PURCHASE_ORDER, purchases.close(purchase_order_id, version, key, **body))

@@ -1,0 +1,242 @@
+"""Consignments: goods that come to a location from another one (a transfer) or from a supplier (a purchase order).
+
+A consignment is a list of steps, and a step is a row of its own followed by a row for each item. Step 0 is the draft,
+whose items are the *lines*. Later steps are only added, and all sums follow from them.
+
+Invariant: for each line of a transfer, sent = arrived + lost + in transit, in units and in value.
+"""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from functools import cached_property
+from itertools import groupby
+from operator import attrgetter
+from typing import TYPE_CHECKING, NamedTuple
+
+from cassandra.cqlengine import columns
+
+from store_manager.models.base import StoreModel
+from store_manager.models.exposure import hidden, shown, staff_name
+from store_manager.models.listings import Listing, ListingDirectory
+from store_manager.models.orders import number_of
+from store_manager.models.products import Cost, UnitCost
+from store_manager.money import ZERO
+
+if TYPE_CHECKING:
+    from collections.abc import Iterable
+    from decimal import Decimal
+    from uuid import UUID
+
+TRANSFER, PURCHASE_ORDER = "TRANSFER", "PURCHASE_ORDER"
+
+STATUSES = DRAFT, SENT, CLOSED = "DRAFT", "SENT", "CLOSED"
+VOID = "VOID"
+"""The status of a row that takes the place of a consignment whose creation was abandoned."""
+
+DISPATCH, ARRIVAL, RECALL, RETURN, CLOSING = "DISPATCH", "ARRIVAL", "RECALL", "RETURN", "CLOSING"
+"""The actions of steps. A recall is an arrival at the source, and a return goes to the supplier."""
+
+OUTFLOWS = (DISPATCH, RETURN)
+
+CONSIGNING = "consigning"
+"""The scope of the intents of consignments."""
+
+MAX_LINES = 500
+MAX_STEPS = 102
+"""The dispatch, 100 arrivals or returns, and the closing."""
+MAX_ROWS = 4_000
+"""With more rows only a closing follows, so that one page of a read has the whole consignment."""
+
+
+class ConsignmentRow(StoreModel):
+    """A step (line 0) or one of its items; the static columns hold the consignment. Serves: read by id.
+
+    Owned by LWT on `version`.
+
+    Partition size: a few rows for each line, and at most about 4,500.
+    """
+
+    __table_name__ = "consignments"
+    __written_by__ = "store_manager.services.consignments.steps"
+
+    consignment_id = hidden(columns.UUID(partition_key=True))
+    step = shown(columns.SmallInt(primary_key=True), "The step's number, from 1", example=2)
+    line = hidden(columns.SmallInt(primary_key=True))
+
+    kind = hidden(columns.Text(static=True))
+    status = shown(columns.Text(static=True), "DRAFT, SENT or CLOSED", example=SENT)
+    source = hidden(columns.Text(static=True))
+    """Null for goods from a supplier."""
+    destination = hidden(columns.Text(static=True))
+    supplier_id = shown(columns.UUID(static=True), "The supplier")
+    supplier_name = shown(columns.Text(static=True), "The supplier's name when the draft was made", example="Acme")
+    currency = shown(columns.Text(static=True), "ISO 4217 code of the store's currency", example="CAD")
+    expected_on = shown(columns.Date(static=True), "The day on which the goods should arrive")
+    created_at = shown(columns.DateTime(static=True), "When it was created, UTC")
+    updated_at = shown(columns.DateTime(static=True), "When it was last changed, UTC")
+    closed_at = shown(columns.DateTime(static=True), "When it was closed, UTC")
+    version = shown(columns.BigInt(static=True), "Increases with every change", example=3)
+    change_id = hidden(columns.UUID(static=True))
+    settled = shown(columns.Boolean(static=True), "False for a moment, until the stock has followed the last step")
+
+    # A step
+    action = shown(columns.Text(), "DISPATCH, ARRIVAL, RECALL, RETURN or CLOSING", example=ARRIVAL)
+    location = shown(columns.Text(), "The location whose stock it changed; null if none", example="main")
+    made_at = shown(columns.DateTime(), "When it was made, UTC")
+    made_by = staff_name(columns.Text(), "Who made it; null if unknown")
+    note = shown(columns.Text(), "Any text", example="Delivery note 4471")
+    step_key = hidden(columns.Text())
+
+    # An item
+    product_id = shown(columns.UUID(), "The product")
+    quantity = shown(columns.BigInt(), "Units", example=24)
+    requested = shown(columns.BigInt(), "Units that were to leave the stock; more than `quantity` if it was short")
+    unit_cost = hidden(UnitCost())
+    freight = shown(Cost(), "Its share of the freight", example="1.20")
+    value = shown(Cost(), "What the units are worth, with freight; null if unknown", example="50.04")
+    stock_version = hidden(columns.BigInt())
+    moved_at = hidden(columns.DateTime())
+    """The version and the time of the item's movement. Settling copies them from the stock."""
+
+    # What a line keeps of its product
+    sku = shown(columns.Text(), "The product's SKU", example="MOUSE-7")
+    name = shown(columns.Text(), "The product's name", example="Gamer mouse")
+    unit = shown(columns.Text(), "What the quantities count; null for pieces", example="g")
+    price_per = shown(columns.Integer(), "How many units a cost is for", example=1)
+    pack_size = shown(columns.Integer(), "Units in one of the supplier's packs", example=12)
+    supplier_sku = shown(columns.Text(), "The supplier's code of the product", example="AC-1041")
+
+
+class ConsignmentListing(Listing):
+    """Consignments by kind, location, supplier and number, the open and the closed ones. Serves: lists and reports.
+
+    Partition size: the consignments of one scope and day.
+    """
+
+    __table_name__ = "consignment_listing"
+
+
+class ConsignmentListingDirectory(ListingDirectory):
+    """Which buckets `consignment_listing` has. Serves: its walk.
+
+    Partition size: 1 row a day.
+    """
+
+    __table_name__ = "consignment_listing_directory"
+
+
+class Goods(NamedTuple):
+    """Units and their value. The value is None if it is unknown."""
+
+    units: int = 0
+    value: Decimal | None = ZERO
+
+    def less(self, other: Goods) -> Goods:
+        """Return what is left without the other goods."""
+        units = self.units - other.units
+        if self.value is None or other.value is None:
+            return Goods(units, None if units else ZERO)
+        return Goods(units, self.value - other.value)
+
+
+def sum_goods(items: Iterable[ConsignmentRow]) -> Goods:
+    """Return the units and the value of these items."""
+    moved = [item for item in items if item.quantity]
+    is_known = all(item.value is not None for item in moved)
+    return Goods(sum(item.quantity for item in moved), sum((item.value for item in moved), ZERO) if is_known else None)
+
+
+class Step(NamedTuple):
+    """The row of a step, and its items."""
+
+    row: ConsignmentRow
+    items: tuple[ConsignmentRow, ...]
+
+    @property
+    def is_outflow(self) -> bool:
+        """Whether its items leave a stock."""
+        return self.row.action in OUTFLOWS
+
+
+@dataclass(frozen=True)
+class Line:
+    """A line with what has become of its units. `arrived` includes `recalled`."""
+
+    row: ConsignmentRow
+    sent: Goods
+    arrived: Goods
+    recalled: Goods
+    lost: Goods
+    returned: Goods
+    outstanding: Goods
+    """What is still to arrive. Of a purchase order, the value is unknown until then."""
+
+    @property
+    def packs(self) -> int | None:
+        """How many packs the line has, if they are whole."""
+        size = self.row.pack_size
+        return self.row.quantity // size if size and not self.row.quantity % size else None
+
+
+@dataclass(frozen=True)
+class Consignment:
+    """All rows of a consignment, in their order."""
+
+    rows: tuple[ConsignmentRow, ...]
+
+    @property
+    def head(self) -> ConsignmentRow:
+        """The row of the draft. Only this row is sure to have the present static columns."""
+        return self.rows[0]
+
+    @property
+    def number(self) -> str:
+        """The number by which people name it, such as `7KQ4-M2XD`."""
+        return number_of(self.head.consignment_id)
+
+    @property
+    def locations(self) -> tuple[str, ...]:
+        """The locations whose stock it may change."""
+        return tuple(filter(None, (self.head.source, self.head.destination)))
+
+    @property
+    def product_ids(self) -> list[UUID]:
+        """The products of its lines."""
+        return [row.product_id for row in self.rows if row.step == 0 and row.line]
+
+    @cached_property
+    def steps(self) -> list[Step]:
+        """The steps after the draft, oldest first."""
+        grouped = (tuple(rows) for number, rows in groupby(self.rows, key=attrgetter("step")) if number)
+        return [Step(rows[0], rows[1:]) for rows in grouped]
+
+    @cached_property
+    def lines(self) -> dict[UUID, Line]:
+        """The lines by product, in their order."""
+        items: dict[tuple[UUID, str], list[ConsignmentRow]] = {}
+        for step in self.steps:
+            for item in step.items:
+                items.setdefault((item.product_id, step.row.action), []).append(item)
+        return {row.product_id: self._sum_line(row, items) for row in self.rows if row.step == 0 and row.line}
+
+    @property
+    def line_list(self) -> list[Line]:
+        """The lines in their order."""
+        return list(self.lines.values())
+
+    @property
+    def total(self) -> Decimal | None:
+        """The value of the lines, which only those of a purchase order have."""
+        return sum_goods(line.row for line in self.lines.values()).value
+
+    def _sum_line(self, row: ConsignmentRow, items: dict[tuple[UUID, str], list[ConsignmentRow]]) -> Line:
+        def total(*actions: str) -> Goods:
+            return sum_goods(item for action in actions for item in items.get((row.product_id, action), ()))
+
+        sent, arrived, lost = total(DISPATCH), total(ARRIVAL, RECALL), total(CLOSING)
+        if self.head.source:
+            outstanding = sent.less(arrived).less(lost)
+        else:
+            outstanding = Goods(max(row.quantity - arrived.units, 0) if self.head.status == SENT else 0, None)
+        return Line(row, sent, arrived, total(RECALL), lost, total(RETURN), outstanding)

@@ -1,0 +1,84 @@
+"""Settles a consignment: the stock and the lists follow its last step, each exactly once.
+
+Settling is idempotent, so any process can finish it after a crash.
+"""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+from uuid import uuid4
+
+from store_manager.dao import conditional, consignments
+from store_manager.errors import OutcomeUnknown
+from store_manager.models.consignments import VOID, Consignment, ConsignmentRow
+from store_manager.services.common import clocks
+from store_manager.services.consignments import finding
+from store_manager.services.stock import shipments
+
+if TYPE_CHECKING:
+    from uuid import UUID
+
+    from store_manager.models.consignments import Step
+
+
+def settle(consignment: Consignment) -> Consignment:
+    """Return the consignment once it is settled; a later version, if another call has gone on with it."""
+    for _ in conditional.attempts():
+        if consignment.head.settled:
+            return consignment
+        last = consignment.steps[-1] if consignment.steps else None
+        moved = move_stock(last) if last else []
+        finding.update_lists(consignment)
+        # Only the stock knows what has left it, so callers then see other numbers, and get another ETag.
+        if settled := consignments.mark_settled(
+            consignment, moved, is_visible=bool(moved and last and last.is_outflow)
+        ):
+            return settled
+        consignment = consignments.find(consignment.head.consignment_id, serial=True) or consignment
+    raise OutcomeUnknown("The step was made, but the stock may not have followed yet.")
+
+
+def move_stock(step: Step) -> list[ConsignmentRow]:
+    """Apply a step to the stock, and return its items with what their movements say. Idempotent."""
+    row, items = step
+    if row.location is None:
+        return []
+    if step.is_outflow:
+        wanted = {item.product_id: item.requested for item in items}
+        moved = shipments.send(
+            row.consignment_id, row.step, wanted, row.location, made_by=row.made_by, since=row.made_at
+        )
+        items = tuple(
+            one.replace(quantity=moved[one.product_id].units, value=moved[one.product_id].value) for one in items
+        )
+    else:
+        come = {item.product_id: (item.quantity, item.value) for item in items}
+        moved = shipments.receive(
+            row.consignment_id, row.step, come, row.location, made_by=row.made_by, since=row.made_at
+        )
+    return [
+        one.replace(stock_version=moved[one.product_id].version, moved_at=moved[one.product_id].at) for one in items
+    ]
+
+
+def operation_id_of(step: Step, item: ConsignmentRow) -> UUID:
+    """Return the id of the stock's operation for an item."""
+    id_of = shipments.sending_id_of if step.is_outflow else shipments.arrival_id_of
+    return id_of(item.consignment_id, item.product_id, item.step)
+
+
+def finish(consignment_id: UUID) -> bool:
+    """Finish a consignment that a call began to write, for recovery; return false if that must be tried again.
+
+    It is settled. Then its version moves on, or a VOID takes its place, so that a late write of the call fails.
+    """
+    found = consignments.find(consignment_id, serial=True)
+    if found is None:
+        now = clocks.now()
+        void = ConsignmentRow(
+            consignment_id=consignment_id, step=0, line=0, status=VOID, created_at=now, updated_at=now
+        )
+        is_done = consignments.insert(Consignment((void.replace(version=1, change_id=uuid4(), settled=True),)))
+    else:
+        is_done = found.head.status == VOID or consignments.fence(settle(found))
+    return is_done or finish(consignment_id)

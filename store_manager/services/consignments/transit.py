@@ -1,0 +1,62 @@
+"""Goods on their way, and goods that were lost, for reports. All sums follow from the consignments."""
+
+from __future__ import annotations
+
+from collections import Counter, defaultdict
+from itertools import chain
+from typing import TYPE_CHECKING, NamedTuple
+from uuid import UUID
+
+from store_manager.models.consignments import CLOSING, PURCHASE_ORDER, TRANSFER, sum_goods
+from store_manager.services.common import clocks
+from store_manager.services.consignments import finding
+
+if TYPE_CHECKING:
+    from collections.abc import Iterator
+    from datetime import datetime
+    from decimal import Decimal
+
+    from store_manager.models.consignments import Consignment, ConsignmentRow
+
+
+class TransferredGoods(NamedTuple):
+    """Units of one product in a transfer. The value is None if their stock had none."""
+
+    transfer: Consignment
+    product_id: UUID
+    quantity: int
+    value: Decimal | None
+
+
+def count_incoming(location: str) -> Counter[UUID]:
+    """Return by product the units that were sent to a location or ordered for it, and have not arrived."""
+    incoming = Counter[UUID]()
+    for one in chain(finding.list_open(TRANSFER), finding.list_open(PURCHASE_ORDER)):
+        if one.head.destination == location:
+            incoming += Counter({key: line.outstanding.units for key, line in one.lines.items()})
+    return incoming
+
+
+def in_transit_at(moment: datetime) -> Iterator[TransferredGoods]:
+    """Yield what had left one stock at a moment (naive UTC), and had neither reached another nor been declared lost."""
+    # The open ones come first: a transfer is listed as closed before it leaves their list.
+    found = chain(finding.list_open(TRANSFER), finding.list_closed(TRANSFER, moment - clocks.USUAL_SKEW))
+    for transfer in {one.head.consignment_id: one for one in found}.values():
+        items: dict[tuple[UUID, bool], list[ConsignmentRow]] = defaultdict(list)
+        for step in transfer.steps:
+            for item in step.items:
+                at = step.row.made_at if step.row.action == CLOSING else item.moved_at
+                if at is not None and at <= moment:
+                    items[item.product_id, step.is_outflow].append(item)
+        for product_id in transfer.product_ids:
+            left = sum_goods(items[product_id, True]).less(sum_goods(items[product_id, False]))
+            if left.units:
+                yield TransferredGoods(transfer, product_id, *left)
+
+
+def list_losses(since: datetime, before: datetime) -> Iterator[TransferredGoods]:
+    """Yield what was declared lost from one time on and before another (naive UTC), at each transfer's `closed_at`."""
+    for transfer in finding.list_closed(TRANSFER, since, before):
+        yield from (
+            TransferredGoods(transfer, key, *line.lost) for key, line in transfer.lines.items() if line.lost.units
+        )

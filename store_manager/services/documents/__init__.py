@@ -1,0 +1,1 @@
+"""What all documents share: orders, transfers and purchase orders change in steps that survive a crash."""

@@ -1,0 +1,70 @@
+"""Intents: a call that will change a document writes one first, so that recovery finds what a crash interrupted."""
+
+from __future__ import annotations
+
+from contextlib import contextmanager, suppress
+from dataclasses import dataclass, field
+from typing import TYPE_CHECKING
+from uuid import UUID, uuid4
+
+from store_manager.dao import intents as intent_rows
+from store_manager.database import context
+from store_manager.errors import DatabaseUnavailable, OutcomeUnknown
+from store_manager.services.common import outcomes, parallel
+
+if TYPE_CHECKING:
+    from collections.abc import Iterable, Iterator
+    from datetime import datetime
+
+    from store_manager.database.queries import BatchPart
+
+WITHDRAWAL_TIMEOUT_S = 10.0
+"""No caller waits for a withdrawal."""
+
+
+@dataclass(frozen=True)
+class Intent:
+    """The intent of one call to change a document.
+
+    An intent has no effect on the document itself, so it does no harm if its write is lost or applied late. Each call
+    has an intent of its own, and can withdraw it if it changed nothing: then recovery has nothing to check.
+    """
+
+    scope: str
+    document_id: UUID
+    at: datetime
+    call_id: UUID = field(default_factory=uuid4)
+
+    @property
+    def order_id(self) -> UUID:
+        """The document's id, where it is an order."""
+        return self.document_id
+
+    def write(self, *, others: Iterable[BatchPart] = ()) -> None:
+        """Write the intent by a statement that makes `others`. Raises `DatabaseUnavailable` if it may be missing."""
+        error = self.try_to_write(others=others)
+        if error is not None:
+            raise error
+
+    def try_to_write(self, *, others: Iterable[BatchPart] = ()) -> DatabaseUnavailable | None:
+        """Write the intent, and `others`; return the error if it may be missing."""
+        try:
+            intent_rows.note_intent(self.scope, self.document_id, self.at, self.call_id, others=others)
+        except DatabaseUnavailable as error:
+            return error
+        except OutcomeUnknown as error:
+            return DatabaseUnavailable("The database did not respond; nothing was changed.", **error.details)
+        return None
+
+    def withdraw(self) -> None:
+        """Withdraw the intent, if the database answers; otherwise recovery checks the document."""
+        with suppress(DatabaseUnavailable, OutcomeUnknown), context.deadline(WITHDRAWAL_TIMEOUT_S):
+            intent_rows.forget_intent(self.scope, self.document_id, self.at, self.call_id)
+
+    @contextmanager
+    def around(self, url: str, others: Iterable[BatchPart] = ()) -> Iterator[None]:
+        """Surround the writes to the document at this URL. Unless the block ends normally, recovery finishes it."""
+        self.write(others=others)
+        with outcomes.unknown_at(url):
+            yield
+        parallel.run_in_background(self.withdraw)
