@@ -153,7 +153,8 @@ class HolderCheck(Check[Any, UUID]):
     def _judge_draft(self, row: Any) -> Finding:
         holders, resource = self._holders, self._holders.resource
         value = next((key.value for key in reversed(resource.claims_of(row))), "all that it needs")
-        severity = self.grace.judge_severity(holders.resource.source.find_change_time(holders.id_of(row)))
+        # An import writes its drafts at timestamp 1, so only `updated_at` tells their age.
+        severity = self.grace.judge_severity(resource.source.find_change_time(holders.id_of(row)), row.updated_at)
         if resource.has_claims(row):
             text = f"It has the claim of {value}, but its creation was not finished"
             finish = partial(resource.find, holders.id_of(row))

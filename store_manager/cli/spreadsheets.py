@@ -13,7 +13,7 @@ from shlex import quote
 from typing import TYPE_CHECKING, Any
 
 import click
-from rich.progress import BarColumn, MofNCompleteColumn, Progress, TextColumn, TimeRemainingColumn
+from rich.progress import BarColumn, MofNCompleteColumn, Progress, TextColumn, TimeElapsedColumn, TimeRemainingColumn
 
 from store_manager import logs
 from store_manager.cli import import_questions
@@ -25,6 +25,7 @@ from store_manager.http.fields import DECIMAL_PLACES
 from store_manager.models.batches import CHANGED, CREATED, REFUSED, UNCHANGED, UNKNOWN
 from store_manager.money import decimal_places
 from store_manager.services.batches import runs
+from store_manager.services.batches.previews import COMPARED_KINDS, EXPECTED
 from store_manager.services.catalogue import products
 from store_manager.services.common import texts
 from store_manager.services.customers import users
@@ -37,9 +38,10 @@ from store_manager.spreadsheets.layout.kinds import COSTS, DELIVERY, KINDS
 from store_manager.spreadsheets.layout.names import NAMES
 from store_manager.spreadsheets.numbers import DECIMAL_SIGNS
 from store_manager.spreadsheets.options import DATE_ORDERS, Hints
+from store_manager.spreadsheets.sheets import Spool
 
 if TYPE_CHECKING:
-    from collections.abc import Callable, Iterator
+    from collections.abc import Callable, Iterator, Sequence
     from typing import BinaryIO
 
     from store_manager.services.batches.runs import Batch
@@ -77,11 +79,10 @@ def _connected(settings: Settings) -> Iterator[None]:
 
 @contextmanager
 def _progress(title: str, total: int | None) -> Iterator[Callable[[int], None]]:
-    """Show how many rows are done, on a terminal."""
-    bar = Progress(
-        TextColumn("{task.description}"), BarColumn(), MofNCompleteColumn(), TimeRemainingColumn(), transient=True
-    )
-    with bar:
+    """Show on a terminal how many rows are done; without a total, for how long the task has run."""
+    numbers = [TimeElapsedColumn()] if total is None else [MofNCompleteColumn(), TimeRemainingColumn()]
+    columns = TextColumn("{task.description}"), BarColumn(), *numbers
+    with Progress(*columns, transient=True, disable=not sys.stdout.isatty()) as bar:
         task = bar.add_task(title, total=total)
         yield lambda rows: bar.advance(task, rows)
 
@@ -156,9 +157,11 @@ def import_(file: Path | None, *, preview: bool, undo: bool, yes: bool, show_all
             _undo(reference)
             return
         shown = sys.maxsize if show_all else SHOWN
-        unexpected = surprises.find(sheet, imports.target_of(settings, check_line))
+        with _progress("Checking prices and names", None):
+            unexpected = surprises.find(sheet, imports.target_of(settings, check_line))
         describe_file(sheet, file.name, shown, unexpected)
         importer = _Importer(sheet, imports.plan(sheet, reference), settings.store_currency, shown)
+        click.get_current_context().call_on_close(importer.close)
         importer.preview()
         if unexpected:
             out.print(f"Check {count_rows(len({one.row for one in unexpected}))} at the top of this preview.")
@@ -184,7 +187,7 @@ def _read(file: Path, settings: Settings, options: dict[str, Any], *, may_ask: b
     target = imports.target_of(settings, check_line)
     while True:
         try:
-            with file.open("rb") as source:
+            with file.open("rb") as source, _progress("Reading the file", None):
                 return reading.read(source, target, hints=_hints_of(options, settings))
         except SpreadsheetUnreadable as error:
             if "columns" not in error.details:
@@ -207,8 +210,6 @@ def _confirm_and_run(sheet: Sheet, importer: _Importer, *, yes: bool, remember: 
         raise click.ClickException("Correct these cells first: a delivery is booked as a whole.")
     if importer.has_work and not yes:
         click.confirm("Import these rows?", abort=True)
-        while importer.show_changes_since_preview():
-            click.confirm("Overwrite these changes too? Otherwise nothing is imported.", abort=True)
     if remember:
         imports.remember_columns(sheet)
     if importer.has_work:
@@ -222,8 +223,12 @@ class _Importer:
         self._sheet, self._plan, self._currency, self._shown = sheet, plan, currency, shown
         self._counts: Counter[str] = Counter()
         self._refusals: dict[int, str] = {}
-        self._previewed: set[int] = set()
-        """What the previews have found would be overwritten."""
+        self._seen: Spool[list[dict[str, Any] | None]] = Spool()
+        """For each piece, the values that the preview saw. They are kept on disk, as the rows are."""
+
+    def close(self) -> None:
+        """Remove the temporary file."""
+        self._seen.close()
 
     @property
     def has_work(self) -> bool:
@@ -237,44 +242,27 @@ class _Importer:
 
     def preview(self) -> None:
         """Show what would become of each row. What was sent before is not looked at again."""
-        for line, done in self._compare():
-            self._note(line, done, {CREATED, CHANGED, REFUSED})
-            self._previewed |= _overwritten_by(line, done)
+        with _progress("Comparing with the store", self._sheet.accepted) as advance:
+            for piece, lines in imports.split(self._sheet):
+                found = [] if piece in self._plan.begun else self._send(piece, self._read(lines), preview=True).lines
+                for done in found:
+                    self._note(lines[done.number], done, {CREATED, CHANGED, REFUSED})
+                self._seen.add([done.before for done in found])
+                advance(len(lines))
         if begun := self._sheet.accepted - self._counts.total():
             out.print(f"{count_rows(begun)} imported before as “{self._plan.reference}”.")
             out.print("They are not booked twice. To book them again, give a new --reference.")
         self._sum_up("Would be")
 
-    def show_changes_since_preview(self) -> bool:
-        """Show the rows that would now overwrite other values than in the preview, and tell whether there are any."""
-        count = 0
-        for line, done in self._compare():
-            if unseen := _overwritten_by(line, done) - self._previewed:
-                self._previewed |= unseen
-                count += 1
-                if count <= self._shown:
-                    out.print(f"  {describe_outcome(self._sheet, line, done)}")
-        if count:
-            out.print(f"{count_rows(count)} would overwrite what somebody has changed since the preview.")
-        return bool(count)
-
-    def _compare(self) -> Iterator[tuple[Line, runs.Line]]:
-        """Yield each row that was not sent before, with what would become of it now."""
-        with _progress("Comparing with the store", self._sheet.accepted) as advance:
-            for piece, lines in imports.split(self._sheet):
-                if piece not in self._plan.begun:
-                    yield from zip(lines, self._send(piece, lines, preview=True).lines, strict=True)
-                advance(len(lines))
-
     def run(self) -> None:
-        """Change the store."""
+        """Change the store. A row is refused if somebody has changed its values since the preview."""
         self._counts.clear()
         self._refusals.clear()
         done = 0
         try:
             with _progress("Importing", self._sheet.accepted) as advance:
-                for piece, lines in imports.split(self._sheet):
-                    for line, result in zip(lines, self._send(piece, lines).lines, strict=True):
+                for (piece, lines), seen in zip(imports.split(self._sheet), self._seen, strict=True):
+                    for line, result in zip(lines, self._send(piece, self._read(lines, seen)).lines, strict=True):
                         self._note(line, result, {REFUSED, UNKNOWN})
                     advance(len(lines))
                     done += len(lines)
@@ -301,10 +289,17 @@ class _Importer:
         counts += [f"{count:,} {what}" for what, count in others.items() if count]
         out.print(f"{title} {', '.join(counts) or 'nothing'}")
 
-    def _send(self, piece: int, lines: list[Line], *, preview: bool = False) -> Batch:
-        """Send a piece until each of its rows has an outcome, or `PATIENCE_S` are over."""
+    def _read(self, lines: list[Line], seen: Sequence[dict[str, Any] | None] = ()) -> list[dict[str, Any]]:
+        """Return lines as a batch takes them, each with what its preview saw."""
         kind = self._sheet.kind.batch_kind
         given = read_lines(kind, [line.values for line in lines])
+        if seen and kind in COMPARED_KINDS:
+            return [values | {EXPECTED: before} for values, before in zip(given, seen, strict=True)]
+        return given
+
+    def _send(self, piece: int, given: list[dict[str, Any]], *, preview: bool = False) -> Batch:
+        """Send a piece until each of its rows has an outcome, or `PATIENCE_S` are over."""
+        kind = self._sheet.kind.batch_kind
         end = time.monotonic() + PATIENCE_S
         while True:
             try:
@@ -330,17 +325,6 @@ class _Importer:
             self._refusals[line.row] = done.problem.message
         if done.outcome in outcomes and self._counts[done.outcome] <= self._shown:
             out.print(f"  {describe_outcome(self._sheet, line, done)}")
-
-
-def _overwritten_by(line: Line, done: runs.Line) -> set[int]:
-    """Return a hash of each stored value that a row replaces. Stock is left out, because every sale changes it.
-
-    A row that creates something replaces its absence: a colleague may just have retired the product.
-    """
-    if done.outcome == CREATED:
-        return {hash((line.row, CREATED))}
-    before = done.before if done.outcome == CHANGED and done.before else {}
-    return {hash((line.row, field, str(value))) for field, value in before.items() if field != "quantity"}
 
 
 def _undo(reference: str) -> None:

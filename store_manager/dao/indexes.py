@@ -11,7 +11,7 @@ from cassandra.cqlengine.connection import get_session
 from cassandra.query import UNSET_VALUE
 
 from store_manager.dao.write_times import NEVER, read_write_time
-from store_manager.database.queries import param, params, prepare, run_batch
+from store_manager.database.queries import Query, param, params, prepare, run_batch
 from store_manager.database.statements import Statement
 
 if TYPE_CHECKING:
@@ -26,6 +26,12 @@ SETTLED_S = 120
 
 MAX_CHECKED = 1_000
 """How many rows of a partition one statement looks for."""
+
+MAX_SHARED_PARTITIONS, MAX_SHARED_ROWS = 10, 16
+"""How much a batch of several partitions has. Cassandra warns of more partitions, and of more than 5 KiB."""
+
+MAX_BATCH_ROWS = 500
+"""How many rows a batch of one partition has."""
 
 
 class IndexRow(NamedTuple):
@@ -132,6 +138,24 @@ def split(given: Iterable[IndexRow]) -> list[list[IndexRow]]:
     return batches
 
 
+def group_by_partition(parts: Iterable[BatchPart]) -> list[list[BatchPart]]:
+    """Return the writes of many resources in few batches: one for each partition, which small partitions share."""
+    partitions = defaultdict(list)
+    for part in parts:
+        query = cast("Query[Any]", part[0])
+        partitions[query, query.partition_of(part[1])].append(part)
+    batches: list[list[BatchPart]] = []
+    sharing = MAX_SHARED_PARTITIONS
+    for some in sorted(partitions.values(), key=len):
+        if sharing < MAX_SHARED_PARTITIONS and len(batches[-1]) + len(some) <= MAX_SHARED_ROWS:
+            batches[-1] += some
+            sharing += 1
+        else:
+            batches += [some[start : start + MAX_BATCH_ROWS] for start in range(0, len(some), MAX_BATCH_ROWS)]
+            sharing = 1 if len(some) < MAX_SHARED_ROWS else MAX_SHARED_PARTITIONS
+    return batches
+
+
 def add(rows: Sequence[IndexRow], *, as_of: datetime | None = None, others: Iterable[BatchPart] = ()) -> None:
     """Add rows in one batch with `others`. `as_of` (UTC) applies to the dated tables.
 
@@ -139,10 +163,10 @@ def add(rows: Sequence[IndexRow], *, as_of: datetime | None = None, others: Iter
     directory's once a process, then those of the rows. One may be written without another.
     """
     announcements = {row: part for row in rows if (part := row.table.find_announcement(row))}
-    _send(list(announcements.values()))
+    send(list(announcements.values()))
     for row in announcements:
         row.table.note_announced(row)
-    _send([*(row.addition(as_of if row.table.is_dated else None) for row in rows), *others])
+    send([*(row.addition(as_of if row.table.is_dated else None) for row in rows), *others])
 
 
 def remove(
@@ -154,12 +178,16 @@ def remove(
     Consistency: the write level. Idempotent. Partitions: those of the rows.
     """
     until = datetime.now(UTC) + timedelta(seconds=SETTLED_S) if for_good else None
-    _send([*(row.removal(until or (as_of if row.table.is_dated else None)) for row in rows), *others])
+    send([*(row.removal(until or (as_of if row.table.is_dated else None)) for row in rows), *others])
     for row in rows:
         row.table.note_removed(row)
 
 
-def _send(parts: list[BatchPart]) -> None:
+def send(parts: list[BatchPart]) -> None:
+    """Send writes of index rows as one batch.
+
+    Consistency: the write level. Idempotent. Partitions: those of the rows. One may be written without another.
+    """
     if parts:
         run_batch(parts)
 

@@ -30,6 +30,15 @@ def may_miss(read: int, write: int, replicas: int) -> bool:
     return required_replicas(read, replicas) + required_replicas(write, replicas) <= replicas
 
 
+def serial_reads_see(write: int, serial: int) -> bool:
+    """Return whether every quorum of a serial level has a replica that acknowledged a plain write, in any cluster."""
+    if write == ConsistencyLevel.LOCAL_QUORUM:
+        return bool(serial == ConsistencyLevel.LOCAL_SERIAL)
+    if write == ConsistencyLevel.QUORUM:
+        return bool(serial == ConsistencyLevel.SERIAL)
+    return bool(write == ConsistencyLevel.ALL)
+
+
 def describe_gaps(read: str, write: str, replicas: int) -> list[str]:
     """Return a warning for each way in which these levels can lose data.
 

@@ -62,6 +62,7 @@ class Query(Statement, Generic[RowT]):
                 raise QueryException(f"A placeholder needs a name other than `level`: {self.cql}")
             self._order.append(value.name if isinstance(value, Param) else marker)
         self.names = frozenset(self._order) - self._constants.keys()
+        self._key_positions = [self._order.index(name) for name in model._partition_keys if name in self._order]
         self._is_insert = isinstance(statement, cql.InsertStatement)
         self._validated = [
             (self._order.index(clause.value.name), column)
@@ -116,6 +117,10 @@ class Query(Statement, Generic[RowT]):
     def part(self, row: RowT | None = None, /, **values: Any) -> BatchPart:
         """Return this write as a part for `run_batch`."""
         return self, self.bind(row, **values)
+
+    def partition_of(self, bound: list[Any]) -> tuple[Any, ...]:
+        """Return the partition key among the values of a part."""
+        return tuple(bound[position] for position in self._key_positions)
 
 
 def _has_rules(column: columns.Column) -> bool:

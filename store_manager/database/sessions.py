@@ -128,6 +128,11 @@ class PreparingSession:
         """The statements that are prepared now."""
         return tuple(self._prepared)
 
+    @property
+    def serial_reads_see_writes(self) -> bool:
+        """Whether each serial read meets a replica that has acknowledged a plain write."""
+        return levels.serial_reads_see(self._profiles[Kind.WRITE].consistency_level, self._serial_level)
+
     def prepare_all(self, statements: Iterable[Statement]) -> None:
         """Prepare these statements, so that no request has to wait for that. Raises as `execute`."""
         for statement in statements:

@@ -35,31 +35,19 @@ def test_errand_06_a_catalogue_comes_in_once_with_its_stock_and_is_undone(page, 
     assert (find(site, new), find(site, known["sku"])["name"]) == (None, "Cup")
 
 
-def test_an_import_shows_a_colleague_s_change_before_it_overwrites_it(page, site, tmp_path):
-    tea, same, file = site.product(quantity=50), site.product(), tmp_path / "prices.csv"
-    file.write_text(f"SKU,Price\n{tea['sku']},7.00\n{same['sku']},{same['price']}\n")
+def test_an_import_keeps_what_a_colleague_has_changed_or_retired_since_its_preview(page, site, tmp_path):
+    tea, same, retired, file = site.product(quantity=50), site.product(), site.product(), tmp_path / "prices.csv"
+    prices = ((tea, "7.00"), (same, same["price"]), (retired, "7.00"))
+    file.write_text("\n".join(["SKU,Name,Price", *(f"{one['sku']},{one['name']},{price}" for one, price in prices)]))
     page.open("/office#/import")
     preview(page, file)
-    page.see("Changed: 1 Unchanged: 1")
+    page.see("Changed: 2 Unchanged: 1")
     site.post("/batches/prices", {"lines": [{"sku": same["sku"], "price": "11.11"}]})
+    products.retire(UUID(retired["product_id"]), None)
     page.click("Import these rows")
-    page.see("somebody has changed a value that row 3 overwrites", "Changed: 2", f"11.11 → {same['price']}")
-    assert [find(site, one["sku"])["price"] for one in (tea, same)] == [tea["price"], "11.11"]
-    page.click("Import these rows")
-    page.see("The import is done.")
-    assert [find(site, one["sku"])["price"] for one in (tea, same)] == ["7.00", same["price"]]
-
-
-def test_an_import_asks_before_it_creates_a_product_that_a_colleague_has_retired(page, site, tmp_path):
-    tea, file = site.product(), tmp_path / "tea.csv"
-    file.write_text(f"SKU,Name,Price\n{tea['sku']},Tea,7.00\n")
-    page.open("/office#/import")
-    preview(page, file)
-    page.see("Changed: 1")
-    products.retire(UUID(tea["product_id"]), None)
-    page.click("Import these rows")
-    page.see("Nothing is imported yet", "New: 1")
-    assert find(site, tea["sku"]) is None
+    page.see("except for 2 refused rows", f"{same['sku']} · Somebody has changed this since the preview")
+    assert [find(site, one["sku"])["price"] for one in (tea, same)] == ["7.00", "11.11"]
+    assert find(site, retired["sku"]) is None
 
 
 def test_a_french_preview_writes_prices_with_a_comma(page, site, tmp_path):

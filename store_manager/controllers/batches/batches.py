@@ -14,6 +14,7 @@ from store_manager.http import problems
 from store_manager.http.access import require_exemption_allowed, require_operation
 from store_manager.http.contexts import store
 from store_manager.http.fields import (
+    COST_IS_SHOWN,
     Convert,
     FlagField,
     IdField,
@@ -65,6 +66,8 @@ from store_manager.models.batches import (
 from store_manager.services.access.roles import CLERK, MANAGER, OWNER
 from store_manager.services.batches import runs
 from store_manager.services.batches.balance_lines import CREDIT, has_balances
+from store_manager.services.batches.previews import EXPECTED, HIDDEN
+from store_manager.services.catalogue import products
 from store_manager.services.money.opening_balances import MAX_CODE_LENGTH
 
 if TYPE_CHECKING:
@@ -86,6 +89,19 @@ class ProblemField(ObjectField):
     """The problem that the single call would answer."""
 
     answered_as: ClassVar[Convert | None] = _describe_problem
+
+
+class ExpectedField(ObjectField):
+    """The values that a preview showed. They are only compared, so they need not keep the limits of new values."""
+
+    expects = "an object"
+
+    def convert(self, given: Any) -> Any:
+        """Return the values. A caller who does not see costs can't say which one there was."""
+        if not isinstance(given, dict):
+            return super().convert(given)
+        hidden = () if COST_IS_SHOWN.get() else products.PRODUCTS.confidential
+        return {name: HIDDEN if name in hidden else value for name, value in given.items()}
 
 
 def _outcome_field(description: str, *outcomes: str, **options: Any) -> TextField:
@@ -170,6 +186,14 @@ _QUANTITY = WholeField(
 )
 _COUNTED_AT = TimeField(description="When `quantity` was counted: the movements since then are added. By default, now")
 _PRICE = given_field(Product.column("price"))
+_EXPECTED: Fields = {
+    EXPECTED: ExpectedField(
+        description="The `from` of this line in a preview, also if that is null. The line is then refused with "
+        "`VERSION_STALE` if it would replace another value, or create what was removed since. Stock is not compared",
+        nullable=True,
+        example={"price": "29.99"},
+    )
+}
 
 
 def _input_of(name: str, line: Fields, *, example: dict[str, Any] | None = None, others: Fields | None = None) -> Input:
@@ -207,12 +231,13 @@ PRODUCT_BATCH = _input_of(
             description="Units on hand; replaces an existing count", limits=_QUANTITY.limits, example=42
         ),
         "counted_at": _COUNTED_AT,
+        **_EXPECTED,
     },
     example={"sku": "MOUSE-7", "name": "Gamer mouse", "price": "29.99", "initial_quantity": 42},
 )
 PRICE_BATCH = _input_of(
     "Price",
-    {**_PRODUCT_NAMES, "price": _PRICE},
+    {**_PRODUCT_NAMES, "price": _PRICE, **_EXPECTED},
     example={"sku": "MOUSE-7", "price": "24.99"},
     others={
         "category": given_field(Product.column("category"), required=False),
@@ -252,6 +277,7 @@ CUSTOMER_BATCH = _input_of(
             limits=_PRICE.limits,
             example="20.00",
         ),
+        **_EXPECTED,
     },
     example={"name": "Jane Doe", "email": "jd@example.ca"},
 )

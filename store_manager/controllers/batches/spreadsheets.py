@@ -3,7 +3,9 @@
 from __future__ import annotations
 
 import io
-from contextlib import suppress
+import threading
+import time
+from contextlib import contextmanager, suppress
 from dataclasses import replace
 from types import SimpleNamespace
 from typing import TYPE_CHECKING, Any
@@ -14,7 +16,8 @@ from flask_restx import Namespace
 from flask_restx import fields as restx
 
 from store_manager.controllers.batches.line_checks import check_line, read_lines
-from store_manager.errors import FieldError, ReferenceTaken, RequestInvalid, SpreadsheetUnreadable
+from store_manager.database import context
+from store_manager.errors import Contended, FieldError, ReferenceTaken, RequestInvalid, SpreadsheetUnreadable
 from store_manager.http.access import may, require_operation
 from store_manager.http.contexts import store
 from store_manager.http.fields import FlagField, ObjectField, TextField, TimeField, WholeField
@@ -33,6 +36,8 @@ from store_manager.spreadsheets.numbers import DECIMAL_SIGNS
 from store_manager.spreadsheets.options import DATE_ORDERS, Hints, Limits
 
 if TYPE_CHECKING:
+    from collections.abc import Iterator
+
     from flask import Flask, Response
     from werkzeug.wrappers import Response as BaseResponse
 
@@ -41,8 +46,25 @@ if TYPE_CHECKING:
 
 ns = Namespace("spreadsheets", description="Files of products, prices, costs, stock, customers or past sales")
 
-LIMITS = Limits(rows=5_000, file_bytes=2_000_000, unpacked_bytes=50_000_000, elements=400_000, in_child_process=True)
+LIMITS = Limits(
+    rows=100_000, file_bytes=20_000_000, unpacked_bytes=120_000_000, elements=4_000_000, in_child_process=True
+)
 """How large a file one call reads; the command line reads larger ones."""
+
+READING_S = 240.0
+"""How long one call may take, in place of `REQUEST_TIMEOUT_S`. It changes no stock and no order."""
+
+SMALL_FILE_BYTES = 2_000_000
+_large_file = threading.Lock()
+"""A process reads one larger file at a time, which bounds its memory."""
+
+
+class _CompactObjectField(ObjectField):
+    """An object that becomes JSON at once. As a dict, each of 100,000 would take several times the memory."""
+
+    def format(self, value: Any) -> Any:
+        """Return the JSON."""
+        return orjson.Fragment(orjson.dumps(super().format(value)).decode())
 
 
 def _named(description: str, example: str, *options: str, nullable: bool = False) -> TextField:
@@ -63,7 +85,7 @@ _ROW = Representation(
     "SpreadsheetLine",
     {
         "row": WholeField(required=True, description="The row of the file", example=7),
-        "values": ObjectField(
+        "values": _CompactObjectField(
             required=True, description="A line for `/batches`", example={"sku": "MOUSE-7", "price": "29.99"}
         ),
     },
@@ -191,13 +213,13 @@ def _show(sheet: Sheet, plan: Plan) -> dict[str, Any]:
             SimpleNamespace(**one, field=in_lines.get(one["read_as"], one["read_as"]))
             for one in sheet.layout.describe()
         ],
-        "lines": [line for line in sheet.lines if not line.refused],
-        "wrong": [
+        "lines": (line for line in sheet.lines if not line.refused),
+        "wrong": (
             SimpleNamespace(cell=one.place, reason=one.reason, message=one.message, refuses_row=line.refused)
             for line in sheet.lines
             for one in line.wrong
-        ],
-        "skipped": [SimpleNamespace(**one._asdict()) for one in sheet.skipped],
+        ),
+        "skipped": (SimpleNamespace(**one._asdict()) for one in sheet.skipped),
         "notes": sheet.notes(),
         "has_new_costs": sheet.has_new_costs,
     }
@@ -229,6 +251,20 @@ def _write_corrections(sheet: Sheet, plan: Plan) -> str:
     return file.getvalue()
 
 
+@contextmanager
+def _turn_to_read(file: bytes) -> Iterator[None]:
+    """Give a file the time that it needs. Raises `Contended` for a large one while another is read."""
+    is_large = len(file) > SMALL_FILE_BYTES
+    if is_large and not _large_file.acquire(blocking=False):
+        raise Contended("The store is reading another large file; send this one again in a minute.")
+    try:
+        with context.statements(end_s=time.monotonic() + READING_S):
+            yield
+    finally:
+        if is_large:
+            _large_file.release()
+
+
 @ns.route("")
 class Spreadsheets(StoreResource):
     """Files that become lines."""
@@ -248,9 +284,9 @@ class Spreadsheets(StoreResource):
         """Read a CSV file or a workbook, and import nothing.
 
         A workbook may be `.xlsx`, `.xls` or `.ods`. The response has the lines that `POST /batches/...` takes, and
-        every wrong cell by its place. A file may have 5,000 rows. If its columns are not clear, the problem lists them
-        as `columns`. If it can be read in several ways, the problem also has `choices`: each has a `label` for people,
-        and the `kind` and `columns` to send the file with.
+        every wrong cell by its place. A file may have 100,000 rows. If its columns are not clear, the problem lists
+        them as `columns`. If it can be read in several ways, the problem also has `choices`: each has a `label` for
+        people, and the `kind` and `columns` to send the file with.
         """
         if query["remember"]:
             require_operation("batch_products")
@@ -264,7 +300,10 @@ class Spreadsheets(StoreResource):
             },
         )
         target = replace(imports.target_of(store().settings, check_line), may=may)
-        with reading.read(io.BytesIO(file), target, hints=hints, limits=LIMITS, language=query["language"]) as sheet:
+        with (
+            _turn_to_read(file),
+            reading.read(io.BytesIO(file), target, hints=hints, limits=LIMITS, language=query["language"]) as sheet,
+        ):
             reference = query["reference"] or imports.reference_of(sheet, query["name"] or "", query["language"])
             plan = imports.plan(sheet, reference)
             if query["remember"]:

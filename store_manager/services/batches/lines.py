@@ -5,18 +5,19 @@ from __future__ import annotations
 from abc import ABC, abstractmethod
 from dataclasses import dataclass, field
 from datetime import timedelta
+from functools import partial
 from typing import TYPE_CHECKING, Any, NamedTuple
 from uuid import UUID, uuid5
 
 from store_manager.errors import FieldError, ReferenceInvalid, RequestInvalid, StoreError
 from store_manager.models.batches import UNKNOWN, BatchLine
+from store_manager.services.batches import steps
 from store_manager.services.catalogue import products
 from store_manager.services.common.idempotency_keys import IdempotencyKey
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Hashable, Iterable
 
-    from store_manager.database.queries import BatchPart
     from store_manager.models.products import Product
 
 MAX_NOTE = 500
@@ -41,7 +42,7 @@ class Line:
     `given` are its values, by the names of the API; a batch that is looked up has none. `before` and `after` are the
     fields that it changes; what was created has no `before`. `outcome` is one of `store_manager.models.batches`;
     `taken_back` is the outcome of taking it back, None until somebody tries. `was_tried` says that an earlier call may
-    have done what this one is to do.
+    have done what this one is to do. If the line `was_previewed`, `expected` is the `before` of that preview.
     """
 
     number: int
@@ -54,6 +55,8 @@ class Line:
     problem: Problem | None = None
     taken_back: str | None = None
     was_tried: bool = False
+    was_previewed: bool = False
+    expected: dict[str, Any] | None = None
 
     @property
     def planned_id(self) -> UUID:
@@ -84,8 +87,6 @@ class Batch:
     head: BatchLine
     lines: list[Line]
     currency: str = ""
-    afterwards: list[BatchPart] = field(default_factory=list)
-    """Writes that may be lost, and are sent together once the lines are done."""
 
     def operation_id_of(self, line: Line, step: str = "") -> UUID:
         """Return the id under which a step of a line is done once."""
@@ -115,6 +116,10 @@ class Kind(ABC):
     @abstractmethod
     def preview(self, lines: list[Line]) -> None:
         """Note the outcome that each of these planned lines would have now."""
+
+    def do_all(self, batch: Batch, lines: list[Line]) -> None:
+        """Do these planned lines, and note the outcome of each. Raises no `StoreError`."""
+        steps.act_on_each(lines, partial(self.do, batch))
 
     @abstractmethod
     def do(self, batch: Batch, line: Line) -> str:

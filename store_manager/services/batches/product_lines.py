@@ -7,13 +7,13 @@ from typing import TYPE_CHECKING, Any
 
 from store_manager.dao import stocks
 from store_manager.errors import Conflict, FieldError, RequestInvalid
-from store_manager.models.batches import CHANGED, CREATED, UNCHANGED
+from store_manager.models.batches import CHANGED, REFUSED, UNCHANGED
 from store_manager.models.exposure import changeable_columns, exposure_of
 from store_manager.models.product_details import DEFAULTS, FIXED
 from store_manager.models.products import Product
-from store_manager.services.batches import stock_lines
+from store_manager.services.batches import new_products, stock_lines
 from store_manager.services.batches.lines import Batch, Line, find_products, refuse_repeated
-from store_manager.services.batches.resources import ResourceKind, changed_since_error, has_values
+from store_manager.services.batches.resources import ResourceKind, changed_since_error, has_values, refuse_overtaken
 from store_manager.services.catalogue import products, rules
 from store_manager.services.stock import balances
 from store_manager.services.stock.balances import UnitsChange
@@ -30,8 +30,8 @@ MAX_PRICE = exposure_of(Product.column("price")).limits["maximum"]
 class ProductKind(ResourceKind):
     """New products, and new values for those whose SKU exists.
 
-    A line writes the product first and its stock second; an undo goes the other way. After a crash between the two, the
-    line has no outcome, and the next call finds which step is left.
+    A line that is done by itself writes the product first and its stock second; an undo goes the other way. After a
+    crash between the two, the line has no outcome, and the next call finds which step is left.
     """
 
     resource = products.PRODUCTS
@@ -73,12 +73,16 @@ class ProductKind(ResourceKind):
             if line.before is None or expected.before != expected.after:
                 _note_units(line, expected)
 
+    def do_all(self, batch: Batch, lines: list[Line]) -> None:
+        """Create the new products together, and then do the other lines one by one."""
+        new, known = [line for line in lines if line.before is None], [one for one in lines if one.before is not None]
+        super().do_all(batch, new_products.create_all(batch, new) + known)
+        for line in new:
+            if line.outcome == REFUSED:  # its draft and the stock of that draft stay, but are no product
+                line.product_id = None
+
     def do(self, batch: Batch, line: Line) -> str:
         """Create or change the product, then count its stock."""
-        if line.before is None and line.after and "quantity" in line.after and not line.was_tried:
-            product = self.create(_without_stock(line), batch, batch.key_of(line))
-            stock_lines.count_new(batch, line, product, line.after["quantity"])
-            return CREATED
         outcome = super().do(batch, _without_stock(line))
         if "quantity" not in (line.after or {}):
             return outcome
@@ -98,7 +102,7 @@ class ProductKind(ResourceKind):
         """Restore the former values and stock; retire a new product that nobody has changed, stocked or ordered."""
         if line.before is not None and "quantity" not in line.before:
             return super().undo(batch, line)
-        product, own = self.resource.find(line.planned_id), _without_stock(line)
+        product, own = self.find_created(line), _without_stock(line)
         if product is None:  # it was retired since, or never created
             return UNCHANGED
         if own.before is not None:
@@ -142,4 +146,5 @@ class PriceKind(ProductKind):
             if line.given["price"] > MAX_PRICE:  # a percentage can lead there
                 problem = FieldError("price", f"must be at most {MAX_PRICE}")
                 line.note_error(RequestInvalid(f"A price can be at most {MAX_PRICE}.", [problem]))
+        refuse_overtaken(lines)
         refuse_repeated(lines, lambda line: [line.product_id])

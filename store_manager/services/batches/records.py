@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import json
 from contextlib import suppress
+from dataclasses import replace
 from datetime import timedelta
 from decimal import Decimal
-from functools import partial
 from typing import Any
 from uuid import uuid4
 
@@ -17,14 +17,11 @@ from store_manager.models.batches import CUSTOMERS, REFUSED, UNKNOWN, BatchLine
 from store_manager.models.order_money import read_amounts
 from store_manager.models.product_details import ProductDetails
 from store_manager.services.batches.lines import Batch, Line, Problem
-from store_manager.services.common import clocks, outcomes, parallel
+from store_manager.services.common import clocks, outcomes
 from store_manager.services.common.texts import identity_of
 
 SCOPE = "BATCH"
 """Where the list of changes has the batches; those with a reference are also listed under it."""
-
-MAX_WRITES = 10
-"""How many of the writes after the lines one statement has. Cassandra warns of more partitions."""
 
 LATE = timedelta(seconds=5)
 """How long after its call a write may still arrive, by the clock of another server."""
@@ -58,12 +55,6 @@ def finish(batch: Batch, lines: list[Line]) -> None:
     is_late = any(line.problem is not None and line.problem.code == OutcomeUnknown.code for line in lines)
     with suppress(DatabaseUnavailable, OutcomeUnknown):
         batches.change(batch.head, _rows_of(batch, lines), busy_until=clocks.now() + LATE if is_late else None)
-        writes = batch.afterwards
-        sends = [
-            partial(changes.add, writes[start : start + MAX_WRITES]) for start in range(0, len(writes), MAX_WRITES)
-        ]
-        if sends:
-            parallel.run(*sends, pool="batches")
 
 
 def read(recorded: list[BatchLine], sent: Batch | None = None) -> Batch:
@@ -73,9 +64,8 @@ def read(recorded: list[BatchLine], sent: Batch | None = None) -> Batch:
     """
     lines = []
     for row in recorded:
-        line = Line(
-            row.line,
-            sent.lines[row.line].given if sent else {},
+        line = replace(
+            sent.lines[row.line] if sent else Line(row.line),
             product_id=row.product_id,
             user_id=row.user_id,
             before=_read_values(row.before),

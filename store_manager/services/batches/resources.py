@@ -11,6 +11,7 @@ from store_manager.dao import conditional
 from store_manager.errors import Conflict, Contended, FieldError, ReferenceInvalid, RequestInvalid, VersionStale
 from store_manager.models.batches import CHANGED, CREATED, UNCHANGED
 from store_manager.services.batches.lines import Batch, Kind, Line, refuse_repeated
+from store_manager.services.batches.previews import require_as_previewed
 from store_manager.services.customers import users
 from store_manager.services.orders import finding
 from store_manager.services.shop import shop
@@ -46,6 +47,7 @@ class ResourceKind(Kind):
                 self._compare(line, row)
             else:
                 self._plan_new(line)
+        refuse_overtaken(lines)
         refuse_repeated(lines, self._things_of)
         # Decided before any line runs: otherwise a value that another line releases would be free only by chance.
         possible = [line for line in lines if line.problem is None]
@@ -128,11 +130,15 @@ class ResourceKind(Kind):
         """End what the line created; give back the former values, if those of the line are still there."""
         if line.before is not None and line.after is not None:
             return CHANGED if self._replace(line.planned_id, line.after, line.before) else UNCHANGED
-        row = self.resource.find(line.planned_id)
+        row = self.find_created(line)
         if row is None:  # it ended since, or was never created
             return UNCHANGED
         self.end(row)
         return CHANGED
+
+    def find_created(self, line: Line) -> Any:
+        """Return the active row of a line, or None. An unfinished creation is first decided for good."""
+        return (self.resource.abandon if line.was_tried else self.resource.find)(line.planned_id)
 
     def end(self, row: Any) -> None:
         """End a row that a line created."""
@@ -154,6 +160,16 @@ class ResourceKind(Kind):
                 self.resource.change(row_id, after, row.version)
                 return True
         raise Contended(f"Other requests keep changing this {self.resource.noun}; nothing was changed.")
+
+
+def refuse_overtaken(lines: list[Line]) -> None:
+    """Note a problem for each planned line whose values somebody has changed since its preview."""
+    for line in lines:
+        if line.problem is None:
+            try:
+                require_as_previewed(line)
+            except VersionStale as error:
+                line.note_error(error)
 
 
 def changed_since_error() -> VersionStale:
@@ -202,6 +218,7 @@ class CustomerKind(ResourceKind):
         """Create or change a customer; after a crash, the values are those that were sent again."""
         if line.was_tried and line.before:
             self._compare(line, users.get(line.planned_id))
+            require_as_previewed(line)
             super().do(batch, line)
             return CHANGED
         return super().do(batch, line)

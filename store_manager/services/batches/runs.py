@@ -2,6 +2,7 @@
 
 1. What each line names is read, and the batch is written with what each line will change.
 2. The lines are done, some at a time in parallel, each as the single call does it, and once under an id of its own.
+   New products go through the steps of their creation together (`new_products`).
 3. The outcomes are written, all by one statement.
 
 If the process dies between two lines, the record names every line that may have been done, without an outcome:
@@ -22,15 +23,7 @@ from store_manager.dao import batches as rows
 from store_manager.dao import changes as change_rows
 from store_manager.dao import listings
 from store_manager.database import context
-from store_manager.errors import (
-    BatchNotFound,
-    Contended,
-    DatabaseUnavailable,
-    KeyInUse,
-    OutcomeUnknown,
-    SchemaBehind,
-    StoreError,
-)
+from store_manager.errors import BatchNotFound, Contended, KeyInUse
 from store_manager.models.batches import (
     ADJUSTMENTS,
     BALANCES,
@@ -49,19 +42,19 @@ from store_manager.models.batches import (
 from store_manager.models.changes import KEPT_DAYS
 from store_manager.money import round_amount
 from store_manager.services.access import callers
-from store_manager.services.batches import categories, records
+from store_manager.services.batches import categories, records, steps
 from store_manager.services.batches.balance_lines import CustomerWithCreditKind, GiftCardKind
 from store_manager.services.batches.history_lines import HistoryKind
 from store_manager.services.batches.lines import Batch, Kind, Line, Problem
+from store_manager.services.batches.previews import EXPECTED
 from store_manager.services.batches.product_lines import PriceKind, ProductKind
 from store_manager.services.batches.records import scopes_of
 from store_manager.services.batches.stock_lines import StockKind
-from store_manager.services.common import clocks, parallel
+from store_manager.services.common import clocks, upgrades
 from store_manager.services.common.idempotency_keys import IdempotencyKey, derive_id
 from store_manager.services.common.pages import Page, decode_cursor, encode_cursor
 
 if TYPE_CHECKING:
-    from collections.abc import Callable
     from decimal import Decimal
 
 __all__ = ["Batch", "Line", "Problem", "find_page", "get", "key_of", "reprice", "run", "undo"]
@@ -69,18 +62,8 @@ __all__ = ["Batch", "Line", "Problem", "find_page", "get", "key_of", "reprice", 
 LEASE_S = 30.0
 """How long one call works on a batch at most; a request may have less time."""
 
-AT_ONCE = 16
-"""How many lines are done at once. Their writes share the replicas' syncs of the commit log."""
-
 SHARE_OF_LINES = 0.85
 """Which part of the time that is left the lines have; the rest is for writing their outcomes."""
-
-MIN_LINE_S = 0.3
-"""With less time left, no line is begun."""
-
-
-UNDECIDED = (DatabaseUnavailable, OutcomeUnknown, SchemaBehind, KeyInUse)
-"""The errors after which a line is `unknown`, and not refused: the same call sent again may do it."""
 
 
 def key_of(kind: str, text: str) -> IdempotencyKey:
@@ -103,7 +86,8 @@ def run(
     A line has the values that the API takes, by name, such as `{"sku": "MOUSE-7", "delta": 30, "reason": "RECEIVED"}`.
     One that is `refused` changed nothing, and its `problem` says why. One that is `unknown` may have been done, or was
     not reached in time: the same call with the same key finishes it. With `preview` nothing is changed, and the
-    outcomes are what would come now. `currency` is that of the store, which new products need.
+    outcomes are what would come now. `currency` is that of the store, which new products need. A line of a
+    product, a price or a customer may have the `before` of its preview as `expected` (`previews`).
 
     Raises `DatabaseUnavailable` if nothing was begun; with a key also `KeyReused` and `KeyInUse`.
     """
@@ -111,12 +95,13 @@ def run(
         raise ValueError(f"a batch of {len(lines)} lines")
     if kind in (PRODUCTS, HISTORY) and not (preview or currency):
         raise ValueError("new products and sales need a currency")
-    head = BatchLine(kind=kind, reference=reference, note=note, request_digest=_digest_of(reference, note, lines))
-    batch = Batch(head, _lines_of(lines), currency)
+    read = _lines_of(lines)
+    digest = _digest_of(reference, note, [line.given for line in read])  # a repeated call may have had no preview
+    batch = Batch(BatchLine(kind=kind, reference=reference, note=note, request_digest=digest), read, currency)
     with context.deadline(LEASE_S):
         if preview:
             return _preview(batch)
-        recorded = _find_first_call(head, key)
+        recorded = _find_first_call(batch.head, key)
         return _carry_out(records.read(recorded, batch) if recorded else batch, key)
 
 
@@ -156,7 +141,10 @@ def _add_percent(price: Decimal, percent: Decimal, currency: str) -> Decimal:
 
 
 def _lines_of(given: list[dict[str, Any]]) -> list[Line]:
-    return [Line(number, values) for number, values in enumerate(given)]
+    lines = [Line(number, dict(values), was_previewed=EXPECTED in values) for number, values in enumerate(given)]
+    for line in lines:
+        line.expected = line.given.pop(EXPECTED, None)
+    return lines
 
 
 def _digest_of(*values: Any) -> str:
@@ -192,11 +180,14 @@ def _carry_out(batch: Batch, key: IdempotencyKey | None) -> Batch:
     if is_new:
         head.batch_id, head.created_at = key.resource_id if key else uuid4(), clocks.now()
         head.created_by = callers.caller_name()
+    elif not upgrades.is_finished():
+        upgrades.read()  # the first call may have seen the gate open, and left what only such a call can finish
     kind.plan([line for line in todo if not line.was_tried])
     _refuse_problems(todo)
     if not records.begin(batch, todo, is_new=is_new):
         raise KeyInUse("The first request with this idempotency key is still being processed.")
-    _do_all([line for line in todo if line.outcome != REFUSED], partial(kind.do, batch), "outcome")
+    with steps.share_of_time(SHARE_OF_LINES):
+        kind.do_all(batch, [line for line in todo if line.outcome != REFUSED])
     records.finish(batch, todo)
     return batch
 
@@ -205,40 +196,6 @@ def _refuse_problems(lines: list[Line]) -> None:
     for line in lines:
         if line.problem is not None:
             line.outcome = REFUSED
-
-
-def _do_all(lines: list[Line], act: Callable[[Line], str], noted_as: str) -> None:
-    """Act on these lines, `AT_ONCE` at a time, and note the outcome of each as this attribute.
-
-    The lines of one product run in their order. A line is `unknown` if the database did not answer, if it was not begun
-    in time, or if an earlier line of its product is `unknown`.
-    """
-    groups: dict[UUID, list[Line]] = {}
-    for line in lines:
-        groups.setdefault(line.planned_id, []).append(line)
-    waiting = iter(groups.values())  # shared: each thread takes the next group
-
-    def act_on_next_lines() -> None:
-        for group in waiting:
-            outcome = None
-            for line in group:
-                outcome = _try_line(line, act, is_blocked=outcome == UNKNOWN)
-                setattr(line, noted_as, outcome)
-
-    with context.deadline(context.require_time() * SHARE_OF_LINES):
-        parallel.run(*[act_on_next_lines] * min(AT_ONCE, max(1, len(groups))), pool="batches")
-
-
-def _try_line(line: Line, act: Callable[[Line], str], *, is_blocked: bool) -> str:
-    line.problem = None
-    try:
-        if not is_blocked and context.require_time() >= MIN_LINE_S:
-            return act(line)
-    except StoreError as error:
-        line.note_error(error)
-        return UNKNOWN if isinstance(error, UNDECIDED) else REFUSED
-    line.note_error(DatabaseUnavailable("This line was not started in time: send the request again."))
-    return UNKNOWN
 
 
 # Looking up and taking back
@@ -303,7 +260,8 @@ def undo(batch_id: UUID) -> Batch:
             head.taken_back_at, head.taken_back_by = clocks.now(), callers.caller_name()
         if not records.begin(batch, [], is_new=False):
             raise Contended("Another request is still processing this batch; nothing was changed.")
-        _do_all(todo[::-1], partial(kind.undo, batch), "taken_back")
+        with steps.share_of_time(SHARE_OF_LINES):
+            steps.act_on_each(todo[::-1], partial(kind.undo, batch), noted_as="taken_back")
         records.finish(batch, todo)
         return batch
 

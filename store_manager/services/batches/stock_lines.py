@@ -108,12 +108,12 @@ def change_units(batch: Batch, line: Line) -> UnitsChange:
     raise _contended_error()
 
 
-def count_new(batch: Batch, line: Line, product: Product, units: int) -> None:
-    """Give the product that this call has just created for a line its first count."""
+def build_first_count(batch: Batch, line: Line, product: Product, units: int) -> balances.FirstCount:
+    """Return the first count of a line's new product. `change_units` finds it as its own."""
     operation = Operation(
         Action.COUNT, batch.operation_id_of(line), units, note=batch.describe(), digest=batch.head.request_digest
     )
-    batch.afterwards.extend(balances.count_new(product, operation))
+    return balances.build_first_count(product, operation)
 
 
 def _operation_of(line: Line, operation_id: UUID) -> Operation:

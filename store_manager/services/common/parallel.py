@@ -6,10 +6,12 @@ from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
 from contextvars import copy_context
 from functools import cache
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, TypeVar
 
 if TYPE_CHECKING:
-    from collections.abc import Callable
+    from collections.abc import Callable, Sequence
+
+T = TypeVar("T")
 
 THREADS = 192
 """Enough for 64 `HTTP_THREADS`: each request runs at most three parts beside the one in its own thread."""
@@ -28,6 +30,17 @@ def run(first: Callable[[], Any], *others: Callable[[], Any], pool: str = "paral
     finally:
         for future in futures:
             future.exception()  # waits for the end
+
+
+def run_each(function: Callable[[T], object], items: Sequence[T], *, at_once: int, pool: str) -> None:
+    """Call a function with each item, in at most `at_once` threads; otherwise as `run`."""
+    waiting = iter(items)  # shared: each thread takes the next item
+
+    def work() -> None:
+        for item in waiting:
+            function(item)
+
+    run(*[work] * max(1, min(at_once, len(items))), pool=pool)
 
 
 def run_in_background(function: Callable[[], Any]) -> None:

@@ -109,23 +109,18 @@ SOURCE = Source[_Stocked](
 SOURCE.index(rows.TABLE, lambda one: _rows_of(*one), is_exact=False)
 
 
-def additions_of_new(product: Product) -> Iterable[BatchPart]:
-    """Return the statements that list a new product, which has no units yet, for a batch.
+def additions_of_new(product: Product, units: int = 0) -> Iterable[BatchPart]:
+    """Return the statements that list a new product with these units, for a batch.
 
     They are dated back, so that its first count can remove it at once.
     """
     listed_at = product.created_at - timedelta(seconds=2 * SETTLED_S)
-    return [row.addition(listed_at) for row in _rows_of(product, 0)]
+    return [row.addition(listed_at) for row in _rows_of(product, units)]
 
 
 def removals_of_retired(product: Product, at: datetime) -> Iterable[BatchPart]:
     """Return the statements that remove a product from all lists for good, for a batch."""
     return [row.removal(at + timedelta(seconds=SETTLED_S)) for row in rows.rows_of(product, (OWN, *STEPS))]
-
-
-def removals_of_first_count(product: Product, units: int) -> list[BatchPart]:
-    """Return the statements that undo `additions_of_new` where a new product has enough units, for a batch."""
-    return [row.removal(product.created_at - timedelta(seconds=SETTLED_S)) for row in _rows_between(product, 0, units)]
 
 
 def add_before_fall(product_id: UUID, product: Product | None, before: int, after: int) -> None:

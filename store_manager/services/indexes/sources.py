@@ -30,6 +30,8 @@ if TYPE_CHECKING:
 
 T = TypeVar("T")
 
+BATCHES_AT_ONCE = 16
+
 _SOURCES: list[Source[Any]] = []
 
 
@@ -96,6 +98,15 @@ class Source(Generic[T]):
         """Add a resource to all indexes, or to one table, in one round trip with `others`. Idempotent."""
         _send(indexes.add, self.rows_of(resource, table), self.head_of(resource).updated_at, others)
 
+    def add_all(self, resources: Iterable[T], *, others: Iterable[BatchPart] = ()) -> None:
+        """Add many resources to all indexes, with `others`. The rows of a partition share a statement. Idempotent."""
+        dated = [(row, self.head_of(one).updated_at) for one in resources for row in self.rows_of(one)]
+        announcements = {row: part for row, _ in dated if (part := row.table.find_announcement(row))}
+        _send_by_partition(announcements.values())
+        for row in announcements:
+            row.table.note_announced(row)
+        _send_by_partition([*(row.addition(at if row.table.is_dated else None) for row, at in dated), *others])
+
     def change(self, before: T, after: T, write: Callable[[], bool], *, afterwards: Iterable[BatchPart] = ()) -> bool:
         """Change the indexes around `write`, which changes the resource; return whether `write` was applied.
 
@@ -126,6 +137,10 @@ def _send(write: Callable[..., None], rows: list[IndexRow], at: datetime | None,
     shared, *own = indexes.split(rows)
     batches = (partial(write, batch, as_of=at) for batch in own)
     parallel.run(partial(write, shared, as_of=at, others=others), *batches, pool="indexes")
+
+
+def _send_by_partition(parts: Iterable[BatchPart]) -> None:
+    parallel.run_each(indexes.send, indexes.group_by_partition(parts), at_once=BATCHES_AT_ONCE, pool="indexes")
 
 
 def list_sources() -> list[Source[Any]]:

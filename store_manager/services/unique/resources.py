@@ -6,6 +6,8 @@ An active row has the claim of each of its unique values (`store_manager.service
 2. Claim its values, always in the same order. The last claim commits: from here on the resource exists.
 3. Add it to the listings, and make it ACTIVE.
 
+An import takes many products through each of these steps together (`store_manager.services.batches.new_products`).
+
 A value is changed so:
 
 1. Write the new value as pending.
@@ -212,21 +214,23 @@ class UniqueResource(ABC, Generic[RowT]):
         first = self.rows.find(key.resource_id, serial=True) if key and not key.is_fresh else None
         if key and first:
             return self._resume_first_call(first, values, key)
-        draft = self._build_draft(values, key)
+        draft = self.build_draft(values, key, at=clocks.now(), by=callers.caller_name(), change_id=uuid4())
         with outcomes.unknown_at(self._address_of(draft), may_have_written=False):
             if not self.rows.insert(draft):
                 raise KeyInUse("The first request with this idempotency key is still being processed.")
             return self._claim_and_finish(draft)
 
-    def _build_draft(self, values: dict[str, Any], key: IdempotencyKey | None) -> RowT:
-        now = clocks.now()
+    def build_draft(
+        self, values: dict[str, Any], key: IdempotencyKey | None, *, at: datetime, by: str | None, change_id: UUID
+    ) -> RowT:
+        """Return the row that step 1 writes. With a key, the same arguments give the same row."""
         return self.model(
-            created_at=now,
-            updated_at=now,
-            updated_by=callers.caller_name(),
+            created_at=at,
+            updated_at=at,
+            updated_by=by,
             state=DRAFT,
             version=1,
-            change_id=uuid4(),
+            change_id=change_id,
             request_digest=key.digest if key else None,
             **{self.source.id_column: key.resource_id if key else uuid4()},
             **values,
@@ -258,13 +262,27 @@ class UniqueResource(ABC, Generic[RowT]):
 
     def _claim_and_finish(self, draft: RowT) -> RowT:
         with outcomes.unknown_at(self._address_of(draft)):
-            taken = self._claim_all(draft)
-            if taken is not None and self.refuse(draft):
-                raise taken
-            row = self.finish(draft)
-            if row.state == REFUSED:
-                raise Contended("The creation took too long and was abandoned; nothing was created.")
-            return row
+            self.claim_or_refuse(draft)
+            return self.require_created(self.finish(draft))
+
+    def claim_or_refuse(self, draft: RowT) -> None:
+        """Claim the values of a stored draft. If another row has one, refuse the draft and raise that `error`."""
+        taken = self._claim_all(draft)
+        if taken is not None and self.refuse(draft):
+            raise taken
+
+    def require_created(self, row: RowT) -> RowT:
+        """Return a row that was finished. Raises `Contended` if another request has refused its draft."""
+        if row.state == REFUSED:
+            raise Contended("The creation took too long and was abandoned; nothing was created.")
+        return row
+
+    def abandon(self, resource_id: UUID) -> RowT | None:
+        """Refuse a draft that lacks its last claim, so that nobody finishes it later; otherwise return as `find`."""
+        row = self.rows.find(resource_id, serial=True)
+        if row is None or (row.state == DRAFT and not self.has_claims(row) and self.refuse(row)):
+            return None
+        return row if row.state == ACTIVE else self.find(resource_id)
 
     def _claim_all(self, draft: RowT) -> Conflict | None:
         """Claim the values of a draft, in order; return the error for the first one that belongs to another row."""
@@ -287,6 +305,10 @@ class UniqueResource(ABC, Generic[RowT]):
     def finish(self, draft: RowT) -> RowT:
         """Add a draft that has its claims to the listings and make it active. Idempotent."""
         self.source.add(draft, others=self.writes_on_creation(draft))
+        return self.activate(draft)
+
+    def activate(self, draft: RowT) -> RowT:
+        """Make a draft active that has its claims and is listed; return the row as it is then. Idempotent."""
         if self.rows.change(draft, {"state": ACTIVE}):
             return draft.replace(state=ACTIVE, version=draft.version + 1, change_id=None)
         return self.read(self.id_of(draft))

@@ -162,12 +162,12 @@ def test_a_count_with_its_time_keeps_later_movements(kind):
     assert (run(kind, line).lines[0].outcome, units(mug)) == ("refused", 20)
 
 
-def test_a_new_product_with_stock_takes_at_most_seven_statements():
+def test_a_new_product_with_stock_takes_at_most_five_statements():
     values = {"name": "Blue mug", "price": Decimal(9), "category": "CUPS", "initial_quantity": 50}
-    for size in (20, 40):  # the first products of a process also write the directories of the listings
+    for size in (100, 100):  # the first products of a process also write the directories of the listings
         with counted() as stats:
             batch = runs.run(
                 "products", [{"sku": shops.new_key()[:12].upper(), **values} for _ in range(size)], currency="CAD"
             )
     assert {units(line) for line in batch.lines} == {50}
-    assert stats.statements <= 7 * size
+    assert stats.statements <= 5 * size

@@ -13,7 +13,7 @@ import pytest
 
 from store_manager.app import create_app
 from store_manager.errors import BatchNotFound, KeyInUse, KeyReused
-from store_manager.services.batches import records, runs
+from store_manager.services.batches import records, runs, steps
 from store_manager.services.catalogue import products
 from store_manager.services.customers import users
 from store_manager.services.stock import balances, stock_lists
@@ -237,7 +237,7 @@ def test_lines_that_were_not_reached_in_time_are_done_by_the_same_call(monkeypat
     mouse, key = shops.new_product(5), runs.key_of("adjustments", shops.new_key())
     lines = [received(mouse, 3), received(mouse, 4)]
     with monkeypatch.context() as hurried:
-        hurried.setattr(runs, "MIN_LINE_S", runs.LEASE_S)
+        hurried.setattr(steps, "MIN_LINE_S", runs.LEASE_S)
         late = runs.run("adjustments", lines, key=key)
     assert [(line.outcome, line.problem and line.problem.code) for line in late.lines] == [
         ("unknown", "DATABASE_UNAVAILABLE")

@@ -46,39 +46,23 @@ def test_a_file_is_looked_at_first_done_once_and_taken_back(run: Any, tmp_path: 
     assert (is_sold(new), find_product(known.sku).name) == (True, "Rat")
 
 
-@pytest.mark.parametrize(("agrees", "prices"), [(False, ["29.99", "11.11"]), (True, ["31.99", "29.99"])])
-def test_an_import_asks_before_it_overwrites_a_change_since_its_preview(run, tmp_path, monkeypatch, agrees, prices):
-    dearer, same, questions = shops.new_product(5), shops.new_product(), []
-
-    def confirm(question, **_options):
-        questions.append(question)
-        if len(questions) == 1:
-            products.change(same.product_id, {"price": Decimal("11.11")}, None)
-        elif not agrees:
-            raise click.Abort
-
-    file = tmp_path / "prices.csv"
-    file.write_text(f"sku,price\n{dearer.sku},31.99\n{same.sku},29.99\n")
-    monkeypatch.setattr(click, "confirm", confirm)
-    done = run("import", str(file))
-    assert f"row 3 {same.sku}: price 11.11 -> 29.99" in done.stdout
-    assert "1 row would overwrite what somebody has changed" in done.stdout
-    assert (len(questions), done.exit_code) == (2, int(not agrees))
-    assert [str(find_product(one.sku).price) for one in (dearer, same)] == prices
-
-
-def test_an_import_asks_before_it_creates_a_product_that_was_retired_since_its_preview(run, tmp_path, monkeypatch):
-    mug, file = shops.new_product(5), tmp_path / "mug.csv"
+def test_an_import_refuses_the_rows_whose_values_a_colleague_has_changed_since_its_preview(run, monkeypatch):
+    dearer, same, repriced, retired = (shops.new_product(5) for _ in range(4))
 
     def confirm(_question, **_options):
-        if not is_sold(mug.sku):
-            raise click.Abort
-        products.retire(mug.product_id, None)
+        products.change(dearer.product_id, {"category": "mice"}, None)
+        for one in (same, repriced):
+            products.change(one.product_id, {"price": Decimal("11.11")}, None)
+        products.retire(retired.product_id, None)
 
-    file.write_text(f"sku,name,price\n{mug.sku},Mug,12\n")
+    prices = {dearer.sku: "31.99", same.sku: "29.99", repriced.sku: "35.00", retired.sku: "12.00"}
+    Path("file.csv").write_text("\n".join(["sku,name,price", *(f"{sku},Mouse,{to}" for sku, to in prices.items())]))
     monkeypatch.setattr(click, "confirm", confirm)
-    assert f"row 2 {mug.sku}: new, Mug" in run("import", str(file)).stdout
-    assert not is_sold(mug.sku)
+    done = run("import", "file.csv")
+    assert f"3 {same.sku}: Somebody has changed price since the preview" in done.stdout
+    assert (done.exit_code, "Done: 1 changed, 3 refused" in done.stdout, is_sold(retired.sku)) == (1, True, False)
+    assert [str(find_product(one.sku).price) for one in (dearer, same, repriced)] == ["31.99", "11.11", "11.11"]
+    assert "Done: 1 unchanged, 2 changed, 1 new" in run("import", "file.csv", "--yes").stdout
 
 
 def test_a_preview_names_an_open_price_and_shows_no_zero(run, tmp_path):

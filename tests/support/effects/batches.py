@@ -82,6 +82,23 @@ def prices(shop):
     return batch("prices", {"product_id": product_id, "price": 7}, {"price": 8}, f"/products/{product_id}")
 
 
+def expecting_a_price(shop, kind):
+    url, line = f"/products/{shop.product(price=5)}", {"sku": f"{shop.word}-1", "price": 7}
+    return Call(f"/batches/{kind}", {"lines": [line]}, {"lines.expected": {"price": "6.00"}}, read=url)
+
+
+case("batch_products")(lambda shop: expecting_a_price(shop, "products"))
+case("batch_prices")(lambda shop: expecting_a_price(shop, "prices"))
+
+
+@case("batch_customers")
+def expected_name(shop):
+    email = f"ada@{shop.word}.example"
+    shop.send("POST", "/users", {"name": "Ada", "email": email})
+    body = {"lines": [{"name": "Eve", "email": email}]}
+    return Call("/batches/customers", body, {"lines.expected": {"name": "Ida"}}, read=f"/users?email={email}")
+
+
 @case("batch_prices")
 def prices_of_a_category(shop):
     for category in (shop.word, shop.word, f"{shop.word}b"):

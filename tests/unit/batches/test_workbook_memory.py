@@ -2,6 +2,7 @@
 
 import io
 import zipfile
+from dataclasses import replace
 
 import pytest
 
@@ -68,7 +69,7 @@ def test_repeats_are_measured_before_they_are_written_out(rows, reason):
 
 def test_a_text_counts_as_much_as_the_response_would_take():
     line = row(text("A1"), text("5"), text("\N{GRINNING FACE}" * 2_200), times=4_000)
-    assert refusal_of(ods(sheet(line)), limits=LIMITS) == "too_large_inside"
+    assert refusal_of(ods(sheet(line)), limits=replace(LIMITS, unpacked_bytes=50_000_000)) == "too_large_inside"
 
 
 def test_the_two_escapes_of_an_emoji_become_one_character():

@@ -2,6 +2,7 @@
 
 import io
 import zipfile
+from dataclasses import replace
 from pathlib import Path
 
 import pytest
@@ -49,7 +50,7 @@ def test_a_workbook_beyond_a_limit_is_refused(row, times, reason):
                 name.replace("sheet1.xml", "sheet1.bin"),
                 content.replace(b"</sheetData>", row * times + b"</sheetData>"),
             )
-    assert refusal_of(file.getvalue(), limits=LIMITS) == reason
+    assert refusal_of(file.getvalue(), limits=replace(LIMITS, rows=5_000, elements=400_000)) == reason
 
 
 def ods():

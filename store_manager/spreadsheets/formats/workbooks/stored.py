@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import pickle
 import sys
 from dataclasses import dataclass, field
 from decimal import Decimal
@@ -25,15 +26,18 @@ ROW_BYTES, CELL_BYTES = 150, 8
 
 @dataclass
 class StoredTable:
-    """One sheet: its rows up to the first fault. That fault matters only if this sheet is the one to import."""
+    """One sheet: its rows up to the first fault. That fault matters only if this sheet is the one to import.
+
+    Each row is pickled, because its cells would take four times the memory as objects.
+    """
 
     name: str | None
-    rows: list[tuple[int, list[Cell]]] = field(default_factory=list)
+    rows: list[bytes] = field(default_factory=list)
     fault: Fault | None = None
 
     def read_rows(self) -> Iterator[tuple[int, list[Cell]]]:
         """Yield the rows with their numbers. Raises Fault."""
-        yield from self.rows
+        yield from map(pickle.loads, self.rows)
         if self.fault:
             raise self.fault
 
@@ -50,7 +54,7 @@ def store(sheets: Iterable[tuple[str | None, Iterable[tuple[int, list[Cell]]]]],
                 )
                 if left_bytes < 0:
                     break
-                table.rows.append((number, cells))
+                table.rows.append(pickle.dumps((number, cells)))
         except Fault as fault:
             table.fault = fault
         if left_bytes < 0:

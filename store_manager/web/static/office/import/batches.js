@@ -8,8 +8,20 @@ import { call, Unanswered } from "../../ui/api.js";
 /** @typedef {Record<string, any>} Fields */
 /** @typedef {{ row: number, values: Fields, outcome: string, from: Fields | null, to: Fields | null, problem: Schema<"Problem"> | null }} Row */
 /** @typedef {(progress: { done?: number, all?: number, isWaiting?: boolean }) => void} OnProgress */
+/**
+ * What becomes of the lines of a file. A file may have 100,000 rows, so only the first ones are kept.
+ * @typedef {object} Outcomes
+ * @property {Record<string, number>} counts
+ * @property {Row[]} changed
+ * @property {Row[]} refused
+ * @property {(Fields | null)[][]} seen By batch and line, the values that were replaced, or would be.
+ */
 
 export const BATCH_LINES = 100;
+export const MAX_SHOWN_ROWS = 200;
+
+/** The batches whose lines take `expected`. */
+const COMPARED_BATCHES = ["products", "prices", "customers"];
 
 const PAUSE_MS = 2000;
 const MAX_ATTEMPTS = 30;
@@ -38,26 +50,41 @@ async function untilKnown(request, onProgress) {
 }
 
 /**
- * Return each line with its outcome. A preview leaves out the batches that were sent before.
- * @param {Sheet} sheet @param {{ isPreview: boolean, onProgress: OnProgress }} options
+ * Send the lines of a file, and return what becomes of them. A preview leaves out the batches that were sent before.
+ * With `preview`, this is the import: a line is refused if somebody has changed its values since that preview.
+ * @param {Sheet} sheet @param {{ preview?: Outcomes, onProgress: OnProgress }} options
  */
-export async function sendLines(sheet, { isPreview, onProgress }) {
+export async function sendLines(sheet, { preview, onProgress }) {
   const path = /** @type {"/batches/products"} */ (`/batches/${sheet.batch}`);
-  /** @type {Row[]} */
-  const rows = [];
+  const seen = preview && COMPARED_BATCHES.includes(sheet.batch) ? preview.seen : [];
+  /** @type {Outcomes} */
+  const outcomes = { counts: {}, changed: [], refused: [], seen: [] };
   for (let start = 0; start < sheet.lines.length; start += BATCH_LINES) {
     const index = start / BATCH_LINES;
-    if (isPreview && sheet.begun.includes(index)) {
+    if (!preview && sheet.begun.includes(index)) {
       continue;
     }
     onProgress({ done: start, all: sheet.lines.length });
     const lines = sheet.lines.slice(start, start + BATCH_LINES);
-    const body = /** @type {any} */ ({ reference: sheet.reference, lines: lines.map((line) => line.values) });
-    const options = isPreview ? { query: { preview: true } } : { key: `${sheet.key}-${index}` };
+    const sent = lines.map(({ values }, place) => ({ ...values, expected: seen[index]?.[place] }));
+    const body = /** @type {any} */ ({ reference: sheet.reference, lines: sent });
+    const options = preview ? { key: `${sheet.key}-${index}` } : { query: { preview: true } };
     const batch = await untilKnown(() => call("POST", path, { body, timeoutMs: TIMEOUT_MS, ...options }), onProgress);
-    rows.push(...batch.lines.map((line, place) => /** @type {Row} */ ({ ...line, ...lines[place] })));
+    outcomes.seen[index] = batch.lines.map((line) => line.from);
+    for (const [place, line] of batch.lines.entries()) {
+      noteRow(outcomes, /** @type {Row} */ ({ ...line, ...lines[place] }));
+    }
   }
-  return rows;
+  return outcomes;
+}
+
+/** Count a row, and keep it if it is among the first of its kind. @param {Outcomes} outcomes @param {Row} row */
+function noteRow({ counts, changed, refused }, row) {
+  counts[row.outcome] = (counts[row.outcome] ?? 0) + 1;
+  const shown = row.outcome === "refused" ? refused : changed;
+  if (row.outcome !== "unchanged" && shown.length < MAX_SHOWN_ROWS) {
+    shown.push(row);
+  }
 }
 
 /** Undo the batches of a reference, newest first. Count the lines by outcome. @param {string} reference @param {OnProgress} onProgress */
@@ -83,34 +110,17 @@ export async function undo(reference, onProgress) {
   };
 }
 
-/** Count the rows of a file by what becomes of them. Every row is in one count. @param {Sheet} sheet @param {Row[]} rows */
-export function countRows(sheet, rows) {
-  const count = (/** @type {string} */ outcome) => rows.filter((row) => row.outcome === outcome).length;
+/** Count the rows of a file by what becomes of them. Every row is in one count. @param {Sheet} sheet @param {Outcomes} outcomes */
+export function countRows(sheet, { counts: { created = 0, changed = 0, unchanged = 0, refused = 0 } }) {
   const wrong = new Set(sheet.wrong.filter((one) => one.refuses_row).map((one) => one.cell.replace(/^\D+/, "")));
   return {
-    created: count("created"),
-    changed: count("changed"),
-    unchanged: count("unchanged"),
-    before: sheet.lines.length - rows.length,
+    created,
+    changed,
+    unchanged,
+    before: sheet.lines.length - created - changed - unchanged - refused,
     skipped: sheet.skipped.length,
-    refused: count("refused") + wrong.size,
+    refused: refused + wrong.size,
   };
-}
-
-/**
- * Return the stored values that a row replaces. Stock is left out, because every sale changes it.
- * A row that creates something replaces its absence: a colleague may just have retired the product.
- * @param {Row} row
- */
-const overwrittenBy = ({ row, outcome, from }) =>
-  Object.entries(outcome === "created" ? { absent: true } : (outcome === "changed" && from) || {})
-    .filter(([field]) => field !== "quantity")
-    .map((entry) => JSON.stringify([row, entry]));
-
-/** Return the numbers of the rows that would now overwrite other values than a preview showed. @param {Row[]} shown @param {Row[]} now */
-export function findOvertaken(shown, now) {
-  const seen = new Set(shown.flatMap(overwrittenBy));
-  return now.filter((row) => overwrittenBy(row).some((value) => !seen.has(value))).map((row) => row.row);
 }
 
 /** Tell whether a file would replace counts without saying when they were made, and so undo later sales. @param {Sheet} sheet */

@@ -8,29 +8,29 @@ import { Action, Notice } from "../../ui/notice.js";
 import { h, useEffect, useId, useRef, useState } from "../../ui/preact.js";
 import { may } from "../../ui/session.js";
 import { texts } from "../../ui/texts.js";
-import { countRows, findOvertaken, hasUndatedCounts, sendLines } from "./batches.js";
+import { countRows, hasUndatedCounts, sendLines } from "./batches.js";
 import { ColumnChoices, kindFields, NO_OPTIONS, Question, queryOf, rareFields } from "./options.js";
 import { useProgress } from "./progress.js";
 import { Rows, Summary, Surprises } from "./rows.js";
 
 /** @import { Values } from "../../ui/form.js" */
 /** @import { ComponentChildren } from "../../ui/preact.js" */
-/** @import { Row, Sheet } from "./batches.js" */
+/** @import { Outcomes, Sheet } from "./batches.js" */
 /** @import { Answer, Column, FileQuery } from "./options.js" */
 /**
  * @typedef {object} Preview
  * @property {File} file
  * @property {FileQuery} query
  * @property {Sheet} sheet
- * @property {Row[]} rows
+ * @property {Outcomes} outcomes
  * @property {boolean} needsTime Whether people must first say when the stock was counted.
- * @property {number[]} [overtaken] The rows whose values somebody has changed since the previous preview.
  * @property {boolean} [isDone]
  */
 
 const t = texts("import");
 
-const MAX_BYTES = 2_000_000;
+const MAX_BYTES = 20_000_000;
+const READING_TIMEOUT_MS = 300_000;
 
 /** @param {File} file @param {FileQuery} query */
 async function readFile(file, query) {
@@ -39,7 +39,7 @@ async function readFile(file, query) {
   return call("POST", "/spreadsheets", {
     query: { ...query, name: file.name },
     file: new Blob([content]),
-    timeoutMs: 60000,
+    timeoutMs: READING_TIMEOUT_MS,
   });
 }
 
@@ -70,9 +70,9 @@ export function FileImport({ undos, onImported }) {
       const sheet = await readFile(chosen, query).catch(explainRefusal);
       if (sheet) {
         setFound({ columns: sheet.columns, isAsked: false });
-        const rows = await sendLines(sheet, { isPreview: true, onProgress });
-        const needsTime = !isDated && rows.length > 0 && hasUndatedCounts(sheet);
-        setResult({ inputs, preview: { file: chosen, query, sheet, rows, needsTime } });
+        const outcomes = await sendLines(sheet, { onProgress });
+        const needsTime = !isDated && outcomes.seen.length > 0 && hasUndatedCounts(sheet);
+        setResult({ inputs, preview: { file: chosen, query, sheet, outcomes, needsTime } });
       }
     });
   }
@@ -87,6 +87,9 @@ export function FileImport({ undos, onImported }) {
     if (choices) {
       setQuestion({ text: error.message, choices });
       return null;
+    }
+    if (error.code === "CONTENDED") {
+      throw new Mistake(t("busy"));
     }
     // The store has explained it in the page's language.
     throw error instanceof Refused && error.code === "SPREADSHEET_UNREADABLE" ? new Mistake(error.message) : error;
@@ -117,23 +120,15 @@ export function FileImport({ undos, onImported }) {
 
   /** @param {Preview} shown */
   async function start(shown) {
-    const now = await progress.run("comparing", (onProgress) =>
-      sendLines(shown.sheet, { isPreview: true, onProgress }),
-    );
-    const overtaken = findOvertaken(shown.rows, now);
-    if (overtaken.length > 0) {
-      setResult({ inputs, preview: { ...shown, rows: now, overtaken } });
-      return;
-    }
-    const rows = await progress
+    const outcomes = await progress
       .run("importing", async (onProgress) => {
         if (shown.query.columns && may("batch_products")) {
           await readFile(shown.file, { ...shown.query, remember: true });
         }
-        return sendLines(shown.sheet, { isPreview: false, onProgress });
+        return sendLines(shown.sheet, { preview: shown.outcomes, onProgress });
       })
       .finally(onImported);
-    setResult({ inputs, preview: { ...shown, rows, overtaken, isDone: true } });
+    setResult({ inputs, preview: { ...shown, outcomes, isDone: true } });
   }
 
   /** A browser reports no change when the same file is chosen again, as after a correction. @param {Event} event */
@@ -202,13 +197,13 @@ export function FileImport({ undos, onImported }) {
 
 /** @param {{ preview: Preview, bar: ComponentChildren, onStart: () => Promise<void>, onCosts: () => void, onDated: (time: string | null) => Promise<void> }} props */
 function Result({ preview, bar, onStart, onCosts, onDated }) {
-  const { file, query, sheet, rows, needsTime, overtaken = [], isDone = false } = preview;
+  const { file, query, sheet, outcomes, needsTime, isDone = false } = preview;
   const title = useRef(/** @type {HTMLHeadingElement | null} */ (null));
   useEffect(() => {
     title.current?.focus({ preventScroll: true });
     title.current?.parentElement?.scrollIntoView();
   }, [preview]);
-  const { created, changed, before, refused } = countRows(sheet, rows);
+  const { created, changed, before, refused } = countRows(sheet, outcomes);
   const isPartOfDelivery = sheet.kind === "delivery" && sheet.wrong.length > 0;
   const hasWork = created + changed + before > 0;
 
@@ -225,11 +220,10 @@ function Result({ preview, bar, onStart, onCosts, onDated }) {
     h("h2", { ref: title, tabIndex: -1, class: "lead" }, t(isDone ? "outcome" : "result")),
     isDone &&
       h(Notice, { kind: refused ? "warn" : "good" }, refused ? t("done_partly", { count: refused }) : t("done")),
-    overtaken.length > 0 && h(Notice, { kind: "warn" }, t("overtaken", { count: overtaken.length, row: overtaken[0] })),
     isPartOfDelivery && h(Notice, { kind: "warn" }, t("delivery_whole")),
     !isDone && !hasWork && h(Notice, null, t("nothing_to_do")),
     !isDone && h(Surprises, { sheet }),
-    h(Summary, { sheet, rows }),
+    h(Summary, { sheet, outcomes }),
     needsTime && h(CountTime, { file, onDated }),
     bar,
     h(
@@ -239,7 +233,7 @@ function Result({ preview, bar, onStart, onCosts, onDated }) {
       isDone && sheet.has_new_costs && may("batch_products") && h(Action, { run: onCosts }, t("see_costs")),
       (refused > 0 || sheet.wrong.length > 0) && h(Action, { class: "quiet", run: saveCorrections }, t("corrections")),
     ),
-    !needsTime && h(Rows, { sheet, rows, isDone }),
+    !needsTime && h(Rows, { sheet, outcomes, isDone }),
   );
 }
 

@@ -30,6 +30,11 @@ export function useProgress() {
       : [t(name), all > 0 && t("done_of", { done: number(done), all: number(all) })].filter(Boolean).join(" "));
   const bar =
     text &&
-    h("div", null, h("p", { role: "status" }, text), h("progress", { "aria-label": text, max: all || 1, value: done }));
+    h(
+      "div",
+      null,
+      h("p", { role: "status" }, text),
+      h("progress", { "aria-label": text, max: all || 1, value: all ? done : undefined }),
+    );
   return { run, bar, isRunning: name !== "" };
 }

@@ -7,19 +7,21 @@ import { Notice } from "../../ui/notice.js";
 import { h } from "../../ui/preact.js";
 import { table } from "../../ui/table.js";
 import { hasText, texts } from "../../ui/texts.js";
-import { countRows } from "./batches.js";
+import { countRows, MAX_SHOWN_ROWS } from "./batches.js";
 
 /** @import { Schema } from "../../ui/api.js" */
-/** @import { Row, Sheet } from "./batches.js" */
+/** @import { Outcomes, Row, Sheet } from "./batches.js" */
 
 const t = texts("import");
 
-const MAX_SHOWN_ROWS = 200;
 const MAX_VALUE_LENGTH = 60;
 const AMOUNTS = ["price", "sale_price", "cost", "store_credit"];
 
 /** @type {Record<string, string>} */
 const MARKS = { created: "good", changed: "good", refused: "bad" };
+
+/** The refusals that an import explains in its own words. @type {Record<string, string>} */
+const REFUSALS = { REFERENCE_INVALID: "no_such_product", VERSION_STALE: "changed_since" };
 
 /** @param {Schema<"SpreadsheetColumn">} column */
 export const nameColumn = ({ letter, header }) => t("column", { letter, header });
@@ -58,13 +60,22 @@ function describeChange(sheet, row) {
 /** @param {Sheet} sheet @param {Row} row @param {Schema<"Problem">} problem */
 function describeRefusal(sheet, row, problem) {
   const letter = sheet.columns.find((one) => one.field === problem.errors?.[0]?.param)?.letter ?? "";
-  const reason =
-    problem.code === "REFERENCE_INVALID" ? t("no_such_product") : explain(new Refused(problem.status, problem));
+  const own = REFUSALS[problem.code];
+  const reason = own ? t(own) : explain(new Refused(problem.status, problem));
   return [`${letter}${row.row}`, `${nameRow(row)} · ${reason}`];
 }
 
-/** @param {string} name @param {string} place @param {string[][]} rows */
-function listRows(name, place, rows, isOpen = true) {
+/** @template T @param {T[]} rows */
+const first = (rows) => rows.slice(0, MAX_SHOWN_ROWS);
+
+/** @param {string} name @param {{ row: number, message: string }[]} rows */
+function listMessages(name, rows) {
+  const shown = first(rows).map((one) => [String(one.row), one.message]);
+  return listRows(name, "row", shown, rows.length);
+}
+
+/** @param {string} name @param {string} place @param {string[][]} rows The first ones. @param {number} count */
+function listRows(name, place, rows, count, isOpen = true) {
   const columns = [place, "what"].map((title, index) => ({
     title: t(title),
     cell: (/** @type {string[]} */ row) => row[index],
@@ -74,22 +85,22 @@ function listRows(name, place, rows, isOpen = true) {
     h(
       "details",
       { open: isOpen },
-      h("summary", null, `${t(name)} (${number(rows.length)})`),
-      table({ label: t(name), rows: rows.slice(0, MAX_SHOWN_ROWS), columns }),
-      rows.length > MAX_SHOWN_ROWS && h("p", { class: "soft" }, t("further", { count: rows.length - MAX_SHOWN_ROWS })),
+      h("summary", null, `${t(name)} (${number(count)})`),
+      table({ label: t(name), rows, columns }),
+      count > rows.length && h("p", { class: "soft" }, t("further", { count: count - rows.length })),
     )
   );
 }
 
 /** What an owner would not expect of the file. @param {{ sheet: Sheet }} props */
 export function Surprises({ sheet }) {
-  const rows = sheet.surprises.map((one) => [String(one.row), one.message]);
-  return rows.length > 0 && h("div", { class: "notice warn" }, listRows("rows_surprising", "row", rows));
+  const { surprises } = sheet;
+  return surprises.length > 0 && h("div", { class: "notice warn" }, listMessages("rows_surprising", surprises));
 }
 
-/** The counts, and how the columns were read. @param {{ sheet: Sheet, rows: Row[] }} props */
-export function Summary({ sheet, rows }) {
-  const counts = Object.entries(countRows(sheet, rows)).filter(([, count]) => count > 0);
+/** The counts, and how the columns were read. @param {{ sheet: Sheet, outcomes: Outcomes }} props */
+export function Summary({ sheet, outcomes }) {
+  const counts = Object.entries(countRows(sheet, outcomes)).filter(([, count]) => count > 0);
   const read = sheet.columns
     .filter((one) => one.field)
     .map((one) => `${nameColumn(one)} → ${t(`field_${one.read_as}`)}`);
@@ -114,28 +125,20 @@ export function Summary({ sheet, rows }) {
   ];
 }
 
-/** The rows, the wrong ones first. @param {{ sheet: Sheet, rows: Row[], isDone: boolean }} props */
-export function Rows({ sheet, rows, isDone }) {
+/** The rows, the wrong ones first. @param {{ sheet: Sheet, outcomes: Outcomes, isDone: boolean }} props */
+export function Rows({ sheet, outcomes, isDone }) {
+  const { created = 0, changed = 0, refused = 0 } = outcomes.counts;
   const wrong = [
-    ...sheet.wrong.map(({ cell, message, refuses_row }) => [
+    ...first(sheet.wrong).map(({ cell, message, refuses_row }) => [
       cell,
       refuses_row ? message : t("without_cell", { message }),
     ]),
-    ...rows.flatMap((row) => (row.problem ? [describeRefusal(sheet, row, row.problem)] : [])),
+    ...outcomes.refused.flatMap((row) => (row.problem ? [describeRefusal(sheet, row, row.problem)] : [])),
   ];
-  const changed = rows.filter((row) => row.outcome === "created" || row.outcome === "changed");
+  const changes = outcomes.changed.map((row) => [String(row.row), describeChange(sheet, row)]);
   return [
-    listRows("rows_wrong", "cell", wrong),
-    listRows(
-      "rows_skipped",
-      "row",
-      sheet.skipped.map((one) => [String(one.row), one.message]),
-    ),
-    listRows(
-      isDone ? "rows_done" : "rows_changed",
-      "row",
-      changed.map((row) => [String(row.row), describeChange(sheet, row)]),
-      !isDone,
-    ),
+    listRows("rows_wrong", "cell", first(wrong), sheet.wrong.length + refused),
+    listMessages("rows_skipped", sheet.skipped),
+    listRows(isDone ? "rows_done" : "rows_changed", "row", changes, created + changed, !isDone),
   ];
 }

@@ -1,0 +1,51 @@
+"""Writes the draft of a product and its first stock without a condition, at the oldest timestamp (ADR 006).
+
+Every conditional write and every deletion overrides such a write, in any order of arrival and whatever the clocks say.
+Two copies of it are merged cell by cell, so the caller must give the same values each time.
+"""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from cassandra.cqlengine.connection import get_session
+
+from store_manager.database.queries import param, prepare, run_batch
+from store_manager.models.products import Product
+from store_manager.models.stocks import DONE_TTL_S, Stock, StockMovement, StockOperation
+
+if TYPE_CHECKING:
+    from store_manager.dao.stocks import StockChange
+
+OLDEST = 1
+"""The timestamp of the write, in microseconds."""
+
+_LISTS = ("barcodes", "option_names")
+
+_DRAFT, _HEAD, _MOVEMENT = (prepare(one.objects.timestamp(param()).insert()) for one in (Product, Stock, StockMovement))
+_OPERATION = prepare(StockOperation.objects.timestamp(param()).ttl(param()).insert())
+
+
+def are_possible() -> bool:
+    """Tell whether the configured levels let every serial read see an acknowledged plain write."""
+    return bool(get_session().serial_reads_see_writes)
+
+
+def write(draft: Product, stock: tuple[Stock, StockChange] | None) -> Product:
+    """Write a draft, and its balance with the count that made it; return the draft as a read would.
+
+    Cassandra gives the items of a list new keys in each copy, so two copies would double them. The draft has its lists
+    only in `details_json`, and the write that activates it copies them to their columns.
+
+    Consistency: the write level. Idempotent. Partition: (product_id) in both tables, so a replica has all or nothing.
+    """
+    left_out = dict.fromkeys(name for name in _LISTS if getattr(draft, name))
+    if left_out:
+        draft = draft.replace(copied_json=None)
+    parts = [_DRAFT.part(draft.replace(**left_out), timestamp=OLDEST)]
+    if stock is not None:
+        head, count = stock
+        parts += [_HEAD.part(head, timestamp=OLDEST), _MOVEMENT.part(count.movement, timestamp=OLDEST)]
+        parts.append(_OPERATION.part(count.operation, timestamp=OLDEST, ttl=DONE_TTL_S))
+    run_batch(parts)
+    return draft

@@ -1,0 +1,112 @@
+"""Creates the new products of a batch together, by the steps of `store_manager.services.unique.resources` (ADR 006).
+
+1. Write each draft with its first stock, by one plain write (`store_manager.dao.drafts`).
+2. Claim its values. The last claim commits.
+3. Write the index rows of all products, by one statement for each partition.
+4. Make each product ACTIVE.
+
+Invariant: nothing is claimed before a quorum has step 1, and all copies of step 1 are equal, because its values follow
+from the record of the batch. A crash after step 1 leaves a hidden draft with a stock that nobody can change. After
+step 2, any reader finishes the product. The repeated batch does so in both cases.
+"""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, NamedTuple
+
+from store_manager.dao import drafts
+from store_manager.models.batches import CREATED, UNKNOWN
+from store_manager.models.claims import ACTIVE, DRAFT
+from store_manager.services.batches import steps, stock_lines
+from store_manager.services.catalogue import copies, rules
+from store_manager.services.catalogue.products import PRODUCTS
+from store_manager.services.common import clocks, upgrades
+from store_manager.services.indexes import changes, low_stock
+from store_manager.services.shop import shop
+
+if TYPE_CHECKING:
+    from collections.abc import Iterator
+
+    from store_manager.database.queries import BatchPart
+    from store_manager.models.products import Product
+    from store_manager.services.batches.lines import Batch, Line
+    from store_manager.services.stock.balances import FirstCount
+
+AT_ONCE = 50
+"""More than for other lines, because no two of these wait for the same partition."""
+
+SHARE_OF_CLAIMS = 0.6
+"""Which part of the time steps 1 and 2 have, so that a slow call finishes the products that it has begun."""
+
+
+class _Claimed(NamedTuple):
+    """A draft that has its claims."""
+
+    draft: Product
+    count: FirstCount | None
+
+
+def create_all(batch: Batch, lines: list[Line]) -> list[Line]:
+    """Create the products of these planned lines, and note their outcomes. Return the lines to do one by one."""
+    # An old server that resumes a batch would activate a draft that only one replica has.
+    if not (lines and upgrades.is_finished() and drafts.are_possible()):
+        return lines
+    claimed: dict[int, _Claimed] = {}
+
+    def write_and_claim(line: Line) -> str:
+        if one := _write_and_claim(batch, line):
+            claimed[line.number] = one
+        return UNKNOWN
+
+    with steps.share_of_time(SHARE_OF_CLAIMS):
+        steps.act_on_each(lines, write_and_claim, at_once=AT_ONCE)
+    begun = [line for line in lines if line.number in claimed]
+    others = [line for line in lines if line.number not in claimed and line.problem is None]
+    try:
+        listed = [part for one in claimed.values() for part in _list_creation(*one)]
+        PRODUCTS.source.add_all([one.draft for one in claimed.values()], others=listed)
+    except steps.UNDECIDED as error:
+        for line in begun:
+            line.note_error(error)
+    else:
+        steps.act_on_each(begun, lambda line: _activate(claimed[line.number].draft), at_once=AT_ONCE)
+    return others
+
+
+def _write_and_claim(batch: Batch, line: Line) -> _Claimed | None:
+    """Do steps 1 and 2. Return None if the product is past them, or was begun by a conditional write."""
+    values = dict(line.after or {})
+    units = values.pop("quantity", None)
+    values = rules.complete(values, is_new=True) | {"currency": batch.currency}
+    made = {"at": batch.head.created_at, "by": batch.head.created_by, "change_id": batch.operation_id_of(line, DRAFT)}
+    draft = PRODUCTS.build_draft(values, batch.key_of(line), **made)
+    rules.check(draft)
+    if line.was_tried:
+        # A restore drops tombstones. Step 1 would then bring back what was deleted from a product or its stock.
+        stored = PRODUCTS.rows.find(line.planned_id, serial=True)
+        if stored is None:
+            shop.require_known(values)
+        elif stored.change_id != draft.change_id:
+            return None
+    count = None if units is None else stock_lines.build_first_count(batch, line, draft, units)
+    # Also if the draft was found, because it may be on only one replica.
+    draft = drafts.write(draft, None if count is None else (count.head, count.change))
+    if not (line.was_tried and PRODUCTS.has_claims(draft)):
+        PRODUCTS.claim_or_refuse(draft)
+    return _Claimed(draft, count)
+
+
+def _list_creation(draft: Product, count: FirstCount | None) -> Iterator[BatchPart]:
+    """Yield the writes for the list of changes, and for the lists of low stock in which the product belongs."""
+    yield from changes.additions_of(PRODUCTS.last_change_of(draft))
+    yield from low_stock.additions_of_new(draft, count.head.on_hand if count else 0)
+    if count:
+        yield from changes.additions_of(count.listed)
+
+
+def _activate(draft: Product) -> str:
+    # A draft has the time of its batch. Tills no longer look for changes of that time if the batch is repeated late.
+    is_late = clocks.now() > draft.created_at + copies.OVERLAP / 2
+    if not (is_late and PRODUCTS.update(draft, {"state": ACTIVE})):
+        PRODUCTS.require_created(PRODUCTS.activate(draft))
+    return CREATED
