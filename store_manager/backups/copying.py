@@ -23,7 +23,7 @@ from store_manager.models.base import MAX_QUANTITY
 from store_manager.models.claims import ACTIVE
 from store_manager.models.order_money import Entry
 from store_manager.models.orders import VOID, Order, OrderRow
-from store_manager.models.stocks import LEDGER_SPAN, MOVEMENT
+from store_manager.models.stocks import LEDGER_SPAN, MOVEMENT, stock_id_of
 from store_manager.services.money.bookings import CARD, Position
 from store_manager.services.orders import effects
 
@@ -50,7 +50,7 @@ class _Stock(NamedTuple):
 
 
 class _Needs(NamedTuple):
-    """The units that an order reserves, and what it adds to cards, by card and operation."""
+    """The units that an order reserves or takes, by stock, and what it adds to cards, by card and operation."""
 
     units: dict[UUID, int]
     money: dict[tuple[UUID, str], Decimal]
@@ -134,12 +134,17 @@ class StoreCopy:
         self._stocks[key[0]] = _Stock(head["version"], head["drained"], head["on_hand"] - head["reserved"])
 
     def _note_order(self, key: tuple[UUID], rows: list[RowCopy]) -> None:
+        """Note an order that is unsettled or just written.
+
+        Settling by a plain write leaves no write time, but follows the decision within `MAX_PLAIN_SETTLING_DELAY`.
+        """
         head = rows[0]
         if head.values.get("status") in (VOID, None) or (head.values.get("settled") and not self._is_recent(head)):
             return
         order = Order(tuple(OrderRow(**row.values) for row in rows))
         money = {(one.card_id, one.key): one.amount for one in effects.credits_of(order)}
-        self._recent[key[0]] = _Needs(order.stock_demand, money)
+        units = order.stock_demand.items()
+        self._recent[key[0]] = _Needs({stock_id_of(one, order.location): wanted for one, wanted in units}, money)
         for entry in order.stored_entries:
             self._need_shift(entry.till, entry.shift)
 
@@ -173,8 +178,8 @@ class StoreCopy:
                 self._copy_again("consignments", self._consignments.stale.pop())
             tills = [till for till, last in self._needed_shifts.items() if self._first_open_shift(till) < last]
             self._stale_cards = self._find_short_cards()
-            for product_id in self._find_short_stocks():
-                self._copy_stock(product_id)
+            for stock_id in self._find_short_stocks():
+                self._copy_stock(stock_id)
             for stock_id in self._consignments.find_stale_stocks(lambda key: self._stocks[key].version):
                 self._copy_stock(stock_id)
             if not (tills or self._stale_cards or self._stale_orders or self._consignments.stale):
@@ -213,30 +218,30 @@ class StoreCopy:
                     left[card_id] += amount
         return short | {card_id for card_id, balance in left.items() if balance < 0}
 
-    def _copy_stock(self, product_id: UUID) -> None:
-        before = self._stocks[product_id]
-        rows = [row for row in self._copy_again("stocks", product_id) if row.values["kind"] == MOVEMENT]
-        if (drained := self._stocks[product_id].drained) > before.drained:
+    def _copy_stock(self, stock_id: UUID) -> None:
+        before = self._stocks[stock_id]
+        rows = [row for row in self._copy_again("stocks", stock_id) if row.values["kind"] == MOVEMENT]
+        if (drained := self._stocks[stock_id].drained) > before.drained:
             for span in range(before.drained // LEDGER_SPAN, drained // LEDGER_SPAN + 1):
-                rows += self._copy_again("stock_ledger", product_id, span)
+                rows += self._copy_again("stock_ledger", stock_id, span)
         later = [row.values for row in rows if row.values["sequence"] > before.version]
         self._consignments.note_movements(later)
         self._stale_orders |= {one["order_id"] for one in later if "order_id" in one}
 
     def _find_short_stocks(self) -> list[UUID]:
-        """Return the products of which the copied orders have reserved more since than their copy has available."""
+        """Return the stocks of which the copied orders have reserved more since than their copy has available."""
         demand = Counter[UUID]()
         for needs in self._recent.values():
             demand.update(needs.units)
         return [
-            product_id
-            for product_id, units in demand.items()
-            if units > (available := self._stocks[product_id].available)
-            and self._count_reserved_since(product_id) > available
+            stock_id
+            for stock_id, units in demand.items()
+            if units > (available := self._stocks[stock_id].available)
+            and self._count_reserved_since(stock_id) > available
         ]
 
-    def _count_reserved_since(self, product_id: UUID) -> int:
-        copied, rows = self._stocks[product_id].version, self._tables["stocks"].find((product_id,))
+    def _count_reserved_since(self, stock_id: UUID) -> int:
+        copied, rows = self._stocks[stock_id].version, self._tables["stocks"].find((stock_id,))
         if rows and rows[0].values.get("drained", 0) > copied:
             return MAX_QUANTITY  # some movements have left for the ledger, so assume the most
         later = (row.values for row in rows if row.values["sequence"] > copied)

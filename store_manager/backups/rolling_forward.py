@@ -16,10 +16,10 @@ from typing import TYPE_CHECKING
 
 from store_manager.dao import orders, stocks
 from store_manager.errors import InsufficientBalance, ShiftNotFound
-from store_manager.models.orders import PENDING, SALE_STATUSES, Order
-from store_manager.models.stocks import HELD
+from store_manager.models.orders import PENDING, REJECTED, SALE_STATUSES, Order
+from store_manager.models.stocks import HELD, StockPlace
 from store_manager.services.indexes import sales_sums
-from store_manager.services.orders import effects, recovery
+from store_manager.services.orders import effects, recovery, sold_units
 from store_manager.services.stock import balances, reservations
 from store_manager.services.stock.rules import Action
 
@@ -34,12 +34,12 @@ def roll_forward(order_ids: Iterable[UUID]) -> None:
     """Apply all that these orders have decided. Then finish the unsettled ones, as after a crash."""
     recent = sorted(filter(None, map(orders.find, order_ids)), key=attrgetter("head.created_at"))
     decided = [order for order in recent if order.head.status != PENDING]
-    by_product = defaultdict(list)
+    by_stock = defaultdict(list)
     for order in decided:
         for product_id in order.stock_demand:
-            by_product[product_id].append(order)
-    for product_id, of_product in by_product.items():
-        _follow_with_stock(product_id, of_product)
+            by_stock[StockPlace(product_id, order.location)].append(order)
+    for place, of_stock in by_stock.items():
+        _follow_with_stock(place, of_stock)
     for order in decided:
         _follow_returns_and_cards(order)
         sales_sums.note_change(order.head.created_at)
@@ -60,18 +60,24 @@ def _follow_returns_and_cards(order: Order) -> None:
             effect.apply()
 
 
-def _follow_with_stock(product_id: UUID, oldest_first: list[Order]) -> None:
+def _follow_with_stock(place: StockPlace, oldest_first: list[Order]) -> None:
+    product_id = place.product_id
     wanted = {reservations.operation_id_of(order.head.order_id, product_id): order for order in oldest_first}
-    found = stocks.find_operations(product_id, wanted)
+    found = stocks.find_operations(place.stock_id, wanted)
     # A reservation has no row if it was not made yet, or if it ended long ago. Only the movements tell which.
     unmade = wanted.keys() - found.keys()
     if unmade:
         since = min(wanted[key].head.created_at for key in unmade) - MAX_CLOCK_SKEW
-        unmade.difference_update(one.operation_id for one in balances.read_back(stocks.find(product_id), since=since))
+        movements = balances.read_back(stocks.find(place.stock_id), since=since)
+        unmade.difference_update(one.operation_id for one in movements)
     for key, order in wanted.items():
-        if key in found and found[key].operation_state == HELD:
+        if order.takes_at_once and order.head.status == REJECTED:
+            if key not in unmade:
+                sold_units.put_back(order, [product_id])
+        elif key in found and found[key].operation_state == HELD:
             _follow_reservation(order, product_id, found[key].held)
         elif key in unmade and order.head.status in SALE_STATUSES:
+            # A sale that took its units at once does it in two writes here, with the same movements.
             _follow_reservation(order, product_id, None)
 
 
@@ -91,7 +97,7 @@ def _follow_reservation(order: Order, product_id: UUID, held: int | None) -> Non
 def _reserve(order: Order, units: dict[UUID, int]) -> None:
     head, by = order.head, order.name_for(PENDING)
     if received_at := order.terms.received_at:  # a count may already lack the units of an offline sale
-        counted = reservations.find_counted(units, head.created_at)
-        reservations.reserve_sold(head.order_id, units, by, received_at, counted)
+        counted = reservations.find_counted(units, head.created_at, order.location)
+        reservations.reserve_sold(head.order_id, units, by, received_at, counted, order.location)
     else:
-        reservations.reserve(head.order_id, units, by)
+        reservations.reserve(head.order_id, units, by, order.location)

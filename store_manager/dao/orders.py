@@ -6,15 +6,18 @@ from itertools import groupby, zip_longest
 from operator import attrgetter
 from typing import TYPE_CHECKING, Any
 
+from cassandra.query import UNSET_VALUE
+
 from store_manager.dao import chunks, conditional
 from store_manager.dao.versioned import VersionedRows
-from store_manager.database.queries import param, prepare
+from store_manager.database.queries import param, prepare, run_batch
 from store_manager.models.gift_cards import UNVERIFIED
-from store_manager.models.orders import CONFIRMED, FULFILLED, PAID, PENDING, Order, OrderRow
+from store_manager.models.orders import CONFIRMED, FULFILLED, FULFILMENT, PAID, PENDING, Order, OrderRow
 
 if TYPE_CHECKING:
-    from collections.abc import Iterable, Sequence
+    from collections.abc import Iterable, Mapping, Sequence
     from datetime import datetime
+    from decimal import Decimal
     from uuid import UUID
 
     from store_manager.database.queries import BatchPart
@@ -33,7 +36,9 @@ LINE_COLUMNS = tuple(name for name, column in OrderRow._columns.items() if not c
 line_values = attrgetter(*LINE_COLUMNS)
 
 ROWS = VersionedRows(
-    OrderRow, unlisted=("change_id", "request_digest", "short_lines", "step_keys", "card_debits"), max_rows=FIRST_ROWS
+    OrderRow,
+    unlisted=("change_id", "request_digest", "short_lines", "step_keys", "card_debits", "stock_values"),
+    max_rows=FIRST_ROWS,
 )
 
 _OTHER_LINES = prepare(
@@ -52,10 +57,11 @@ _PUT = {
     name: prepare(
         OrderRow.objects.filter(order_id=param()).update(**{f"{name}__update": {param("key"): param("value")}})
     )
-    for name in ("reached", "reached_by", "step_keys", "transfers", "entries", "card_debits")
+    for name in ("reached", "reached_by", "step_keys", "transfers", "entries", "card_debits", "stock_values")
 }
 """For each map, the write of one item. It is only sent in a batch with a condition on `version`."""
 _SETTLE = prepare(OrderRow.objects.filter(order_id=param()).iff(version=param()).update(settled=True))
+_SETTLE_SALE = prepare(OrderRow.objects.filter(order_id=param()).timestamp(param()).update(settled=True))
 
 
 def insert(order: Order) -> bool:
@@ -133,13 +139,19 @@ def change_status(
     return _with_head(order, ROWS.apply(_CHANGE_STATUS, order.head, changed, entries=items))
 
 
-def complete_sale(order: Order, payments: Sequence[Entry], terms: Terms, *, at: datetime) -> Order | None:
+def complete_sale(
+    order: Order, payments: Sequence[Entry], terms: Terms, *, at: datetime, values: dict[UUID, Decimal] | None = None
+) -> Order | None:
     """Make a PENDING sale paid and FULFILLED; return the new, unsettled order, or None if the order has changed.
+
+    `values` are those of the units that the sale has taken. It leaves `settled` unwritten, for `mark_sale_settled`.
 
     Consistency: LWT, one batch on `version`. Safe to send again. Partition: (order_id).
     """
-    reached = _reach([CONFIRMED, PAID, FULFILLED], order.head.created_at, order.name_for(PENDING))
-    return _advance(order, {"status": FULFILLED, "terms": terms.encode(), "updated_at": at}, reached, payments)
+    added = _reach([CONFIRMED, PAID, FULFILLED], order.head.created_at, order.name_for(PENDING))
+    added |= {"stock_values": {FULFILMENT: values}} if values else {}
+    changed = {"status": FULFILLED, "terms": terms.encode(), "updated_at": at}
+    return _advance(order, changed, added, payments, keeps_settled=True)
 
 
 def add_entries(order: Order, entries: Sequence[Entry], **values: Any) -> Order | None:
@@ -230,11 +242,12 @@ def _advance(
     entries: Sequence[Entry] = (),
     *,
     others: Sequence[BatchPart] = (),
+    keeps_settled: bool = False,
 ) -> Order | None:
     """Write the next, unsettled version with these columns, these additional items of maps, and these entries.
 
     Entries are stored only once the other columns no longer imply them. So an order that uses no till, card or partial
-    payment keeps the form that earlier releases read and write.
+    payment keeps the form that earlier releases read and write. `keeps_settled` is for an order that was never settled.
     """
     head = order.head
     if entries and entries[-1].completes:
@@ -245,23 +258,46 @@ def _advance(
     if head.entries or unstored != after.entries:
         added = added | {"entries": {entry.number: entry.encode() for entry in unstored}}
         after = after.replace(entries=head.entries | added["entries"])
-    puts = [
-        _PUT[name].part(order_id=head.order_id, key=key, value=value)
+    settled = UNSET_VALUE if keeps_settled else False
+    written = ROWS.apply(_CHANGE_MONEY, after.head, {"settled": settled}, others=[*_put(order, added), *others])
+    if written is not None and keeps_settled:
+        written.settled = head.settled
+    return _with_head(order, written)
+
+
+def _put(order: Order, added: Mapping[str, Mapping[Any, Any]]) -> list[BatchPart]:
+    return [
+        _PUT[name].part(order_id=order.head.order_id, key=key, value=value)
         for name, items in added.items()
         for key, value in items.items()
     ]
-    return _with_head(order, ROWS.apply(_CHANGE_MONEY, after.head, {"settled": False}, others=[*puts, *others]))
 
 
-def mark_settled(order: Order) -> bool:
+def mark_settled(order: Order, values: Mapping[int, dict[UUID, Decimal]] | None = None) -> bool:
     """Record that the order's last change was applied to the stock. The version, which callers see, does not change.
 
-    Returns whether the order still had the version that was read.
+    `values` are added to its `stock_values`. Returns whether the order still had the version that was read.
 
     Consistency: LWT on `version`. Idempotent, because only the next version resets the value. Partition: (order_id).
     """
-    head = order.head
-    return conditional.apply(lambda: _SETTLE.run(head, if_version=head.version), lambda: _is_settled(head.order_id))
+    head, puts = order.head, _put(order, {"stock_values": values or {}})
+
+    def write() -> bool:
+        if puts:
+            return run_batch([_SETTLE.part(head, if_version=head.version), *puts])
+        return _SETTLE.run(head, if_version=head.version)
+
+    return conditional.apply(write, lambda: _is_settled(head.order_id))
+
+
+def mark_sale_settled(order: Order) -> None:
+    """Record that the decision of a sale was booked, if no conditional write has written its `settled` yet.
+
+    It writes at timestamp 1, so a later change of the order overrides it, in whatever order the two arrive.
+
+    Consistency: the write level. Idempotent. Partition: (order_id).
+    """
+    _SETTLE_SALE.run(order_id=order.head.order_id, timestamp=1)
 
 
 def _is_settled(order_id: UUID) -> bool:

@@ -42,7 +42,7 @@ TIME_LENGTH = len("2026-11-22T12:00:00.000")
 SALE_COLUMNS = (
     "terms",
     *("order_id", "line", "status", "user_id", "order_total", "updated_at", "settled"),
-    *("product_id", "sku", "name", "quantity", "total", "transfers", "pricing", "version"),
+    *("product_id", "sku", "name", "quantity", "total", "transfers", "pricing", "version", "stock_values"),
 )
 """The columns of an order that the sums are made of."""
 

@@ -62,7 +62,17 @@ MAX_KEYS = 50
 ORDER_COLUMNS = (
     *("order_id", "line", "user_id", "status", "order_total", "created_at", "updated_at", "settled"),
     *("product_id", "quantity", "unit_price", "total", "version", "transfers", "short_lines", "terms"),
-    *("currency", "pricing", "entries", "reached", "reached_by", "payment_method", "payment_reference"),
+    *(
+        "currency",
+        "pricing",
+        "entries",
+        "reached",
+        "reached_by",
+        "payment_method",
+        "payment_reference",
+        "stock_version",
+    ),
+    "stock_values",
 )
 """The columns of an order that the audit checks."""
 

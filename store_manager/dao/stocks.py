@@ -48,7 +48,7 @@ _FIND_MANY = prepare(Stock.objects.filter(product_id__in=param("ids"), **_HEAD_K
 _INSERT = prepare(Stock.objects.if_not_exists().insert())
 _CHANGE = prepare(
     _HEAD.iff(version=param(), drained=param()).update(
-        **params("on_hand", "reserved", "version", "updated_at", "drained", "value")
+        **params("on_hand", "reserved", "version", "updated_at", "drained", "value", "counted")
     )
 )
 
@@ -92,12 +92,14 @@ class RecordedOperation(Protocol):
 class StockChange:
     """What one version of a stock changes: a movement, and the record of an operation if there is one.
 
-    `expected` is what the operation's row must still say, None if it must not be recorded yet.
+    `expected` is what the operation's row must still say, None if it must not be recorded yet. A taking also
+    makes the version before, whose movement is `reserving`.
     """
 
     movement: StockMovement
     operation: StockOperation | None = None
     expected: RecordedOperation | None = None
+    reserving: StockMovement | None = None
 
 
 @dataclass(frozen=True)
@@ -168,8 +170,10 @@ def commit(before: Stock | None, after: Stock, changes: list[StockChange], copie
     for change in changes:
         if change.operation is not None:
             parts.append(_write_operation(change.operation, change.expected))
-        change.movement.batch_id = batch_id
-        parts.append(_INSERT_MOVEMENT.part(change.movement))
+        for movement in (change.reserving, change.movement):
+            if movement is not None:
+                movement.batch_id = batch_id
+                parts.append(_INSERT_MOVEMENT.part(movement))
     if copied is not None:
         parts += _delete_copied(after.stock_id, copied)
     first = changes[0].movement.sequence
@@ -180,7 +184,8 @@ def _write_head(before: Stock | None, after: Stock) -> BatchPart:
     if before is None:
         return _INSERT.part(after)
     value = UNSET_VALUE if before.value is None and after.value is None else after.value  # null would be a tombstone
-    return _CHANGE.part(after, if_version=before.version, if_drained=before.drained, value=value)
+    counted = UNSET_VALUE if after.counted == before.counted else after.counted
+    return _CHANGE.part(after, if_version=before.version, if_drained=before.drained, value=value, counted=counted)
 
 
 def _write_operation(operation: StockOperation, before: RecordedOperation | None) -> BatchPart:

@@ -49,6 +49,9 @@ OPEN_STATUSES = (CONFIRMED, PAID)
 STATUSES_LISTED_APART = (*OPEN_STATUSES, REJECTED, CANCELLED)
 """The statuses whose orders have a list of their own, because there may be few among a million others."""
 
+FULFILMENT = 0
+"""Stands for the version that fulfilled an order, which is not stored."""
+
 NUMBER_DIGITS = "0123456789ABCDEFGHJKMNPQRSTVWXYZ"
 """The digits of order numbers (Crockford's base 32): without I, L, O and U, which are misread."""
 
@@ -86,7 +89,7 @@ class OrderRow(StoreModel):
 
     All rows are written by one conditional batch, and change by LWT on `version`. No row is ever deleted, so that reads
     stay cheap and every reservation is found: a line that was taken off has no units. `settled` is false until the last
-    change was applied to the stock.
+    change was applied to the stock. A sale that takes its units at once leaves it null, until a plain write sets it.
 
     Partition size: at most `MAX_ROWS` rows.
     """
@@ -129,6 +132,8 @@ class OrderRow(StoreModel):
     """The payments and refunds by their numbers, as JSON. Empty as long as the other columns imply them."""
     card_debits = hidden(columns.Map(columns.Text(), columns.UUID(), static=True))
     """The gift card of each debit that was attempted, by operation. Settling undoes those that no entry names."""
+    stock_values = hidden(columns.Map(columns.BigInt(), columns.Map(columns.UUID(), columns.Decimal()), static=True))
+    """The value that has left the stock, if it is known: by the version of a hand-over or `FULFILMENT`, and product."""
 
     product_id = shown(columns.UUID(), "The ordered product")
     sku = shown(columns.Text(), "Its SKU when it was ordered", example="MOUSE-7")
@@ -138,6 +143,8 @@ class OrderRow(StoreModel):
     total = shown(columns.Decimal(), "`quantity` times `unit_price`, divided by any `price_per`", example="59.98")
     pricing = hidden(columns.Text())
     """The line's discount and taxes, as JSON (`store_manager.models.order_money.LinePricing`)."""
+    stock_version = hidden(columns.BigInt())
+    """The version that the line's stock had before the sale was written. Null if the order reserves its units."""
 
 
 MAX_ROWS = 3_000
@@ -170,6 +177,13 @@ class OrderLine(NamedTuple):
         return payable
 
 
+class Outflow(NamedTuple):
+    """Units that have left a stock, and their value."""
+
+    units: int
+    value: Decimal
+
+
 @dataclass(frozen=True)
 class Order:
     """An order with all its rows, in the order of the lines."""
@@ -192,6 +206,29 @@ class Order:
         Only an order that was read with its `short_lines` can tell.
         """
         return bool(self.head.status == REJECTED and self.head.short_lines)
+
+    @property
+    def takes_at_once(self) -> bool:
+        """Whether it is a sale that takes its units before its decision. Every other order reserves them."""
+        return self.head.stock_version is not None
+
+    @property
+    def outflows(self) -> dict[UUID, Outflow]:
+        """What has left the stock of each product, without the units whose value is not known. Returns don't count."""
+        outflows: dict[UUID, Outflow] = {}
+        if not self.head.stock_values:
+            return outflows
+        left = [(FULFILMENT, product_id, units) for product_id, units in self.remaining.items()]
+        for handover in (one for one in self.handovers if one.kind == HANDED_OVER):
+            left += [(handover.version, item.product_id, item.quantity) for item in handover.items]
+        values = {version: dict(by_product) for version, by_product in self.head.stock_values.items()}
+        for version, product_id, units in left:
+            if product_id in values.get(version, ()):
+                # Several lines may have the product, and share its value.
+                value, values[version][product_id] = values[version][product_id], ZERO
+                before = outflows.get(product_id, Outflow(0, ZERO))
+                outflows[product_id] = Outflow(before.units + units, before.value + value)
+        return outflows
 
     @property
     def remaining(self) -> dict[UUID, int]:

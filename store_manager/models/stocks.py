@@ -101,6 +101,8 @@ class Stock(StockPartition):
     updated_at = shown(columns.DateTime(), "When it last changed, UTC")
     value = hidden(Cost())
     drained = hidden(columns.BigInt())
+    counted = hidden(columns.BigInt())
+    """The version that the last count made. A sale that took its units before it puts none back."""
     branch = hidden(columns.Text())
     branch_product_id = hidden(columns.UUID())
     """The location and the product. Both are null at the main location, where the key is the product's id."""
@@ -132,7 +134,7 @@ class StockOperation(StockPartition):
     changed_at = columns.DateTime()
     request_digest = columns.Text()
     done_version = columns.BigInt()
-    """The version that a count or an adjustment has made."""
+    """The version that a count, an adjustment or a taking has made."""
     order_version = columns.BigInt()
     """The version of the order that has last changed how much a reservation holds."""
     consignment_id = columns.UUID()

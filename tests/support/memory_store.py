@@ -90,7 +90,7 @@ class MemoryStore:
         self.write()
         return is_new
 
-    def has_enough(self, demand: Mapping[UUID, int]) -> bool:
+    def has_enough(self, demand: Mapping[UUID, int], _location: str = "") -> bool:
         return all(self.balances[product_id].available >= units for product_id, units in demand.items())
 
     def held(self, order: Order, product_id: UUID) -> int:

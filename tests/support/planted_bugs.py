@@ -77,8 +77,8 @@ class Competitors:
         self._all = [StockWriters() for _ in range(3)]
         self._writers = itertools.cycle(self._all)
 
-    def prefetch_heads(self, product_ids: Iterable[UUID]) -> dict[UUID, Stock]:
-        return [writers.prefetch_heads(product_ids) for writers in self._all][-1]
+    def prefetch_heads(self, product_ids: Iterable[UUID], **options: Any) -> dict[UUID, Stock]:
+        return [writers.prefetch_heads(product_ids, **options) for writers in self._all][-1]
 
     def submit(self, product_id: UUID, operation: Operation) -> Future[Done]:
         return next(self._writers).submit(product_id, operation)

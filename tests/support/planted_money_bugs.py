@@ -15,7 +15,7 @@ from store_manager.dao import gift_cards as card_rows
 from store_manager.dao import shifts as shift_rows
 from store_manager.models.journal import Figure
 from store_manager.services.money import bookings, gift_cards, journal, pricing, shifts
-from store_manager.services.orders import lifecycle, placing
+from store_manager.services.orders import lifecycle, sales
 from store_manager.services.stock import reservations
 from tests.support.planted_bugs import MAX_S, InProcess
 from tests.support.tills import configured_shop
@@ -58,9 +58,8 @@ def repeat_a_refund(planted):
 
 
 def repeat_a_sale(planted):
-    submit = placing.submit
-    planted.setattr(placing, "resume_first_call", lambda *_: None)
-    planted.setattr(placing, "submit", lambda draft, key: submit(draft, key) or submit(draft, None))
+    sell = sales.sell
+    planted.setattr(sales, "sell", lambda basket, tenders, till, _key: sell(basket, tenders, till))
 
 
 def refund_a_cent_less(planted):

@@ -124,6 +124,8 @@ def test_an_operation_on_a_version_that_has_passed_is_refused() -> None:
     assert decide(Balance(version=4), operation, None).refusal is Refusal.STALE
 
 
+NEED_UNITS = [Action.RESERVE, Action.TAKE]
+
 operations = st.one_of(
     [
         st.builds(
@@ -133,14 +135,14 @@ operations = st.one_of(
             quantity=st.integers(min_value=least, max_value=20),
             order_version=st.integers(min_value=1, max_value=9),
         )
-        for verbs, least in (([Action.RESERVE], 1), ([action for action in Action if action is not Action.RESERVE], 0))
+        for verbs, least in ((NEED_UNITS, 1), ([action for action in Action if action not in NEED_UNITS], 0))
     ]
 )
 
 
 @given(st.lists(operations, max_size=60))
 def test_whatever_is_asked_the_balance_holds_and_the_movements_add_up(asked: list[Operation]) -> None:
-    decisions = decide_all(Balance(), asked, {})
+    decisions = [step for one in decide_all(Balance(), asked, {}) for step in (one.reserving, one) if step]
     end = decisions[-1].after if decisions else Balance()
     for decision in decisions:
         assert 0 <= decision.after.reserved <= decision.after.on_hand
@@ -157,7 +159,9 @@ def test_operations_in_two_batches_come_to_the_same_as_in_one(asked: list[Operat
     for decision in first:
         if decision.state is not None:
             operation = decision.operation
-            known[operation.operation_id] = Reservation(decision.held, decision.state, operation.order_version)
+            known[operation.operation_id] = Reservation(
+                decision.held, decision.state, operation.order_version, done_version=decision.after.version
+            )
     rest = decide_all(first[-1].after if first else Balance(), asked[cut:], known)
     assert [*first, *rest] == whole
 

@@ -140,8 +140,14 @@ def _operation_of(line: Line, operation_id: UUID) -> Operation:
 
 
 def _without_earlier_sales(movements: list[MovementColumns], counted_at: datetime) -> list[MovementColumns]:
-    """Leave out the offline sales that were made before a count and arrived after it: the count includes them."""
-    found = orders.find_many({one.order_id for one in movements if one.order_id and one.reason == Action.FULFIL})
+    """Leave out what a count includes already.
+
+    These are the offline sales that were made before it and arrived after it, and the units that a rejected sale took
+    before it and put back after it.
+    """
+    sold = {one.order_id for one in movements if one.order_id and one.reason == Action.FULFIL}
+    movements = [one for one in movements if one.reason != Action.RELEASE or one.order_id in sold]
+    found = orders.find_many(sold)
     earlier = {key for key, order in found.items() if order.terms.received_at and order.head.created_at < counted_at}
     return [one for one in movements if one.order_id not in earlier or one.reason == Action.RETURN]
 

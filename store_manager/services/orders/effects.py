@@ -16,7 +16,7 @@ from store_manager.models.orders import CANCELLED, CONFIRMED, FULFILLED, REJECTE
 from store_manager.money import ZERO
 from store_manager.services.access import callers
 from store_manager.services.money import bookings, books, gift_cards
-from store_manager.services.orders import unpaid_loads
+from store_manager.services.orders import sold_units, unpaid_loads
 from store_manager.services.orders.baskets import FIRST_VERSION
 from store_manager.services.stock import reservations
 from store_manager.services.stock.rules import Action
@@ -57,26 +57,33 @@ class Move:
         """Return the part of the move that concerns these products."""
         return replace(self, units={key: units for key, units in self.units.items() if key in product_ids})
 
-    def apply(self) -> None:
-        """Change the stocks."""
-        order_id = self.order.head.order_id
+    @property
+    def location(self) -> str:
+        """Where the stocks are. Only a return may go to another location than that of its order."""
+        return self.handover.location if self.handover and self.action is Action.RETURN else self.order.location
+
+    def apply(self) -> dict[UUID, Decimal]:
+        """Change the stocks. Return the value that a fulfilment or a hand-over has taken from each, if it is known."""
+        order_id, location = self.order.head.order_id, self.location
         if self.action is Action.CHANGE:
             by = self.by if self.handover else callers.caller_name()  # the order does not say who changed its items
-            reservations.change(self.order.replace(version=self.version), self.units, by)
+            reservations.change(self.order.replace(version=self.version), self.units, by, location)
         elif self.handover:
             items = tuple(item for item in self.handover.items if item.product_id in self.units)
-            if self.action is Action.RETURN:
-                reservations.return_items(order_id, replace(self.handover, items=items))
-            else:
-                reservations.hand_over(order_id, replace(self.handover, items=items), self.units)
+            if self.action is Action.HAND_OVER:
+                return reservations.hand_over(order_id, replace(self.handover, items=items), self.units, location)
+            reservations.return_items(order_id, replace(self.handover, items=items), location)
         elif self.action is Action.RELEASE:
-            reservations.release(order_id, self.units, self.by)
+            reservations.release(order_id, self.units, self.by, location)
+        elif self.action is Action.PUT_BACK:
+            sold_units.put_back(self.order, self.units)
         elif self.is_known:
             if not self.order.terms.is_sale:  # a sale in one call has just read its stocks
-                reservations.prefetch_stocks(self.units)
-            reservations.take_sold(order_id, self.units, self.by)
+                reservations.prefetch_stocks(self.units, location)
+            return reservations.take_sold(order_id, self.units, self.by, location)
         else:
-            reservations.fulfil(order_id, self.units, self.by)
+            return reservations.fulfil(order_id, self.units, self.by, location)
+        return {}
 
 
 @dataclass(frozen=True)
@@ -155,7 +162,8 @@ def moves_of(order: Order) -> Iterator[Move]:
         left = {item.product_id: reserved[item.product_id] for item in items}
         yield Move(handover.version, order, action, left, handover.by, handover)
     if head.status in (CANCELLED, REJECTED):
-        yield Move(head.version, order, Action.RELEASE, reserved, order.name_for(head.status))
+        action = Action.PUT_BACK if order.takes_at_once else Action.RELEASE
+        yield Move(head.version, order, action, reserved, order.name_for(head.status))
     elif head.status == FULFILLED:
         is_known = is_sale or (head.version == UNCHANGED_AND_FULFILLED and not handovers)
         by = order.name_for(FULFILLED)
@@ -165,6 +173,8 @@ def moves_of(order: Order) -> Iterator[Move]:
 def _version_of_fulfilment(order: Order) -> int:
     """Return the version that fulfilled an order. It is not stored, so it is the latest one that may have done that."""
     version: int = order.head.version
+    if order.takes_at_once:
+        return BEFORE_THE_DECISION
     if order.terms.is_sale:
         return next((entry.version for entry in order.entries if entry.completes), BEFORE_THE_DECISION)
     return version - any(one.version == version for one in order.handovers if one.kind == RETURNED)

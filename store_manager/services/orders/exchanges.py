@@ -11,7 +11,17 @@ from store_manager.models.handovers import RETURNED, Handover, HandoverItem
 from store_manager.models.orders import FULFILLED, PENDING, Order
 from store_manager.money import ZERO
 from store_manager.services.money import methods, pricing
-from store_manager.services.orders import baskets, entries, handovers, lifecycle, placing, refunds, sales, settling
+from store_manager.services.orders import (
+    baskets,
+    entries,
+    handovers,
+    lifecycle,
+    pending,
+    placing,
+    refunds,
+    sales,
+    settling,
+)
 from store_manager.services.orders.entries import Tender
 from store_manager.services.stock import balances
 from store_manager.services.stock.reservations import ShortProduct
@@ -107,7 +117,7 @@ def _check_sale(
             short.append(ShortProduct(product_id, wanted, available))
     if short:
         message = "There is not enough stock for this exchange; nothing was changed."
-        raise StockShort(message, lines=placing.describe_short_lines(short, order))
+        raise StockShort(message, lines=pending.describe_short_lines(short, order))
     return credit
 
 

@@ -30,7 +30,7 @@ from store_manager.services.common import clocks, leases
 from store_manager.services.consignments import settling as consignment_settling
 from store_manager.services.indexes import order_listings
 from store_manager.services.money import card_bookings
-from store_manager.services.orders import lifecycle, placing, settling
+from store_manager.services.orders import lifecycle, sales, settling
 from store_manager.services.orders.intents import ADVANCING, CHANGING, PLACING
 
 if TYPE_CHECKING:
@@ -224,7 +224,7 @@ def finish_placing(order_id: UUID, *, pending_before: datetime) -> bool:
     head = order.head
     if head.status == PENDING_ORDER:
         if order.terms.received_at:
-            settling.ensure_settled(placing.resume(order))
+            settling.ensure_settled(sales.resume(order))
             return True
         if head.created_at >= pending_before:
             return False

@@ -1,13 +1,15 @@
 """A sale in one call: an order that is placed, paid and handed over by a single decision, or not at all.
 
-`placing.submit` has the steps up to the decision. Then the stock, the till and the journal follow in parallel.
+`sell`, `_decide` and `_settle` show the steps in their order (ADR 020). After a crash before the decision, recovery
+rejects the sale, and its units and the money of its cards go back. After the decision, recovery books it.
 """
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
+from datetime import timedelta
 from functools import partial
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, NamedTuple
 from uuid import uuid5
 
 from store_manager.dao import orders as order_rows
@@ -22,20 +24,30 @@ from store_manager.errors import (
 )
 from store_manager.models.orders import PENDING, REJECTED, VOID, Order
 from store_manager.money import ZERO
-from store_manager.services.common import outcomes, parallel
+from store_manager.services.common import clocks, outcomes, parallel
+from store_manager.services.indexes import order_listings, sales_sums
 from store_manager.services.money import books, methods
-from store_manager.services.orders import baskets, entries, offline, placing, settling
+from store_manager.services.orders import baskets, entries, offline, pending, settling, sold_units
+from store_manager.services.stock import reservations
 
 if TYPE_CHECKING:
-    from collections.abc import Sequence
+    from collections.abc import Collection, Mapping, Sequence
     from datetime import datetime
     from decimal import Decimal
     from uuid import UUID
 
     from store_manager.models.order_money import Entry
+    from store_manager.models.products import Product
     from store_manager.services.common.idempotency_keys import IdempotencyKey
-    from store_manager.services.orders.baskets import Basket, Draft
+    from store_manager.services.orders.baskets import Basket
     from store_manager.services.orders.entries import Stamp, Tender
+
+MAX_PLAIN_SETTLING_DELAY = timedelta(seconds=5)
+"""How long after its decision a sale may be booked and still be settled by a plain write.
+
+That write leaves no write time, so a backup sees only the time of the decision. This delay and the skew of the clocks
+must fit into the backup's `MARGIN_S`.
+"""
 
 
 @dataclass(frozen=True)
@@ -50,16 +62,84 @@ class Sale(Order):
         return sum((entry.change or ZERO for entry in self.entries), ZERO)
 
 
+class _Draft(NamedTuple):
+    """A sale that is not written yet, its products, and those of which too few units seem to be available."""
+
+    order: Order
+    products: dict[UUID, Product]
+    scarce: set[UUID]
+
+
 def sell(basket: Basket, tenders: Sequence[Tender], till: str | None = None, key: IdempotencyKey | None = None) -> Sale:
-    """Sell a basket, once for each key. Raises as `baskets.draft`, `plan_payments` and `placing.submit`."""
+    """Sell a basket, once for each key.
 
-    def make_draft(order_id: UUID, at: datetime) -> Draft:
-        (order, found), stamp = parallel.run(
-            partial(baskets.draft, basket, order_id, at), partial(entries.make_stamp, at, till)
-        )
-        return baskets.Draft(entries.as_sale(order, plan_payments(order, tenders, stamp)), found)
+    Raises as `baskets.draft`, `plan_payments` and `placing.submit`, and `InsufficientBalance`.
+    """
+    # 1. Write the intent, so that recovery finds the sale; in parallel, read the products, the shift and the stocks.
+    draft = pending.prepare(partial(_draft, basket, tenders, till), key)
+    if draft is None:
+        return _settle(pending.take_over(key, _decide))
+    with outcomes.unknown_at(f"/orders/{draft.order.head.order_id}"):
+        # 2. Write the PENDING order, with its lines and planned payments.
+        is_written = order_rows.insert(draft.order)
+        return _settle(_decide(*draft) if is_written else pending.take_over(key, _decide))
 
-    return _settle(placing.submit(make_draft, key))
+
+def _decide(order: Order, found: Mapping[UUID, Product] | None = None, scarce: Collection[UUID] | None = None) -> Order:
+    """Do steps 3 to 5. Several calls may do so at the same time; the first conditional write decides."""
+    if order.terms.received_at:
+        return offline.complete(order) or resume(order)
+    head, is_listed = order.head, scarce is not None and not scarce
+    take, add_to_listings = (
+        partial(sold_units.take, order, found, first=scarce or ()),
+        partial(order_listings.add, order),
+    )
+    # 3. Take the units of every product; in parallel, list the sale, unless it may well be rejected.
+    taken: sold_units.Taken = parallel.run(take, add_to_listings)[0] if is_listed else take()
+    if taken.short:
+        return pending.reject(order, taken.short, _decide, is_listed=is_listed, untried=taken.untried)
+    # 4. Debit the cards.
+    payments = [replace(entry, version=head.version + 1) for entry in order.stored_entries]
+    try:
+        for payment in payments:
+            entries.debit(order, payment)
+    except InsufficientBalance:
+        return pending.reject(order, [], _decide, is_listed=is_listed)
+    if not is_listed:
+        add_to_listings()
+    sales_sums.note_change(head.created_at)  # sends nothing, unless this has taken minutes
+    # 5. Make the order paid and FULFILLED. From here on it is sold.
+    return order_rows.complete_sale(order, payments, order.terms, at=clocks.now(), values=taken.values) or resume(order)
+
+
+def _settle(order: Order) -> Sale:
+    """Do steps 6 and 7, unless they are done."""
+    head = order.head
+    with outcomes.unknown_at(f"/orders/{head.order_id}"):
+        if not settling.is_just_sold(order):
+            posting = books.find_posting(order, order.entries[0].version)
+            return Sale(order.lines, posting.number if posting else None)
+        # 6. Book the payments at the till and in the journal, and load the cards that were sold.
+        posting, values = settling.apply_last_change(order, order.demand)
+        # 7. Mark the sale as settled.
+        if head.settled is None and clocks.now() - head.updated_at < MAX_PLAIN_SETTLING_DELAY:
+            order_rows.mark_sale_settled(order)
+        else:
+            order_rows.mark_settled(order, values)
+    return Sale(order.lines, posting.number if posting else None)
+
+
+def resume(order: Order) -> Order:
+    """Continue with a sale that another call or recovery has changed meanwhile, and return it decided."""
+    return pending.resume(order, _decide)
+
+
+def _draft(basket: Basket, tenders: Sequence[Tender], till: str | None, order_id: UUID, at: datetime) -> _Draft:
+    (order, found), stamp = parallel.run(
+        partial(baskets.draft, basket, order_id, at), partial(entries.make_stamp, at, till)
+    )
+    order, scarce = sold_units.read_stocks(entries.as_sale(order, plan_payments(order, tenders, stamp)))
+    return _Draft(order, found, scarce)
 
 
 def plan_payments(order: Order, tenders: Sequence[Tender], stamp: Stamp) -> list[Entry]:
@@ -97,8 +177,8 @@ def book_offline(sale: offline.OfflineSale, key: IdempotencyKey | None = None) -
     try:
         if key and first and not first.terms.received_at and offline.has_same_content(sale, first):
             key.digest = first.head.request_digest  # the bodies may differ; the key still checks the caller
-            return _settle(placing.resume_first_call(first, key))
-        return _settle(placing.submit(partial(offline.draft, sale), key))
+            return _settle(pending.resume_first_call(first, key, _decide))
+        return _settle(_submit_offline(sale, key))
     except (StockShort, InsufficientBalance, KeySpent) as error:
         raise Contended("An earlier attempt has failed just now; send the sale again.") from error
     except KeyReused as error:
@@ -106,6 +186,18 @@ def book_offline(sale: offline.OfflineSale, key: IdempotencyKey | None = None) -
             raise
         # The online attempt may still be rejected. After a final refusal, the till would drop this sale as well.
         raise Contended("An earlier attempt with this key is not decided yet; send the sale again.") from error
+
+
+def _submit_offline(sale: offline.OfflineSale, key: IdempotencyKey | None) -> Order:
+    """Do steps 1 to 5 for an offline sale. It reserves its units, and takes them when it is settled."""
+    draft = pending.prepare(partial(offline.draft, sale), key)
+    if draft is None:
+        return pending.take_over(key, _decide)
+    order = draft.order
+    with outcomes.unknown_at(f"/orders/{order.head.order_id}"):
+        prefetch = partial(reservations.prefetch_stocks, order.stock_demand, order.location)
+        is_written, _ = parallel.run(partial(order_rows.insert, order), prefetch)
+        return _decide(order) if is_written else pending.take_over(key, _decide)
 
 
 def skip_failed_attempts(key: IdempotencyKey) -> Order | None:
@@ -117,13 +209,3 @@ def skip_failed_attempts(key: IdempotencyKey) -> Order | None:
         settling.ensure_settled(order)  # it may still hold units, or money of a card
         key.resource_id = uuid5(key.resource_id, "again")
     return order
-
-
-def _settle(order: Order) -> Sale:
-    with outcomes.unknown_at(f"/orders/{order.head.order_id}"):
-        if settling.is_just_sold(order):
-            posting = settling.apply_last_change(order, order.demand)
-            order_rows.mark_settled(order)
-        else:
-            posting = books.find_posting(order, order.entries[0].version)
-    return Sale(order.lines, posting.number if posting else None)

@@ -6,11 +6,21 @@
 from __future__ import annotations
 
 from functools import partial
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, NamedTuple
 
 from store_manager.dao import orders
 from store_manager.models.handovers import GIVEN_UP, HANDED_OVER
-from store_manager.models.orders import CANCELLED, CONFIRMED, FLAGGED, FULFILLED, OPEN_STATUSES, PAID, REJECTED, Order
+from store_manager.models.orders import (
+    CANCELLED,
+    CONFIRMED,
+    FLAGGED,
+    FULFILLED,
+    FULFILMENT,
+    OPEN_STATUSES,
+    PAID,
+    REJECTED,
+    Order,
+)
 from store_manager.services.common import outcomes, parallel
 from store_manager.services.indexes import order_listings, sales_sums
 from store_manager.services.orders import effects
@@ -18,9 +28,17 @@ from store_manager.services.orders.baskets import FIRST_VERSION
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterable, Iterator
+    from decimal import Decimal
     from uuid import UUID
 
     from store_manager.models.tills import Posting
+
+
+class Applied(NamedTuple):
+    """The posting if a till took money, and the `stock_values` that settling adds to the order."""
+
+    posting: Posting | None
+    values: dict[int, dict[UUID, Decimal]]
 
 
 def ensure_settled(order: Order) -> Order:
@@ -42,25 +60,32 @@ def apply_effects(order: Order, product_ids: Iterable[UUID]) -> bool:
         if not orders.fence(order):
             return False
         order = order.replace(version=order.head.version + 1)
-    apply_last_change(order, product_ids)
-    return orders.mark_settled(order)
+    return orders.mark_settled(order, apply_last_change(order, product_ids).values)
 
 
-def apply_last_change(order: Order, product_ids: Iterable[UUID]) -> Posting | None:
-    """Do what `apply_effects` does, without fence or mark. Return the posting if a till took money. Idempotent."""
+def apply_last_change(order: Order, product_ids: Iterable[UUID]) -> Applied:
+    """Do what `apply_effects` does, without fence or mark. Idempotent, also in its result."""
     wanted, last = set(product_ids), effects.of_last_change(order)
     moves = [one.only(wanted) for one in last if isinstance(one, effects.Move)]
     money = [one for one in last if not isinstance(one, effects.Move)]
-    work: list[Callable[[], object]] = [partial(_apply_in_turn, some) for some in (money, moves) if some]
+    work: list[Callable[[], object]] = [partial(_move_money, money)] if money else []
     work += _list_index_changes(order)
+    work += [partial(_move_units, moves)] if moves else []
     done = parallel.run(*work) if work else ()
-    posting: Posting | None = done[0] if money else None
-    return posting
+    applied = Applied(done[0] if money else None, done[-1] if moves else {})
+    if applied.values:  # they change the margin of the order
+        sales_sums.note_change(order.head.created_at)
+    return applied
 
 
-def _apply_in_turn(some: Iterable[effects.Effect]) -> object:
+def _move_money(some: Iterable[effects.Effect]) -> object:
     """Apply effects, and return the result of the last one."""
     return [one.apply() for one in some][-1]
+
+
+def _move_units(moves: Iterable[effects.Move]) -> dict[int, dict[UUID, Decimal]]:
+    """Apply moves, and return the value that has left the stock, in the form of `stock_values`."""
+    return {move.handover.version if move.handover else FULFILMENT: left for move in moves if (left := move.apply())}
 
 
 def _list_index_changes(order: Order) -> Iterator[Callable[[], object]]:

@@ -30,6 +30,10 @@ class Action(StrEnum):
     RESERVE = "RESERVED"
     RELEASE = "RELEASED"
     FULFIL = "FULFILLED"
+    TAKE = "TAKEN"
+    """Reserves and fulfils in one write, which has both movements."""
+    PUT_BACK = "PUT_BACK"
+    """Releases what was taken; its movement is that of a release."""
     CHANGE = "CHANGED"
     HAND_OVER = "HANDED_OVER"
     RETURN = "RETURNED"
@@ -57,7 +61,8 @@ class Operation:
     adds all its units, because a count has already taken them off.
     `is_sale` marks both steps of a sale in one call, where the second takes exactly the `quantity` of the first.
     `value` is that of the units that move, if the caller knows it. `unit_cost` is that of a delivery or a revaluation,
-    and needs the `product`. `place` may be left out at the main location.
+    and needs the `product`. `place` may be left out at the main location. With a `history`, the operation is done only
+    once even if a drain has deleted its row.
     """
 
     action: Action
@@ -77,11 +82,12 @@ class Operation:
     value: Decimal | None = None
     unit_cost: Decimal | None = None
     place: StockPlace | None = None
+    history: History | None = None
     product: Product | None = field(default=None, compare=False, repr=False)
 
     def __post_init__(self) -> None:
         """Refuse to reserve less than one unit: it would release units that other orders hold."""
-        if self.action is Action.RESERVE and self.quantity < 1:
+        if self.action in (Action.RESERVE, Action.TAKE) and self.quantity < 1:
             raise ValueError(f"a reservation of {self.quantity} units")
 
     @property
@@ -92,17 +98,24 @@ class Operation:
 
 @dataclass(frozen=True)
 class Balance:
-    """The units of a stock, and their value if it is known. A stock that was never counted has version 0."""
+    """The units of a stock, and their value if it is known. A stock that was never counted has version 0.
+
+    `counted` is the version that its last count made, and `drained` the last one that has left for the ledger.
+    """
 
     on_hand: int = 0
     reserved: int = 0
     version: int = 0
     value: Decimal | None = None
+    counted: int = field(default=0, compare=False)
+    drained: int = field(default=0, compare=False)
 
     @classmethod
     def of(cls, head: Stock | None) -> Balance:
         """Return the balance of a stock's first row, which may not exist yet."""
-        return cls() if head is None else cls(head.on_hand, head.reserved, head.version, head.value)
+        if head is None:
+            return cls()
+        return cls(head.on_hand, head.reserved, head.version, head.value, head.counted or 0, head.drained)
 
     @property
     def available(self) -> int:
@@ -114,13 +127,27 @@ class Balance:
 class Reservation:
     """The recorded state of an operation, how many units it holds, and which version of its order has set that.
 
-    `value` is that of the units that its last movement took or brought.
+    `value` is that of the units that its last movement took or brought. `done_version` is the version of the stock that
+    a taking made.
     """
 
     held: int
     state: str
     order_version: int | None = None
     value: Decimal | None = None
+    done_version: int | None = None
+
+
+@dataclass(frozen=True)
+class History:
+    """What the movements of a stock up to the version `read_until` say of an operation: its `last` state, or nothing.
+
+    It stands for a missing row of the operation as long as the stock is not drained beyond `max_drained`.
+    """
+
+    read_until: int
+    max_drained: int
+    last: Reservation | None = None
 
 
 class Refusal(StrEnum):
@@ -133,6 +160,7 @@ class Refusal(StrEnum):
     BELOW_ZERO = "BELOW_ZERO"
     TOO_MUCH = "TOO_MUCH"
     STALE = "STALE"
+    FORGOTTEN = "FORGOTTEN"
 
 
 @dataclass(frozen=True)
@@ -142,6 +170,7 @@ class Decision:
     `after` is the balance after it; `changes` says whether it makes a new version of the stock. An operation without a
     `refusal` is done, now or before. `state` and `held` are to be recorded for the operation. `value` is that
     of the units that it took or brought, now or before. `opening_value` is what it has valued the other units at.
+    A taking makes two versions, and `reserving` is the first.
     """
 
     operation: Operation
@@ -155,6 +184,7 @@ class Decision:
     value: Decimal | None = None
     value_delta: Decimal | None = None
     opening_value: Decimal | None = None
+    reserving: Decision | None = None
 
 
 def decide_all(
@@ -174,7 +204,7 @@ def decide_all(
             decision = decide(balance, operation, reservation)
         if decision.state is not None:
             known[operation.operation_id] = Reservation(
-                decision.held, decision.state, operation.order_version, decision.value
+                decision.held, decision.state, operation.order_version, decision.value, decision.after.version
             )
         balance = decision.after
         decisions.append(decision)
@@ -185,6 +215,10 @@ def decide(balance: Balance, operation: Operation, reservation: Reservation | No
     """Apply one operation to a balance; `reservation` is what is recorded of the operation so far."""
     if operation.expected_version is not None and not is_expected(balance.version, operation.expected_version):
         return Decision(operation, balance, Refusal.STALE)
+    if reservation is None and operation.history is not None:
+        if balance.drained > operation.history.max_drained:
+            return Decision(operation, balance, Refusal.FORGOTTEN)
+        reservation = operation.history.last
     decision = _decide_units(balance, operation, reservation)
     if decision.changes:
         return _with_value(balance, decision)
@@ -199,6 +233,10 @@ def _decide_units(balance: Balance, operation: Operation, reservation: Reservati
             decision = _release(balance, operation, reservation)
         case Action.FULFIL:
             decision = _fulfil(balance, operation, reservation)
+        case Action.TAKE:
+            decision = _take(balance, operation, reservation)
+        case Action.PUT_BACK:
+            decision = _put_back(balance, operation, reservation)
         case Action.CHANGE:
             decision = _change(balance, operation, reservation)
         case Action.HAND_OVER:
@@ -283,6 +321,24 @@ def _fulfil(balance: Balance, operation: Operation, reservation: Reservation | N
     return _accept(balance, operation, delta=-held, reserved_delta=-held, state=TAKEN, reservation=reservation)
 
 
+def _take(balance: Balance, operation: Operation, reservation: Reservation | None) -> Decision:
+    reserving = _reserve(balance, replace(operation, action=Action.RESERVE), reservation)
+    if not reserving.changes:
+        return reserving
+    taking = _fulfil(reserving.after, replace(operation, action=Action.FULFIL), Reservation(reserving.held, HELD))
+    return replace(taking, reserving=_with_value(balance, reserving))
+
+
+def _put_back(balance: Balance, operation: Operation, reservation: Reservation | None) -> Decision:
+    """Undo a taking. A later count may include its units already, so then nothing goes back: the count stands."""
+    release = replace(operation, action=Action.RELEASE)
+    if reservation is None or reservation.state != TAKEN:
+        return _release(balance, release, reservation)
+    units = 0 if balance.counted > (reservation.done_version or 0) else reservation.held
+    release = replace(release, value=reservation.value)
+    return _accept(balance, release, delta=units, state=RELEASED, reservation=reservation)
+
+
 def _change(balance: Balance, operation: Operation, reservation: Reservation | None) -> Decision:
     """Reserve more units or release some, until `quantity` are reserved.
 
@@ -343,6 +399,7 @@ def _accept(
         on_hand=balance.on_hand + delta,
         reserved=balance.reserved + reserved_delta,
         version=balance.version + 1,
+        counted=balance.version + 1 if operation.action is Action.COUNT else balance.counted,
     )
     return Decision(
         operation,

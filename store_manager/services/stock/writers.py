@@ -75,7 +75,7 @@ MAX_REGROUP_PAUSES = 4
 MIN_BATCH_TIMEOUT_S = 2.0
 """A batch may take this long even if its callers give up sooner: an unknown outcome costs more work later."""
 
-CHANGE_RESERVATIONS = frozenset({Action.RELEASE, Action.FULFIL, Action.CHANGE, Action.HAND_OVER})
+CHANGE_RESERVATIONS = frozenset({Action.RELEASE, Action.FULFIL, Action.PUT_BACK, Action.CHANGE, Action.HAND_OVER})
 """What is done to a reservation that usually exists already."""
 
 log = structlog.get_logger(__name__)
@@ -116,12 +116,12 @@ class StockWriters:
         self._drains = Drains()
         self._rivals = Rivals()
 
-    def prefetch_heads(self, stock_ids: Iterable[StockId]) -> dict[StockId, Stock]:
+    def prefetch_heads(self, stock_ids: Iterable[StockId], *, skips_busy: bool = True) -> dict[StockId, Stock]:
         """Read the balances of these products for writers that will start soon; raises as `dao.stocks.find_many`.
 
-        Products that have a writer are left out: it knows their balance.
+        With `skips_busy`, products that have a writer are left out: it knows their balance.
         """
-        heads = stocks.find_many([stock_id for stock_id in stock_ids if stock_id not in self._queues])
+        heads = stocks.find_many([key for key in stock_ids if not (skips_busy and key in self._queues)])
         with self._lock:
             if len(self._prefetched) > MAX_REMEMBERED_PRODUCTS:
                 self._prefetched.clear()
@@ -347,7 +347,8 @@ def _read_reservations(
     ]
     rows = stocks.find_operations(stock_id, operation_ids, serial=is_serial) if operation_ids else {}
     return assumed | {
-        key: Reservation(row.held, row.operation_state, row.order_version, row.moved_value) for key, row in rows.items()
+        key: Reservation(row.held, row.operation_state, row.order_version, row.moved_value, row.done_version)
+        for key, row in rows.items()
     }
 
 
@@ -365,6 +366,7 @@ def build_head(place: StockPlace, balance: Balance, at: datetime | None, drained
         value=balance.value,
         updated_at=at,
         drained=drained,
+        counted=balance.counted or None,
         branch=None if is_main else place.location,
         branch_product_id=None if is_main else place.product_id,
     )
@@ -408,9 +410,11 @@ def build_change(
         operation_state=decision.state,
         changed_at=at,
         request_digest=operation.digest,
-        done_version=decision.after.version if decision.state == DONE else None,
+        done_version=decision.after.version if decision.state == DONE or decision.reserving else None,
         order_version=operation.order_version,
         consignment_id=operation.consignment_id,
         moved_value=decision.value,
     )
-    return stocks.StockChange(movement, record, recorded.get(operation.operation_id))
+    first = decision.reserving
+    reserving = build_change(stock_id, replace(first, state=None), at, {}).movement if first else None
+    return stocks.StockChange(movement, record, recorded.get(operation.operation_id), reserving)

@@ -750,7 +750,7 @@ def test_interrupted_orders_are_found_among_the_rejected_ones_and_refused_ones_i
 
 def test_a_refused_order_that_is_still_listed_is_taken_off(monkeypatch: pytest.MonkeyPatch, plants: Plants) -> None:
     product = shops.new_product(1)
-    monkeypatch.setattr(reservations, "prefetch_stocks", lambda _: True)
+    monkeypatch.setattr(reservations, "prefetch_stocks", lambda *_: True)
     with monkeypatch.context() as planted:
         planted.setattr(indexes, "remove", lambda *_, **__: None)
         with pytest.raises(StockShort):

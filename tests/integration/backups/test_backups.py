@@ -7,6 +7,7 @@ All stories share one backup and one restore.
 import gzip
 from contextlib import suppress
 from dataclasses import replace
+from datetime import timedelta
 from decimal import Decimal
 from types import SimpleNamespace
 from uuid import uuid4
@@ -14,6 +15,8 @@ from uuid import uuid4
 import orjson
 import pytest
 
+from store_manager.audit.books import BookingCheck
+from store_manager.audit.findings import GracePeriod
 from store_manager.backups import files, restoring, saving, tables
 from store_manager.backups.errors import BackupFailed, BackupInvalid, RestoreRefused
 from store_manager.backups.generations import Retention
@@ -23,8 +26,8 @@ from store_manager.services.access import devices, keys, staff
 from store_manager.services.catalogue import products
 from store_manager.services.common import clocks
 from store_manager.services.customers import users
-from store_manager.services.money import gift_cards, payouts, shifts, voids
-from store_manager.services.orders import exchanges, handovers, items, lifecycle, placing, sales
+from store_manager.services.money import books, gift_cards, payouts, shifts, voids
+from store_manager.services.orders import exchanges, handovers, items, lifecycle, placing, recovery, sales
 from store_manager.services.orders.baskets import Basket, CardLoad, Item
 from store_manager.services.orders.entries import Tender
 from store_manager.services.orders.offline import OfflineSale
@@ -35,6 +38,7 @@ from store_manager.services.upkeep import backup_records
 from tests.support import audits, backups, crashes, shops
 from tests.support.keyspaces import own_keyspace, used
 from tests.support.ledgers import balance
+from tests.support.money_shops import new_key
 from tests.support.tills import configured_shop
 
 RESTORED, AFTER_ORDERS, SECOND_ROUND = "restored", "recent changes, round 1", "recent changes, round 2"
@@ -79,6 +83,42 @@ class Shop:
         """Return the units on hand, those reserved, the cash, and the last receipt number."""
         shift = shifts.current(self.till)
         return *balance(self.product), shifts.expected_cash(shift), shift.last_number
+
+
+@story
+def sales_that_were_decided_before_the_backup_are_booked_during_it(shop):
+    basket, recovered, repeated = Basket(shop.items(1), "CAD"), new_key(), new_key()
+    for key in (recovered, repeated):
+        with crashes.crash_in(books, "record_booking"):
+            sales.sell(basket, [CASH], None, key)
+    yield "orders"
+    recovery.finish_placing(recovered.resource_id, pending_before=clocks.now())
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setattr(sales, "MAX_PLAIN_SETTLING_DELAY", timedelta(0))  # like the margin of this backup
+        sales.sell(basket, [CASH], None, repeated)
+    yield RESTORED
+    assert balance(shop.product) == (18, 0)
+    for key in (recovered, repeated):
+        assert BookingCheck(GracePeriod(timedelta(0))).inspect(key.resource_id) == []
+
+
+@story
+def sales_are_rejected_after_their_stock_was_read(shop):
+    def take(units):
+        with crashes.crash_in(orders, "complete_sale"):
+            sales.sell(Basket(shop.items(units), "CAD"), [CASH], shop.till, key := new_key())
+        return key.resource_id
+
+    counted = take(1)
+    balances.count(shop.product, 20, None)
+    early, pending = take(2), take(4)
+    yield "orders"
+    late = take(8)
+    for order_id in (counted, early, late):
+        recovery.finish_placing(order_id, pending_before=clocks.now() + timedelta(hours=1))
+    yield RESTORED
+    assert shop.state() == (20, 0, 0, 0)
+    assert lifecycle.get(pending).head.status == "REJECTED"
 
 
 @story
@@ -181,6 +221,7 @@ def an_exchange_and_an_offline_sale(shop):
 
 @story
 def a_card_gets_a_new_code_and_another_is_voided_after_the_cards_were_read(shop):
+    yield "journal"  # a recent order makes the backup read its card again
     lost, stolen = shop.sell_card(50), shop.sell_card(20)
     yield "stocks"
     _, code = gift_cards.replace_code(gift_cards.id_of(lost))
@@ -301,6 +342,7 @@ def restored(database, settings, cassandra, tmp_path_factory):
             pytest.MonkeyPatch.context() as patch,
         ):
             patch.setattr(copies, "ROWS_PER_PAGE", 5)
+            patch.setattr(saving, "MARGIN_S", 0)  # so that no order is recent just because the test is quick
             stories = {name: tell(Shop(database, tills.pop())) for name, tell in STORIES.items()}
             waiting.update({running: next(running) for running in stories.values()})
             saving.save(database, path, on_progress=continue_stories)

@@ -223,7 +223,7 @@ def test_a_return_whose_row_has_expired_is_still_finished_only_once(
     product = shops.new_product(5)
     order_id = sell((product, 3))
     with monkeypatch.context() as planted:
-        planted.setattr(order_rows, "mark_settled", lambda _: True)
+        planted.setattr(order_rows, "mark_settled", lambda *_: True)
         if not is_done:
             planted.setattr(reservations, "return_items", lambda *_: None)
         handovers.return_items(order_id, [ReturnedItem(product.product_id, 1)])

@@ -39,7 +39,7 @@ from store_manager.services.common import clocks, parallel
 from store_manager.services.common.idempotency_keys import IdempotencyKey
 from store_manager.services.customers import users
 from store_manager.services.indexes import order_listings
-from store_manager.services.orders import finding, lifecycle, placing
+from store_manager.services.orders import finding, lifecycle, pending, placing
 from store_manager.services.orders.items import change as change_items
 from store_manager.services.orders.placing import Item
 from store_manager.services.reports import sales
@@ -376,7 +376,7 @@ def test_an_order_is_found_by_its_number_and_so_is_another_one_with_the_same(mon
     assert searched(number) == searched(number.lower().replace("-", " ")) == searched(str(order_id)) == [order_id]
     assert searched(number, status="CONFIRMED", user_id=user.user_id) == [order_id]
     assert searched(number, status="PAID") == searched(number, user_id=uuid4()) == []
-    monkeypatch.setattr(placing, "uuid4", lambda: UUID(int=order_id.int ^ 1))
+    monkeypatch.setattr(pending, "uuid4", lambda: UUID(int=order_id.int ^ 1))
     twin = place(user.user_id, (product.product_id, 1)).head.order_id
     assert set(searched(number)) == {order_id, twin}
 
@@ -440,7 +440,7 @@ def test_an_order_for_which_there_only_seemed_to_be_enough_is_rejected_and_not_l
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     product, user = shops.new_product(1), shops.new_user()
-    monkeypatch.setattr(reservations, "prefetch_stocks", lambda _: True)
+    monkeypatch.setattr(reservations, "prefetch_stocks", lambda *_: True)
     with pytest.raises(StockShort):
         placing.place(user.user_id, [Item(product.product_id, 2)], shops.CURRENCY)
     assert finding.find_page(user_id=user.user_id, limit=5, cursor=None).items == []

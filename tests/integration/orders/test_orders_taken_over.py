@@ -13,7 +13,7 @@ from store_manager.errors import StockShort
 from store_manager.models.orders import CONFIRMED, FULFILLED, REJECTED, Order
 from store_manager.services.common import clocks
 from store_manager.services.common.idempotency_keys import IdempotencyKey
-from store_manager.services.orders import lifecycle, placing
+from store_manager.services.orders import lifecycle, pending, placing
 from store_manager.services.orders.placing import Item
 from store_manager.services.stock import balances, reservations
 from tests.support import shops
@@ -145,7 +145,7 @@ def test_who_confirms_what_was_rejected_meanwhile_gives_back_and_tells_what_was_
 
     def reject() -> None:
         with pytest.raises(StockShort):
-            placing._reject(call.read(), short)
+            pending.reject(call.read(), short, placing._reserve_and_confirm)
 
     meanwhile(monkeypatch, reject)
     with pytest.raises(StockShort) as refused:

@@ -8,7 +8,7 @@ import pytest
 from store_manager.dao import orders as order_rows
 from store_manager.services.common import clocks
 from store_manager.services.money import books
-from store_manager.services.orders import entries, sales
+from store_manager.services.orders import entries, sales, sold_units
 from store_manager.services.orders.entries import Tender
 from store_manager.services.orders.offline import OfflineSale
 from store_manager.services.stock import reservations
@@ -39,11 +39,11 @@ def overtake(monkeypatch, module, step, request):
 @pytest.mark.parametrize(
     ("module", "step"),
     [
-        (reservations, "reserve"),
+        (sold_units, "take"),
         (entries, "debit"),
         (order_rows, "complete_sale"),
-        (reservations, "take_sold"),
         (books, "record_booking"),
+        (order_rows, "mark_sale_settled"),
     ],
 )
 def test_a_sale_takes_units_and_money_once(shop, monkeypatch, module, step):

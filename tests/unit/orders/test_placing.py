@@ -61,14 +61,14 @@ def test_recovery_releases_an_interrupted_order_unless_it_was_confirmed(store, p
 
 @pytest.mark.parametrize("seems_available", [False, True])
 def test_a_refused_order_is_neither_reserved_nor_listed(store, monkeypatch, seems_available):
-    monkeypatch.setattr(reservations, "prefetch_stocks", lambda _: seems_available)
+    monkeypatch.setattr(reservations, "prefetch_stocks", lambda *_: seems_available)
     with pytest.raises(StockShort):
         place(store, 2, ON_HAND + 1)
     assert (reserved(store), store.listed) == ([0, 0, 0], set())
 
 
 def test_a_refused_order_leaves_the_lists_that_an_interrupted_request_put_it_in(store, monkeypatch):
-    monkeypatch.setattr(reservations, "prefetch_stocks", lambda _: True)
+    monkeypatch.setattr(reservations, "prefetch_stocks", lambda *_: True)
     place_and_crash(store, CRASH_POINTS[-2], 2, ON_HAND + 1)
     assert store.listed == {ORDER_ID}
     with pytest.raises(StockShort):

@@ -1,0 +1,139 @@
+"""The units of a sale: it takes them by one conditional write for each product, and puts them back if it is rejected.
+
+Invariant: a sale takes the units of a product at most once, and never after it has put them back. The row of its
+operation ensures that, but a drain deletes the row. So each write names up to which version of the stock a drain can't
+have deleted it unnoticed. At first that is the line's `stock_version`, which was read before the sale existed. If the
+stock was drained further, the sale reads the movements since then, and tries again. No clock has a part in this.
+
+Until an upgrade is finished, a sale reserves its units instead: an old server's recovery would not put them back.
+"""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from typing import TYPE_CHECKING, NamedTuple
+
+from store_manager.dao import conditional
+from store_manager.errors import Contended, DatabaseUnavailable
+from store_manager.models.orders import PENDING, REJECTED, Order
+from store_manager.models.stocks import FULFILLED as TAKEN
+from store_manager.models.stocks import stock_id_of
+from store_manager.services.common import upgrades
+from store_manager.services.stock import balances, reservations
+from store_manager.services.stock.reservations import ShortProduct
+from store_manager.services.stock.rules import Action, Decision, History, Operation, Refusal, Reservation
+
+if TYPE_CHECKING:
+    from collections.abc import Collection, Iterable, Mapping
+    from decimal import Decimal
+    from uuid import UUID
+
+    from store_manager.models.products import Product
+
+
+class Taken(NamedTuple):
+    """The short products, the known values of the units that were taken, and the products that were not tried."""
+
+    short: list[ShortProduct]
+    values: dict[UUID, Decimal]
+    untried: Collection[UUID] = ()
+
+
+def read_stocks(order: Order) -> tuple[Order, set[UUID]]:
+    """Read the stocks of a sale that is not written yet. Return it with their versions, and the scarce products.
+
+    The stocks may change before the units are taken, so no sale is refused because of this read.
+    """
+    demand = order.stock_demand
+    stock_ids = {product_id: stock_id_of(product_id, order.location) for product_id in demand}
+    found = balances.WRITERS.prefetch_heads(stock_ids.values(), skips_busy=False)
+    heads = {product_id: found[key] for product_id, key in stock_ids.items() if key in found}
+    scarce = {key for key, units in demand.items() if key not in heads or heads[key].available < units}
+    if not upgrades.is_finished():
+        return order, scarce
+    versions = {product_id: head.version for product_id, head in heads.items()}
+    head, *others = (row.replace(stock_version=versions.get(row.product_id, 0)) for row in order.lines)
+    head.settled = None
+    return Order((head, *others)), scarce
+
+
+def take(order: Order, found: Mapping[UUID, Product] | None = None, *, first: Collection[UUID] = ()) -> Taken:
+    """Take the units of a PENDING sale from its stocks. Idempotent, also in the values.
+
+    `found` are the products if the caller has just read them. If one of the products in `first` is short, the others
+    are left alone. Raises the errors of the writers.
+    """
+    demand, made_by = order.stock_demand, order.name_for(PENDING)
+    if not order.takes_at_once:
+        order_id, location = order.head.order_id, order.location
+        return Taken(reservations.reserve(order_id, demand, made_by, location, found=found, is_sale=True), {})
+    decided: dict[UUID, Decision] = {}
+    for some in (first, [product_id for product_id in demand if product_id not in first]):
+        decided |= _run(order, Action.TAKE, {key: demand[key] for key in some}, made_by, found)
+        if short := [key for key, one in decided.items() if one.refusal is Refusal.SHORT]:
+            lacking = [ShortProduct(key, demand[key], decided[key].after.available) for key in short]
+            return Taken(lacking, {}, demand.keys() - decided.keys())
+    return Taken([], {key: one.value for key, one in decided.items() if one.value is not None})
+
+
+def put_back(order: Order, product_ids: Iterable[UUID]) -> None:
+    """Put back the units and the value that a REJECTED sale has taken, and keep a late taking out. Idempotent.
+
+    A stock that was counted after the taking gets nothing: the count stands.
+    """
+    _run(order, Action.PUT_BACK, dict.fromkeys(product_ids, 0), order.name_for(REJECTED))
+
+
+def _run(
+    order: Order,
+    action: Action,
+    units: Mapping[UUID, int],
+    made_by: str | None,
+    found: Mapping[UUID, Product] | None = None,
+) -> dict[UUID, Decision]:
+    """Do an action on the stock of each product. Where a stock may have forgotten the sale, read its movements."""
+    if not units:
+        return {}
+    order_id, location = order.head.order_id, order.location
+    versions = {row.product_id: row.stock_version for row in order.lines}
+    waiting = {
+        product_id: Operation(
+            action,
+            reservations.operation_id_of(order_id, product_id),
+            quantity,
+            order_id=order_id,
+            made_by=made_by,
+            history=History(read_until=versions[product_id], max_drained=versions[product_id]),
+            product=found.get(product_id) if found else None,
+        )
+        for product_id, quantity in units.items()
+    }
+    decided: dict[UUID, Decision] = {}
+    for _ in conditional.attempts():
+        completed = balances.run_together(balances.locate(waiting, location))
+        decided |= {product_id: one.decision for product_id, one in completed.items()}
+        waiting = {
+            product_id: replace(one, history=_read_on(one.history, one.operation_id, product_id, location))
+            for product_id, one in waiting.items()
+            if one.history and decided[product_id].refusal is Refusal.FORGOTTEN
+        }
+        if not waiting:
+            return decided
+    raise Contended("Other requests kept changing the stock of a product; send the request again.")
+
+
+def _read_on(known: History, operation_id: UUID, product_id: UUID, location: str) -> History:
+    """Return a history that includes the movements since `known`. Raises `DatabaseUnavailable` if one is missing."""
+    stock = balances.find(product_id, location, serial=True)
+    if stock is None:
+        raise DatabaseUnavailable(f"The stock of product {product_id} can't be read.")
+    last, movements = known.last, balances.read_back(stock, since=None)
+    for version in range(stock.version, known.read_until, -1):
+        movement = next(movements, None)
+        if movement is None or movement.sequence != version:  # it might be the one that we look for
+            raise DatabaseUnavailable(f"Version {version} of the stock of product {product_id} can't be read.")
+        if movement.operation_id == operation_id:  # the states of an ended operation are named like its movements
+            units = -movement.delta if movement.reason == TAKEN else 0
+            last = Reservation(units, movement.reason, value=movement.moved_value, done_version=version)
+            break
+    return History(stock.version, stock.drained, last)
