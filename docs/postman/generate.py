@@ -455,6 +455,7 @@ FOLDERS: dict[str, tuple[Step, ...]] = {
         Step("report_takings", 200, checks=("answer.methods.length > 0",)),
         Step("report_taxes", 200, checks=("Number(answer.sales) > 0",)),
         Step("report_journal", 200, query={"per": "day"}, checks=("answer.lines.length > 1",)),
+        Step("export_journal", 200, query={"layout": "hledger"}),
         Step("report_margins", 200, checks=("answer.margins.length > 0",)),
         Step("report_stock_value", 200),
         Step("report_best_sellers", 200, query={"limit": "20"}, checks=("answer.best_sellers.length > 0",)),

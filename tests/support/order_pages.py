@@ -67,12 +67,12 @@ def printed(page):
     return " ".join(page.wait(lambda: page.driver.execute_script(script), "a receipt").split())
 
 
-def save_file(page, folder, button):
-    """Press a button that saves a CSV file, and return the file."""
-    before = set(folder.glob("*.csv"))
+def save_file(page, folder, button, pattern="*.csv"):
+    """Press a button that saves a file, and return the file."""
+    before = set(folder.glob(pattern))
     page.driver.execute_cdp_cmd("Browser.setDownloadBehavior", {"behavior": "allow", "downloadPath": str(folder)})
     page.click(button)
-    return page.wait(lambda: [one for one in set(folder.glob("*.csv")) - before if one.stat().st_size], "a file")[0]
+    return page.wait(lambda: [one for one in set(folder.glob(pattern)) - before if one.stat().st_size], "a file")[0]
 
 
 def save_table(page, folder, button):

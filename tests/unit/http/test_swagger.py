@@ -22,6 +22,7 @@ NOT_JSON = {
     "GET /products/{product_id}/barcode.svg": "image/svg+xml",
     "GET /metrics": "text/plain",
     "GET /backup": "application/octet-stream",
+    "GET /journal/export": "text/plain",
     "GET /orders/{order_id}/receipt.html": "text/html",
     f"{PAYOUT_RECEIPT}.html": "text/html",
 }
@@ -97,6 +98,7 @@ def test_every_call_of_the_table_is_documented(operations: dict[str, Any]) -> No
         *(f"POST /batches/{kind}" for kind in KINDS),
         *("GET /batches", "GET /batches/{batch_id}", "DELETE /batches/{batch_id}"),
         "POST /spreadsheets",
+        "GET /journal/export",
         *("GET /suppliers", "POST /suppliers"),
         *(f"{method} /{kind}" for method in ("GET", "POST") for kind in ("transfers", "purchase-orders")),
         *(f"GET {TRANSFER}", f"GET {PURCHASE}", f"GET {PURCHASE}/order.html", *CONSIGNMENT_STEPS),

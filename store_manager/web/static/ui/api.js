@@ -163,11 +163,15 @@ export async function download(path, query, filename) {
   save(new Blob(parts, { type: "text/csv" }), filename);
 }
 
-/** Save a file under the name that the server gives it. The server may need minutes. @param {string} path */
-export async function downloadFile(path) {
-  const response = await send("GET", path, url(path), { headers: { Accept: "*/*" }, timeoutMs: 3_600_000 });
+/**
+ * Save a file byte for byte, under the name that the server gives it. The server may need minutes.
+ * @param {string} path @param {Record<string, unknown>} [query]
+ */
+export async function downloadFile(path, query) {
+  const response = await send("GET", path, url(path, query), { headers: { Accept: "*/*" }, timeoutMs: 3_600_000 });
   const file = await response.blob().catch(() => Promise.reject(new Unanswered()));
-  save(file, response.headers.get("Content-Disposition")?.match(/filename="(.+)"/)?.[1] ?? "");
+  const filename = response.headers.get("Content-Disposition")?.match(/filename="(.+)"/)?.[1] ?? "";
+  save(new Blob([file], { type: "application/octet-stream" }), filename);
 }
 
 /** @param {Blob} file @param {string} filename */

@@ -9,10 +9,11 @@ import { loaded, useLoad, usePages } from "../../ui/loading.js";
 import { Empty } from "../../ui/notice.js";
 import { h } from "../../ui/preact.js";
 import { href } from "../../ui/routes.js";
-import { shop } from "../../ui/session.js";
+import { shop, useSession } from "../../ui/session.js";
 import { nameOfTax, signedBy } from "../../ui/shop-names.js";
 import { pagedTable, table } from "../../ui/table.js";
 import { hasText, texts } from "../../ui/texts.js";
+import { JournalTools, numberOf } from "./journal-file.js";
 import { cutNote, moneyColumn, moneyPoint, tiles, total, useReport } from "./parts.js";
 import { barPlot } from "./plots.js";
 
@@ -95,11 +96,15 @@ function accountName(account) {
   return hasText("reports", `account_${kind}`) ? t(`account_${kind}`, { detail }) : account;
 }
 
+/** @param {Schema<"JournalLine">[]} rows @returns {[string, string][]} The accounts in these rows, with their names. */
+const accountsOf = (rows) => [...new Set(rows.map((row) => row.account))].sort().map((one) => [one, accountName(one)]);
+
 /** A long journal of documents can be read only in pages. @param {string} per @returns {string | null} */
 export const journalCursor = (per) => (per === "document" ? "start" : null);
 
 /** @param {ReportProps} props */
 export function Journal(props) {
+  const { shop: settings } = useSession();
   const query = { ...props.days, per: /** @type {"day" | "document"} */ (props.option) };
   async function load() {
     /** @type {Schema<"JournalLine">[][]} */
@@ -116,6 +121,7 @@ export function Journal(props) {
   const unlessZero = (amount) => (Number(amount) ? money(amount) : "");
   return useReport(props, load, (rows) => [
     tiles({ debit: money(total(rows, (row) => row.debit)), credit: money(total(rows, (row) => row.credit)) }),
+    h(JournalTools, { query, accounts: accountsOf(rows) }),
     table({
       label: t("report_journal"),
       rows: rows.slice(0, MAX_JOURNAL_LINES),
@@ -124,7 +130,7 @@ export function Journal(props) {
         query.per === "document" && { title: t("document"), isWide: true, cell: (row) => row.document },
         {
           title: t("account"),
-          cell: (row) => [row.account_number, accountName(row.account)].filter(Boolean).join(" "),
+          cell: (row) => [numberOf(settings, row.account), accountName(row.account)].filter(Boolean).join(" "),
         },
         { title: t("debit"), isNumber: true, cell: (row) => unlessZero(row.debit) },
         { title: t("credit"), isNumber: true, cell: (row) => unlessZero(row.credit) },

@@ -1,0 +1,165 @@
+"""The journal as a file for an accounting program. A file is complete and fits the program, or it is refused."""
+
+from __future__ import annotations
+
+import json
+import re
+from bisect import bisect_left
+from functools import cache
+from pathlib import Path
+from typing import TYPE_CHECKING, NamedTuple
+
+from store_manager.errors import FieldError, RequestInvalid
+from store_manager.money import round_amount
+from store_manager.services.reports import accounting
+from store_manager.services.reports.journal_layouts import DAY_FIRST, LAYOUTS, MONTH_FIRST, Layout, Row
+from store_manager.services.shop import shop
+
+if TYPE_CHECKING:
+    from collections.abc import Sequence
+    from datetime import date
+
+    from store_manager.services.reports.accounting import JournalLine
+    from store_manager.services.reports.sales import DayRange
+    from store_manager.services.shop.shop import Shop
+
+_TEXTS = Path(__file__).parents[2] / "web" / "texts" / "areas"
+
+_MONTH_FIRST_CURRENCIES = ("CAD", "USD")
+_NO_TAX_RATES = {"AUD": "BAS Excluded", "GBP": "No VAT", "NZD": "No GST"}
+_USUAL_NO_TAX_RATE = "Tax Exempt"
+"""What Xero calls the rate without tax. The journal has its own lines for taxes, so Xero must add none."""
+
+_SIREN = re.compile(r"(?<![0-9])((?:[0-9]{3}[\s.]?){2}[0-9]{3})(?:[\s.]?[0-9]{5})?(?![0-9])")
+"""A SIREN, alone or as the beginning of a SIRET."""
+
+
+class Choices(NamedTuple):
+    """What a caller asks for. The options that are None follow from the currency."""
+
+    layout: str
+    date_order: str | None = None
+    tax_rate: str | None = None
+
+
+class JournalFile(NamedTuple):
+    """A file to save."""
+
+    name: str
+    text: str
+
+
+def export(days: DayRange, choices: Choices, currency: str, *, per_day: bool) -> JournalFile:
+    """Return the journal of these days in a layout. Raises `ReportNotReady`, and `RequestInvalid` as `write` does."""
+    if per_day:
+        return write(accounting.journal_per_day(days), days, choices, shop.read(), currency)
+    page = accounting.journal_per_document(days, accounting.FIRST_PAGE)
+    if page.next:
+        limit = f"{accounting.MAX_DOCUMENTS:,}"
+        raise _invalid_error("per", f"must be day, or the period must have at most {limit} documents")
+    return write(page.items, days, choices, shop.read(), currency)
+
+
+def write(lines: Sequence[JournalLine], days: DayRange, choices: Choices, settings: Shop, currency: str) -> JournalFile:
+    """Return these lines of the journal in a layout.
+
+    Raises `RequestInvalid` if the settings lack something that the program needs, or the file is too large for it.
+    """
+    layout = LAYOUTS[choices.layout]
+    for name in ("date_order", "tax_rate"):
+        if getattr(choices, name) and name not in layout.options:
+            raise _invalid_error(name, f"does not apply to {layout.program}")
+    rows = _list_rows(lines, choices, settings, currency)
+    _check_numbers(layout, rows)
+    name = layout.file_name.format(
+        layout=choices.layout,
+        start=days.start,
+        end=days.end,
+        closing=f"{days.end:%Y%m%d}",
+        siren=_find_siren(settings) if "{siren}" in layout.file_name else "",
+    )
+    text = layout.write(rows)
+    if _is_too_large(layout, rows, text):
+        raise _too_large_error(layout, rows)
+    return JournalFile(name, text)
+
+
+def _list_rows(lines: Sequence[JournalLine], choices: Choices, settings: Shop, currency: str) -> list[Row]:
+    language = LAYOUTS[choices.layout].language or settings.language
+    numbers = {one.account: " ".join(one.number.split()) for one in settings.accounts}
+    labels = {account: _label(account, settings, language) for account in {line.account for line in lines}}
+    entries: dict[str, int] = {}
+    rows = []
+    for line in lines:
+        kind, _, name = line.document.partition("/")
+        amount = line.debit - line.credit
+        rounded = round_amount(amount, currency)
+        rows.append(
+            Row(
+                entry=entries.setdefault(line.document, len(entries) + 1),
+                day=line.day,
+                document=line.document,
+                title=_read_texts(language)[f"document_{kind}"].format(name=name),
+                account=line.account,
+                number=numbers.get(line.account, ""),
+                label=labels[line.account],
+                amount=rounded if rounded == amount else amount,  # an old amount with more places must still balance
+                currency=currency,
+                date_order=choices.date_order or (MONTH_FIRST if currency in _MONTH_FIRST_CURRENCIES else DAY_FIRST),
+                tax_rate=choices.tax_rate or _NO_TAX_RATES.get(currency, _USUAL_NO_TAX_RATE),
+            )
+        )
+    return rows
+
+
+@cache
+def _read_texts(language: str) -> dict[str, str]:
+    """Return the sentences of the back office, so that a file names accounts and methods as the page does."""
+    areas = (_TEXTS / f"{area}.{language}.json" for area in ("orders", "reports", "journal"))
+    return {name: text for area in areas for name, text in json.loads(area.read_text("utf-8")).items()}
+
+
+def _label(account: str, settings: Shop, language: str) -> str:
+    texts, (kind, _, code) = _read_texts(language), account.partition(":")
+    tax = next((one for one in settings.taxes if one.code == code), None) if kind == "tax" else None
+    detail = ((language == "fr" and tax.name_fr) or tax.name) if tax else texts.get(f"method_{code}", code)
+    return " ".join(texts[f"account_{kind}"].format(detail=detail).split()).rstrip(" :")
+
+
+def _check_numbers(layout: Layout, rows: list[Row]) -> None:
+    if layout.numbers is None:
+        return
+    numbers = dict(sorted({(row.account, row.number) for row in rows}))
+    if missing := [account for account, number in numbers.items() if not number]:
+        raise _invalid_error("layout", f"needs numbers in the shop's `accounts` for {', '.join(missing)}")
+    if wrong := [f"{number} ({name})" for name, number in numbers.items() if not re.fullmatch(layout.numbers, number)]:
+        raise _invalid_error("layout", f"does not take the account numbers {', '.join(wrong)}")
+
+
+def _find_siren(settings: Shop) -> str:
+    if found := _SIREN.search(settings.business_number or ""):
+        return re.sub("[^0-9]", "", found[1])
+    raise _invalid_error("layout", "needs a SIREN or SIRET in the shop's `business_number`")
+
+
+def _is_too_large(layout: Layout, rows: list[Row], text: str) -> bool:
+    has_too_many_lines = layout.max_lines is not None and len(rows) + 1 > layout.max_lines  # the header may count
+    return has_too_many_lines or (layout.max_bytes is not None and len(text.encode()) > layout.max_bytes)
+
+
+def _too_large_error(layout: Layout, rows: list[Row]) -> RequestInvalid:
+    """Return the error that names the last day up to which a file fits."""
+
+    def is_too_large_until(last: date) -> bool:
+        some = [row for row in rows if row.day <= last]
+        return _is_too_large(layout, some, layout.write(some))
+
+    days = sorted({row.day for row in rows})
+    fitting = bisect_left(days, 1, key=is_too_large_until)  # the first day for which it is true
+    if not fitting:
+        return _invalid_error("per", f"must be day: the documents of one day are too many for {layout.program}")
+    return _invalid_error("to", f"must be {days[fitting - 1]} or earlier: more is too large for {layout.program}")
+
+
+def _invalid_error(param: str, message: str) -> RequestInvalid:
+    return RequestInvalid(f"`{param}` {message}.", [FieldError(param, message)])

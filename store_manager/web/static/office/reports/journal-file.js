@@ -1,0 +1,105 @@
+// The journal as a file for an accounting program, and the account numbers that such a file needs.
+
+import { downloadFile, Refused } from "../../ui/api.js";
+import { Dialog } from "../../ui/dialog.js";
+import { explainField, Mistake } from "../../ui/errors.js";
+import { Field, Form, useForm } from "../../ui/form.js";
+import { h, useState } from "../../ui/preact.js";
+import { may, shop } from "../../ui/session.js";
+import { texts } from "../../ui/texts.js";
+import { Editor } from "../settings/editing.js";
+
+/** @import { Values } from "../../ui/form.js" */
+/** @import { Edit, EditorProps } from "../settings/editing.js" */
+/** @typedef {Record<string, unknown>} Query The period and grouping of the journal. */
+/** @typedef {[account: string, name: string][]} Accounts */
+
+const t = texts("journal");
+
+const PROGRAMS = {
+  quickbooks: "QuickBooks Online",
+  xero: "Xero",
+  sage: "Sage Accounting",
+  fec: "FEC (France)",
+  hledger: "hledger",
+};
+
+/** @param {{ query: Query, accounts: Accounts }} props `accounts` are those of the journal. */
+export function JournalTools({ query, accounts }) {
+  const [open, setOpen] = useState("");
+  const settings = shop();
+  const onClose = () => setOpen("");
+  /** @param {string} name */
+  const button = (name) => h("button", { type: "button", class: "quiet", onClick: () => setOpen(name) }, t(name));
+  return h(
+    "div",
+    { class: "buttons" },
+    may("export_journal") && button("export"),
+    may("change_shop") && button("numbers"),
+    open === "export" && h(ExportDialog, { query, onClose }),
+    open === "numbers" && settings && h(NumbersDialog, { shop: settings, accounts, onClose }),
+  );
+}
+
+/** @param {{ query: Query, onClose: () => void }} props */
+function ExportDialog({ query, onClose }) {
+  const isMonthFirst = ["CAD", "USD"].includes(shop()?.currency ?? "");
+  const form = useForm({ layout: "quickbooks", date_order: isMonthFirst ? "MDY" : "DMY" });
+  const hasDateOrder = ["quickbooks", "sage"].includes(form.values.layout);
+  const hasTaxRate = form.values.layout === "xero";
+  /** @param {Values} values */
+  async function onSubmit({ layout, date_order, tax_rate }) {
+    const options = { ...(hasDateOrder && { date_order }), ...(hasTaxRate && { tax_rate }) };
+    await downloadFile("/journal/export", { ...query, layout, ...options }).catch((error) => {
+      // The period and the grouping are no fields of this form.
+      const cause = error instanceof Refused && error.problem.errors?.[0];
+      throw cause && !form.fields.has(cause.param) ? new Mistake(explainField(cause.message)) : error;
+    });
+    onClose();
+  }
+  const orders = ["DMY", "MDY"].map((order) => /** @type {[string, string]} */ ([order, t(order)]));
+  return h(
+    Dialog,
+    { title: t("export"), onClose },
+    h(
+      Form,
+      { form, submit: t("save"), onSubmit, onCancel: onClose },
+      h(Field, { name: "layout", label: t("program"), kind: "select", options: Object.entries(PROGRAMS) }),
+      hasDateOrder &&
+        h(Field, {
+          name: "date_order",
+          label: t("date_order"),
+          hint: t("date_order_hint"),
+          kind: "select",
+          options: orders,
+        }),
+      hasTaxRate && h(Field, { name: "tax_rate", label: t("tax_rate"), hint: t("tax_rate_hint"), maxLength: 50 }),
+    ),
+  );
+}
+
+/** @param {EditorProps["shop"] | null | undefined} settings @param {string} account */
+export const numberOf = (settings, account) =>
+  settings?.accounts.find((one) => one.account === account)?.number ?? null;
+
+/** @param {EditorProps & { accounts: Accounts }} props */
+function NumbersDialog({ shop: opened, accounts, onClose }) {
+  const form = useForm(Object.fromEntries(accounts.map(([account]) => [account, numberOf(opened, account)])));
+  /** @param {Values} values @returns {Edit} */
+  function edit(values) {
+    const changed = Object.keys(values).filter((account) => values[account] !== numberOf(opened, account));
+    const given = changed.flatMap((account) => (values[account] ? [{ account, number: values[account] }] : []));
+    return {
+      apply: (settings) => ({
+        accounts: [...settings.accounts.filter((one) => !changed.includes(one.account)), ...given],
+      }),
+      describe: (settings) => changed.flatMap((account) => numberOf(settings, account) ?? []).join(", "),
+    };
+  }
+  return h(
+    Editor,
+    { title: t("numbers"), shop: opened, form, onClose, edit },
+    h("p", { class: "soft" }, t("numbers_text")),
+    accounts.map(([name, label]) => h(Field, { key: name, name, label, maxLength: 40 })),
+  );
+}

@@ -1,0 +1,73 @@
+"""The real hledger reads the exported journal."""
+
+import csv
+import io
+import os
+import subprocess
+from datetime import datetime
+from unittest.mock import patch
+
+from store_manager.services.common import clocks
+from store_manager.services.reports import accounting
+from tests.support.tills import Counter, configured_shop
+
+MONTH = "from=2019-05-01&to=2019-05-31"
+"""No other test takes money in it."""
+
+
+def on(day):
+    return patch.object(clocks, "now", lambda: datetime.fromisoformat(f"2019-05-{day:02}T12:00"))
+
+
+def hledger(journal, *arguments):
+    command = ["hledger", "-f", "-", "--strict", *arguments, "-O", "csv"]
+    done = subprocess.run(
+        command, input=journal, capture_output=True, check=False, env=os.environ | {"LC_ALL": "C.UTF-8"}
+    )
+    assert done.returncode == 0, done.stderr
+    return {name: amount for name, amount, *_ in csv.reader(io.StringIO(done.stdout.decode())) if amount}
+
+
+def test_hledger_balances_a_month_with_returns_gift_cards_and_closings(app, monkeypatch):
+    with configured_shop(accounts=[{"account": "payments:CASH", "number": "0530"}]) as till:
+        counter = Counter(app, till)
+        with on(1):
+            counter.post(f"{counter.shift()}/cash-movements", {"kind": "FLOAT", "amount": 50})
+            card = counter.sell_card(20)
+            order = counter.sell(10, {"gift_card": card["code"], "amount": 15}, {"tendered": 100})
+            counter.post(f"{counter.shift()}/closing", {"counted": 171, "left_in_drawer": 60})
+        with on(15):
+            counter.take_back(order, method="STORE_CREDIT")
+            counter.sell_card(5)
+            counter.sell(1, {"method": "Chèque;  (perso)"})
+        with on(31):
+            counter.post(f"/gift-cards/{card['card_id']}/payouts", {"method": "CASH", "amount": 2, "till": till})
+            counter.post(f"/gift-cards/{card['card_id']}/voids")
+            counter.post(f"{counter.shift(2)}/closing", {"counted": 63, "left_in_drawer": 63})
+
+        for per in ("day", "document"):
+            response = counter.call("GET", f"/journal/export?layout=hledger&per={per}&{MONTH}")
+            assert hledger(response.data, "balance") == {
+                "account": "balance",
+                "assets:cash_transfers": "61.00 CAD",
+                "assets:payments:CASH": "63.00 CAD",
+                "assets:payments:CHÈQUE; (PERSO)": "11.50 CAD",
+                "expenses:cash_differences": "-1.00 CAD",
+                "expenses:cash_rounding": "-0.02 CAD",
+                "liabilities:gift_cards": "-5.00 CAD",
+                "liabilities:store_credit": "-11.50 CAD",
+                "liabilities:tax:GST": "-5.00 CAD",
+                "liabilities:tax:QST": "-9.98 CAD",
+                "revenues:returns": "10.00 CAD",
+                "revenues:sales": "-110.00 CAD",
+                "revenues:voided_balances": "-3.00 CAD",
+                "total": "0",
+            }
+        assert response.headers["Content-Disposition"] == 'attachment; filename="2019-05-01-2019-05-31.journal"'
+        assert "account assets:payments:CASH  ; number: 0530\n" in response.text
+
+        refused = counter.get(f"/journal/export?layout=xero&{MONTH}", status=400)
+        assert "gift_cards, payments:CHÈQUE; (PERSO), returns, sales" in refused["detail"]
+        monkeypatch.setattr(accounting, "MAX_DOCUMENTS", 2)
+        refused = counter.get(f"/journal/export?layout=hledger&per=document&{MONTH}", status=400)
+        assert refused["errors"][0]["param"] == "per"

@@ -1,0 +1,15 @@
+"""The journal for accounting programs."""
+
+from tests.support.effects import Call, Refused, case
+from tests.support.effects.reports import day
+from tests.support.effects.tills import open_till, refunded_sale
+
+
+@case("export_journal")
+def export_journal(shop):
+    open_till(shop)
+    refunded_sale(shop)
+    invalid = Refused("DMY", "REQUEST_INVALID")  # hledger has no use for these two
+    vary = {"?from": day(2), "?to": day(-2), "?per": "document", "?date_order": invalid, "?tax_rate": invalid}
+    url = f"/journal/export?layout=hledger&from={day(-2)}&to={day(2)}"
+    return Call(url, vary=vary | {"?layout": Refused("fec", "REQUEST_INVALID")})

@@ -1,0 +1,126 @@
+"""The journal in the layouts of accounting programs."""
+
+import csv
+import io
+from dataclasses import replace
+from datetime import UTC, date, timedelta
+from decimal import Decimal
+
+import pytest
+
+from store_manager.errors import RequestInvalid
+from store_manager.services.reports.accounting import FIXED_ACCOUNTS, JournalLine
+from store_manager.services.reports.journal_files import Choices, write
+from store_manager.services.reports.sales import DayRange
+from store_manager.services.shop.shop import Account, Shop
+
+DAY = date(2026, 3, 2)
+MARCH = DayRange(date(2026, 3, 1), date(2026, 3, 31), UTC)
+SHOP = Shop(
+    business_number="SIRET 123 456 789 00012", accounts=(Account("payments:CASH", "0530"), Account("sales", "707"))
+)
+
+
+def sale(day=DAY, document="order/7KQ4-M2XD/1", account="payments:CASH"):
+    amount, zero = Decimal("1234.5"), Decimal(0)
+    return [
+        JournalLine(day, document, account, None, amount, zero),
+        JournalLine(day, document, "sales", None, zero, amount),
+    ]
+
+
+def export(layout, lines=None, settings=SHOP, currency="EUR", **options):
+    return write(sale() if lines is None else lines, MARCH, Choices(layout, **options), settings, currency)
+
+
+def refusal(*arguments, **options):
+    with pytest.raises(RequestInvalid) as refused:
+        export(*arguments, **options)
+    return refused.value.message
+
+
+@pytest.mark.parametrize(
+    ("layout", "expected"),
+    {
+        "quickbooks": [
+            "JournalNo,JournalDate,AccountName,Debits,Credits,Description",
+            'order/7KQ4-M2XD/1,02/03/2026,0530,1234.50,,"Order 7KQ4-M2XD/1, Payments: Cash"',
+            'order/7KQ4-M2XD/1,02/03/2026,707,,1234.50,"Order 7KQ4-M2XD/1, Sales"',
+        ],
+        "xero": [
+            "*Narration,*Date,Description,*AccountCode,*TaxRate,*Amount",
+            "Order 7KQ4-M2XD/1,2 Mar 2026,Payments: Cash,0530,Tax Exempt,1234.50",
+            "Order 7KQ4-M2XD/1,2 Mar 2026,Sales,707,Tax Exempt,-1234.50",
+        ],
+        "sage": [
+            "Reference,Date,Description,Ledger Account Number,Details,Debit,Credit",
+            "order/7KQ4-M2XD/1,02/03/2026,Order 7KQ4-M2XD/1,0530,Payments: Cash,1234.50,",
+            "order/7KQ4-M2XD/1,02/03/2026,Order 7KQ4-M2XD/1,707,Sales,,1234.50",
+        ],
+    }.items(),
+)
+def test_a_table_has_the_columns_of_its_program(layout, expected):
+    assert export(layout).text.splitlines() == expected
+
+
+def test_the_fec_is_french_numbers_its_entries_and_is_named_after_the_siren():
+    file = export("fec", sale() + sale(document="closing/front/3"))
+    header, *rows = (line.split("\t") for line in file.text.splitlines())
+    assert file.name == "123456789FEC20260331.txt"
+    assert " ".join(header) == (
+        "JournalCode JournalLib EcritureNum EcritureDate CompteNum CompteLib CompAuxNum CompAuxLib PieceRef PieceDate "
+        "EcritureLib Debit Credit EcritureLet DateLet ValidDate Montantdevise Idevise"
+    )
+    assert "|".join(rows[0]) == (
+        "VE|Ventes|1|20260302|0530|Paiements : Espèces|||order/7KQ4-M2XD/1|20260302|Commande 7KQ4-M2XD/1|"
+        "1234,50|0,00|||20260302||"
+    )
+    assert [row[2] for row in rows] == ["1", "1", "2", "2"]
+    for typed in ("123456789", "RCS Paris 123.456.789", "TVA FR32123456789, SIRET 12345678900012"):
+        assert export("fec", settings=replace(SHOP, business_number=typed)).name == file.name
+    assert "needs a SIREN" in refusal("fec", settings=replace(SHOP, business_number="NEQ 1234567890"))
+
+
+def test_options_follow_the_currency_unless_they_are_given():
+    assert ",03/02/2026," in export("sage", currency="CAD").text
+    assert ",02/03/2026," in export("sage", currency="CAD", date_order="DMY").text
+    assert ",No VAT," in export("xero", currency="GBP").text
+    assert ",Sans taxe," in export("xero", tax_rate="Sans taxe").text
+    assert refusal("xero", date_order="DMY") == "`date_order` does not apply to Xero."
+
+
+def test_missing_and_unfit_account_numbers_are_named():
+    lines = sale(account="tax:GST") + sale(account="gift_cards")
+    assert refusal("xero", lines) == "`layout` needs numbers in the shop's `accounts` for gift_cards, tax:GST."
+    for layout, number in (("sage", "40-A"), ("fec", "70"), ("xero", "12345678901"), ("quickbooks", "=1+1")):
+        settings = replace(SHOP, accounts=(*SHOP.accounts[:1], Account("sales", number)))
+        assert f"account numbers {number} (sales)" in refusal(layout, settings=settings)
+
+
+@pytest.mark.parametrize("layout", ["quickbooks", "xero", "sage", "fec"])
+def test_every_account_and_document_has_a_name_and_a_method_stays_text(layout):
+    accounts = [*FIXED_ACCOUNTS, 'payments:=A1,"X"', "tax:GONE"]
+    settings = replace(SHOP, accounts=tuple(Account(account, "0530") for account in accounts))
+    kinds = ("day", "order", "closing", "payout", "opening", "void")
+    lines = [line for kind in kinds for account in accounts for line in sale(DAY, f"{kind}/1", account)]
+    text = export(layout, lines, settings).text
+    rows = [line.split("\t") for line in text.splitlines()] if layout == "fec" else list(csv.reader(io.StringIO(text)))
+    cells = {cell for row in rows for cell in row}
+    assert {len(row) for row in rows} == {len(rows[0])}
+    assert any(cell.endswith(': =A1,"X"') for cell in cells)
+    assert not any(cell.startswith("=") for cell in cells)
+    assert export("hledger", lines).text.count("\naccount ") == len(accounts)
+
+
+def test_long_journal_numbers_are_shortened_and_stay_apart():
+    lines = [line for shift in (1, 2) for line in sale(document=f"closing/{'x' * 32}/{shift}")]
+    numbers = {line.partition(",")[0] for line in export("quickbooks", lines).text.splitlines()[1:]}
+    assert [len(number) for number in numbers] == [21, 21]
+
+
+@pytest.mark.parametrize(("layout", "a_day", "last"), [("xero", 30, 5), ("quickbooks", 100, 5), ("sage", 1500, 3)])
+def test_a_file_that_is_too_large_is_refused_with_the_last_day_that_fits(layout, a_day, last):
+    lines = [line for day in range(6) for one in range(a_day) for line in sale(DAY + timedelta(day), f"order/{one:09}")]
+    assert f"`to` must be 2026-03-0{last} or earlier" in refusal(layout, lines)
+    assert export(layout, [line for line in lines if line.day.day <= last])
+    assert "`per` must be day" in refusal(layout, [line._replace(day=DAY) for line in lines])
