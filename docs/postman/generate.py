@@ -309,6 +309,8 @@ FOLDERS: dict[str, tuple[Step, ...]] = {
         Step("get_supplier", 200, path=THE_SUPPLIER, checks=("answer.lead_days === 7",)),
         Step("change_supplier", 200, path=THE_SUPPLIER, body={"lead_days": 3}, checks=("answer.lead_days === 3",)),
         Step("list_suppliers", 200, checks=("answer.suppliers.length > 0",)),
+        Step("list_reorder_suggestions", 200),
+        Step("draft_reorder", 409, name="Reorder from a supplier without products", body=THE_SUPPLIER),
         Step(
             "create_purchase_order",
             201,

@@ -10,6 +10,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, NamedTuple
 
 from store_manager.errors import FieldError, RequestInvalid
+from store_manager.models.locations import ALL, MAIN
 from store_manager.money import round_amount
 from store_manager.services.reports import accounting
 from store_manager.services.reports.journal_layouts import DAY_FIRST, LAYOUTS, MONTH_FIRST, Layout, Row
@@ -69,6 +70,8 @@ def write(lines: Sequence[JournalLine], days: DayRange, choices: Choices, settin
     for name in ("date_order", "tax_rate"):
         if getattr(choices, name) and name not in layout.options:
             raise _invalid_error(name, f"does not apply to {layout.program}")
+    if days.location not in (ALL, MAIN):  # programs take entries with one name for one entry
+        lines = [one._replace(document=re.sub("^day/.*", rf"\g<0>/{days.location}", one.document)) for one in lines]
     rows = _list_rows(lines, choices, settings, currency)
     _check_numbers(layout, rows)
     name = layout.file_name.format(

@@ -100,6 +100,7 @@ def test_every_call_of_the_table_is_documented(operations: dict[str, Any]) -> No
         "POST /spreadsheets",
         "GET /journal/export",
         *("GET /suppliers", "POST /suppliers"),
+        *("GET /reorder-suggestions", "POST /reorder-suggestions/draft"),
         *(f"{method} /{kind}" for method in ("GET", "POST") for kind in ("transfers", "purchase-orders")),
         *(f"GET {TRANSFER}", f"GET {PURCHASE}", f"GET {PURCHASE}/order.html", *CONSIGNMENT_STEPS),
         *(f"{method} /suppliers/{{supplier_id}}" for method in ("GET", "PATCH", "DELETE")),
@@ -199,7 +200,7 @@ def test_every_list_bounds_its_limit(operations: dict[str, Any]) -> None:
     }
 
     assert limits.pop("GET /catalogue") == (1, 500, 500)
-    assert list(limits.values()) == [(1, 100, 20)] * 17
+    assert list(limits.values()) == [(1, 100, 20)] * 18
 
 
 def test_every_change_of_a_resource_with_versions_takes_if_match_and_documents_412(operations: dict[str, Any]) -> None:

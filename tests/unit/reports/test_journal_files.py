@@ -112,6 +112,11 @@ def test_every_account_and_document_has_a_name_and_a_method_stays_text(layout):
     assert export("hledger", lines).text.count("\naccount ") == len(accounts)
 
 
+def test_the_days_of_two_locations_have_different_names():
+    file = write(sale(document=f"day/{DAY}"), replace(MARCH, location="north"), Choices("sage"), SHOP, "EUR")
+    assert file.text.splitlines()[1].startswith("day/2026-03-02/north,")
+
+
 def test_long_journal_numbers_are_shortened_and_stay_apart():
     lines = [line for shift in (1, 2) for line in sale(document=f"closing/{'x' * 32}/{shift}")]
     numbers = {line.partition(",")[0] for line in export("quickbooks", lines).text.splitlines()[1:]}

@@ -1,0 +1,168 @@
+"""Reorder suggestions. They are computed for each request, and only `create_draft` writes."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from functools import cached_property, partial
+from typing import TYPE_CHECKING
+
+from store_manager.dao import consignments, listings, products
+from store_manager.dao import suppliers as supplier_rows
+from store_manager.errors import Conflict, field_error
+from store_manager.models.consignments import MAX_LINES
+from store_manager.models.suppliers import Supplier
+from store_manager.services.catalogue import suppliers
+from store_manager.services.catalogue.products import is_on_sale
+from store_manager.services.common import pages
+from store_manager.services.consignments import purchases, transit
+from store_manager.services.consignments.steps import Item
+from store_manager.services.indexes.tallies import Dimension
+from store_manager.services.reports import sales
+from store_manager.services.reports.reorder_rules import Levels, count_packs, levels_from_sales
+from store_manager.services.stock import balances
+
+if TYPE_CHECKING:
+    from collections import Counter
+    from collections.abc import Collection, Sequence
+    from decimal import Decimal
+    from uuid import UUID
+
+    from store_manager.models.consignments import Consignment
+    from store_manager.models.products import Product
+    from store_manager.services.common.idempotency_keys import IdempotencyKey
+    from store_manager.services.reports.sales import DayRange
+
+LEVELS, SALES = "LEVELS", "SALES"
+"""Where the levels of a suggestion come from: the product, or recent sales."""
+
+MAX_NAMED = 10
+"""How many products an error names."""
+
+
+@dataclass(frozen=True)
+class Suggestion:
+    """What to order of one product, and why. The fields from `sold` on are None if the product has its own levels."""
+
+    product: Product
+    supplier_id: UUID | None
+    packs: int
+    available: int
+    incoming: int
+    levels: Levels
+    sold: int | None = None
+    days: int | None = None
+    lead_days: int | None = None
+    safety_days: int | None = None
+    cover_days: int | None = None
+
+    @property
+    def reason(self) -> str:
+        """`LEVELS` or `SALES`."""
+        return LEVELS if self.sold is None else SALES
+
+    @property
+    def quantity(self) -> int:
+        """The units in the packs."""
+        return self.packs * int(self.product.pack_size or 1)
+
+    @property
+    def unit_cost(self) -> Decimal | None:
+        """What a purchase order would pay for `price_per` units."""
+        cost: Decimal | None = self.product.cost if self.product.purchase_cost is None else self.product.purchase_cost
+        return cost
+
+
+class _Planner:
+    """Makes the suggestions for the location of `recent`. It reads the sales and the incoming units at most once."""
+
+    def __init__(self, recent: DayRange, supplier_id: UUID | None) -> None:
+        self._recent, self._supplier_id = recent, supplier_id
+        if supplier_id:
+            suppliers.require_active(supplier_id)
+
+    @cached_property
+    def _incoming(self) -> Counter[UUID]:
+        return transit.count_incoming(self._recent.location)
+
+    @cached_property
+    def _sold(self) -> dict[object, int]:
+        return {key: units for key, (_, units, *_) in sales.sum_sales(Dimension.PRODUCT, self._recent).items()}
+
+    def find_page(self, *, limit: int, cursor: str | None) -> pages.Page[Suggestion]:
+        walk = partial(listings.walk, listings.PRODUCTS, listings.ALL)
+        return pages.read_page(walk, self.suggest, cursor=cursor, limit=limit, keep=lambda _: True)
+
+    def suggest(self, product_ids: Collection[UUID]) -> dict[UUID, Suggestion]:
+        """Return a suggestion for each of these products that needs one."""
+        found = [one for one in products.find_many(product_ids).values() if is_on_sale(one) and one.tracked]
+        ids = {one.product_id: suppliers.id_of(one.supplier) for one in found if one.supplier}
+        found = [one for one in found if self._supplier_id in (None, ids.get(one.product_id))]
+        if not found:
+            return {}
+        named = supplier_rows.find_many({ids[one.product_id] for one in found if one.supplier})
+        active = {key: one for key, one in named.items() if one.retired_at is None}
+        # Read before the stocks: goods that arrive meanwhile then count twice, and are not ordered again.
+        incoming = self._incoming
+        stocks = balances.find_many([one.product_id for one in found], self._recent.location)
+        made = {}
+        for product in found:
+            key = product.product_id
+            supplier = active.get(ids[key]) if key in ids else None
+            made[key] = self._decide(product, supplier, stocks[key].available if key in stocks else 0, incoming[key])
+        return {key: one for key, one in made.items() if one.packs}
+
+    def _decide(self, product: Product, supplier: Supplier | None, available: int, incoming: int) -> Suggestion:
+        location, basis = self._recent.location, dict[str, int]()
+        if location in (product.reorder_points or ()):
+            levels = Levels(product.reorder_points[location], product.reorder_targets[location])
+        else:
+            terms = supplier or Supplier()
+            basis = {name: getattr(terms, name) for name in ("lead_days", "safety_days", "cover_days")}
+            basis["sold"] = self._sold.get(product.product_id.hex, 0)
+            basis["days"] = (self._recent.end - self._recent.start).days + 1
+            levels = levels_from_sales(**basis)
+        packs = count_packs(levels, available, incoming, product.pack_size or 1)
+        return Suggestion(product, supplier and supplier.supplier_id, packs, available, incoming, levels, **basis)
+
+
+def find_page(recent: DayRange, supplier_id: UUID | None, *, limit: int, cursor: str | None) -> pages.Page[Suggestion]:
+    """Return a page of what to order for the location of `recent`, newest product first.
+
+    Raises `ReferenceInvalid` for an unknown or retired supplier, and `ReportNotReady`.
+    """
+    return _Planner(recent, supplier_id).find_page(limit=limit, cursor=cursor)
+
+
+def create_draft(
+    recent: DayRange, supplier_id: UUID, product_ids: Sequence[UUID], currency: str, key: IdempotencyKey | None
+) -> Consignment:
+    """Create a draft with all suggestions for a supplier, or with those for the given products.
+
+    Raises `Conflict` if there is no suggestion, or none for a given product; and as `find_page` and `purchases.create`.
+    """
+    # The suggestions may have changed since the first request with this key, so a repeat does not compute them.
+    is_repeat = key is not None and consignments.find(key.resource_id, serial=True) is not None
+    chosen = [] if is_repeat else _choose(_Planner(recent, supplier_id), product_ids)
+    items = [Item(one.product.product_id, one.quantity) for one in chosen]
+    return purchases.create(supplier_id, recent.location, items, currency, key=key)
+
+
+def _choose(planner: _Planner, product_ids: Sequence[UUID]) -> list[Suggestion]:
+    if product_ids:
+        found = planner.suggest(set(product_ids))
+        if others := [str(one) for one in product_ids if one not in found]:
+            raise Conflict(f"Nothing needs to be ordered from this supplier for {', '.join(others[:MAX_NAMED])}.")
+        chosen = list(found.values())
+    else:
+        page = planner.find_page(limit=MAX_LINES + 1, cursor=None)
+        chosen = page.items
+        while page.next and len(chosen) <= MAX_LINES:
+            page = planner.find_page(limit=MAX_LINES + 1, cursor=page.next)
+            chosen = [*chosen, *page.items]
+    if not chosen:
+        raise Conflict("Nothing needs to be ordered from this supplier.")
+    if len(chosen) > MAX_LINES:
+        raise field_error("product_ids", f"is required: a purchase order has at most {MAX_LINES} products")
+    if without_cost := sorted(one.product.sku for one in chosen if one.unit_cost is None):
+        raise Conflict(f"These products have no cost, which an order needs: {', '.join(without_cost[:MAX_NAMED])}.")
+    return sorted(chosen, key=lambda one: one.product.sku)

@@ -1,0 +1,89 @@
+"""Reorder suggestions, and the draft that follows from them."""
+
+from decimal import Decimal
+from uuid import uuid4
+
+import pytest
+
+from tests.support import shops
+from tests.support.locations import limit_caller
+from tests.support.tills import Counter, pick
+
+
+@pytest.fixture
+def office(app):
+    return Counter(app, None)
+
+
+@pytest.fixture
+def supplier(office):
+    return office.post("/suppliers", {"name": f"Été {uuid4()}", "lead_days": 35, "safety_days": 14, "cover_days": 30})
+
+
+def product(supplier, quantity, *, at="main", levels=(10, 40), **values):
+    if levels:
+        values |= {"reorder_points": {at: levels[0]}, "reorder_targets": {at: levels[1]}}
+    values = {"supplier": supplier["name"].upper(), "purchase_cost": Decimal("0.1250"), "pack_size": 6} | values
+    return str(shops.new_product(quantity, **values).product_id)
+
+
+def suggested(office, supplier, query=""):
+    found, url = {}, f"/reorder-suggestions?supplier_id={supplier['supplier_id']}&limit=1{query}"
+    page = {"next": ""}
+    while page["next"] is not None:
+        page = office.get(url + (page["next"] and f"&cursor={page['next']}"))
+        found |= {one["product_id"]: one for one in page["suggestions"]}
+    return found
+
+
+def order(office, supplier, product_id, quantity):
+    items = [{"product_id": product_id, "quantity": quantity}]
+    draft = office.post("/purchase-orders", {"supplier_id": supplier["supplier_id"], "items": items})
+    office.post(f"/purchase-orders/{draft['purchase_order_id']}/dispatch")
+
+
+def test_suggestions_say_why_and_become_one_draft(office, supplier):
+    at_point, below, awaited = (product(supplier, quantity) for quantity in (10, 8, 8))
+    selling = product(supplier, 700, levels=None, pack_size=24)
+    product(supplier, 0, levels=None)
+    product(supplier, None, tracked=False)
+    office.post("/sales", {"items": [{"product_id": selling, "quantity": 300}], "payments": [{"method": "CARD"}]})
+    order(office, supplier, awaited, 3)
+    order(office, supplier, selling, 60)
+
+    found = suggested(office, supplier)
+    why = "quantity packs reason available incoming point target sold days lead_days"
+    assert {key: pick(one, why) for key, one in found.items()} == {
+        at_point: [30, 5, "LEVELS", 10, 0, 10, 40, None, None, None],
+        below: [36, 6, "LEVELS", 8, 0, 10, 40, None, None, None],
+        selling: [336, 14, "SALES", 400, 60, 490, 790, 300, 30, 35],
+    }
+    assert selling not in suggested(office, supplier, "&days=60")
+
+    body, key = {"supplier_id": supplier["supplier_id"]}, shops.new_key()
+    draft = office.post("/reorder-suggestions/draft", body, Idempotency_Key=key)
+    assert {one["product_id"]: one["quantity"] for one in draft["items"]} == {at_point: 30, below: 36, selling: 336}
+    assert pick(draft, "status total") == ["DRAFT", "50.25"]
+    office.post(f"/purchase-orders/{draft['purchase_order_id']}/dispatch")
+    assert suggested(office, supplier) == {}
+    again = office.post("/reorder-suggestions/draft", body, Idempotency_Key=key)
+    assert again["purchase_order_id"] == draft["purchase_order_id"]
+    assert "Nothing needs" in office.post("/reorder-suggestions/draft", body, status=409)["detail"]
+
+
+@pytest.mark.usefixtures("chain")
+def test_each_location_has_its_own_suggestions(office, supplier, monkeypatch):
+    north, costless = product(supplier, 99, at="north"), product(supplier, None, at="north", purchase_cost=None)
+    at_main = product(supplier, 9, levels=None)
+    office.post("/sales", {"items": [{"product_id": at_main, "quantity": 9}], "payments": [{"method": "CARD"}]})
+    assert suggested(office, supplier).keys() == {at_main}
+    assert suggested(office, supplier, "&location=north").keys() == {north, costless}
+
+    path, body = "/reorder-suggestions/draft", {"supplier_id": supplier["supplier_id"], "location": "north"}
+    assert "have no cost" in office.post(path, body, status=409)["detail"]
+    assert at_main in office.post(path, body | {"product_ids": [north, at_main]}, status=409)["detail"]
+    draft = office.post(path, body | {"product_ids": [north]})
+    assert (draft["location"], [one["quantity"] for one in draft["items"]]) == ("north", [42])
+    office.get(f"/reorder-suggestions?supplier_id={uuid4()}", status=422)
+    limit_caller(monkeypatch, "south")
+    office.get("/reorder-suggestions?location=north", status=403)
