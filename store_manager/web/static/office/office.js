@@ -4,6 +4,7 @@ import { Unanswered } from "../ui/api.js";
 import { focusMain, start } from "../ui/frame.js";
 import { Heading } from "../ui/heading.js";
 import { loaded, useLoad } from "../ui/loading.js";
+import { allLocations, isChain, loadLocations, useLocation } from "../ui/locations.js";
 import { Empty } from "../ui/notice.js";
 import { h, useLayoutEffect, useRef } from "../ui/preact.js";
 import { href, useRoute } from "../ui/routes.js";
@@ -19,7 +20,9 @@ const t = texts("ui");
 function Office() {
   const { session } = useSession();
   const { parts, query } = useRoute();
-  const allowed = VIEWS.filter((view) => may(view.needs));
+  useLocation();
+  const locations = useLoad(loadLocations, [session?.role]);
+  const allowed = VIEWS.filter((view) => may(view.needs) && (isChain() || !view.needsChain));
   const entry = parts.length ? allowed.find((view) => view.name === parts[0]) : allowed[0];
   const path = parts.join("/");
   const shownPath = useRef(path);
@@ -32,7 +35,10 @@ function Office() {
         focusMain();
       }
     }
-  }, [path]);
+  }, [path, locations.isLoading]);
+  if (locations.isLoading && allLocations().length === 0) {
+    return h("main", { id: "main", class: "page" }, h(Heading, { title: t("page_office") }), t("loading"));
+  }
   const links = allowed.map((view) =>
     h("a", { href: href(view.name), "aria-current": view === entry ? "page" : undefined }, texts(view.name)("title")),
   );

@@ -7,6 +7,7 @@
  * @typedef {object} Entry
  * @property {string} name The first part of its routes, and the area of texts whose `title` the menu shows.
  * @property {Operation} needs
+ * @property {boolean} [needsChain] A shop with one location does not have the view.
  * @property {() => Promise<{ View: ComponentType<Route> }>} load
  */
 
