@@ -28,7 +28,7 @@ from store_manager.database import connections
 from store_manager.models import journal, orders, sales, tills
 from store_manager.models.batches import MAX_LINES
 from store_manager.models.changes import KEPT_DAYS
-from store_manager.models.stocks import LEDGER_SPAN
+from store_manager.models.stocks import LEDGER_SPAN, stock_id_of
 from store_manager.services.common import clocks
 from store_manager.services.indexes import busy_days, periods, tallies
 from store_manager.services.money import journal as journal_sums
@@ -145,7 +145,7 @@ def run_shop(client: Any) -> None:
 def write_upkeep() -> None:
     """Write what the background would write later: the ledger, a sum of the journal, and a sum of many products."""
     for entry in listings.walk(listings.PRODUCTS, listings.ALL, limit=SAMPLE).entries:
-        if head := stocks.find(entry.key):
+        if head := stocks.find(stock_id_of(entry.key)):
             stocks.copy_to_ledger(head, stocks.list_undrained(head, limit=SAMPLE))
     _, day, _ = periods.containing(clocks.now())
     figures, last_year = journal_sums.total(day.start, day.end), day.start - timedelta(days=400)

@@ -16,7 +16,7 @@ from store_manager.controllers.consignments import purchase_orders, transfers
 from store_manager.controllers.customers import users
 from store_manager.controllers.money import gift_cards, receipts, tills
 from store_manager.controllers.orders import order_changes, sales
-from store_manager.controllers.reports import changes, journal_files, margins, reordering, reports
+from store_manager.controllers.reports import changes, journal_files, margins, reordering, reports, stock_reports
 from store_manager.controllers.shop import counter, locations, office, shop
 from store_manager.controllers.stock import stocks
 from store_manager.controllers.system import backups, explanations, health
@@ -54,6 +54,7 @@ NAMESPACES = (
     locations.ns,
     reports.ns,
     margins.ns,
+    stock_reports.ns,
     journal_files.ns,
     users.ns,
     suppliers.ns,

@@ -9,6 +9,7 @@ from flask_restx import fields as restx
 
 from store_manager.controllers.catalogue.product_fields import DETAILS
 from store_manager.controllers.orders.order_inputs import items_field
+from store_manager.controllers.stock.stocks import UNIT_COST
 from store_manager.errors import BatchNotFound, FieldError, RequestInvalid, StoreError, UpgradeUnfinished
 from store_manager.http import problems
 from store_manager.http.access import require_exemption_allowed, require_operation
@@ -254,7 +255,7 @@ PRICE_BATCH = _input_of(
 )
 ADJUSTMENT_BATCH = _input_of(
     "Adjustment",
-    {**_PRODUCT_NAMES, **fields_on_create(LedgerMovement)},
+    {**_PRODUCT_NAMES, **fields_on_create(LedgerMovement), **UNIT_COST},
     example={"sku": "MOUSE-7", "delta": 30, "reason": "RECEIVED"},
 )
 COUNT_BATCH = _input_of(

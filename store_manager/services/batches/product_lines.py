@@ -5,7 +5,6 @@ from __future__ import annotations
 from dataclasses import replace
 from typing import TYPE_CHECKING, Any
 
-from store_manager.dao import stocks
 from store_manager.errors import Conflict, FieldError, RequestInvalid
 from store_manager.models.batches import CHANGED, REFUSED, UNCHANGED
 from store_manager.models.exposure import changeable_columns, exposure_of
@@ -65,7 +64,7 @@ class ProductKind(ResourceKind):
         super().plan(lines)
         possible = [line for line in lines if line.problem is None]
         initial = [line for line in possible if "initial_quantity" in line.given]
-        counted = stocks.find_many(line.planned_id for line in initial if line.before is not None)
+        counted = balances.find_many(line.planned_id for line in initial if line.before is not None)
         for line in initial:
             if line.planned_id not in counted:
                 _note_units(line, UnitsChange(0, line.given["initial_quantity"]))

@@ -10,9 +10,9 @@ from contextlib import suppress
 from dataclasses import replace
 from itertools import takewhile
 from typing import TYPE_CHECKING
-from uuid import UUID, uuid4, uuid5
+from uuid import UUID, uuid4
 
-from store_manager.dao import conditional, orders, stocks
+from store_manager.dao import conditional, orders
 from store_manager.errors import (
     Conflict,
     Contended,
@@ -28,7 +28,7 @@ from store_manager.services.batches.lines import Batch, Kind, Line, find_product
 from store_manager.services.common import clocks
 from store_manager.services.common.versions import ABSENT
 from store_manager.services.stock import balances
-from store_manager.services.stock.balances import UnitsChange
+from store_manager.services.stock.balances import UNDO_REASON, UnitsChange, undo_id_of
 from store_manager.services.stock.rules import Action, Operation
 
 if TYPE_CHECKING:
@@ -36,9 +36,6 @@ if TYPE_CHECKING:
 
     from store_manager.models.products import Product
     from store_manager.models.stocks import MovementColumns
-
-UNDO_REASON = "CORRECTION"
-"""The reason of a movement that undoes another one."""
 
 
 class StockKind(Kind):
@@ -120,7 +117,10 @@ def _operation_of(line: Line, operation_id: UUID) -> Operation:
     """Return what a line asks of its stock. A count of an earlier time is moved on by the movements since then."""
     given = line.given
     if "delta" in given:
-        return Operation(Action.ADJUST, operation_id, given["delta"], reason=given.get("reason"))
+        reason, unit_cost = given.get("reason"), given.get("unit_cost")
+        adjustment = Operation(Action.ADJUST, operation_id, given["delta"], reason=reason, unit_cost=unit_cost)
+        balances.require_valid_cost(adjustment)
+        return adjustment
     if "initial_quantity" in given:
         return Operation(Action.COUNT, operation_id, given["initial_quantity"], expected_version=ABSENT)
     counted_at = given.get("counted_at")
@@ -128,7 +128,7 @@ def _operation_of(line: Line, operation_id: UUID) -> Operation:
         return Operation(Action.COUNT, operation_id, given["quantity"])
     if counted_at > clocks.now() + clocks.USUAL_SKEW:
         raise RequestInvalid("The time of the count is in the future.", [FieldError("counted_at", "is in the future")])
-    stock = stocks.find(line.planned_id, serial=True)
+    stock = balances.find(line.planned_id, serial=True)
     later = _standing([one for one in balances.read_back(stock, since=counted_at) if one.created_at > counted_at])
     moved = [one for one in _without_earlier_sales(later, counted_at) if one.reason != Action.COUNT]
     quantity = given["quantity"] + sum(one.delta for one in moved)
@@ -159,9 +159,9 @@ def undo_units(batch: Batch, line: Line, *, must_be_unused: bool = False) -> boo
     product.
     """
     operation_id = batch.operation_id_of(line)
-    undo_ids = (_undo_id_of(operation_id), batch.operation_id_of(line, UNDO_REASON))  # older releases used the second
+    undo_ids = (undo_id_of(operation_id), batch.operation_id_of(line, UNDO_REASON))  # older releases used the second
     for _ in conditional.attempts():
-        stock = stocks.find(line.planned_id, serial=True)
+        stock = balances.find(line.planned_id, serial=True)
         if stock is None:
             return False
         movements = list(balances.read_back(stock, since=batch.head.created_at - clocks.USUAL_SKEW))
@@ -182,6 +182,7 @@ def undo_units(batch: Batch, line: Line, *, must_be_unused: bool = False) -> boo
             reason=UNDO_REASON,
             note=fit_note(f"Taken back: {batch.describe() or batch.head.batch_id}"),
             expected_version=stock.version,
+            value=next(one.moved_value for one in movements if one.movement_id == operation_id),
             digest=batch.head.request_digest,
         )
         with suppress(VersionStale):
@@ -190,15 +191,11 @@ def undo_units(batch: Batch, line: Line, *, must_be_unused: bool = False) -> boo
     raise _contended_error()
 
 
-def _undo_id_of(movement_id: UUID) -> UUID:
-    return uuid5(movement_id, UNDO_REASON)
-
-
 def _standing(movements: list[MovementColumns]) -> list[MovementColumns]:
     """Return the movements without the pairs of a movement and its undo."""
     ids = {one.movement_id for one in movements}
-    undone = {key for key in ids if _undo_id_of(key) in ids}
-    paired = undone | {_undo_id_of(key) for key in undone}
+    undone = {key for key in ids if undo_id_of(key) in ids}
+    paired = undone | {undo_id_of(key) for key in undone}
     return [one for one in movements if one.movement_id not in paired]
 
 

@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING, Any, TypeAlias
 import orjson
 
 from store_manager.models.handovers import RETURNED
+from store_manager.models.order_values import value_goods
 from store_manager.services.indexes import periods
 
 if TYPE_CHECKING:
@@ -86,6 +87,13 @@ def tally_order(order: Order, placed_at: datetime) -> dict[Dimension, Tally]:
             label = [row.sku, row.name, unit] if unit else [row.sku, row.name]
             add(products, {row.product_id.hex: [int(is_sold), units, amount, label, *costs]})
             pieces += max(-1, min(units, 1)) if unit else units
+    for product_id, goods in value_goods(
+        order
+    ).items():  # the value that left the stock replaces the costs of the lines
+        if goods.value is not None and (product_id.hex in products or goods.written_off):
+            row = next(line for line in order.lines if line.product_id == product_id)
+            sold = products.setdefault(product_id.hex, [0, 0, 0, [row.sku, row.name]])
+            sold[COSTS:] = [sold[2], _to_number(goods.value), *filter(None, [_to_number(goods.written_off)])]
     if not products:
         return {dimension: {} for dimension in Dimension}
     amount = sum(sold[2] for sold in products.values())

@@ -257,6 +257,20 @@ def shifts_close_and_a_payment_follows_the_last_read_of_its_till(shop):
 
 
 @story
+def stocks_keep_their_location_and_value(_shop):
+    product_id = shops.new_product().product_id
+    for location, unit_cost in (("main", "2.00"), ("north", "3.3333")):
+        balances.adjust(
+            product_id, {"delta": 3, "reason": "RECEIVED", "unit_cost": Decimal(unit_cost)}, location=location
+        )
+    yield RESTORED
+    lost = balances.adjust(product_id, {"delta": -1, "reason": "LOST"}, location="north")
+    north = balances.get(product_id, "north")
+    assert (north.place, str(north.value), str(lost.value_delta)) == ((product_id, "north"), "6.67", "-3.33")
+    assert balances.get(product_id).value == 6
+
+
+@story
 def movements_leave_for_the_ledger(shop):
     sold = shop.sell(2)
     shops.drain(pytest.MonkeyPatch(), shop.product)

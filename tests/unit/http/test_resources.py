@@ -287,7 +287,7 @@ def test_every_resource_is_read_with_its_version_and_never_cached(
     assert (response.status_code, response.headers["ETag"]) == (200, etag)
     assert response.headers["Cache-Control"] == "no-store"
     assert client.head(path).headers["ETag"] == etag
-    get.assert_called_with(ID)
+    assert get.call_args.args == (ID,)
 
 
 @pytest.mark.parametrize("known", ["{}", '"0", {}', "W/{}", "*"])

@@ -73,6 +73,8 @@ def test_every_call_of_the_table_is_documented(operations: dict[str, Any]) -> No
         *(f"{method} /stocks/{{product_id}}" for method in ("GET", "PUT")),
         *("POST /stocks/{product_id}/adjustments", "GET /stocks/{product_id}/movements"),
         *("GET /stocks/reports/overview-stocks", "GET /stocks/reports/low-stock"),
+        *("GET /stocks/{product_id}/locations", "POST /stocks/{product_id}/revaluations"),
+        *("GET /stocks/reports/inventory", "GET /stocks/reports/write-offs"),
         *(f"{method} /orders/{{order_id}}" for method in ("GET", "PATCH", "DELETE")),
         *(f"POST /orders/{{order_id}}/{step}" for step in ("payment", "fulfilment", "returns", "repeat")),
         "PUT /orders/{order_id}/items",
@@ -201,6 +203,7 @@ def test_every_list_bounds_its_limit(operations: dict[str, Any]) -> None:
 
     assert limits.pop("GET /catalogue") == (1, 500, 500)
     assert list(limits.values()) == [(1, 100, 20)] * 18
+    assert set(limits.values()) == {(1, 100, 20)}
 
 
 def test_every_change_of_a_resource_with_versions_takes_if_match_and_documents_412(operations: dict[str, Any]) -> None:
@@ -216,6 +219,7 @@ def test_every_change_of_a_resource_with_versions_takes_if_match_and_documents_4
         *(f"{method} /users/{{user_id}}" for method in ("PATCH", "DELETE")),
         *(f"{method} /suppliers/{{supplier_id}}" for method in ("PATCH", "DELETE")),
         *("POST /stocks", "PUT /stocks/{product_id}", "POST /stocks/{product_id}/adjustments"),
+        "POST /stocks/{product_id}/revaluations",
         *(f"{method} /orders/{{order_id}}" for method in ("PATCH", "DELETE")),
         *(f"POST /orders/{{order_id}}/{step}" for step in ("payment", "fulfilment", "returns", "cancellations")),
         "PATCH /orders/{order_id}/payment",
