@@ -11,6 +11,7 @@ from dataclasses import dataclass, field
 from typing import TYPE_CHECKING
 
 from benchmarks.strategies import new_sale
+from store_manager.models.stocks import stock_id_of
 from store_manager.services.stock.rules import Action, Operation
 
 if TYPE_CHECKING:
@@ -65,7 +66,9 @@ class Buyers:
         def on_reserved(future: Future[CompletedOperation]) -> None:
             if self._succeeded(future):
                 self.latencies_s.append(time.monotonic() - started_s)
-                self.writers.submit(self.product_id, fulfilment_of(operation)).add_done_callback(on_fulfilled)
+                self.writers.submit(stock_id_of(self.product_id), fulfilment_of(operation)).add_done_callback(
+                    on_fulfilled
+                )
             else:
                 self._start_sale()
 
@@ -74,7 +77,7 @@ class Buyers:
             self.on_sold()
             self._start_sale()
 
-        self.writers.submit(self.product_id, operation).add_done_callback(on_reserved)
+        self.writers.submit(stock_id_of(self.product_id), operation).add_done_callback(on_reserved)
 
     def _succeeded(self, future: Future[CompletedOperation]) -> bool:
         error = future.exception()

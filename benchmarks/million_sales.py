@@ -36,6 +36,7 @@ from store_manager.audit.findings import GracePeriod
 from store_manager.audit.stocks import StockCheck
 from store_manager.dao import stocks
 from store_manager.database import connections
+from store_manager.models.stocks import stock_id_of
 from store_manager.server import memory
 from store_manager.services.stock.rules import Action, Operation
 from store_manager.services.stock.writers import StockWriters, await_completion
@@ -105,7 +106,7 @@ class Shop:
         self._carry_out(product_id, fulfilment_of(reservation))
 
     def _carry_out(self, product_id: UUID, operation: Operation) -> Operation:
-        await_completion(self.writers.submit(product_id, operation))
+        await_completion(self.writers.submit(stock_id_of(product_id), operation))
         return operation
 
 
@@ -122,9 +123,9 @@ class Stopwatch:
     def measure_once(self) -> None:
         """Measure a read, a serial read and a sale."""
         started_s = time.monotonic()
-        stocks.find(self._product_id)
+        stocks.find(stock_id_of(self._product_id))
         read_s = time.monotonic()
-        stocks.find(self._product_id, serial=True)
+        stocks.find(stock_id_of(self._product_id), serial=True)
         serial_read_s = time.monotonic()
         reservation = self._shop.reserve(self._product_id)
         sold_s = time.monotonic()
@@ -153,12 +154,12 @@ def compare(shop: Shop, hot: UUID, samples: int) -> tuple[Medians, Medians]:
 
 def trace_statements(shop: Shop, product_id: UUID) -> dict[str, Touched]:
     """Return what reads and a sale have to read; `older movements` is a page that also needs the ledger."""
-    head = stocks.find(product_id)
+    head = stocks.find(stock_id_of(product_id))
     if head is None:
         raise LookupError(product_id)
     functions: dict[str, Callable[[], object]] = {
-        "read": partial(stocks.find, product_id),
-        "serial read": partial(stocks.find, product_id, serial=True),
+        "read": partial(stocks.find, stock_id_of(product_id)),
+        "serial read": partial(stocks.find, stock_id_of(product_id), serial=True),
         "sale": lambda: shop.fulfil(product_id, shop.reserve(product_id)),
         "movements": partial(stocks.list_movements, head, before=head.version + 1, limit=PAGE_SIZE),
         "older movements": partial(stocks.list_movements, head, before=head.drained + PAGE_SIZE // 2, limit=PAGE_SIZE),

@@ -22,7 +22,7 @@ from uuid import UUID, uuid4, uuid5
 from store_manager.dao import conditional, stocks
 from store_manager.errors import Contended
 from store_manager.models import Product
-from store_manager.models.stocks import HEAD, NO_OPERATION, Stock
+from store_manager.models.stocks import HEAD, NO_OPERATION, Stock, StockId, stock_id_of
 from store_manager.services.common import clocks
 from store_manager.services.stock import writers as stock_writers
 from store_manager.services.stock.rules import Action, Balance, Operation, decide_all
@@ -38,17 +38,17 @@ PRODUCT = Product(product_id=uuid4(), created_at=clocks.now())
 class Writers(Protocol):
     """Carry out operations on stocks."""
 
-    def prefetch_heads(self, product_ids: Iterable[UUID]) -> dict[UUID, Stock]:
+    def prefetch_heads(self, product_ids: Iterable[StockId], /) -> dict[StockId, Stock]:
         """Read the heads of stocks that will soon be changed."""
 
-    def submit(self, product_id: UUID, operation: Operation) -> Future[CompletedOperation]:
+    def submit(self, product_id: StockId, operation: Operation, /) -> Future[CompletedOperation]:
         """Carry out an operation, now or later; the future has the outcome."""
 
 
 class WithoutPrefetch:
     """Writers that read each head when they need it."""
 
-    def prefetch_heads(self, _product_ids: Iterable[UUID]) -> dict[UUID, Stock]:
+    def prefetch_heads(self, _product_ids: Iterable[StockId], /) -> dict[StockId, Stock]:
         """Read nothing."""
         return {}
 
@@ -56,13 +56,13 @@ class WithoutPrefetch:
 class CompareAndRetry(WithoutPrefetch):
     """Compare-and-retry in the caller's thread, with growing pauses."""
 
-    def submit(self, product_id: UUID, operation: Operation) -> Future[CompletedOperation]:
+    def submit(self, product_id: StockId, operation: Operation, /) -> Future[CompletedOperation]:
         """Carry out an operation, and retry while others are faster."""
         return _do(lambda: self._carry_out(product_id, operation))
 
     def _carry_out(self, product_id: UUID, operation: Operation) -> CompletedOperation:
         for _ in conditional.attempts(pause=True):
-            attempt = try_once(product_id, operation, stocks.find(product_id))
+            attempt = try_once(product_id, operation, stocks.find(stock_id_of(product_id)))
             if attempt is not None:
                 return attempt.done
         raise Contended("Others were faster each time.")
@@ -82,7 +82,7 @@ class LockPerProduct(WithoutPrefetch):
     def __init__(self) -> None:
         self._locks: defaultdict[UUID, _ProductLock] = defaultdict(_ProductLock)
 
-    def submit(self, product_id: UUID, operation: Operation) -> Future[CompletedOperation]:
+    def submit(self, product_id: StockId, operation: Operation, /) -> Future[CompletedOperation]:
         """Carry out an operation once this caller has the product's lock."""
         return _do(lambda: self._carry_out(product_id, operation))
 
@@ -90,7 +90,7 @@ class LockPerProduct(WithoutPrefetch):
         product = self._locks[product_id]
         with product.lock:
             for _ in conditional.attempts(pause=True):
-                attempt = try_once(product_id, operation, product.head or stocks.find(product_id))
+                attempt = try_once(product_id, operation, product.head or stocks.find(stock_id_of(product_id)))
                 product.head = None if attempt is None else attempt.head
                 if attempt is not None:
                     return attempt.done
@@ -108,12 +108,12 @@ class Attempt:
 def try_once(product_id: UUID, operation: Operation, head: Stock | None) -> Attempt | None:
     """Carry one operation out by a conditional batch of its own; None if the head was not as expected."""
     balance = Balance() if head is None else Balance(head.on_hand, head.reserved, head.version)
-    known = stock_writers._read_reservations(product_id, [operation], is_serial=False)
+    known = stock_writers._read_reservations(stock_id_of(product_id), [operation], is_serial=False)
     [decision] = decide_all(balance, [operation], known)
     if not decision.changes:
         return Attempt(CompletedOperation(decision, None), head)
     at = clocks.now()
-    change = stock_writers.build_change(product_id, decision, at, known)
+    change = stock_writers.build_change(stock_id_of(product_id), decision, at, known)
     after = Stock(
         product_id=product_id,
         kind=HEAD,
@@ -157,6 +157,6 @@ def new_sale() -> Operation:
 
 def sell(writers: Writers, product_id: UUID) -> None:
     """Reserve one unit; raises StoreError if that fails."""
-    decision = stock_writers.await_completion(writers.submit(product_id, new_sale())).decision
+    decision = stock_writers.await_completion(writers.submit(stock_id_of(product_id), new_sale())).decision
     if decision.refusal is not None:
         raise Contended(f"The sale was refused: {decision.refusal}.")

@@ -20,13 +20,15 @@ from store_manager.dao import orders as order_rows
 from store_manager.dao import scans
 from store_manager.dao import stocks as stock_rows
 from store_manager.models.orders import CANCELLED, REJECTED, VOID
-from store_manager.models.stocks import HEAD, HELD, NO_OPERATION
+from store_manager.models.stocks import HEAD, HELD, NO_OPERATION, StockId, StockPlace
+from store_manager.money import ZERO
 from store_manager.services.access import callers
 from store_manager.services.orders import recovery
 from store_manager.services.stock import reservations
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Iterator
+    from decimal import Decimal
 
     from store_manager.audit.checksums import Checksums
     from store_manager.dao.scans import ScannedMovement, ScanPage, StockPage
@@ -38,7 +40,7 @@ MAX_NAMED = 5
 
 
 class StockCheck(Check[UUID, UUID]):
-    """Checks the stock of every product, and subtracts what it reads from the `checksums`."""
+    """Checks every stock, and subtracts what it reads from the `checksums`."""
 
     name = "stocks"
 
@@ -47,7 +49,7 @@ class StockCheck(Check[UUID, UUID]):
         self._checksums = checksums
 
     def pages(self) -> Iterator[ScanPage[UUID]]:
-        """Yield the products that have a stock."""
+        """Yield the id of each stock."""
         return scans.scan_stocked_products()
 
     def select_suspects(self, items: list[UUID]) -> Iterable[UUID]:
@@ -55,8 +57,8 @@ class StockCheck(Check[UUID, UUID]):
         return items
 
     def inspect(self, key: UUID) -> list[Finding]:
-        """Return what is wrong with a product's balance, movements and operations."""
-        return inspect_repeatedly(partial(self._inspect_once, key))
+        """Return what is wrong with a stock's balance, movements and operations."""
+        return inspect_repeatedly(partial(self._inspect_once, StockId(key)))
 
     def finish(self) -> list[Finding]:
         """Note that the checksums have all stocks."""
@@ -64,64 +66,67 @@ class StockCheck(Check[UUID, UUID]):
             self._checksums.has_all_rows = True
         return []
 
-    def _inspect_once(self, product_id: UUID) -> list[Finding]:
-        proofs = StockProofs(self._checksums, product_id) if self._checksums else None
-        reading = _Reading(product_id, proofs)
+    def _inspect_once(self, stock_id: StockId) -> list[Finding]:
+        proofs = StockProofs(self._checksums, stock_id) if self._checksums else None
+        reading = _Reading(stock_id, proofs)
         found: list[Finding] = []
         for held in reading.read():
-            found += self._check_reservations(product_id, held)
+            found += self._check_reservations(stock_id, held)
         if reading.head is None:
-            return [*found, _finding(Code.STOCK_HEADLESS, product_id, "has rows, but no complete balance")]
+            return [*found, _finding(Code.STOCK_HEADLESS, stock_id, "has rows, but no complete balance")]
         return [
             *found,
             *_check_head(reading, reading.head),
-            *_check_movements(product_id, reading.head, proofs),
+            *_check_movements(stock_id, reading.head, proofs),
         ]
 
-    def _check_reservations(self, product_id: UUID, held: list[StockRow]) -> Iterator[Finding]:
+    def _check_reservations(self, stock_id: StockId, held: list[StockRow]) -> Iterator[Finding]:
         """Yield a finding for each reservation that no order needs."""
         found = scans.find_orders(one.order_id for one in held if one.order_id is not None)
         for one in held:
-            if _why_dead(None if one.order_id is None else found.get(one.order_id), product_id, one):
-                yield from self._confirm_dead(product_id, one)
+            if _why_dead(None if one.order_id is None else found.get(one.order_id), stock_id, one):
+                yield from self._confirm_dead(stock_id, one)
 
-    def _confirm_dead(self, product_id: UUID, held: StockRow) -> Iterator[Finding]:
+    def _confirm_dead(self, stock_id: StockId, held: StockRow) -> Iterator[Finding]:
         """Yield a finding if the order, read at SERIAL, does not need the reservation, which is still held."""
         order_id = held.order_id
         order = None if order_id is None else order_rows.find(order_id, serial=True)
-        operation = stock_rows.find_operations(product_id, [held.operation_id]).get(held.operation_id)
-        why = _why_dead(order, product_id, held)
+        operation = stock_rows.find_operations(stock_id, [held.operation_id]).get(held.operation_id)
+        why = _why_dead(order, stock_id, held)
         if why and operation is not None and operation.operation_state == HELD:
-            repair = None
-            if order_id is not None and _is_own(held, order_id, product_id):
-                repair = partial(self._release, order_id, product_id, held)
+            repair, head = None, stock_rows.find(stock_id, serial=True)
+            place = head.place if head else StockPlace(stock_id)
+            if order_id is not None and _is_own(held, order_id, place.product_id):
+                repair = partial(self._release, order_id, place, held)
             yield Finding(
                 Code.RESERVATION_DEAD,
                 f"{held.held} units are held for order {order_id}, which {why}",
-                f"stocks {product_id}, operation {held.operation_id}",
+                f"stocks {stock_id}, operation {held.operation_id}",
                 repair=repair,
             )
 
-    def _release(self, order_id: UUID, product_id: UUID, held: StockRow) -> None:
+    def _release(self, order_id: UUID, place: StockPlace, held: StockRow) -> None:
         """Release a dead reservation, after making sure that its order can't be written any more.
 
         The order may have been placed meanwhile, by a repeated call with the same idempotency key. Then it needs the
         reservation.
         """
         recovery.finish_placing(order_id, pending_before=self.grace.start())
-        if _why_dead(order_rows.find(order_id, serial=True), product_id, held):
-            reservations.release(order_id, [product_id], callers.caller_name())
+        if _why_dead(order_rows.find(order_id, serial=True), place.stock_id, held):
+            reservations.release(order_id, [place.product_id], callers.caller_name(), place.location)
 
 
-def _why_dead(order: Order | None, product_id: UUID, held: StockRow) -> str:
+def _why_dead(order: Order | None, stock_id: StockId, held: StockRow) -> str:
     """Return why a reservation's order does not need it, "" if it does or is about to release it."""
     if order is None or order.head.status == VOID:
         return "does not exist"
-    if all(line.product_id != product_id for line in order.lines):
-        return "does not contain the product"
+    places = (StockPlace(line.product_id, order.location) for line in order.lines if line.product_id)
+    place = next((one for one in places if one.stock_id == stock_id), None)
+    if place is None:
+        return "does not contain the product, or is of another location"
     if order.head.status in (CANCELLED, REJECTED) and order.head.settled:
         return f"is {order.head.status}"
-    return "" if _is_own(held, order.head.order_id, product_id) else "has another reservation for it"
+    return "" if _is_own(held, order.head.order_id, place.product_id) else "has another reservation for it"
 
 
 def _is_own(held: StockRow, order_id: UUID, product_id: UUID) -> bool:
@@ -136,6 +141,8 @@ class _Head:
     reserved: int
     version: int
     drained: int
+    value: Decimal | None = None
+    branch: StockPlace | None = None
 
 
 @dataclass
@@ -145,7 +152,7 @@ class _Reading:
     The product sells while the partition is read. After each page, the movements made meanwhile are added.
     """
 
-    product_id: UUID
+    stock_id: StockId
     proofs: StockProofs | None = None
     head: _Head | None = None
     held: int = 0
@@ -153,7 +160,7 @@ class _Reading:
 
     def read(self) -> Iterator[list[StockRow]]:
         """Read the partition, and yield the reservations of each page."""
-        for page in scans.scan_stock(self.product_id):
+        for page in scans.scan_stock(self.stock_id):
             if self.proofs:
                 for row in page.entries:
                     self.proofs.subtract_operation(row)
@@ -172,10 +179,10 @@ class _Reading:
 
         The page may or may not show a movement already: its operation has the time of the last one that it shows.
         """
-        head = _find_head(stock_rows.find(self.product_id, serial=True))
+        head = _find_head(stock_rows.find(self.stock_id, serial=True))
         if head is None or head.version == before.version:
             return
-        movements = {one.version: one for one in _scan_movements(self.product_id, head, since=before.version)}
+        movements = {one.version: one for one in _scan_movements(self.stock_id, head, since=before.version)}
         changed_at = {one.operation_id: one.changed_at for one in page.entries}
         shown = {
             one.operation_id: one.version
@@ -196,52 +203,60 @@ def _find_head(row: StockRow | Stock | None) -> _Head | None:
     if row is None or row.kind != HEAD:
         return None
     values = (row.on_hand, row.reserved, row.version, row.drained)
-    present = [value for value in values if value is not None]
-    return _Head(*present) if len(present) == len(values) else None
+    branch = StockPlace(row.branch_product_id, row.branch) if row.branch and row.branch_product_id else None
+    return None if None in values else _Head(*values, row.value, branch)
 
 
 def _check_head(reading: _Reading, head: _Head) -> Iterator[Finding]:
     if not 0 <= head.reserved <= head.on_hand:
         text = f"has {head.on_hand} on hand and {head.reserved} reserved"
-        yield _finding(Code.STOCK_OUT_OF_BOUNDS, reading.product_id, text)
+        yield _finding(Code.STOCK_OUT_OF_BOUNDS, reading.stock_id, text)
+    if head.value and (head.value < 0 or not head.on_hand):
+        yield _finding(Code.VALUE_WRONG, reading.stock_id, f"has {head.on_hand} on hand and the value {head.value}")
+    if head.branch and head.branch.stock_id != reading.stock_id:
+        text = f"names product {head.branch.product_id} at {head.branch.location}, whose stock has another id"
+        yield _finding(Code.STOCK_HEADLESS, reading.stock_id, text)
     if reading.held != head.reserved:
         text = f"has {head.reserved} reserved, but its operations hold {reading.held}"
-        yield _finding(Code.RESERVED_WRONG, reading.product_id, text)
+        yield _finding(Code.RESERVED_WRONG, reading.stock_id, text)
 
 
-def _check_movements(product_id: UUID, head: _Head, proofs: StockProofs | None = None) -> Iterator[Finding]:
+def _check_movements(stock_id: StockId, head: _Head, proofs: StockProofs | None = None) -> Iterator[Finding]:
     """Yield what is wrong with the movements up to the version of the balance."""
     sums = _Sums(head.version)
     consigned = {}
-    for movement in _scan_movements(product_id, head):
+    for movement in _scan_movements(stock_id, head):
         sums.add(movement, head.drained)
         if movement.consignment_id:
             consigned[movement.version] = movement
         if proofs:
             proofs.subtract_movement(movement, head.drained)
     sums.finish()
-    yield from judge_stock_movements(product_id, consigned.values())
+    yield from judge_stock_movements(stock_id, consigned.values())
     if sums.returned:
         text = f"has deleted movements that have reappeared: versions {_join_names(sums.returned)}"
-        yield _finding(Code.MOVEMENT_RETURNED, product_id, text)
+        yield _finding(Code.MOVEMENT_RETURNED, stock_id, text)
     if sums.doubles:
         text = f"has several movements for the versions {_join_names(sums.doubles)}"
-        yield _finding(Code.MOVEMENT_DOUBLE, product_id, text)
+        yield _finding(Code.MOVEMENT_DOUBLE, stock_id, text)
     if sums.missing:
         text = f"has no movement for {_join_names(sums.missing)} of its {head.version} versions"
-        yield _finding(Code.MOVEMENT_MISSING, product_id, text)
+        yield _finding(Code.MOVEMENT_MISSING, stock_id, text)
     elif (sums.on_hand, sums.reserved) != (head.on_hand, head.reserved) and not sums.doubles:
         text = (
             f"has {head.on_hand} on hand and {head.reserved} reserved, but its movements add up to "
             f"{sums.on_hand} and {sums.reserved}"
         )
-        yield _finding(Code.BALANCE_WRONG, product_id, text)
+        yield _finding(Code.BALANCE_WRONG, stock_id, text)
+    elif sums.value != (head.value or ZERO) and not sums.doubles:
+        has = "no value" if head.value is None else f"the value {head.value}"
+        yield _finding(Code.VALUE_WRONG, stock_id, f"has {has}, but its movements add up to {sums.value}")
 
 
-def _scan_movements(product_id: UUID, head: _Head, *, since: int = 0) -> Iterator[ScannedMovement]:
+def _scan_movements(stock_id: StockId, head: _Head, *, since: int = 0) -> Iterator[ScannedMovement]:
     """Yield the movements after version `since`, newest first; one that is being moved to the ledger comes twice."""
-    recent = scans.scan_recent_movements(product_id, since=since, until=head.version)
-    older = scans.scan_ledger(product_id, since=since, until=head.version) if head.drained > since else iter(())
+    recent = scans.scan_recent_movements(stock_id, since=since, until=head.version)
+    older = scans.scan_ledger(stock_id, since=since, until=head.version) if head.drained > since else iter(())
     return heapq.merge(recent, older, key=lambda one: -one.version)
 
 
@@ -250,6 +265,7 @@ class _Sums:
 
     def __init__(self, version: int) -> None:
         self.on_hand = self.reserved = 0
+        self.value = ZERO
         self.missing: list[str] = []
         self.doubles: list[str] = []
         self.returned: list[str] = []
@@ -266,6 +282,7 @@ class _Sums:
         self._skip_to(movement.version)
         self.on_hand += movement.delta or 0
         self.reserved += movement.reserved_delta or 0
+        self.value += movement.value_delta or ZERO
         self._last = movement
 
     def finish(self) -> None:
@@ -283,5 +300,5 @@ def _join_names(some: list[str]) -> str:
     return f"{named} and {len(some) - MAX_NAMED} more" if len(some) > MAX_NAMED else named
 
 
-def _finding(code: Code, product_id: UUID, text: str) -> Finding:
-    return Finding(code, f"The stock {text}", f"stocks {product_id}")
+def _finding(code: Code, stock_id: StockId, text: str) -> Finding:
+    return Finding(code, f"The stock {text}", f"stocks {stock_id}")

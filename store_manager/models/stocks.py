@@ -99,7 +99,7 @@ class Stock(StockPartition):
     reserved = shown(columns.BigInt(), "Units on hand that are reserved for open orders", example=2)
     version = shown(columns.BigInt(), "Increases by one with every change", example=17)
     updated_at = shown(columns.DateTime(), "When it last changed, UTC")
-    value = hidden(Cost())
+    value = shown(Cost(), "What the units on hand are worth at their average cost; null if unknown", example="700.00")
     drained = hidden(columns.BigInt())
     counted = hidden(columns.BigInt())
     """The version that the last count made. A sale that took its units before it puts none back."""
@@ -177,16 +177,19 @@ class MovementColumns(StoreModel):
     )
     created_at = shown(columns.DateTime(), "When it happened, UTC")
     created_by = staff_name(columns.Text(), "Who did it: `store-manager` for the service itself; null if unknown")
-    value_delta = hidden(Cost())
-    opening_value = hidden(Cost())
-    consignment_id = hidden(columns.UUID())
+    value_delta = shown(Cost(), "What it added to the stock's value; null while that is unknown", example="-25.00")
+    opening_value = shown(
+        Cost(), "The part of `value_delta` that gave the units already on hand their first value", example="0.00"
+    )
+    consignment_id = shown(columns.UUID(), "The transfer or purchase order that changed the stock; null if none did")
     batch_id = hidden(columns.UUID())
     """The batch that wrote it: after a lost answer, it tells whose batch was applied."""
 
     @property
     def moved_value(self) -> Decimal | None:
         """The value of the units that came in or left, never negative; None if it is unknown."""
-        return None if self.value_delta is None else abs(self.value_delta - (self.opening_value or 0))
+        delta: Decimal | None = self.value_delta
+        return None if delta is None else abs(delta - (self.opening_value or 0))
 
 
 class StockMovement(StockPartition, MovementColumns):

@@ -3,11 +3,14 @@
 from __future__ import annotations
 
 from contextlib import contextmanager
+from dataclasses import replace
 from typing import TYPE_CHECKING, Any
 
 from flask_restx import Namespace
 
 from store_manager.controllers.catalogue.product_fields import shown_details
+from store_manager.controllers.money.money_fields import collection_of, text
+from store_manager.controllers.shop.location_fields import LOCATION, LocationField
 from store_manager.errors import (
     CountBelowReserved,
     ProductNotFound,
@@ -15,8 +18,9 @@ from store_manager.errors import (
     StockFull,
     StockNotFound,
     StockShort,
+    UpgradeUnfinished,
 )
-from store_manager.http.fields import FlagField, WholeField
+from store_manager.http.fields import COST_IS_SHOWN, FlagField, IdField, UnitCostField, WholeField
 from store_manager.http.operations import (
     READS_STOCK,
     Answer,
@@ -30,6 +34,7 @@ from store_manager.http.pagination import page_of, page_query
 from store_manager.http.representations import (
     Fields,
     Input,
+    Query,
     Representation,
     fields_on_create,
     given_field,
@@ -37,8 +42,11 @@ from store_manager.http.representations import (
 )
 from store_manager.models import LedgerMovement, Product, Stock
 from store_manager.models.base import MAX_QUANTITY
+from store_manager.models.exposure import RARELY_SET
 from store_manager.services.access.roles import CLERK, MANAGER, VIEWER
+from store_manager.services.common.pages import Page
 from store_manager.services.indexes.low_stock import DEFAULT_LOW
+from store_manager.services.shop import locations
 from store_manager.services.stock import balances, stock_lists
 
 if TYPE_CHECKING:
@@ -59,7 +67,28 @@ def _available(source: str) -> Fields:
 
 _COUNT = {"quantity": given_field(Stock.column("on_hand"), minimum=0, maximum=MAX_QUANTITY)}
 
-STOCK = Representation("Stock", {**shown_fields(Stock), **_available("available")}, version="version")
+_PER = "without taxes, for as many units as the product's price"
+UNIT_COST = {
+    "unit_cost": UnitCostField(
+        description=f"What the added units cost, {_PER}. By default they come at the average cost",
+        example="12.50",
+        nullable=True,
+        limits=RARELY_SET,
+    )
+}
+"""The cost of a delivery, in an adjustment and in a line of a batch."""
+
+STOCK = Representation(
+    "Stock",
+    {
+        "product_id": IdField(attribute="place.product_id", description="The product", required=True),
+        **shown_fields(Stock, leave=("product_id", "value")),
+        **_available("available"),
+        "location": LocationField("Where it is", attribute="place.location", required=True),
+        **shown_fields(Stock, only=("value",)),
+    },
+    version="version",
+)
 STOCK_PAGE = page_of("StockPage", "stocks", STOCK)
 STOCK_LINE = Representation(
     "StockLine",
@@ -71,16 +100,37 @@ STOCK_LINE = Representation(
         **_available("stock.available"),
         "counted": FlagField(description="False if the product was never counted: then it has no units", required=True),
         **shown_details("unit", "price_per", "tracked", under="product.details"),
+        **shown_fields(Stock, only=("value",), under="stock"),
     },
 )
 STOCK_LINE_PAGE = page_of("StockLinePage", "stocks", STOCK_LINE)
+LOCATED_STOCK = Representation(
+    "LocatedStock",
+    {
+        "location": LocationField("The location", attribute="location.location", required=True),
+        "name": text("Its name", "North shop", attribute="location.name", required=True),
+        **shown_fields(Stock, only=("on_hand", "reserved"), under="stock"),
+        **_available("stock.available"),
+        **shown_fields(Stock, only=("value",), under="stock"),
+        "average_cost": UnitCostField(description=f"The average cost, {_PER}", required=True, nullable=True),
+    },
+)
+LOCATED_STOCKS = collection_of("LocatedStocks", "stocks", LOCATED_STOCK, "The main location first")
 MOVEMENT = Representation("Movement", shown_fields(LedgerMovement))
 MOVEMENT_PAGE = page_of("MovementPage", "movements", MOVEMENT)
 
 STOCK_NEW = Input("StockNew", {"product_id": given_field(Stock.column("product_id")), **_COUNT})
 STOCK_COUNT = Input("StockCount", _COUNT)
-ADJUSTMENT = Input("Adjustment", fields_on_create(LedgerMovement))
-STOCK_QUERY = page_query("StockQuery")
+ADJUSTMENT = Input("Adjustment", {**fields_on_create(LedgerMovement), **UNIT_COST})
+REVALUATION = Input(
+    "Revaluation",
+    {
+        "unit_cost": UnitCostField(description=f"The new average cost, {_PER}", example="12.50", required=True),
+        "note": given_field(LedgerMovement.column("note"), required=False),
+    },
+)
+LOCATION_QUERY = Query("StockLocationQuery", LOCATION)
+STOCK_QUERY = page_query("StockQuery", LOCATION)
 LOW_STOCK_QUERY = page_query(
     "LowStockQuery",
     {
@@ -89,7 +139,8 @@ LOW_STOCK_QUERY = page_query(
             f"than {DEFAULT_LOW} times their `price_per` where it is null",
             limits={"minimum": 1, "maximum": MAX_QUANTITY},
             example=DEFAULT_LOW,
-        )
+        ),
+        **LOCATION,
     },
 )
 
@@ -103,9 +154,20 @@ def _product_of_the_path() -> Iterator[None]:
         raise ProductNotFound(error.message) from error
 
 
+@contextmanager
+def _reading(query: dict[str, Any]) -> Iterator[dict[str, Any]]:
+    """Give the query with its checked location. Staff who work elsewhere see the units there, but not their value."""
+    location = locations.resolve(query["location"], allows_closed=True)
+    token = COST_IS_SHOWN.set(COST_IS_SHOWN.get() and locations.is_allowed(location))
+    try:
+        yield query | {"location": location}
+    finally:
+        COST_IS_SHOWN.reset(token)
+
+
 def _answer_count(stock: Stock, is_first: bool) -> Response:  # noqa: FBT001 - as `stocks.count` returns it
     if is_first:
-        return answer(STOCK, stock, status=201, location=f"/stocks/{stock.product_id}")
+        return answer(STOCK, stock, status=201, location=balances.path_of(stock.place))
     return answer(STOCK, stock)
 
 
@@ -122,6 +184,7 @@ class Stocks(StoreResource):
                 201: Answer("The stock after its first count", STOCK, located=True),
             },
             body=STOCK_NEW,
+            query=LOCATION_QUERY,
             if_match=True,
             if_none_match=True,
             needs=MANAGER,
@@ -130,12 +193,15 @@ class Stocks(StoreResource):
             keyed=True,
         ),
     )
-    def post(self, body: dict[str, Any], version: int | None, key: IdempotencyKey | None) -> Response:
+    def post(
+        self, query: dict[str, Any], body: dict[str, Any], version: int | None, key: IdempotencyKey | None
+    ) -> Response:
         """Set the units on hand of a product.
 
         The same as `PUT /stocks/{product_id}`, with the product in the body.
         """
-        return _answer_count(*balances.count(body["product_id"], body["on_hand"], version, key))
+        location = locations.resolve_allowed(query["location"])
+        return _answer_count(*balances.count(body["product_id"], body["on_hand"], version, key, location))
 
     @operation(
         ns,
@@ -149,7 +215,8 @@ class Stocks(StoreResource):
     )
     def get(self, query: dict[str, Any]) -> Response:
         """List the stocks, newest product first, without products that were never counted."""
-        return answer(STOCK_PAGE, stock_lists.find_page(**query))
+        with _reading(query) as checked:
+            return answer(STOCK_PAGE, stock_lists.find_page(**checked))
 
 
 @ns.route("/<product_id>")
@@ -160,12 +227,18 @@ class OneStock(StoreResource):
     @operation(
         ns,
         Contract(
-            "get_stock", {200: Answer("The stock", STOCK)}, needs=VIEWER, refuses=(StockNotFound,), reads=READS_STOCK
+            "get_stock",
+            {200: Answer("The stock", STOCK)},
+            query=LOCATION_QUERY,
+            needs=VIEWER,
+            refuses=(StockNotFound,),
+            reads=READS_STOCK,
         ),
     )
-    def get(self, product_id: UUID) -> Response:
+    def get(self, product_id: UUID, query: dict[str, Any]) -> Response:
         """Read the stock of a product."""
-        return answer(STOCK, balances.get(product_id))
+        with _reading(query) as checked:
+            return answer(STOCK, balances.get(product_id, **checked))
 
     @operation(
         ns,
@@ -176,6 +249,7 @@ class OneStock(StoreResource):
                 201: Answer("The stock after its first count", STOCK, located=True),
             },
             body=STOCK_COUNT,
+            query=LOCATION_QUERY,
             if_match=True,
             if_none_match=True,
             needs=MANAGER,
@@ -183,13 +257,40 @@ class OneStock(StoreResource):
             writes=True,
         ),
     )
-    def put(self, product_id: UUID, body: dict[str, Any], version: int | None) -> Response:
+    def put(self, product_id: UUID, query: dict[str, Any], body: dict[str, Any], version: int | None) -> Response:
         """Set the units on hand.
 
         They can't be fewer than open orders have reserved.
         """
+        location = locations.resolve_allowed(query["location"])
         with _product_of_the_path():
-            return _answer_count(*balances.count(product_id, body["on_hand"], version))
+            return _answer_count(*balances.count(product_id, body["on_hand"], version, None, location))
+
+
+@ns.route("/<product_id>/locations")
+@ns.doc(params=path_id("product_id", "The product"))
+class StockEverywhere(StoreResource):
+    """The stocks of one product."""
+
+    @operation(
+        ns,
+        Contract(
+            "list_stock_locations",
+            {200: Answer("The stock at each location", LOCATED_STOCKS)},
+            needs=VIEWER,
+            refuses=(ProductNotFound,),
+            reads=READS_STOCK,
+        ),
+    )
+    def get(self, product_id: UUID) -> Response:
+        """Show which locations have a product. A closed location is listed only while it has units."""
+        lines = [
+            line
+            if locations.is_allowed(line.location.location)
+            else replace(line, stock=line.stock.replace(value=None))
+            for line in stock_lists.find_everywhere(product_id)
+        ]
+        return answer(LOCATED_STOCKS, Page(lines, None))
 
 
 @ns.route("/<product_id>/adjustments")
@@ -203,20 +304,63 @@ class Adjustments(StoreResource):
             "adjust_stock",
             {201: Answer("The movement", MOVEMENT)},
             body=ADJUSTMENT,
+            query=LOCATION_QUERY,
             if_match=True,
             needs=CLERK,
-            refuses=(ProductNotFound, StockFull, StockShort),
+            refuses=(ProductNotFound, StockFull, StockShort, UpgradeUnfinished),
             writes=True,
             keyed=True,
         ),
     )
-    def post(self, product_id: UUID, body: dict[str, Any], version: int | None, key: IdempotencyKey | None) -> Response:
+    def post(
+        self,
+        product_id: UUID,
+        query: dict[str, Any],
+        body: dict[str, Any],
+        version: int | None,
+        key: IdempotencyKey | None,
+    ) -> Response:
         """Add units to the stock or remove some, for a reason.
 
         An adjustment that would leave fewer units than open orders have reserved is refused.
         """
+        location = locations.resolve_allowed(query["location"])
         with _product_of_the_path():
-            movement = balances.adjust(product_id, body, version, key)
+            movement = balances.adjust(product_id, body, version, key, location)
+        return answer(MOVEMENT, movement, status=201)
+
+
+@ns.route("/<product_id>/revaluations")
+@ns.doc(params=path_id("product_id", "The product"))
+class Revaluations(StoreResource):
+    """The corrections of a stock's value."""
+
+    @operation(
+        ns,
+        Contract(
+            "revalue_stock",
+            {201: Answer("The movement", MOVEMENT)},
+            body=REVALUATION,
+            query=LOCATION_QUERY,
+            if_match=True,
+            needs=MANAGER,
+            refuses=(ProductNotFound, StockNotFound, UpgradeUnfinished),
+            writes=True,
+            keyed=True,
+        ),
+    )
+    def post(
+        self,
+        product_id: UUID,
+        query: dict[str, Any],
+        body: dict[str, Any],
+        version: int | None,
+        key: IdempotencyKey | None,
+    ) -> Response:
+        """Value the units on hand at another cost. Earlier sales keep their cost."""
+        location = locations.resolve_allowed(query["location"])
+        with _product_of_the_path():
+            movement = balances.revalue(product_id, body, version, key, location)
         return answer(MOVEMENT, movement, status=201)
 
 
@@ -230,15 +374,16 @@ class Movements(StoreResource):
         Contract(
             "list_movements",
             {200: Answer("A page of movements", MOVEMENT_PAGE)},
-            query=page_query("MovementQuery"),
+            query=page_query("MovementQuery", LOCATION),
             needs=VIEWER,
             refuses=(StockNotFound,),
             reads=READS_STOCK,
         ),
     )
     def get(self, product_id: UUID, query: dict[str, Any]) -> Response:
-        """List the movements of a stock, newest first; their sums are the units on hand and reserved."""
-        return answer(MOVEMENT_PAGE, stock_lists.find_movements(product_id, **query))
+        """List the movements of a stock, newest first; their sums are its units and its value."""
+        with _reading(query) as checked:
+            return answer(MOVEMENT_PAGE, stock_lists.find_movements(product_id, **checked))
 
 
 @ns.route("/reports/overview-stocks")
@@ -257,7 +402,8 @@ class StockOverview(StoreResource):
     )
     def get(self, query: dict[str, Any]) -> Response:
         """Show products with their stock, newest first, including those that were never counted."""
-        return answer(STOCK_LINE_PAGE, stock_lists.overview(**query))
+        with _reading(query) as checked:
+            return answer(STOCK_LINE_PAGE, stock_lists.overview(**checked))
 
 
 @ns.route("/reports/low-stock")
@@ -276,4 +422,5 @@ class LowStock(StoreResource):
     )
     def get(self, query: dict[str, Any]) -> Response:
         """Show the products with few available units, newest first, including those that were never counted."""
-        return answer(STOCK_LINE_PAGE, stock_lists.find_low(**query))
+        with _reading(query) as checked:
+            return answer(STOCK_LINE_PAGE, stock_lists.find_low(**checked))

@@ -24,6 +24,7 @@ from store_manager.dao.indexes import SETTLED_S, IndexRow
 from store_manager.database import context
 from store_manager.models.claims import ACTIVE, DRAFT
 from store_manager.models.products import Product
+from store_manager.models.stocks import stock_id_of
 from store_manager.services.common import clocks, outcomes, parallel
 from store_manager.services.indexes.sources import Source
 
@@ -89,13 +90,13 @@ def _join(product: Product, stock: Stock | None) -> _Stocked:
 
 def _find(key: UUID, *, serial: bool = False) -> _Stocked | None:
     product = products.find(key, serial=serial)
-    return None if product is None else _join(product, stocks.find(key, serial=serial))
+    return None if product is None else _join(product, stocks.find(stock_id_of(key), serial=serial))
 
 
 def _find_many(keys: Iterable[UUID]) -> dict[UUID, _Stocked]:
     found = products.find_many(keys)
-    counted = stocks.find_many(found)
-    return {key: _join(product, counted.get(key)) for key, product in found.items()}
+    counted = stocks.find_many(map(stock_id_of, found))
+    return {key: _join(product, counted.get(stock_id_of(key))) for key, product in found.items()}
 
 
 SOURCE = Source[_Stocked](

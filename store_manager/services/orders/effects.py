@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING, TypeAlias
 
 from store_manager.models.handovers import GIVEN_UP, HANDED_OVER, RETURNED
 from store_manager.models.order_money import REFUND
+from store_manager.models.order_values import value_return
 from store_manager.models.orders import CANCELLED, CONFIRMED, FULFILLED, REJECTED, SALE_STATUSES
 from store_manager.money import ZERO
 from store_manager.services.access import callers
@@ -72,7 +73,8 @@ class Move:
             items = tuple(item for item in self.handover.items if item.product_id in self.units)
             if self.action is Action.HAND_OVER:
                 return reservations.hand_over(order_id, replace(self.handover, items=items), self.units, location)
-            reservations.return_items(order_id, replace(self.handover, items=items), location)
+            values = value_return(self.order, self.handover)
+            reservations.return_items(order_id, replace(self.handover, items=items), location, values)
         elif self.action is Action.RELEASE:
             reservations.release(order_id, self.units, self.by, location)
         elif self.action is Action.PUT_BACK:

@@ -1,4 +1,4 @@
-"""Reports on costs: the margin of sales, and the value of the stock. An unknown cost never counts as zero."""
+"""The margin of sales. An unknown cost never counts as zero."""
 
 from __future__ import annotations
 
@@ -8,18 +8,15 @@ from typing import TYPE_CHECKING, Any
 from uuid import UUID
 
 from store_manager.dao import products
-from store_manager.database import context
 from store_manager.money import ZERO, round_amount, round_to_step
 from store_manager.services.common import clocks, texts
 from store_manager.services.indexes.tallies import COSTS, Dimension, to_money, to_time
 from store_manager.services.reports.sales import DayRange, sum_with_write_offs
-from store_manager.services.stock import stock_lists
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
 
 GROUPS = ("product", "category", "day", "month")
-PRODUCTS_PER_READ = 500
 
 
 @dataclass
@@ -73,41 +70,3 @@ def _by_product(days: DayRange, by: str) -> Iterator[tuple[str, Margin, list[Any
     categories = {key.hex: product.category for key, product in products.find_many(map(UUID, tally)).items()}
     for key, sold in tally.items():
         yield texts.identity_of(categories.get(key) or ""), Margin(categories.get(key)), sold
-
-
-@dataclass
-class CategoryValue:
-    """What the units on hand of one category are worth."""
-
-    category: str | None
-    products: int = 0
-    without_cost: int = 0
-    at_cost: Decimal = ZERO
-    at_price: Decimal = ZERO
-
-
-@dataclass(frozen=True)
-class StockValue:
-    """The value of the stock. With `next`, the time ran out, and that cursor leads to the other products."""
-
-    currency: str
-    categories: list[CategoryValue]
-    total_at_cost: Decimal
-    next: str | None
-
-
-def value_stock(currency: str, cursor: str | None) -> StockValue:
-    """Return the value of the units on hand at the present costs and regular prices, by category."""
-    allowed_s, groups = context.require_time(), dict[str, CategoryValue]()
-    while True:
-        page = stock_lists.overview(limit=PRODUCTS_PER_READ, cursor=cursor)
-        for product, on_hand in ((line.product, line.stock.on_hand) for line in page.items):
-            if on_hand and product.tracked:
-                group = groups.setdefault(texts.identity_of(product.category or ""), CategoryValue(product.category))
-                group.products += 1
-                group.without_cost += product.cost is None
-                group.at_cost += round_amount((product.cost or ZERO) * on_hand / product.price_per, currency)
-                group.at_price += round_amount(product.price * on_hand / product.price_per, currency)
-        if (cursor := page.next) is None or context.require_time() < allowed_s / 4:
-            found = [groups[key] for key in sorted(groups)]
-            return StockValue(currency, found, sum((group.at_cost for group in found), ZERO), cursor)

@@ -66,6 +66,14 @@ WRITERS = StockWriters()
 MOVEMENTS_TOGETHER = 100
 """How many movements are read together when one is looked for."""
 
+UNDO_REASON = "CORRECTION"
+"""The reason of a movement that undoes another one."""
+
+
+def undo_id_of(movement_id: UUID) -> UUID:
+    """Return the id of the movement that undoes this one."""
+    return uuid5(movement_id, UNDO_REASON)
+
 
 def find(product_id: UUID, location: str = MAIN, *, serial: bool = False) -> Stock | None:
     """Return the stock of a product, or None if it was never counted."""
@@ -138,7 +146,7 @@ def require_valid_cost(operation: Operation) -> None:
         return
     if operation.unit_cost < 0:
         raise RequestInvalid("A cost can't be negative.", [FieldError("unit_cost", "must be at least 0")])
-    if operation.action is not Action.REVALUE and (operation.action is not Action.ADJUST or operation.quantity <= 0):
+    if operation.action is not Action.REVALUE and operation.quantity <= 0:
         problem = FieldError("unit_cost", "needs a `delta` above 0")
         raise RequestInvalid("Only units that are added can have a cost.", [problem])
     upgrades.require_finished("A unit cost of stock")

@@ -4,18 +4,24 @@ from __future__ import annotations
 
 import re
 from dataclasses import dataclass
+from decimal import Decimal
+from fractions import Fraction
 from functools import partial
 from typing import TYPE_CHECKING
 
 from store_manager.dao import listings, products, stocks
 from store_manager.dao import low_stock as low_stock_rows
+from store_manager.errors import ProductNotFound
+from store_manager.models.claims import ACTIVE
 from store_manager.models.locations import MAIN
-from store_manager.models.products import Product
-from store_manager.models.stocks import LedgerMovement, Stock, StockMovement, StockPlace
+from store_manager.models.products import RETIRED, Product
+from store_manager.models.stocks import LedgerMovement, Stock, StockMovement, StockPlace, stock_id_of
+from store_manager.money import round_to_step
 from store_manager.services.catalogue.products import is_on_sale
 from store_manager.services.common import clocks, pages, parallel
 from store_manager.services.common.pages import Page
 from store_manager.services.indexes import low_stock
+from store_manager.services.shop import shop
 from store_manager.services.stock import balances
 from store_manager.services.stock.rules import Balance
 from store_manager.services.stock.writers import build_head
@@ -24,8 +30,12 @@ if TYPE_CHECKING:
     from collections.abc import Callable
     from uuid import UUID
 
+    from store_manager.services.shop.shop import Location
+
 
 VERSION = re.compile(r"[1-9]\d{0,17}")
+
+UNIT_COST_STEP = Decimal("0.0001")
 
 
 @dataclass(frozen=True)
@@ -35,6 +45,35 @@ class StockLine:
     product: Product
     stock: Stock
     counted: bool = True
+
+
+@dataclass(frozen=True)
+class LocatedStock:
+    """The stock of a product at one location."""
+
+    location: Location
+    product: Product
+    stock: Stock
+
+    @property
+    def average_cost(self) -> Decimal | None:
+        """The cost of the product's `price_per` units, if it is known. It is only shown, and never computed with."""
+        if self.stock.value is None or not self.stock.on_hand:
+            return None
+        return round_to_step(Fraction(self.stock.value) * self.product.price_per / self.stock.on_hand, UNIT_COST_STEP)
+
+
+def find_everywhere(product_id: UUID) -> list[LocatedStock]:
+    """Return a product's stock at each open location, and at closed ones that have units. Raises `ProductNotFound`."""
+    stock_ids = {stock_id_of(product_id, one.location): one for one in shop.current().all_locations}
+    product, found = parallel.run(partial(products.find, product_id), partial(stocks.find_many, stock_ids))
+    if product is None or product.state not in (ACTIVE, RETIRED):
+        raise ProductNotFound(f"There is no product {product_id}.")
+    lines = (
+        LocatedStock(one, product, found.get(key) or build_head(StockPlace(product_id, one.location), Balance(), None))
+        for key, one in stock_ids.items()
+    )
+    return [line for line in lines if line.stock.on_hand or not line.location.closed]
 
 
 def find_page(*, limit: int, cursor: str | None, location: str = MAIN) -> Page[Stock]:

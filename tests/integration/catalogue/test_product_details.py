@@ -228,7 +228,7 @@ def test_a_photo_is_stored_small_upright_and_without_metadata(api):
     assert (client.delete(path).status_code, client.get(path).status_code) == (204, 404)
 
 
-def test_margins_use_the_cost_at_the_sale_and_the_stock_value_uses_the_present_one(api):
+def test_a_new_cost_changes_neither_margins_nor_the_value_of_the_stock(api):
     category = code()
     cheese, unknown = create(api, 2000, unit="g", cost=20, category=category), create(api, 5, category=category)
     sale = api.sell(one(cheese, quantity=750, unit="g"), one(unknown))
@@ -243,7 +243,7 @@ def test_margins_use_the_cost_at_the_sale_and_the_stock_value_uses_the_present_o
         37.5,
     )
     values = {line["category"]: line for line in api.call("GET", "/stocks/reports/value")["categories"]}
-    assert pick(values[category], "products without_cost at_cost at_price") == (2, 1, "45.00", "176.00")
+    assert pick(values[category], "products without_cost at_cost at_price") == (2, 1, "30.00", "176.00")
     sums = tallies.tally_order(lifecycle.get(UUID(sale["order_id"])), clocks.now())
     assert list(sums["time"].values()) == [[1, 2, 480_000, None, 160_000, 100_000]]
     assert all(tallies.decode(tallies.encode(tally)) == tally for tally in sums.values())

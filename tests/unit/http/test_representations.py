@@ -159,7 +159,16 @@ def test_a_stock_is_answered_with_what_is_available() -> None:
     answered = as_json(STOCK, stock)
 
     assert (answered["quantity"], answered["reserved"], answered["available"], answered["version"]) == (56, 2, 54, 17)
-    assert set(answered) == {"product_id", "quantity", "reserved", "available", "version", "updated_at"}
+    assert set(answered) == {
+        "product_id",
+        "quantity",
+        "reserved",
+        "available",
+        "version",
+        "updated_at",
+        "location",
+        "value",
+    }
 
 
 def test_a_line_of_a_stock_report_joins_the_product_and_its_stock() -> None:
@@ -177,6 +186,7 @@ def test_a_line_of_a_stock_report_joins_the_product_and_its_stock() -> None:
         "available": 4,
         "counted": True,
         "low_stock_at": None,
+        "value": None,
     }
 
 
@@ -197,6 +207,9 @@ def test_a_movement_is_answered_the_same_from_the_stock_and_from_the_ledger(mode
         "created_at": "2026-01-01T00:00:00.000Z",
         "created_by": None,
         "order_id": None,
+        "consignment_id": None,
+        "value_delta": None,
+        "opening_value": None,
     }
 
 

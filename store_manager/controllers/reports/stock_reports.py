@@ -1,0 +1,239 @@
+"""The reports on what the stock is worth and has lost. The use cases are in `store_manager.services.reports`."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Any
+
+from flask_restx import Namespace
+
+from store_manager.controllers.money.money_fields import amount, list_of, text
+from store_manager.controllers.orders.order_responses import OPTIONAL
+from store_manager.controllers.reports.reports import DAYS_QUERY, SALES_BY_DAY, answer_report, days_of
+from store_manager.controllers.shop.location_fields import LocationField
+from store_manager.errors import field_error
+from store_manager.http.contexts import store
+from store_manager.http.fields import CostField, DayField, FlagField, IdField, TextField, TimeField, WholeField
+from store_manager.http.operations import READS_REPORT, Answer, Contract, StoreResource, answer, operation
+from store_manager.http.pagination import NEXT, page_of, page_query
+from store_manager.http.representations import Fields, Query, Representation, shown_fields
+from store_manager.models import Product
+from store_manager.models.locations import ALL, MAIN
+from store_manager.services.access.roles import MANAGER
+from store_manager.services.common import clocks
+from store_manager.services.reports import holdings, stock_value, write_offs
+from store_manager.services.reports.stock_scans import Scope
+from store_manager.services.shop import locations
+
+if TYPE_CHECKING:
+    from datetime import datetime
+
+    from flask import Response
+
+ns = Namespace("stock reports", path="/stocks/reports", description="The value of the stock at any moment, and losses")
+
+_WHERE = {"location": LocationField("The location; by default `main`. `all` is the whole chain")}
+_WHEN = {
+    "at": TimeField(description="The moment; by default, now"),
+    "day": DayField(description="Instead of `at`: the end of this day, in the location's time zone"),
+}
+_ONE_PRODUCT = {"product_id": IdField(description="Only this product")}
+_CURRENCY = {
+    "currency": TextField(
+        attribute=lambda _: store().settings.store_currency,
+        description="ISO 4217 code of all amounts",
+        example="CAD",
+        required=True,
+    )
+}
+_STOCK = {
+    **shown_fields(Product, only=("product_id", "sku", "name", "category", "unit"), under="product"),
+    "location": LocationField("The location of the stock", required=True),
+}
+_ESTIMATED = "True if a value was not recorded: the product's present `cost` stands in, or the value is null"
+
+
+def _valued(units: str, value: str, source: str, description: str) -> Fields:
+    return {
+        units: WholeField(attribute=f"{source}.units", description=description, example=3, required=True),
+        value: CostField(attribute=f"{source}.value", description="Their value, if it is known", **OPTIONAL),
+    }
+
+
+CATEGORY_VALUE = Representation(
+    "CategoryValue",
+    {
+        "category": text("The category", "peripherals", **OPTIONAL),
+        "products": WholeField(
+            attribute=lambda one: len(one.products),
+            description="Its products with units on hand",
+            example=12,
+            required=True,
+        ),
+        "without_cost": WholeField(
+            attribute=lambda one: len(one.without_cost),
+            description="How many products `at_cost` or `in_transit` leaves out",
+            example=0,
+            required=True,
+        ),
+        "at_cost": amount("The value of the units on hand; where it is unknown, at the product's present `cost`"),
+        "at_price": amount("The units on hand at their present regular price"),
+        "in_transit": amount("The value of the units that have left in a transfer and not arrived"),
+    },
+)
+STOCK_VALUE = Representation(
+    "StockValue",
+    {
+        "categories": list_of(CATEGORY_VALUE, "In alphabetical order"),
+        "total_at_cost": amount("The sum of `at_cost`"),
+        "currency": SALES_BY_DAY.model["currency"],
+        "complete": FlagField(
+            attribute=lambda value: value.next is None,
+            description="False if more products remain; request them with `next`",
+            required=True,
+        ),
+        "total_in_transit": amount("The sum of `in_transit`"),
+        NEXT: TextField(description="The `cursor` for the remaining products; add their values to these", **OPTIONAL),
+    },
+    rows=("categories",),
+)
+STOCK_VALUE.last_columns = ("in_transit", "total_in_transit")
+VALUE_QUERY = Query("StockValueQuery", {"cursor": page_query("AnyPage").model["cursor"], **_WHERE, **_WHEN})
+
+HOLDING = Representation(
+    "Holding",
+    {
+        **_STOCK,
+        **_valued("quantity", "value", "on_hand", "Units on hand"),
+        **_valued("in_transit", "in_transit_value", "in_transit", "Units that had left in a transfer and not arrived"),
+        "estimated": FlagField(attribute="is_estimated", description=_ESTIMATED, required=True),
+        "version": WholeField(description="The version that the stock had", example=17, required=True),
+    },
+)
+INVENTORY = Representation(
+    "Inventory",
+    {
+        "at": TimeField(description="The moment; the same on all pages", required=True),
+        "provisional": FlagField(
+            attribute="is_provisional", description="True within the last minute, which may still change", required=True
+        ),
+        **_CURRENCY,
+        **page_of("HoldingPage", "stocks", HOLDING).model,
+    },
+    rows=("stocks",),
+)
+INVENTORY_QUERY = page_query("InventoryQuery", {**_WHERE, **_WHEN, **_ONE_PRODUCT})
+
+WRITE_OFF = Representation(
+    "WriteOff",
+    {
+        **_STOCK,
+        **_valued("quantity", "value", "total", "All units that were written off or lost"),
+        **_valued("damaged", "damaged_value", "damaged", "Units that were removed as DAMAGED"),
+        **_valued("lost", "lost_value", "lost", "Units that were removed as LOST"),
+        **_valued("missing", "missing_value", "missing", "Units that a count did not find"),
+        **_valued("lost_in_transit", "lost_in_transit_value", "lost_in_transit", "Units that a transfer has lost"),
+        "estimated": FlagField(attribute="total.is_estimated", description=_ESTIMATED, required=True),
+    },
+)
+WRITE_OFFS = Representation(
+    "WriteOffs",
+    {
+        **{name: SALES_BY_DAY.model[name] for name in ("from", "to", "currency")},
+        "write_offs": list_of(WRITE_OFF, "One entry for each stock that has lost units", attribute="entries"),
+        NEXT: INVENTORY.model[NEXT],
+    },
+    rows=("write_offs",),
+)
+WRITE_OFF_QUERY = page_query("WriteOffQuery", {**DAYS_QUERY.model, **_WHERE, **_ONE_PRODUCT})
+
+
+def _scope_of(query: dict[str, Any]) -> Scope:
+    location = ALL if query["location"] == ALL else locations.resolve(query["location"], allows_closed=True)
+    locations.require_allowed(location)
+    return Scope(location, query.get("product_id"))
+
+
+def _moment_of(query: dict[str, Any], scope: Scope) -> datetime | None:
+    """Return the moment that a query names (naive UTC). The end of today is now."""
+    if query["day"] is None:
+        at: datetime | None = query["at"]
+        return at
+    if query["at"] is not None:
+        raise field_error("day", "can't be given together with `at`")
+    timezone = locations.timezone_of(MAIN if scope.location == ALL else scope.location, store().settings.timezone)
+    start, end = clocks.bounds_of_day(query["day"], timezone)
+    if start > clocks.now():
+        raise field_error("day", "is in the future")
+    return min(end - clocks.TICK, clocks.now())
+
+
+@ns.route("/value")
+class StockValueReport(StoreResource):
+    """The value of the stock."""
+
+    @operation(
+        ns,
+        Contract(
+            "report_stock_value",
+            {200: Answer("The value", STOCK_VALUE)},
+            query=VALUE_QUERY,
+            needs=MANAGER,
+            reads=READS_REPORT,
+        ),
+    )
+    def get(self, query: dict[str, Any]) -> Response:
+        """Show what the units on hand and in transit are worth, by category.
+
+        It reads every product on sale; with `at` or `day`, also the retired ones. If the time runs out, `complete` is
+        false, and `next` leads to the rest.
+        """
+        scope, currency = _scope_of(query), store().settings.store_currency
+        return answer(STOCK_VALUE, stock_value.value_stock(scope, _moment_of(query, scope), currency, query["cursor"]))
+
+
+@ns.route("/inventory")
+class InventoryReport(StoreResource):
+    """The stock at a moment."""
+
+    @operation(
+        ns,
+        Contract(
+            "report_inventory",
+            {200: Answer("A page of stocks at the moment", INVENTORY)},
+            query=INVENTORY_QUERY,
+            needs=MANAGER,
+            reads=READS_REPORT,
+        ),
+    )
+    def get(self, query: dict[str, Any]) -> Response:
+        """Show the units and the value of each stock at any past moment, also of retired products.
+
+        Stocks without units are left out. Units in transit count at the location that sent them.
+        """
+        scope, cursor = _scope_of(query), query["cursor"]
+        inventory = holdings.Inventory(_moment_of(query, scope), cursor)
+        return answer(INVENTORY, inventory.find_page(scope, limit=query["limit"], cursor=cursor))
+
+
+@ns.route("/write-offs")
+class WriteOffReport(StoreResource):
+    """The losses of a period."""
+
+    @operation(
+        ns,
+        Contract(
+            "report_write_offs",
+            {200: Answer("A page of stocks with their losses", WRITE_OFFS)},
+            query=WRITE_OFF_QUERY,
+            needs=MANAGER,
+            reads=READS_REPORT,
+        ),
+    )
+    def get(self, query: dict[str, Any]) -> Response:
+        """Show what each stock has lost: damaged, lost, missing at a count, or lost in a transfer that it sent.
+
+        Returned units that were not restocked are in `written_off` of the margins.
+        """
+        days = days_of(query)
+        page = write_offs.find_page(_scope_of(query), days, limit=query["limit"], cursor=query["cursor"])
+        return answer_report(WRITE_OFFS, days, page.items, page.next)

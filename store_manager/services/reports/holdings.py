@@ -1,0 +1,130 @@
+"""The units of each stock and their value at any moment: its balance less the movements since. Nothing is written."""
+
+from __future__ import annotations
+
+import re
+from collections import defaultdict
+from dataclasses import dataclass
+from datetime import datetime, timedelta
+from typing import TYPE_CHECKING, NamedTuple
+from uuid import UUID
+
+from store_manager.errors import field_error
+from store_manager.models.stocks import StockId, StockPlace
+from store_manager.money import ZERO
+from store_manager.services.common import clocks, pages
+from store_manager.services.consignments import transit
+from store_manager.services.reports import stock_scans
+from store_manager.services.stock import values
+
+if TYPE_CHECKING:
+    from collections.abc import Iterable
+    from decimal import Decimal
+
+    from store_manager.models.products import Product
+    from store_manager.models.stocks import Stock
+    from store_manager.services.reports.stock_scans import Scope
+
+PROVISIONAL = timedelta(minutes=1)
+"""A request that is still running may book a movement this far back."""
+
+_CURSOR = re.compile(rf"\d{{4}}-\d\d-\d\dT([01]\d|2[0-3])(:[0-5]\d){{2}}\.\d{{3}}/{stock_scans.STOCK_ID}")
+
+
+class Valued(NamedTuple):
+    """Units and their value. With `is_estimated`, the product's cost stands in; without a cost, the value is None."""
+
+    units: int = 0
+    value: Decimal | None = ZERO
+    is_estimated: bool = False
+
+
+def sum_valued(product: Product, parts: Iterable[tuple[int, Decimal | None]]) -> Valued:
+    """Add up units with their values. Units of unknown value count at the product's present cost."""
+    units, unknown, value = 0, 0, ZERO
+    for more, worth in parts:
+        units += more
+        unknown += more if worth is None else 0
+        value += worth or ZERO
+    if not unknown:
+        return Valued(units, value)
+    estimate = values.at_product_cost(product, unknown)
+    return Valued(units, None if estimate is None else value + estimate, is_estimated=True)
+
+
+@dataclass(frozen=True)
+class Holding:
+    """What a stock had at its `version`, and what had left it in transfers that were still on their way."""
+
+    product: Product
+    location: str
+    version: int
+    on_hand: Valued
+    in_transit: Valued
+
+    @property
+    def is_estimated(self) -> bool:
+        """Whether a value was not recorded."""
+        return self.on_hand.is_estimated or self.in_transit.is_estimated
+
+
+@dataclass(frozen=True)
+class HoldingPage:
+    """Holdings at a moment (naive UTC), and the cursor of the next page."""
+
+    at: datetime
+    items: list[Holding]
+    next: str | None
+
+    @property
+    def is_provisional(self) -> bool:
+        """Whether the figures may still change."""
+        return self.at > clocks.now() - PROVISIONAL
+
+
+class Inventory:
+    """The stocks at one moment (naive UTC), by default now. Raises `RequestInvalid` for the future.
+
+    A cursor brings its own moment, so that all pages show the same one.
+    """
+
+    def __init__(self, at: datetime | None = None, cursor: str | None = None) -> None:
+        if at is not None and at > clocks.now() + clocks.USUAL_SKEW:
+            raise field_error("at", "is in the future")
+        self.at = _read_cursor(cursor)[0] or at or clocks.now()
+        self._in_transit: dict[StockPlace, list[tuple[int, Decimal | None]]] = defaultdict(list)
+        for one in transit.in_transit_at(self.at):
+            self._in_transit[StockPlace(one.product_id, one.transfer.head.source)].append((one.quantity, one.value))
+
+    def find_page(self, scope: Scope, *, limit: int, cursor: str | None) -> HoldingPage:
+        """Return a page of the stocks that had units on hand or in transit."""
+        lines, last = stock_scans.read_lines(scope, self._look_back, after=_read_cursor(cursor)[1], limit=limit)
+        moment = self.at.isoformat(timespec="milliseconds")
+        return HoldingPage(self.at, lines, pages.encode_cursor(f"{moment}/{last.hex}") if last else None)
+
+    def describe(self, stock: Stock, product: Product) -> Holding | None:
+        """Return the holding of a stock with this balance, or None if it has no units."""
+        on_hand = sum_valued(product, [(stock.on_hand, stock.value)])
+        in_transit = sum_valued(product, self._in_transit.get(stock.place, ()))
+        has_units = product.tracked and (on_hand.units or in_transit.units)
+        return Holding(product, stock.place.location, stock.version, on_hand, in_transit) if has_units else None
+
+    def _look_back(self, stock: Stock, product: Product) -> Holding | None:
+        if stock.updated_at <= self.at:
+            return self.describe(stock, product)
+        on_hand, value = stock.on_hand, stock.value or ZERO
+        for movement in stock_scans.walk_back(stock):
+            if movement.created_at <= self.at:
+                known = None if movement.value_delta is None else value
+                return self.describe(stock.replace(on_hand=on_hand, value=known, version=movement.sequence), product)
+            on_hand -= movement.delta
+            value -= movement.value_delta or ZERO
+        return None
+
+
+def _read_cursor(cursor: str | None) -> tuple[datetime | None, StockId | None]:
+    position = pages.decode_cursor(cursor, _CURSOR)
+    if position is None:
+        return None, None
+    moment, _, stock_id = position.partition("/")
+    return datetime.fromisoformat(moment), StockId(UUID(stock_id))

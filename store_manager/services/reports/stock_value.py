@@ -1,0 +1,92 @@
+"""What the stock is worth, by category. An unknown cost never counts as zero."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, field
+from typing import TYPE_CHECKING
+
+from store_manager.database import context
+from store_manager.money import ZERO, round_amount
+from store_manager.services.common import texts
+from store_manager.services.common.pages import Page
+from store_manager.services.reports.holdings import Holding, HoldingPage, Inventory
+from store_manager.services.stock import balances, stock_lists
+
+if TYPE_CHECKING:
+    from datetime import datetime
+    from decimal import Decimal
+    from uuid import UUID
+
+    from store_manager.services.reports.stock_scans import Scope
+
+PRODUCTS_PER_READ = 500
+
+
+@dataclass
+class CategoryValue:
+    """What the units of one category are worth. `products` have units on hand, and those `without_cost` no value."""
+
+    category: str | None
+    products: set[UUID] = field(default_factory=set)
+    without_cost: set[UUID] = field(default_factory=set)
+    at_cost: Decimal = ZERO
+    at_price: Decimal = ZERO
+    in_transit: Decimal = ZERO
+
+    def add(self, one: Holding, currency: str) -> None:
+        """Add a stock."""
+        product = one.product
+        if one.on_hand.units:
+            self.products.add(product.product_id)
+        if one.on_hand.value is None or one.in_transit.value is None:
+            self.without_cost.add(product.product_id)
+        self.at_cost += one.on_hand.value or ZERO
+        self.at_price += round_amount(product.at(one.location).price * one.on_hand.units / product.price_per, currency)
+        self.in_transit += one.in_transit.value or ZERO
+
+
+@dataclass(frozen=True)
+class StockValue:
+    """The value of the stock. With `next`, the time ran out, and that cursor leads to the other products."""
+
+    currency: str
+    categories: list[CategoryValue]
+    next: str | None
+
+    @property
+    def total_at_cost(self) -> Decimal:
+        """The value of all units on hand."""
+        return sum((group.at_cost for group in self.categories), ZERO)
+
+    @property
+    def total_in_transit(self) -> Decimal:
+        """The value of all units in transit."""
+        return sum((group.in_transit for group in self.categories), ZERO)
+
+
+def value_stock(scope: Scope, at: datetime | None, currency: str, cursor: str | None) -> StockValue:
+    """Return the value of the products on sale now, or of all products at a moment (naive UTC), by category."""
+    allowed_s, groups = context.require_time(), dict[str, CategoryValue]()
+    inventory = Inventory(at, cursor if at else None)
+    while True:
+        page: Page[Holding] | HoldingPage = (
+            inventory.find_page(scope, limit=PRODUCTS_PER_READ, cursor=cursor)
+            if at
+            else _find_on_sale(inventory, scope, cursor)
+        )
+        for one in page.items:
+            category = one.product.category
+            groups.setdefault(texts.identity_of(category or ""), CategoryValue(category)).add(one, currency)
+        if (cursor := page.next) is None or context.require_time() < allowed_s / 4:
+            return StockValue(currency, [groups[key] for key in sorted(groups)], cursor)
+
+
+def _find_on_sale(inventory: Inventory, scope: Scope, cursor: str | None) -> Page[Holding]:
+    first, *others = scope.locations
+    limit = max(PRODUCTS_PER_READ // len(scope.locations), 1)
+    page = stock_lists.overview(limit=limit, cursor=cursor, location=first)
+    products = {line.product.product_id: line.product for line in page.items}
+    stocks = [line.stock for line in page.items]
+    stocks += [stock for location in others for stock in balances.find_many(products, location).values()]
+    found = (inventory.describe(stock, products[stock.place.product_id]) for stock in stocks)
+    return Page([one for one in found if one is not None], page.next)

@@ -1,0 +1,134 @@
+"""The stock at a past moment, write-offs, and margins at the average cost."""
+
+import csv
+import io
+from datetime import timedelta
+from decimal import Decimal
+
+import pytest
+
+from store_manager.services.common import clocks
+from store_manager.services.reports import stock_scans
+from tests.support import shops
+from tests.support.counters import new_item, one, pick
+from tests.support.stockrooms import Stockroom
+from tests.support.waiting import until
+
+pytestmark = pytest.mark.usefixtures("database")
+
+
+@pytest.fixture
+def api(app):
+    return Stockroom(app)
+
+
+def note_moment():
+    """Return a moment after every movement so far, and before the next one."""
+    moment = clocks.now()
+    until(lambda: clocks.now() > moment)
+    return f"{moment.isoformat(timespec='milliseconds')}Z"
+
+
+def read_all(api, name, item, query=""):
+    """Return the lines of a report on one product in the whole chain, read one at a time."""
+    url, lines, cursor = f"/stocks/reports/{name}?location=all&product_id={item['product_id']}&limit=1{query}", [], ""
+    while cursor is not None:
+        page = api.call("GET", url + (cursor and f"&cursor={cursor}"))
+        lines, cursor = lines + page.get("stocks", page.get("write_offs")), page["next"]
+    return lines
+
+
+@pytest.mark.usefixtures("chain")
+def test_no_unit_and_no_cent_is_missing_at_any_moment_of_a_transfer(api, monkeypatch):
+    monkeypatch.setattr(stock_scans, "FIRST_MOVEMENTS", 2)
+    category = shops.new_key()
+    item, moments = new_item(on_hand=None, category=category), [note_moment()]
+    api.adjust(item, 3, unit_cost="1.00")
+    api.adjust(item, 8, unit_cost="1.37")
+    sale = api.sell(one(item, quantity=3))
+    moments.append(note_moment())
+    transfer = api.call("POST", "/transfers", **{"from": "main", "to": "north"}, items=[one(item, quantity=7)])
+    url = f"/transfers/{transfer['transfer_id']}"
+    api.call("POST", f"{url}/dispatch")
+    api.call("POST", f"{url}/arrivals", items=[one(item, quantity=4)])
+    moments.append(note_moment())
+    api.adjust(item, 2, "north", unit_cost="2.035")
+    api.call("POST", f"{url}/arrivals", items=[one(item, quantity=2)])
+    api.call("POST", f"{url}/closing")
+    api.on(sale, "returns", items=[one(item)], location="north")
+    assert pick(api.adjust(item, 1, "north", "FOUND"), "value_delta") == ("1.44",)
+    api.call("DELETE", f"/products/{item['product_id']}", status=204)
+    moments.append(note_moment())
+
+    names = "location quantity value in_transit in_transit_value"
+    assert [[pick(line, names) for line in read_all(api, "inventory", item, f"&at={at}")] for at in moments] == [
+        [],
+        [("main", 8, "10.15", 0, "0.00")],
+        [("main", 1, "1.27", 3, "3.81"), ("north", 4, "5.07", 0, "0.00")],
+        [("main", 1, "1.27", 0, "0.00"), ("north", 10, "14.39", 0, "0.00")],
+    ]
+    sums = api.call("GET", f"/stocks/reports/value?location=all&at={moments[2]}")["categories"]
+    assert [pick(line, "products at_cost in_transit") for line in sums if line["category"] == category] == [
+        (1, "6.34", "3.81")
+    ]
+    losses = read_all(api, "write-offs", item)
+    assert [pick(line, "location lost_in_transit value") for line in losses] == [("main", 1, "1.27")]
+
+
+def test_a_moment_before_the_first_value_is_estimated_and_every_page_has_the_same_moment(api, monkeypatch):
+    monkeypatch.setattr(stock_scans, "HEADS_PER_READ", 200)
+    items = [new_item(on_hand=units) for units in (4, 5, 6)]
+    api.call("PATCH", f"/products/{items[0]['product_id']}", cost=2)
+    moment = note_moment()
+    api.adjust(items[0], 1, unit_cost=7)
+    url = f"/stocks/reports/inventory?at={moment}"
+    table = api.app.test_client().get(url, headers={"Accept": "text/csv"}).data.decode("utf-8-sig")
+    rows = list(csv.DictReader(io.StringIO(table)))
+    found = [
+        [pick(row, "quantity value estimated") for row in rows if row["product_id"] == item["product_id"]]
+        for item in items
+    ]
+    assert found == [[("4", "8.00", "true")], [("5", "", "true")], [("6", "", "true")]]
+    first = api.call("GET", "/stocks/reports/inventory?limit=1")
+    assert api.call("GET", f"/stocks/reports/inventory?limit=1&cursor={first['next']}")["at"] == first["at"]
+    for query in (f"at={clocks.now() + timedelta(days=1):%FT%RZ}", f"at={moment}&day=2020-01-01", "cursor=abc"):
+        api.call("GET", f"/stocks/reports/inventory?{query}", status=400)
+
+
+def test_write_offs_are_neither_sales_nor_corrections_nor_undone_batches(api):
+    item = new_item(on_hand=20, cost=Decimal("1.50"))
+    api.sell(one(item))
+    for units, reason in ((1, "DAMAGED"), (2, "DAMAGED"), (4, "LOST"), (1, "CORRECTION")):
+        api.adjust(item, -units, reason=reason)
+    line = {"product_id": item["product_id"], "delta": -5, "reason": "LOST"}
+    batch = api.call("POST", "/batches/adjustments", lines=[line], status=207)
+    api.call("DELETE", f"/batches/{batch['batch_id']}", status=207)
+    api.call("PUT", f"/stocks/{item['product_id']}", quantity=9)
+    [found] = read_all(api, "write-offs", item)
+    assert pick(found, "damaged damaged_value lost missing quantity value") == (3, "4.50", 4, 2, 9, "13.50")
+    assert read_all(api, "write-offs", item, "&to=2020-01-01") == []
+
+
+def test_margins_and_returns_use_the_value_that_left(api):
+    item = new_item("20.00", 4, on_hand=None, cost=Decimal(1), name=shops.new_key())
+
+    def read_margin():
+        [found] = [line for line in api.call("GET", "/orders/reports/margins")["margins"] if line["name"] == name]
+        return pick(found, "costed_revenue cost written_off")
+
+    name = api.call("GET", f"/products/{item['product_id']}")["name"]
+    api.adjust(item, 1, unit_cost="13.13")
+    api.adjust(item, 3, unit_cost="12.20")
+    order = api.place(item)
+    assert read_margin() == ("80.00", "4.00", "0.00")
+    api.on(order, "payment")
+    api.on(order, "fulfilment", items=[one(item, quantity=2)])
+    assert read_margin() == ("80.00", "26.87", "0.00")
+    api.revalue(item, 5)
+    api.on(order, "returns", items=[one(item)])
+    assert api.stock(item)["value"] == "22.44"
+    api.on(order, "fulfilment")
+    api.on(order, "returns", items=[one(item, restock=False)])
+    assert read_margin() == ("40.00", "14.96", "12.43")
+    api.on(order, "returns", items=[one(item, quantity=2)])
+    assert pick(api.stock(item), "quantity value") == (3, "22.44")

@@ -1,0 +1,152 @@
+"""Stocks at several locations, and their value, as callers see them."""
+
+from datetime import timedelta
+from decimal import Decimal
+from uuid import UUID, uuid4
+
+import pytest
+from cassandra.cqlengine.connection import get_session
+
+from store_manager.audit.findings import Code, GracePeriod
+from store_manager.audit.stocks import StockCheck
+from store_manager.database.statements import Statement
+from store_manager.errors import Conflict
+from store_manager.http import access
+from store_manager.models.stocks import stock_id_of
+from store_manager.services.access.callers import AccessKeys, Caller
+from store_manager.services.common import upgrades
+from store_manager.services.indexes import low_stock
+from store_manager.services.stock import balances, reservations
+from tests.support import shops
+from tests.support.counters import new_item, one, pick
+from tests.support.locations import limit_caller
+from tests.support.stockrooms import Stockroom
+
+pytestmark = pytest.mark.usefixtures("database")
+
+
+@pytest.fixture
+def api(app):
+    return Stockroom(app)
+
+
+def audit(item, location="main"):
+    return [
+        found.code
+        for found in StockCheck(GracePeriod(timedelta(0))).inspect(stock_id_of(UUID(item["product_id"]), location))
+    ]
+
+
+@pytest.mark.usefixtures("chain")
+def test_each_location_has_its_own_units_and_average(api, monkeypatch):
+    item = new_item(on_hand=None)
+    key, url = item["product_id"], f"/stocks/{item['product_id']}"
+    monkeypatch.setattr(low_stock, "remove_after_rise", lambda *_: pytest.fail("the main stock did not rise"))
+    first = api.send("PUT", f"{url}?location=North", quantity=0)
+    assert (first.status_code, first.headers["Location"]) == (201, f"{url}?location=north")
+    api.adjust(item, 20, "north", unit_cost="2.0355")
+    repeated = [api.adjust(item, -1, "north", "DAMAGED", key=f"broken-{key}") for _ in range(2)]
+    assert [pick(one, "product_id version value_delta") for one in repeated] == [(key, 3, "-2.04")] * 2
+    assert pick(api.stock(item, "north"), "product_id location quantity value") == (key, "north", 19, "38.67")
+    api.call("GET", url, status=404)
+    assert [pick(one, "location available average_cost") for one in api.call("GET", f"{url}/locations")["stocks"]] == [
+        ("main", 0, None),
+        ("north", 19, "2.0353"),
+        ("south", 0, None),
+    ]
+    assert {one["product_id"] for one in api.call("GET", f"{url}/movements?location=north")["movements"]} == {key}
+    for location, units in (("main", 0), ("north", 19)):
+        found = api.call("POST", "/catalogue/availability", product_ids=[key], location=location)["stocks"]
+        assert found == [{"product_id": key, "available": units}]
+        for report, is_listed in (("overview-stocks", True), ("low-stock", not units)):
+            lines = api.call("GET", f"/stocks/reports/{report}?location={location}&limit=100")["stocks"]
+            assert [one["available"] for one in lines if one["product_id"] == key] == [units] * is_listed
+    assert "quantity at north: 20 -> 19" in api.send("GET", f"/changes?id={key}").text
+    assert audit(item, "north") == []
+
+
+@pytest.mark.usefixtures("chain")
+def test_a_refused_request_writes_nothing(api, monkeypatch):
+    item = new_item(on_hand=5, cost=Decimal(2))
+    api.adjust(item, 1, "south")
+    api.call("PATCH", "/locations/south", closed=True)
+    for delta, location, unit_cost, cause in (
+        (1, "west", None, "unknown location"),
+        (1, "south", None, "closed"),
+        (1, "main", "-0.01", "at least 0"),
+        (1, "main", "1.00001", "four decimal places"),
+        (-1, "main", "1", "`delta` above 0"),
+    ):
+        assert cause in str(api.adjust(item, delta, location, unit_cost=unit_cost, status=400))
+    api.revalue(item, -1, status=400)
+    limit_caller(monkeypatch, "south")
+    api.adjust(item, 1, status=403)
+    api.revalue(item, 1, status=403)
+    assert [pick(api.stock(item, at), "version value") for at in ("main", "south")] == [(1, None), (1, "2.00")]
+    assert [one["value"] for one in api.call("GET", f"/stocks/{item['product_id']}/locations")["stocks"]] == [
+        None,
+        None,
+        "2.00",
+    ]
+
+
+@pytest.mark.parametrize("role", ["clerk", "manager"])
+def test_only_a_role_that_sees_costs_sees_values(api, monkeypatch, role):
+    item = new_item(on_hand=1, cost=Decimal("917.31"))
+    url = f"/stocks/{item['product_id']}"
+    monkeypatch.setattr(AccessKeys, "are_needed", property(lambda _: True, lambda *_: None), raising=False)
+    monkeypatch.setattr(access, "_identify", lambda _: Caller("Marie", role, uuid4()))
+    for path in (
+        url,
+        f"{url}/movements",
+        f"{url}/locations",
+        "/stocks?limit=100",
+        "/stocks/reports/overview-stocks?limit=100",
+    ):
+        assert ("917.31" in api.send("GET", path).text) == (role == "manager"), path
+
+
+@pytest.mark.usefixtures("during_upgrade")
+def test_a_store_that_is_upgraded_with_stock_gets_values_once_the_old_servers_are_gone(api):
+    item = new_item(on_hand=10, cost=Decimal(3))
+    sale = api.sell(one(item, quantity=2))
+    api.on(sale, "returns", items=[one(item)])
+    assert api.adjust(item, 2, unit_cost=5, status=409)["code"] == "UPGRADE_UNFINISHED"
+    api.revalue(item, 5, status=409)
+    assert pick(api.stock(item), "quantity value") == (9, None)
+    upgrades.finish()
+    assert pick(api.adjust(item, 1, unit_cost=13), "value_delta opening_value") == ("40.00", "27.00")
+    api.on(sale, "returns", items=[one(item)])
+    assert pick(api.stock(item), "quantity value") == (11, "44.00")
+    assert pick(api.revalue(item, "4.5"), "delta reason value_delta") == (0, "REVALUED", "5.50")
+    assert audit(item) == []
+
+
+def test_the_undo_of_a_delivery_takes_back_the_value_that_it_added(api):
+    item = new_item(on_hand=10, cost=Decimal(1))
+    line = {"product_id": item["product_id"], "delta": 10, "reason": "RECEIVED", "unit_cost": "99.9999"}
+    batch = api.call("POST", "/batches/adjustments", lines=[line, line | {"delta": -1}], status=207)
+    assert pick(api.stock(item), "quantity value") == (20, "1010.00")
+    api.call("DELETE", f"/batches/{batch['batch_id']}", status=207)
+    assert pick(api.stock(item), "quantity value") == (10, "10.00")
+
+
+def test_values_survive_a_drain_and_the_audit_finds_a_wrong_one(monkeypatch):
+    item = new_item(on_hand=3, cost=Decimal("1.50"))
+    product_id, order_id = UUID(item["product_id"]), uuid4()
+    reservations.reserve(order_id, {product_id: 2})
+    taken = [reservations.fulfil(order_id, [product_id]) for _ in range(2)]
+    shops.drain(monkeypatch, product_id)
+    assert [*taken, reservations.fulfil(order_id, [product_id])] == [{product_id: 3}] * 3
+    with pytest.raises(Conflict, match="has not reserved"):
+        reservations.fulfil(order_id, [product_id], location="north")
+    assert audit(item) == []
+    head = balances.get(product_id)
+    plant = Statement(
+        "UPDATE {keyspace}.stocks SET value = ? WHERE product_id = ? AND kind = 0 AND sequence = 0 "
+        "AND operation_id = ? IF EXISTS"
+    )
+    get_session().execute(plant, [head.value + Decimal("0.01"), product_id, head.operation_id])
+    found = audit(item)
+    get_session().execute(plant, [head.value, product_id, head.operation_id])
+    assert found == [Code.VALUE_WRONG]

@@ -1,0 +1,95 @@
+"""Stocks by location, their value, and the reports on it."""
+
+from datetime import UTC, datetime, timedelta
+
+from tests.support.effects import LONG_AGO, Call, Refused, case
+from tests.support.effects.reports import day
+from tests.support.locations import chain_of_shops
+
+NORTH = {"?location": "north"}
+
+
+def stocked_twice(shop):
+    """Return a product that has units at two locations, and has lost some at both."""
+    shop.enter_context(chain_of_shops())
+    product_id = shop.product(5, cost=2)
+    for location, units in (("main", 6), ("north", 3)):
+        shop.send("PUT", f"/stocks/{product_id}?location={location}", {"quantity": 9})
+        shop.send("PUT", f"/stocks/{product_id}?location={location}", {"quantity": units})
+    return product_id
+
+
+@case("set_stock")
+def set_stock(shop):
+    return Call("/stocks", {"product_id": stocked_twice(shop), "quantity": 1}, NORTH)
+
+
+@case("count_stock")
+def count_stock(shop):
+    return Call(f"/stocks/{stocked_twice(shop)}", {"quantity": 1}, NORTH)
+
+
+@case("adjust_stock")
+def deliver(shop):
+    url = f"/stocks/{stocked_twice(shop)}"
+    return Call(f"{url}/adjustments", {"delta": 1, "reason": "RECEIVED"}, NORTH | {"unit_cost": 7}, f"{url}/locations")
+
+
+@case("batch_adjustments")
+def deliver_in_a_batch(shop):
+    product_id = shop.product(5)
+    lines = [{"product_id": product_id, "delta": 1, "reason": "RECEIVED"}]
+    return Call("/batches/adjustments", {"lines": lines}, {"lines.unit_cost": 7}, f"/stocks/{product_id}")
+
+
+@case("revalue_stock")
+def revalue(shop):
+    vary = NORTH | {"unit_cost": 7, "note": "The invoice"}
+    return Call(f"/stocks/{stocked_twice(shop)}/revaluations", {"unit_cost": 3}, vary)
+
+
+@case("get_stock")
+def get_stock(shop):
+    return Call(f"/stocks/{stocked_twice(shop)}", vary=NORTH)
+
+
+@case("list_movements")
+def list_movements(shop):
+    return Call(f"/stocks/{stocked_twice(shop)}/movements", vary=NORTH)
+
+
+def list_at_north(operation, url):
+    @case(operation)
+    def prepare(shop):
+        stocked_twice(shop)
+        return Call(f"{url}?limit=1", vary=NORTH)
+
+
+list_at_north("list_stocks", "/stocks")
+list_at_north("report_stocks", "/stocks/reports/overview-stocks")
+list_at_north("report_low_stock", "/stocks/reports/low-stock")
+
+
+@case("report_stock_value")
+def stock_value(shop):
+    before = datetime.now(UTC).isoformat()
+    stocked_twice(shop)
+    future = Refused(day(3), "REQUEST_INVALID")
+    return Call("/stocks/reports/value", vary=NORTH | {"?at": before, "?day": future})
+
+
+@case("report_inventory")
+def inventory(shop):
+    url = f"/stocks/reports/inventory?location=all&product_id={stocked_twice(shop)}"
+    soon = f"{datetime.now(UTC) + timedelta(minutes=1):%FT%TZ}"
+    call = shop.pages(f"{url}&at={soon}", NORTH | {"?product_id": shop.product(), "?at": f"{LONG_AGO}T00:00Z"})
+    call.only = ("stocks",)
+    return [call, Call(url, vary={"?day": LONG_AGO}, only=("stocks",))]
+
+
+@case("report_write_offs")
+def write_offs(shop):
+    url = f"/stocks/reports/write-offs?location=all&product_id={stocked_twice(shop)}&from={day(-3)}&to={day(3)}"
+    call = shop.pages(url, NORTH | {"?product_id": shop.product(), "?from": day(3), "?to": day(-3)})
+    call.only = ("write_offs",)
+    return call

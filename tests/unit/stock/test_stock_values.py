@@ -1,0 +1,106 @@
+"""The moving average cost, as the rules compute it."""
+
+import random
+from decimal import Decimal
+from uuid import uuid4
+
+import pytest
+
+from store_manager.models import Product
+from store_manager.services.stock import values
+from store_manager.services.stock.rules import Action, Balance, Operation, Reservation, decide, decide_all
+
+
+def product_of(cost=None, currency="USD", price_per=1):
+    return Product(cost=cost and Decimal(cost), currency=currency, price_per=price_per)
+
+
+def apply(balance, action, quantity=0, product=None, **more):
+    more = {name: None if amount is None else Decimal(amount) for name, amount in more.items()}
+    return decide(balance, Operation(action, uuid4(), quantity, product=product or product_of(), **more), None)
+
+
+def sell(balance, quantity):
+    key = uuid4()
+    return decide_all(balance, [Operation(Action.RESERVE, key, quantity), Operation(Action.FULFIL, key)], {})[-1]
+
+
+# A move is its kind, location, units, and its unit cost or the number of the move that it follows. Then come the
+# expected change and the value of that location's stock. For a loss, they are the loss and what stays in transit.
+EXAMPLES = {
+    "each location has its average": """
+        receive main 1 100.00 100.00 100.00; receive main 1 80.00 80.00 180.00; receive north 1 80.00 80.00 80.00;
+        send main 1 - -90.00 90.00; arrive north 1 4 90.00 170.00""",
+    "a return brings back every cent": """
+        receive main 1 13.13 13.13 13.13; receive main 1 12.20 12.20 25.33; sell main 2 - -25.33 0.00;
+        return main 2 3 25.33 25.33""",
+    "a revaluation affects the units on hand": """
+        receive main 2 10.00 20.00 20.00; sell main 1 - -10.00 10.00; revalue main 0 12.00 2.00 12.00;
+        revalue main 0 16.00 4.00 16.00""",
+    "a transfer arrives in parts": """
+        receive main 3 1.00 3.00 3.00; receive main 8 1.37 10.96 13.96; sell main 3 - -3.81 10.15;
+        send main 7 - -8.88 1.27; arrive north 4 4 5.07 5.07; receive north 2 2.035 4.07 9.14;
+        arrive north 2 4 2.54 11.68; lose - 1 4 1.27 0.00; return north 1 3 1.27 12.95; find north 1 - 1.44 14.39;
+        sell main 1 - -1.27 0.00; sell north 10 - -14.39 0.00""",
+}
+ACTIONS = {"send": Action.SEND, "arrive": Action.RECEIVE, "return": Action.RETURN, "revalue": Action.REVALUE}
+
+
+@pytest.mark.parametrize("name", EXAMPLES)
+def test_the_worked_examples(name):
+    stocks, out = {}, {}
+    for number, move in enumerate(EXAMPLES[name].split(";"), 1):
+        kind, location, text, given, *expected = move.split()
+        units, before, more = int(text), stocks.get(location, Balance()), {}
+        if kind in ("arrive", "return", "lose"):
+            left, value = out[int(given)]
+            more["value"] = values.share_of(value, units, left)
+            out[int(given)] = left - units, value - more["value"]
+        elif given != "-":
+            more["unit_cost"] = given
+        if kind == "lose":
+            assert [str(more["value"]), str(out[int(given)][1])] == expected
+            continue
+        done = sell(before, units) if kind == "sell" else apply(before, ACTIONS.get(kind, Action.ADJUST), units, **more)
+        stocks[location], out[number] = done.after, (units, done.value)
+        assert [str(done.value_delta), str(done.after.value)] == expected, move
+
+
+@pytest.mark.parametrize(("cost", "opening", "value"), [("3.00", "30.00", "40.00"), (None, "50.00", "60.00")])
+def test_the_first_delivery_with_a_cost_values_the_units_on_hand(cost, opening, value):
+    done = apply(Balance(10, 0, 7), Action.ADJUST, 2, product_of(cost), unit_cost="5")
+    assert (str(done.opening_value), str(done.value), str(done.value_delta)) == (opening, "10.00", value)
+
+
+def test_an_unknown_cost_never_counts_as_zero():
+    assert apply(Balance(10, 0, 7), Action.COUNT, 12, product_of("3.00")).after.value is None
+    assert sell(Balance(10, 0, 7), 10).value is None
+    assert apply(Balance(0, 0, 7, Decimal("0.00")), Action.ADJUST, 2).after.value is None
+
+
+@pytest.mark.parametrize(
+    ("product", "first", "sold"),
+    [(product_of(currency="JPY"), "10", "3"), (product_of(price_per=1000), "0.01", "0.00")],
+)
+def test_values_follow_the_currency_and_the_quantity_of_the_price(product, first, sold):
+    stock = apply(Balance(), Action.ADJUST, 3, product, unit_cost="3.3333").after
+    assert (str(stock.value), str(sell(stock, 1).value)) == (first, sold)
+
+
+def test_a_repeated_fulfilment_names_the_value_that_it_took():
+    taken = Reservation(2, "FULFILLED", value=Decimal("7.00"))
+    again = decide(Balance(1, 0, 9, Decimal("1.00")), Operation(Action.FULFIL, uuid4()), taken)
+    assert (again.changes, again.value) == (False, taken.value)
+
+
+@pytest.mark.parametrize("seed", range(20))
+def test_the_value_is_the_sum_of_its_movements_never_negative_and_gone_with_the_last_unit(seed):
+    dice, stock, total = random.Random(seed), Balance(seed % 3, 0, 1), 0
+    for _ in range(100):
+        action = dice.choice([Action.ADJUST, Action.COUNT, Action.SEND, Action.RECEIVE, Action.RETURN, Action.REVALUE])
+        units, amount = dice.randint(-4 if action is Action.ADJUST else 0, 4), Decimal(dice.randrange(900)) / 100
+        given = {"unit_cost": amount} if action is Action.REVALUE else {"value": dice.choice([None, amount])}
+        done = apply(stock, action, units, product_of(dice.choice([None, "0.07"])), **given)
+        stock, total = done.after, total + (done.value_delta or 0)
+        assert (stock.value or 0) == total >= 0
+        assert stock.on_hand or not stock.value
