@@ -24,6 +24,8 @@ from store_manager.errors import SettingError
 if TYPE_CHECKING:
     from collections.abc import Iterable, Iterator
 
+    from obstore.store import S3Credential
+
     from store_manager.settings import Settings
 
 ABANDONED_S = 24 * 3600
@@ -116,19 +118,21 @@ class Bucket:
         if missing := [name.upper() for name in _NEEDED if not getattr(settings, name)]:
             raise SettingError(f"{address} needs these settings: {', '.join(missing)}", setting=missing[0])
         self._address, self._endpoint = address.rstrip("/"), settings.backup_s3_endpoint.rstrip("/")
+        login: S3Credential = {
+            "access_key_id": settings.backup_s3_access_key_id,
+            "secret_access_key": settings.backup_s3_secret_access_key,
+            "token": None,
+            "expires_at": None,
+        }
         with self._explaining():
             self._store = S3Store(
                 parts[1],
                 prefix=(parts[2] or "").strip("/") or None,
                 endpoint=self._endpoint,
                 region=settings.backup_s3_region,
-                # A provider outranks the AWS_ variables that the environment may have for other programs.
-                credential_provider=lambda: {
-                    "access_key_id": settings.backup_s3_access_key_id,
-                    "secret_access_key": settings.backup_s3_secret_access_key,
-                    "token": None,
-                    "expires_at": None,
-                },
+                # These two outrank the AWS_ variables that the environment may have for other programs.
+                config={"aws_endpoint_url_s3": self._endpoint},
+                credential_provider=lambda: login,
                 client_options={
                     "allow_http": self._endpoint.startswith("http://"),
                     "connect_timeout": timedelta(seconds=10),

@@ -63,6 +63,7 @@ def line_cut_after(limit_bytes, endpoint):
 
 def test_a_cut_upload_or_a_refused_login_is_explained_and_harms_no_backup(storage, monkeypatch):
     monkeypatch.setenv("AWS_SESSION_TOKEN", "of-another-program")
+    monkeypatch.setenv("AWS_ENDPOINT_URL_S3", f"{storage.endpoint}/of-another-program")
     settings = Settings(**{name.lower(): value for name, value in storage.environment.items()})
     address, content = "s3://backups/faults", random.Random(1).randbytes(12_000_000)
     bucket = places.Bucket(address, settings)
@@ -129,7 +130,7 @@ class Shop:
         if not (found := self.get("/products?sku=CABLE-C")):
             return None
         items = [{"product_id": found.json()["products"][0]["product_id"], "quantity": 1}]
-        sale = {"items": items, "tenders": [{"method": "CASH"}]}
+        sale = {"items": items, "payments": [{"method": "CASH"}]}
         response = requests.post(f"{self.url}/sales", json=sale, headers={"Idempotency-Key": key}, timeout=60)
         assert response.ok or response.status_code >= 500 or "KEY_IN_USE" in response.text, response.text
         return response.json()["order_id"] if response.ok else None

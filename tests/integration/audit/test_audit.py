@@ -71,6 +71,7 @@ from tests.support.keyspaces import clear, own_keyspace, used
 from tests.support.ledgers import balance
 from tests.support.schemas import migrate
 from tests.support.tills import Counter, configured_shop
+from tests.support.upgrades import unfinished_upgrade
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterable, Iterator
@@ -964,7 +965,8 @@ def test_the_shell_writes_for_old_servers_and_run_finishes_the_upgrade_of_its_ow
 
     for hosts, is_open in (("127.0.0.9", True), ("", False)):
         monkeypatch.setenv("CASSANDRA_HOSTS", hosts)
-        run_command._prepare(plants.settings)
+        with unfinished_upgrade():
+            run_command._prepare(plants.settings)
         assert bool(former_words.read_state()) == is_open
     assert len(products.find_page(search="lamp", cursor=None, limit=9).items) == 1
 
