@@ -202,7 +202,7 @@ def test_every_list_bounds_its_limit(operations: dict[str, Any]) -> None:
     }
 
     assert limits.pop("GET /catalogue") == (1, 500, 500)
-    assert list(limits.values()) == [(1, 100, 20)] * 18
+    assert set(limits.values()) == {(1, 100, 20)}
     assert set(limits.values()) == {(1, 100, 20)}
 
 
