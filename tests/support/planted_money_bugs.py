@@ -14,8 +14,9 @@ from benchmarks.histories.money_checks import MoneyRule
 from store_manager.dao import gift_cards as card_rows
 from store_manager.dao import shifts as shift_rows
 from store_manager.models.journal import Figure
+from store_manager.services.documents import kinds
 from store_manager.services.money import bookings, gift_cards, journal, pricing, shifts
-from store_manager.services.orders import lifecycle, sales
+from store_manager.services.orders import sales
 from store_manager.services.stock import reservations
 from tests.support.planted_bugs import MAX_S, InProcess
 from tests.support.tills import configured_shop
@@ -54,7 +55,7 @@ def act_at_random(checkout, new_client, seed=1):
 
 
 def repeat_a_refund(planted):
-    planted.setattr(lifecycle, "is_repeated", lambda *_: False)
+    planted.setattr(kinds, "is_repeated", lambda *_: False)
 
 
 def repeat_a_sale(planted):
