@@ -64,7 +64,7 @@ def _find_fault(consignment: Consignment, line: Line) -> str | None:
         arrived, returned = line.arrived.units, line.returned.units
         return f"{returned} units went back, but {arrived} have arrived" if returned > arrived else None
     units, value = line.outstanding.units, line.outstanding.value or ZERO
-    if min(units, value) < 0 or (value and not units) or (units and consignment.head.status == CLOSED):
+    if units < 0 or value < 0 or (value and not units) or (units and consignment.head.status == CLOSED):
         return f"It is {consignment.head.status}, and sent less arrived and lost is {units} units worth {value}"
     return f"{line.sent.units} units were sent of {line.row.quantity}" if line.sent.units > line.row.quantity else None
 
@@ -106,10 +106,13 @@ def _add_arrival(step: Step) -> None:
 
 def judge_stock_movements(stock_id: UUID, movements: Iterable[ScannedMovement]) -> Iterator[Finding]:
     """Yield a finding for each of these movements, which name a consignment, that no item accounts for."""
-    for some in chunks.split(movements, consignments.MAX_KEYS):
-        found = consignments.find_many({one.consignment_id for one in some})
-        for one in some:
-            key = one.consignment_id
+    named: dict[UUID, list[ScannedMovement]] = {}
+    for one in movements:
+        if one.consignment_id:
+            named.setdefault(one.consignment_id, []).append(one)
+    for keys in chunks.split(named, consignments.MAX_KEYS):
+        found = consignments.find_many(keys)
+        for key, one in [(each, movement) for each in keys for movement in named[each]]:
             if not (
                 _accounts_for(found.get(key), stock_id, one)
                 or _accounts_for(consignments.find(key, serial=True), stock_id, one)

@@ -17,7 +17,7 @@ from store_manager.models.stocks import HELD
 from store_manager.services.common import parallel
 from store_manager.services.indexes import busy_days, changes, order_listings, sales_sums
 from store_manager.services.money import books
-from store_manager.services.orders import items as order_items
+from store_manager.services.orders import lifecycle
 from store_manager.services.orders.intents import Intent
 from store_manager.services.shop import shop as shop_settings
 from store_manager.services.stock import reservations, rules
@@ -61,7 +61,7 @@ class MemoryStore:
         planted.setattr(books, "record_booking", lambda _: None)
         planted.setattr(shop_settings, "current", lambda **_: shop_settings.Shop())
         planted.setattr(changes, "add", lambda *_: None)
-        planted.setattr(order_items, "CONCURRENT_CHANGE_WAIT", timedelta(-1))
+        planted.setattr(lifecycle, "CONCURRENT_CHANGE_WAIT", timedelta(-1))
         planted.setattr(conditional, "FIRST_PAUSE_S", 0.0)
         for name in ("change_status", "add_handover", "change_lines", "fence", "mark_settled"):
             planted.setattr(order_rows, name, self.on_version(getattr(order_rows, name)))

@@ -119,8 +119,8 @@ class ConsignmentKind:
         head = head.replace(made_at=at, version=1, change_id=uuid4(), settled=False)
         draft = Consignment(_number(key.resource_id if key else uuid4(), 0, [head, *lines]))
         with self._changing(draft):
-            created = consignments.insert(draft) and settling.settle(draft)
-        if created := created or (key and self._find_first(key)):
+            created = settling.settle(draft) if consignments.insert(draft) else None
+        if created := created or (self._find_first(key) if key else None):
             return created
         raise Contended(f"The {self.noun} took too long and was abandoned; nothing was changed.")
 

@@ -35,11 +35,6 @@ class Intent:
     at: datetime
     call_id: UUID = field(default_factory=uuid4)
 
-    @property
-    def order_id(self) -> UUID:
-        """The document's id, where it is an order."""
-        return self.document_id
-
     def write(self, *, others: Iterable[BatchPart] = ()) -> None:
         """Write the intent by a statement that makes `others`. Raises `DatabaseUnavailable` if it may be missing."""
         error = self.try_to_write(others=others)

@@ -70,8 +70,8 @@ class DocumentKind(Generic[D]):
             if any(is_repeated(key, step_key) for step_key in self.step_keys_of(document)):
                 return self.ensure_settled(document)
             check_version(head.version, version)
-            approvals.require_unchanged(self.noun, head.updated_at)
             self.require_changeable(document)
+            approvals.require_unchanged(self.noun, head.updated_at)
             if head.settled:
                 try:
                     if changed := step(document):

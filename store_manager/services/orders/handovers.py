@@ -17,6 +17,7 @@ from store_manager.errors import OrderStateConflict
 from store_manager.models.handovers import GIVEN_UP, HANDED_OVER, RETURNED, Handover, HandoverItem
 from store_manager.models.orders import CANCELLED, FULFILLED, PAID
 from store_manager.services.common import clocks
+from store_manager.services.documents.kinds import step_key_of
 from store_manager.services.indexes import changes
 from store_manager.services.money import pricing
 from store_manager.services.orders import entries, lifecycle, refunds, settling
@@ -152,7 +153,7 @@ def add_handover(
 
 def make_stamp(till: str | None, key: IdempotencyKey | None) -> Stamp:
     """Return the stamp of a handover that is made now."""
-    return entries.make_stamp(clocks.now(), till, lifecycle.step_key_of(key))
+    return entries.make_stamp(clocks.now(), till, step_key_of(key))
 
 
 def make_return_stamp(order: Order, till: str | None, location: str | None, key: IdempotencyKey | None) -> Stamp:

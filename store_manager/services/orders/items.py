@@ -17,10 +17,9 @@ from datetime import UTC
 from functools import partial
 from typing import TYPE_CHECKING
 
-from store_manager.dao import conditional, products, users
 from store_manager.dao import orders as order_rows
+from store_manager.dao import products, users
 from store_manager.errors import (
-    Contended,
     FieldError,
     OrderStateConflict,
     ReferenceInvalid,
@@ -30,14 +29,12 @@ from store_manager.errors import (
 from store_manager.models.order_money import read_pricing
 from store_manager.models.orders import CONFIRMED, MAX_ROWS, Order, OrderRow
 from store_manager.money import ZERO, round_amount
-from store_manager.services.access import approvals, callers
+from store_manager.services.access import callers
 from store_manager.services.catalogue.products import is_on_sale
 from store_manager.services.common import clocks, outcomes, parallel
-from store_manager.services.common.versions import check_version
 from store_manager.services.indexes import changes, sales_sums
 from store_manager.services.orders import baskets, concessions, lifecycle, settling
 from store_manager.services.orders.intents import CHANGING, Intent
-from store_manager.services.orders.lifecycle import CONCURRENT_CHANGE_WAIT
 from store_manager.services.shop import locations
 from store_manager.services.stock import reservations
 
@@ -69,30 +66,26 @@ def change(
     Raises `OrderNotFound`, `OrderStateConflict`, `ReferenceInvalid`, `VersionStale`, `TotalChanged`, and `StockShort`
     with each short item.
     """
-    for _ in conditional.attempts(pause=True):
-        order = lifecycle.get(order_id, serial=True)
-        check_version(order.head.version, version)
-        _require_confirmed(order)
-        approvals.require_unchanged("order", order.head.updated_at)
-        if order.head.settled:
-            planned = _plan(order, items, discounts, timezone)
-            baskets.check_total(planned, expected_total)
-            extended = concessions.find_extended_discounts(order, planned) if discounts is None else []
-            if extended:
-                require_price_change("increase a discount or its share of the price, or move it to other goods")
-                planned = concessions.sign(planned, extended, callers.caller_name())
-            if concessions.extends_withdrawn_exemption(order, planned):
-                require_price_change("add units under a tax exemption that the customer no longer has")
-            if _content_of(planned) == _content_of(order):
-                return order
-            changed = _change_lines(order, list(planned.lines), items)
-            if changed is not None:
-                given = changed.discount if discounts else sum((one.applied for one in extended), ZERO)
-                changes.add_items_of_order(changed, given, at=changed.head.updated_at, made_by=callers.caller_name())
-                return changed
-        elif clocks.now() - order.head.updated_at > CONCURRENT_CHANGE_WAIT:
-            settling.ensure_settled(order)
-    raise Contended("Other requests keep changing this order; nothing was changed.")
+
+    def step(order: Order) -> Order | None:
+        planned = _plan(order, items, discounts, timezone)
+        baskets.check_total(planned, expected_total)
+        extended = concessions.find_extended_discounts(order, planned) if discounts is None else []
+        if extended:
+            require_price_change("increase a discount or its share of the price, or move it to other goods")
+            planned = concessions.sign(planned, extended, callers.caller_name())
+        if concessions.extends_withdrawn_exemption(order, planned):
+            require_price_change("add units under a tax exemption that the customer no longer has")
+        if _content_of(planned) == _content_of(order):
+            return order
+        changed = _change_lines(order, list(planned.lines), items)
+        if changed is not None:
+            given = changed.discount if discounts else sum((one.applied for one in extended), ZERO)
+            changes.add_items_of_order(changed, given, at=changed.head.updated_at, made_by=callers.caller_name())
+        return changed
+
+    confirmed = replace(lifecycle.ORDERS, require_changeable=_require_confirmed, is_busy=lifecycle.was_just_changed)
+    return confirmed.advance(order_id, version, None, step)
 
 
 def _change_lines(order: Order, lines: list[OrderRow], items: list[Item]) -> Order | None:

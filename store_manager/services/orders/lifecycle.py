@@ -6,21 +6,16 @@ before it changes it, so that only the last change can be missing anywhere.
 
 from __future__ import annotations
 
-import time
-from contextlib import contextmanager
 from dataclasses import replace
 from datetime import datetime, timedelta
 from typing import TYPE_CHECKING, Any
 
 from store_manager.dao import conditional, orders
 from store_manager.errors import (
-    Conflict,
     Contended,
     InsufficientBalance,
     OrderNotFound,
     OrderStateConflict,
-    ReferenceInvalid,
-    RequestInvalid,
 )
 from store_manager.models.orders import (
     CANCELLED,
@@ -33,9 +28,10 @@ from store_manager.models.orders import (
     VOID,
     Order,
 )
-from store_manager.services.access import approvals, callers
-from store_manager.services.common import clocks, outcomes, parallel
+from store_manager.services.access import callers
+from store_manager.services.common import clocks, outcomes
 from store_manager.services.common.versions import check_version
+from store_manager.services.documents.kinds import DocumentKind, is_repeated, step_key_of
 from store_manager.services.indexes import changes, order_listings
 from store_manager.services.money import methods
 from store_manager.services.orders import effects, entries, settling
@@ -43,7 +39,8 @@ from store_manager.services.orders.entries import Tender
 from store_manager.services.orders.intents import ADVANCING, CHANGING, Intent
 
 if TYPE_CHECKING:
-    from collections.abc import Callable, Iterable, Iterator, Sequence
+    from collections.abc import Iterable, Sequence
+    from contextlib import AbstractContextManager
     from uuid import UUID
 
     from store_manager.database.queries import BatchPart
@@ -99,61 +96,38 @@ def change(order_id: UUID, values: dict[str, Any], version: int | None = None) -
     raise Contended("Other requests keep changing this order; nothing was changed.")
 
 
-def advance(
-    order_id: UUID,
-    version: int | None,
-    key: IdempotencyKey | None,
-    step: Callable[[Order], Order | None],
-    first: Order | None = None,
-) -> Order:
-    """Apply a step to the settled order, once for each key, and return the order.
-
-    The step returns None if another call has changed the order first. It is then tried on the new version.
-    `first` is the order for the first attempt, if the caller has read it.
-    Raises `OrderNotFound`, `OrderStateConflict`, `VersionStale`, `KeyReused`, `ApprovalInvalid`, and as the step.
-    """
-    for pause_s in conditional.attempts():
-        order, first = first or get(order_id, serial=True), None
-        head = order.head
-        made = [
-            *head.step_keys.values(),
-            *(one.step_key for one in order.handovers),
-            *(one.step_key for one in order.entries),
-        ]
-        if any(is_repeated(key, step_key) for step_key in made):
-            return settling.ensure_settled(order)
-        check_version(head.version, version)
-        approvals.require_unchanged("order", head.updated_at)
-        if head.status == PENDING:
-            raise OrderStateConflict("The order is PENDING; it is still being placed.", order_status=PENDING)
-        if order.terms.imported_number:
-            message = "This sale was imported, so the store has no payment of it. Take goods back with POST /returns."
-            raise OrderStateConflict(message, order_status=head.status)
-        if head.settled:
-            try:
-                if changed := step(order):
-                    return changed
-            except (Conflict, ReferenceInvalid, RequestInvalid):
-                # Another call with this key may have used up a card or a stock. It has then changed the order first.
-                if key is None or get(order_id, serial=True).head.version == head.version:
-                    raise
-        elif (
-            head.status != CONFIRMED or not head.card_debits or clocks.now() - head.updated_at > CONCURRENT_CHANGE_WAIT
-        ):
-            settling.ensure_settled(order)
-            continue
-        time.sleep(pause_s)
-    raise Contended("Other requests keep changing this order; nothing was changed.")
+def _list_step_keys(order: Order) -> list[str | None]:
+    of_handovers = [one.step_key for one in order.handovers]
+    return [*order.head.step_keys.values(), *of_handovers, *(one.step_key for one in order.entries)]
 
 
-@contextmanager
-def changing(order: Order, at: datetime, others: Iterable[BatchPart] = ()) -> Iterator[None]:
+def _require_changeable(order: Order) -> None:
+    if order.head.status == PENDING:
+        raise OrderStateConflict("The order is PENDING; it is still being placed.", order_status=PENDING)
+    if order.terms.imported_number:
+        message = "This sale was imported, so the store has no payment of it. Take goods back with POST /returns."
+        raise OrderStateConflict(message, order_status=order.head.status)
+
+
+def was_just_changed(order: Order) -> bool:
+    """Tell whether the call that last changed an order is probably still at work."""
+    return bool(clocks.now() - order.head.updated_at <= CONCURRENT_CHANGE_WAIT)
+
+
+ORDERS = DocumentKind[Order](
+    "order",
+    lambda order_id: get(order_id, serial=True),
+    _list_step_keys,
+    settling.ensure_settled,
+    _require_changeable,
+    is_busy=lambda order: order.head.status == CONFIRMED and bool(order.head.card_debits) and was_just_changed(order),
+)
+advance = ORDERS.advance
+
+
+def changing(order: Order, at: datetime, others: Iterable[BatchPart] = ()) -> AbstractContextManager[None]:
     """Surround writes that leave an order unsettled: if the block does not end normally, recovery settles the order."""
-    intent = Intent(CHANGING, order.head.order_id, at)
-    intent.write(others=others)
-    with outcomes.unknown_at(f"/orders/{order.head.order_id}"):
-        yield
-    parallel.run_in_background(intent.withdraw)
+    return Intent(CHANGING, order.head.order_id, at).around(f"/orders/{order.head.order_id}", others)
 
 
 def pay(
@@ -276,24 +250,6 @@ def _is_already_done(order: Order, status: str, version: int | None, key: Idempo
     may_be_same = version is None and key is None and not order.head.step_keys.get(status)
     is_interrupted = may_be_same and not order.head.settled and order.unsettled_handover is None
     return bool(order.head.status == status and (status == CANCELLED or is_interrupted))
-
-
-def step_key_of(key: IdempotencyKey | None) -> str:
-    """Return what the order stores to recognise the request: its idempotency key and digest, or nothing."""
-    return f"{key.resource_id} {key.digest}" if key else ""
-
-
-def is_repeated(key: IdempotencyKey | None, step_key: str | None) -> bool:
-    """Tell whether the step with this stored key was made by an earlier call with the same idempotency key.
-
-    Raises `KeyReused` if that was another request.
-    """
-    resource_id, _, digest = (step_key or "").partition(" ")
-    if key is None or resource_id not in key.ids:
-        return False
-    key.require_same_request(digest)
-    key.mark_replayed()
-    return True
 
 
 def check_allowed(order: Order, status: str) -> None:

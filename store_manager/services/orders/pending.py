@@ -47,7 +47,7 @@ def prepare(make_draft: Callable[[UUID, datetime], DraftT], key: IdempotencyKey 
         key.recall(lambda former_id: order_rows.find(former_id, serial=True) is not None)
     intent = Intent(PLACING, key.resource_id if key else uuid4(), clocks.now())
     try:
-        draft: DraftT = parallel.run(partial(make_draft, intent.order_id, intent.at), intent.write)[0]
+        draft: DraftT = parallel.run(partial(make_draft, intent.document_id, intent.at), intent.write)[0]
     except StoreError:
         parallel.run_in_background(intent.withdraw)
         # What is wrong now, such as a price or a balance, may have been right for the key's first call.

@@ -23,8 +23,9 @@ from store_manager.backups.generations import Retention
 from store_manager.dao import copies, facts, orders
 from store_manager.errors import DatabaseUnavailable, PinLocked, RecoveryCodeInvalid, StoreError
 from store_manager.services.access import devices, keys, staff
-from store_manager.services.catalogue import products
+from store_manager.services.catalogue import products, suppliers
 from store_manager.services.common import clocks
+from store_manager.services.consignments import purchases, steps, transfers
 from store_manager.services.customers import users
 from store_manager.services.money import books, gift_cards, payouts, shifts, voids
 from store_manager.services.orders import exchanges, handovers, items, lifecycle, placing, recovery, sales
@@ -33,9 +34,10 @@ from store_manager.services.orders.entries import Tender
 from store_manager.services.orders.offline import OfflineSale
 from store_manager.services.orders.refunds import ReturnedItem
 from store_manager.services.shop import locations
-from store_manager.services.stock import balances
+from store_manager.services.stock import balances, shipments
 from store_manager.services.upkeep import backup_records
 from tests.support import audits, backups, crashes, shops
+from tests.support.consignments import held
 from tests.support.keyspaces import own_keyspace, used
 from tests.support.ledgers import balance
 from tests.support.money_shops import new_key
@@ -132,6 +134,39 @@ def sales_between_all_tables(shop):
     yield RESTORED
     assert shop.state() == (12, 0, 8 * UNIT, 8)
     assert orders.find(too_late) is None
+
+
+@story
+def goods_are_bought_and_transferred_between_the_reads(_shop):
+    locations.create({"location": "north", "name": "North"})
+    goods = shops.new_product(10, cost=Decimal("1.00")).product_id
+    supplier_id = suppliers.create({"name": "Acme"}).supplier_id
+
+    def units(quantity):
+        return [steps.Item(goods, quantity, unit_cost=Decimal("4.00"))]
+
+    order, first, second = (
+        one.head.consignment_id
+        for one in (
+            purchases.create(supplier_id, None, units(5), "CAD"),
+            *(transfers.create("main", "north", units(quantity), "CAD") for quantity in (4, 3)),
+        )
+    )
+    purchases.dispatch(order)
+    yield "orders"  # the stocks were read, and lack these steps
+    transfers.dispatch(first)
+    transfers.receive(first, units(3))
+    yield AFTER_ORDERS  # the main stock is read again, and is then ahead of two consignments
+    purchases.receive(order, units(4))
+    transfers.dispatch(second)
+    yield SECOND_ROUND
+    with crashes.crash_in(shipments, "receive"):
+        transfers.receive(second, units(1))
+    yield RESTORED
+    assert (held(goods), held(goods, "north")) == ((7, "15.40"), (4, "5.20"))
+    on_the_way = [transfers.TRANSFERS.get(one).lines[goods].outstanding for one in (first, second)]
+    assert on_the_way == [(1, Decimal("1.00")), (2, Decimal("4.40"))]
+    assert purchases.PURCHASE_ORDERS.get(order).lines[goods].arrived == (4, Decimal("16.00"))
 
 
 @story

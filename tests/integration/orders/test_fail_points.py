@@ -126,7 +126,7 @@ def test_taking_units_back_or_handing_over_some(
 
 def test_changing_the_items_of_an_order(shop: Shop, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(parallel, "run_in_background", lambda what: what())
-    monkeypatch.setattr(order_items, "CONCURRENT_CHANGE_WAIT", timedelta(0))
+    monkeypatch.setattr(lifecycle, "CONCURRENT_CHANGE_WAIT", timedelta(0))
     wanted = {shop.mouse: 1, shop.keys: 3}
     acts = [partial(change_items, shop, wanted) for _ in range(30)]
     killed = shop.crash_at_each_write(act() for act in acts)
@@ -173,7 +173,7 @@ def test_paying_an_order_whose_items_were_being_changed(shop: Shop, monkeypatch:
 def test_whatever_becomes_of_orders_in_processes_that_die(shop: Shop, monkeypatch: pytest.MonkeyPatch) -> None:
     """The same is played much more often in memory, in tests/unit/orders/test_order_changes.py."""
     monkeypatch.setattr(parallel, "run_in_background", lambda what: what())
-    monkeypatch.setattr(order_items, "CONCURRENT_CHANGE_WAIT", timedelta(0))
+    monkeypatch.setattr(lifecycle, "CONCURRENT_CHANGE_WAIT", timedelta(0))
     dice = random.Random(4)
     order_ids = [shop.place() for _ in range(3)]
     for _ in range(24):

@@ -174,7 +174,7 @@ def test_an_order_can_not_be_changed_without_end(monkeypatch: pytest.MonkeyPatch
 
 
 def test_a_change_that_stopped_is_ended_by_the_next_one(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(order_items, "CONCURRENT_CHANGE_WAIT", timedelta(0))
+    monkeypatch.setattr(lifecycle, "CONCURRENT_CHANGE_WAIT", timedelta(0))
     product = shops.new_product(9)
     order_id = place((product, 1))
 
