@@ -203,7 +203,6 @@ def test_every_list_bounds_its_limit(operations: dict[str, Any]) -> None:
 
     assert limits.pop("GET /catalogue") == (1, 500, 500)
     assert set(limits.values()) == {(1, 100, 20)}
-    assert set(limits.values()) == {(1, 100, 20)}
 
 
 def test_every_change_of_a_resource_with_versions_takes_if_match_and_documents_412(operations: dict[str, Any]) -> None:
