@@ -43,7 +43,7 @@ class _Claimed(NamedTuple):
     """A draft that has its claims."""
 
     draft: Product
-    count: FirstCount | None
+    first_count: FirstCount | None
 
 
 def create_all(batch: Batch, lines: list[Line]) -> list[Line]:
