@@ -9,6 +9,9 @@ leave, which readers skip, and which its `--repair` removes.
 Four cashiers share two tills and two gift cards. They sell with taxes and split payments, refund, and close shifts. No
 cent may be lost or doubled, no receipt number skipped, and no card overspent.
 
+The tills stand at two locations. Two clerks transfer goods between them and buy from a supplier, and an importer
+creates products with their stocks. What was sent must have arrived, be lost or be in transit, in units and in value.
+
     python -m benchmarks.chaos                              about four minutes
     python -m benchmarks.chaos --orders 100000 --calm 60    for as long as it takes, more than an hour
 
@@ -48,8 +51,10 @@ from benchmarks.histories.cashiers import create_checkout, read_books
 from benchmarks.histories.checks import check
 from benchmarks.histories.clients import Client, HttpServer, get_until_answered, parse_order
 from benchmarks.histories.final_states import read_final_state
+from benchmarks.histories.goods_checks import list_moves
 from benchmarks.histories.histories import Journal, OperationKind, Outcome, read_history
 from benchmarks.histories.shoppers import Traffic, Workload, create_stocked_shop
+from benchmarks.histories.stockrooms import read_goods
 from benchmarks.server_processes import ChaosError, ServerProcess, run_command
 from store_manager.audit.findings import Code, Severity
 from store_manager.errors import StoreError
@@ -275,6 +280,7 @@ def read_store(testbed: Testbed, shop: Shop, journal: Journal) -> FinalState:
         )
         if shop.checkout:
             final.books = read_books(testbed.servers, shop.checkout, journal.sales)
+            final.goods = read_goods(testbed.servers, shop.checkout.stockroom, shop.checkout.tills)
     return final
 
 
@@ -344,6 +350,19 @@ class Report:
         codes = (attempt.code for one in self.history.operations for attempt in one.attempts)
         return Counter(code for code in codes if code)
 
+    def goods(self) -> Counter[str]:
+        """Return how often each of the rarer things has happened to goods."""
+        goods = self.history.final.goods
+        counts = Counter({"imported products": len(goods.imported)})
+        for moves in list_moves(goods).values():
+            reasons = {move.reason for move in moves}
+            counts["sales that put units back"] += "RELEASED" in reasons
+            counts["sales taken back elsewhere"] += "RETURNED" in reasons and len({one.location for one in moves}) > 1
+        for document in goods.documents.values():
+            counts["transfers" if "transfer_id" in document else "purchase orders"] += 1
+            counts["transfers with losses"] += any(line.get("lost") for line in document["items"])
+        return counts
+
     def to_json(self) -> dict[str, Any]:
         """Return the whole report but the history."""
         return {
@@ -351,6 +370,7 @@ class Report:
             "seed": self.seed,
             "operations": self.operations(),
             "requests_refused_or_unanswered": dict(self.refusals().most_common()),
+            "goods": dict(self.goods()),
             "faults": dict(self.faults),
             "recovery": asdict(self.settling),
             "breaches": [asdict(breach) for breach in self.breaches],
@@ -366,6 +386,7 @@ def show(report: Report) -> None:
         table.add_row(*(f"{value:,}" if isinstance(value, int) else str(value) for value in row.values()))
     console.print(table)
     console.print("Requests refused or unanswered:", _format_counts(report.refusals()))
+    console.print("Goods:", _format_counts(report.goods()))
     console.print("Faults:", _format_counts(report.faults))
     console.print(
         f"Recovery: no order was PENDING {report.settling.seconds} s after the last request; "

@@ -5,7 +5,8 @@ the end, the stocks, the ledgers and the orders that the store holds are added t
 order of events that explains all of this: nothing acknowledged is missing, nothing refused has happened, no stock is
 sold twice, and no read is older than what somebody had been told before. Each contradiction is reported as the breach
 of a rule (`checks.Rule`). Cashiers sell, refund and close shifts meanwhile: no cent may be lost or doubled, no receipt
-number skipped, and no gift card overspent (`money_checks.MoneyRule`).
+number skipped, and no gift card overspent (`money_checks.MoneyRule`). Clerks transfer and buy goods, and an importer
+creates products: no unit and no cent of stock value may be lost or doubled in the chain (`goods_checks.GoodsRule`).
 
 `make chaos` produces a history and checks it. To check a recorded one again:
 
@@ -13,8 +14,8 @@ number skipped, and no gift card overspent (`money_checks.MoneyRule`).
 
 It prints each breach, and exits with status 1 if there are any.
 
-- `clients`, `shoppers`, `cashiers` and `final_states` produce a history, `histories` writes and reads it;
-- `indexes` sorts it by product and by order, `checks` and `money_checks` hold it against the rules.
+- `clients`, `shoppers`, `cashiers`, `stockrooms` and `final_states` produce a history, `histories` writes and reads it;
+- `indexes` sorts it by product and by order, `checks`, `money_checks` and `goods_checks` hold it against the rules.
 
 `tests/tools/benchmarks/test_checks.py` and `tests/integration/audit/test_planted_bugs.py` plant errors, each of
 which the checker must find.

@@ -1,7 +1,8 @@
 """The money of a history: cashiers who sell, refund and close shifts, and the books that they leave.
 
-All cashiers share two tills and two gift cards, so they compete for receipt numbers and balances. They have their own
-product, and only they name payment methods. So the other shoppers do not change their books.
+All cashiers share two tills and two gift cards, so they compete for receipt numbers and balances. The tills stand at
+two locations, and each takes back what the other has sold. The cashiers sell the goods of `stockrooms`, and only they
+name payment methods. So the other shoppers do not change their books.
 """
 
 from __future__ import annotations
@@ -19,6 +20,7 @@ from uuid import uuid4
 from benchmarks.histories.clients import get_until_answered, list_all, parse_sale, send_until_answered
 from benchmarks.histories.final_states import MAX_CONCURRENT_READS
 from benchmarks.histories.histories import Books, Outcome
+from benchmarks.histories.stockrooms import LOCATIONS, Stockroom, create_stockroom
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Sequence
@@ -27,7 +29,6 @@ if TYPE_CHECKING:
     from benchmarks.histories.clients import Client, Server
     from benchmarks.histories.histories import Attempt
 
-UNITS, PRICE = 100_000_000, "3.37"
 CARD_LOAD, CARD_PAYMENT = "5.00", "3.00"
 CASH, BANK_CARD = {"method": "CASH", "tendered": "20.00"}, {"method": "CARD"}
 
@@ -40,14 +41,20 @@ WITHOUT_RETRY = 0.2
 
 @dataclass
 class Checkout:
-    """What the cashiers share. `codes` has the code of each gift card by its id, and `shifts` the open shifts."""
+    """What the cashiers share. `codes` has each gift card's code by its id, `tills` the locations of the tills."""
 
-    product_id: str
+    stockroom: Stockroom
+    tills: dict[str, str]
     codes: dict[str, str]
     shifts: dict[str, int]
     journal_path: str
     accounts_before: dict[str, Decimal]
     recent_sales: deque[str] = field(default_factory=lambda: deque(maxlen=3))
+
+    @property
+    def product_id(self) -> str:
+        """The product in the first line of every sale."""
+        return self.stockroom.plentiful_id
 
     def act(self, client: Client, random: Random) -> Attempt:
         """Do one random action."""
@@ -62,6 +69,23 @@ class Checkout:
         quantity, rest = random.randint(1, 3), random.choice([CASH, BANK_CARD])
         return self.sell(client, till, quantity, rest, card_id=None if action == "sell" else card_id, retry=retry)
 
+    def sell_scarce_goods(self, client: Client, random: Random) -> None:
+        """Sell the scarce product, or all units of an imported product to two customers at once.
+
+        A sale that finds its second line short only after it has taken the first one must put that back.
+        """
+        retry, [main_till, _] = random.random() > WITHOUT_RETRY, self.tills
+        try:
+            last_units = self.stockroom.imported.pop()
+        except IndexError:
+            till, more = random.choice(list(self.tills)), (self.stockroom.scarce_id, random.randint(1, 3))
+            self.sell(client, till, 2, BANK_CARD, more=more, retry=retry)
+            return
+        with ThreadPoolExecutor(2) as pool:
+            list(
+                pool.map(lambda units: self.sell(client, main_till, units, CASH, more=last_units, retry=retry), (1, 2))
+            )
+
     def sell(
         self,
         client: Client,
@@ -70,11 +94,13 @@ class Checkout:
         rest: dict[str, str],
         *,
         card_id: str | None = None,
+        more: tuple[str, int] | None = None,
         retry: bool = True,
     ) -> Attempt:
-        """Sell units. The gift card, if any, pays a part, and the payment `rest` covers the remainder."""
+        """Sell units, and `more` of another product. The gift card, if any, pays a part, and `rest` the remainder."""
         payments = [{"gift_card": self.codes[card_id], "amount": CARD_PAYMENT}, rest] if card_id else [rest]
         items = [{"product_id": self.product_id, "quantity": quantity}]
+        items += [{"product_id": more[0], "quantity": more[1]}] if more else []
         sale = client.sell({"items": items, "payments": payments, "till": till}, card_id, retry=retry)
         if sale.outcome is Outcome.OK:
             self.recent_sales.append(sale.response["order_id"])
@@ -95,19 +121,16 @@ class Checkout:
 
 
 def create_checkout(server: Server) -> Checkout:
-    """Give the shop Quebec's taxes, new tills, empty gift cards and a product. Raises NoAnswerError."""
+    """Give the shop Quebec's taxes, new tills, empty gift cards and goods. Raises NoAnswerError."""
     tag = uuid4().hex[:16]
-    tills = [f"front-{tag}", f"back-{tag}"]
+    stockroom, tills = create_stockroom(server, tag), {f"{location}-{tag}": location for location in LOCATIONS}
     kept = send_until_answered(server, "GET", "/shop").body["tills"]  # a till that holds cash can't be removed
-    listed = [*kept, *({"till": till} for till in tills)]
+    listed = [*kept, *({"till": till, "location": location} for till, location in tills.items())]
     send_until_answered(server, "PATCH", "/shop", {"preset": "quebec", "tills": listed})
-    product = {"name": "Pencil", "sku": tag, "price": PRICE}
-    product_id = send_until_answered(server, "POST", "/products", product, key=uuid4().hex).body["product_id"]
-    send_until_answered(server, "POST", "/stocks", {"product_id": product_id, "quantity": UNITS}, key=uuid4().hex)
     cards = [send_until_answered(server, "POST", "/gift-cards").body for _ in range(2)]
-    path = f"/orders/reports/journal?per=day&from={datetime.now(UTC).date() - timedelta(days=1)}"
+    path = f"/orders/reports/journal?location=all&per=day&from={datetime.now(UTC).date() - timedelta(days=1)}"
     codes = {card["card_id"]: card["code"] for card in cards}
-    return Checkout(product_id, codes, dict.fromkeys(tills, 1), path, _read_accounts(server, path))
+    return Checkout(stockroom, tills, codes, dict.fromkeys(tills, 1), path, _read_accounts(server, path))
 
 
 def read_books(servers: Sequence[Server], checkout: Checkout, sale_ids: Iterable[str]) -> Books:
@@ -123,7 +146,6 @@ def read_books(servers: Sequence[Server], checkout: Checkout, sale_ids: Iterable
         receipts = [receipt for found in pool.map(read_receipts, shifts) for receipt in found]
         replies = pool.map(get_until_answered, cycle(servers), [f"/orders/{order_id}" for order_id in sale_ids])
         sales = {reply.body["order_id"]: parse_sale(reply) for reply in replies if reply.status == HTTPStatus.OK}
-    stock = get_until_answered(server, f"/stocks/{checkout.product_id}").body
     before, after = checkout.accounts_before, _read_accounts(server, checkout.journal_path)
     return Books(
         sales=sales,
@@ -131,8 +153,6 @@ def read_books(servers: Sequence[Server], checkout: Checkout, sale_ids: Iterable
         receipts=receipts,
         cards={key: get_until_answered(server, f"/gift-cards/{key}").body["balance"] for key in checkout.codes},
         accounts={name: str(after.get(name, 0) - before.get(name, 0)) for name in before | after},
-        units_sold=UNITS - stock["quantity"],
-        units_reserved=stock["reserved"],
     )
 
 

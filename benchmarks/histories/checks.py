@@ -12,7 +12,16 @@ from dataclasses import dataclass
 from enum import StrEnum
 from typing import TYPE_CHECKING
 
-from benchmarks.histories.histories import CASHIER_KINDS, History, Movement, Operation, OperationKind, Outcome
+from benchmarks.histories.goods_checks import GoodsRule, check_goods
+from benchmarks.histories.histories import (
+    CASHIER_KINDS,
+    CLERK_KINDS,
+    History,
+    Movement,
+    Operation,
+    OperationKind,
+    Outcome,
+)
 from benchmarks.histories.indexes import RELEASED, RESERVED, TAKEN, VOIDED, Balance, build_index
 from benchmarks.histories.money_checks import MoneyRule, check_money
 from store_manager.models.orders import CANCELLED, CONFIRMED, FULFILLED, PAID, PENDING, REJECTED, STATUSES
@@ -63,6 +72,8 @@ EXPECTED_REFUSALS = frozenset(
         "ORDER_GIVEN_UP",
         "INSUFFICIENT_BALANCE",
         "SHIFT_CLOSED",
+        "TOO_MANY_UNITS",
+        "CONSIGNMENT_STATE_CONFLICT",
     }
 )
 """The errors that valid requests may get while other clients shop and nodes fail."""
@@ -93,7 +104,7 @@ class Rule(StrEnum):
 class Breach:
     """A broken rule: the product, order or operation that it concerns, and what was found."""
 
-    rule: Rule | MoneyRule
+    rule: Rule | MoneyRule | GoodsRule
     subject: str
     detail: str
 
@@ -109,9 +120,10 @@ def check(history: History) -> list[Breach]:
         *(breach for order in index.orders.values() for breach in _check_order(order)),
         *_check_order_of_changes(index),
         *_check_stock_reads(history.operations, index),
-        *_check_refusals([one for one in history.operations if one.kind not in CASHIER_KINDS], index),
+        *_check_refusals([one for one in history.operations if one.kind not in CASHIER_KINDS + CLERK_KINDS], index),
         *_check_bounds(history, index),
         *(Breach(*found) for found in check_money(history)),
+        *(Breach(*found) for found in check_goods(history)),
     ]
 
 

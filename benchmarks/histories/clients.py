@@ -7,6 +7,7 @@ another server.
 from __future__ import annotations
 
 import time
+from collections import deque
 from dataclasses import dataclass, field
 from http import HTTPStatus
 from typing import TYPE_CHECKING, Any, Protocol
@@ -33,6 +34,7 @@ SWITCH_PROBABILITY = 0.1
 
 NOT_SENT = "NOT_SENT"
 POSSIBLY_STALE = "POSSIBLY_STALE"
+LINES_UNKNOWN = "LINES_UNKNOWN"
 UNKNOWN_OUTCOME_CODES = frozenset({"OUTCOME_UNKNOWN", "IDEMPOTENCY_KEY_IN_USE", "INTERNAL_ERROR"})
 """Errors that do not tell whether the request took effect."""
 
@@ -126,7 +128,7 @@ class Client:
     def __init__(
         self, servers: Sequence[Server], record: Callable[[Attempt], None], random: Random, *, retry_timeout_s: float
     ) -> None:
-        self._servers = random.sample(servers, len(servers))
+        self._servers = deque(random.sample(servers, len(servers)))
         self._record = record
         self._random = random
         self._retry_timeout_s = retry_timeout_s
@@ -205,6 +207,39 @@ class Client:
         request = _Request(OperationKind.CLOSE, "POST", path, {"till": till, "shift": shift, **body}, body)
         return self._send(request, operation, self._retry_timeout_s)
 
+    def import_products(self, lines: list[dict[str, Any]], *, retry: bool = True, twice: bool = False) -> Attempt:
+        """Create products by a batch. Its outcome is unknown as long as that of any line is."""
+        body = {"lines": lines}
+        request = _Request(OperationKind.IMPORT, "POST", "/batches/products", body, body, keyed=True)
+        return self._send_once_or_twice(request, self._new_id(), retry=retry, twice=twice)
+
+    def make_step(
+        self,
+        kind: OperationKind,
+        document_id: str | None,
+        action: str,
+        body: dict[str, Any] | None,
+        *,
+        retry: bool = True,
+        twice: bool = False,
+    ) -> Attempt:
+        """Make a step of a transfer or a purchase order, or without an id its draft. The note is the operation's id."""
+        operation, path = self._new_id(), "/transfers" if kind is OperationKind.TRANSFER else "/purchase-orders"
+        path += f"/{document_id}/{action}" if document_id else ""
+        recorded = {"document_id": document_id, "action": action, **(body or {})}
+        request = _Request(
+            kind, "POST", path, recorded, None if body is None else body | {"note": operation}, keyed=True
+        )
+        return self._send_once_or_twice(request, operation, retry=retry, twice=twice)
+
+    def _send_once_or_twice(self, request: _Request, operation: str, *, retry: bool, twice: bool) -> Attempt:
+        """Send a request. With `twice`, repeat it at the next server after a success, which must change nothing."""
+        attempt = self._send(request, operation, self._retry_timeout_s if retry else 0.0)
+        if twice and attempt.outcome is Outcome.OK:
+            self._servers.rotate(-1)
+            self._send(request, operation, 0.0)
+        return attempt
+
     def _new_id(self) -> str:
         return UUID(int=self._random.getrandbits(128), version=4).hex
 
@@ -212,13 +247,13 @@ class Client:
         """Send a request until its outcome is known, each time to the next server; return the last attempt."""
         deadline_s = time.monotonic() + retry_timeout_s
         if self._random.random() < SWITCH_PROBABILITY:
-            self._servers.append(self._servers.pop(0))
+            self._servers.rotate(-1)
         while True:
             attempt, pause_s = self._send_once(request, operation)
             self._record(attempt)
             if not _needs_retry(attempt):
                 return attempt
-            self._servers.append(self._servers.pop(0))
+            self._servers.rotate(-1)
             pause_s *= self._random.uniform(0.5, 1.5)
             if time.monotonic() + pause_s > deadline_s:
                 return attempt
@@ -237,6 +272,10 @@ class Client:
             return _make_attempt(request, operation, started_s, Outcome.FAIL, POSSIBLY_STALE, {}), 0.0
         if reply.status < HTTPStatus.BAD_REQUEST:
             response = _recorded_response(request.kind, reply)
+            if request.kind is OperationKind.IMPORT and any(one["outcome"] == "unknown" for one in response["lines"]):
+                return _make_attempt(
+                    request, operation, started_s, Outcome.UNKNOWN, LINES_UNKNOWN, response
+                ), RETRY_PAUSE_S
             return _make_attempt(request, operation, started_s, Outcome.OK, "", response), 0.0
         code = reply.body["code"]
         outcome = Outcome.UNKNOWN if code in UNKNOWN_OUTCOME_CODES else Outcome.FAIL
@@ -264,7 +303,7 @@ def _needs_retry(attempt: Attempt) -> bool:
     return attempt.outcome is Outcome.UNKNOWN or attempt.code in TEMPORARY_REFUSALS
 
 
-def _recorded_response(kind: OperationKind, reply: Reply) -> dict[str, Any]:
+def _recorded_response(kind: OperationKind, reply: Reply) -> dict[str, Any]:  # noqa: PLR0911
     body = reply.body
     match kind:
         case OperationKind.ADJUST:
@@ -275,6 +314,12 @@ def _recorded_response(kind: OperationKind, reply: Reply) -> dict[str, Any]:
             return {name: body.get(name) for name in ("order_id", "entries", "receipt_number")}
         case OperationKind.CLOSE:
             return dict(body)
+        case OperationKind.IMPORT:
+            return {
+                "lines": [{name: one[name] for name in ("outcome", "product_id", "problem")} for one in body["lines"]]
+            }
+        case OperationKind.TRANSFER | OperationKind.PURCHASE:
+            return {"document_id": body.get("transfer_id") or body["purchase_order_id"], "steps": body["steps"]}
         case _:
             order = parse_order(reply)
             return {name: getattr(order, name) for name in ("status", "lines", "reached", "version")}

@@ -34,9 +34,14 @@ class OperationKind(StrEnum):
     SELL = "sell"
     REFUND = "refund"
     CLOSE = "close shift"
+    IMPORT = "import"
+    TRANSFER = "transfer"
+    PURCHASE = "purchase"
 
 
 CASHIER_KINDS = (OperationKind.SELL, OperationKind.REFUND, OperationKind.CLOSE)
+CLERK_KINDS = (OperationKind.TRANSFER, OperationKind.PURCHASE)
+"""Each operation of these kinds is one step of a document."""
 
 
 class Outcome(StrEnum):
@@ -52,8 +57,8 @@ CONCLUSIVE_REFUSALS = frozenset(
 )
 """Refusals that also tell the outcome of earlier attempts without an answer: those did nothing, and never will.
 
-Not so for an adjustment. Its refusal leaves nothing that an attempt could find which arrives later, as from the buffers
-of a server that was frozen: that one is decided anew.
+Not so for an adjustment or a step of a document. Its refusal leaves nothing that an attempt could find which arrives
+later, as from the buffers of a server that was frozen: that one is decided anew.
 """
 
 
@@ -104,7 +109,10 @@ class Operation:
     @property
     def outcome(self) -> Outcome:
         """What the client knows at the end: most refusals do not tell what became of an earlier, unknown attempt."""
-        is_conclusive = self.result.code in CONCLUSIVE_REFUSALS and self.kind is not OperationKind.ADJUST
+        is_conclusive = self.result.code in CONCLUSIVE_REFUSALS and self.kind not in (
+            OperationKind.ADJUST,
+            *CLERK_KINDS,
+        )
         if self.result.outcome is Outcome.FAIL and self.was_unknown and not is_conclusive:
             return Outcome.UNKNOWN
         return self.result.outcome
@@ -158,8 +166,21 @@ class Books:
     receipts: list[dict[str, Any]] = field(default_factory=list)
     cards: dict[str, str] = field(default_factory=dict)
     accounts: dict[str, str] = field(default_factory=dict)
-    units_sold: int = 0
-    units_reserved: int = 0
+
+
+@dataclass
+class Goods:
+    """The goods of the cashiers, the clerks and the importer at the end, in the API's JSON.
+
+    `tills` has the location of each till. `first_counts` has the units and the cost with which a product began at
+    each location. A stock has its `movements`. `documents` are the transfers and purchase orders by their ids.
+    """
+
+    tills: dict[str, str] = field(default_factory=dict)
+    first_counts: dict[str, tuple[int, str]] = field(default_factory=dict)
+    imported: list[dict[str, Any]] = field(default_factory=list)
+    stocks: list[dict[str, Any]] = field(default_factory=list)
+    documents: dict[str, dict[str, Any]] = field(default_factory=dict)
 
 
 @dataclass
@@ -174,6 +195,7 @@ class FinalState:
     orders: dict[str, OrderState] = field(default_factory=dict)
     listed: set[str] = field(default_factory=set)
     books: Books = field(default_factory=Books)
+    goods: Goods = field(default_factory=Goods)
 
 
 @dataclass
@@ -230,6 +252,7 @@ class Journal:
         for order_id in sorted(final.listed):
             self._write("listed", {"order_id": order_id})
         self._write("books", final.books)
+        self._write("goods", final.goods)
         self._file.close()
 
     def _write(self, name: str, record: Any) -> None:
@@ -248,6 +271,8 @@ def read_history(path: Path) -> History:
                 attempts.append(Attempt(**record))
             elif name == "books":
                 final.books = Books(**record)
+            elif name == "goods":
+                final.goods = Goods(**record)
             else:
                 _add_to_final_state(final, name, record)
     return History.of(attempts, final)

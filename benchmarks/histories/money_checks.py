@@ -37,7 +37,6 @@ class MoneyRule(StrEnum):
     CARDS = "the balance of a gift card is its loads and refunds less its payments"
     OVERSPENT = "a gift card never pays more than it has received"
     JOURNAL = "the journal balances, and has the money of all sales, refunds and closings"
-    UNITS = "the stock has lost the units that were sold and not returned"
 
 
 Json = dict[str, Any]
@@ -86,7 +85,6 @@ def check_money(history: History) -> Iterator[Found]:
     for card_id, balance in books.cards.items():
         yield from _check_card(card_id, Decimal(balance), [one for one in documents.values() if one.card_id == card_id])
     yield from _check_journal(books, list(documents.values()))
-    yield from _check_units(books, documents.values())
 
 
 def _sum(rows: Iterable[Json], name: str = "amount") -> Decimal:
@@ -214,12 +212,3 @@ def _check_journal(books: Books, documents: list[Document]) -> Iterator[Found]:
     for account, debit in expected.items():
         yield from _compare(MoneyRule.JOURNAL, account, Decimal(books.accounts.get(account, 0)), debit)
     yield from _compare(MoneyRule.JOURNAL, "debits less credits", sum(map(Decimal, books.accounts.values())), 0)
-
-
-def _check_units(books: Books, documents: Iterable[Document]) -> Iterator[Found]:
-    sold = sum(
-        item["quantity"] if one.operation.kind is OperationKind.SELL else -item["quantity"]
-        for one in documents
-        for item in one.operation.request.get("items", ())
-    )
-    yield from _compare(MoneyRule.UNITS, "units sold and reserved", (books.units_sold, books.units_reserved), (sold, 0))

@@ -1,4 +1,4 @@
-"""The load of a history: buyers, cancellers, restockers, readers and cashiers, each a thread with its own client.
+"""The load of a history: buyers, cancellers, restockers, readers, cashiers, clerks and an importer, each a thread.
 
 They provoke what is hard to get right: some products are scarce, so that orders are refused; some orders are cancelled
 twice at once, or cancelled while they are fulfilled.
@@ -43,14 +43,18 @@ CANCELLED_WHILE_FULFILLED = 0.2
 WITHOUT_RETRY = 0.1
 """The part of the orders whose buyer does not retry when the outcome is unknown."""
 
+WITH_SCARCE_GOODS = 0.2
+"""The part of the cashiers' actions that are sales which may be short."""
+
 READER_PAUSE_S, RESTOCKER_PAUSE_S, CASHIER_PAUSE_S = 0.02, 0.1, 0.1
+CLERK_PAUSE_S, IMPORTER_PAUSE_S = 0.7, 3.0
 IDLE_PAUSE_S = 0.5
 """The pause when there is nothing to do, or no server answers."""
 
 
 @dataclass(frozen=True)
 class Shop:
-    """The products and users of a history; the first product is bought most. Cashiers need a `checkout`."""
+    """The products and users of a history; the first product is bought most. Staff need a `checkout`."""
 
     product_ids: tuple[str, ...]
     user_ids: tuple[str, ...]
@@ -101,11 +105,14 @@ class Workload:
     max_received_units: int = 20
     max_lines: int = 4
     cashiers: int = 4
+    clerks: int = 2
+    importers: int = 1
 
     @property
     def threads(self) -> int:
         """The number of all threads."""
-        return self.buyers + self.cancellers + self.restockers + self.readers + self.cashiers
+        staff = self.cashiers + self.clerks + self.importers
+        return self.buyers + self.cancellers + self.restockers + self.readers + staff
 
 
 @dataclass
@@ -135,6 +142,10 @@ class Traffic:
         ]
         if self.shop.checkout:
             actions += [partial(self._serve, self.shop.checkout)] * self.workload.cashiers
+            stockroom = self.shop.checkout.stockroom
+            actions += [partial(self._act_and_pause, stockroom.move_goods, CLERK_PAUSE_S)] * self.workload.clerks
+            importing = partial(self._act_and_pause, stockroom.import_products, IMPORTER_PAUSE_S)
+            actions += [importing] * self.workload.importers
         with ThreadPoolExecutor(len(actions), thread_name_prefix="shopper") as pool:
             shoppers = [pool.submit(self._repeat, number, action) for number, action in enumerate(actions)]
         for shopper in shoppers:
@@ -209,7 +220,16 @@ class Traffic:
 
     def _serve(self, checkout: Checkout, client: Client, random: Random) -> None:
         time.sleep(CASHIER_PAUSE_S)
-        checkout.act(client, random)
+        if random.random() < WITH_SCARCE_GOODS:
+            checkout.sell_scarce_goods(client, random)
+        else:
+            checkout.act(client, random)
+
+    def _act_and_pause(
+        self, act: Callable[[Client, Random], None], pause_s: float, client: Client, random: Random
+    ) -> None:
+        act(client, random)
+        self.stopped.wait(pause_s)
 
     def _read(self, client: Client, random: Random) -> None:
         time.sleep(READER_PAUSE_S)

@@ -12,6 +12,7 @@ import pytest
 
 from benchmarks.histories.checks import Rule, check
 from store_manager.app import create_app
+from tests.support import planted_goods_bugs as goods
 from tests.support import planted_money_bugs as money
 from tests.support import rushes
 from tests.support.keyspaces import own_keyspace, used
@@ -43,6 +44,12 @@ def test_shoppers_meet_a_planted_bug(plant: Plant, rule: Rule, app: Flask, tmp_p
 @pytest.mark.parametrize(("plant", "rule"), money.BUGS)
 def test_a_cashier_meets_a_planted_bug(plant, rule, app, tmp_path):
     history = money.record(app, tmp_path / "history.jsonl", money.act_at_random, plant)
+    assert rule in {breach.rule for breach in check(history)}
+
+
+@pytest.mark.parametrize(("plant", "rule"), goods.BUGS)
+def test_clerks_and_cashiers_meet_a_planted_bug(plant, rule, app, tmp_path):
+    history = money.record(app, tmp_path / "history.jsonl", goods.act_by_script, plant)
     assert rule in {breach.rule for breach in check(history)}
 
 

@@ -8,6 +8,7 @@ from store_manager.services.access import approvals
 from store_manager.services.batches import stock_lines
 from store_manager.services.common.idempotency_keys import IdempotencyKey
 from store_manager.services.orders import baskets, concessions, store_credit, unpaid_loads
+from tests.support import planted_goods_bugs as goods
 from tests.support import planted_money_bugs as money
 from tests.support.audits import find_wrong
 from tests.support.keyspaces import own_keyspace, used
@@ -51,7 +52,7 @@ def quote_without_discounts(planted):
         money.skip_a_number_after_a_closing,
         money.forget_cash_rounding,
         money.leave_refunds_out_of_the_journal,
-        money.never_restock,
+        goods.never_restock,
     ],
 )
 def test_a_few_shops_reveal_a_planted_bug(plant, database, settings, monkeypatch):

@@ -11,13 +11,13 @@ from benchmarks.histories import clients
 from benchmarks.histories.cashiers import CASH, create_checkout, read_books
 from benchmarks.histories.histories import FinalState, Journal, read_history
 from benchmarks.histories.money_checks import MoneyRule
+from benchmarks.histories.stockrooms import read_goods
 from store_manager.dao import gift_cards as card_rows
 from store_manager.dao import shifts as shift_rows
 from store_manager.models.journal import Figure
 from store_manager.services.documents import kinds
 from store_manager.services.money import bookings, gift_cards, journal, pricing, shifts
 from store_manager.services.orders import sales
-from store_manager.services.stock import reservations
 from tests.support.planted_bugs import MAX_S, InProcess
 from tests.support.tills import configured_shop
 
@@ -31,7 +31,11 @@ def record(app, path, act, plant):
             planted.setattr(clients, "RETRY_PAUSE_S", 0.0)
             plant(planted)
             act(checkout, partial(clients.Client, [lossy], history.write, Random(), retry_timeout_s=MAX_S))
-        history.close(FinalState(books=read_books([calm], checkout, history.sales)))
+        books, goods = (
+            read_books([calm], checkout, history.sales),
+            read_goods([calm], checkout.stockroom, checkout.tills),
+        )
+        history.close(FinalState(books=books, goods=goods))
     return read_history(path)
 
 
@@ -111,10 +115,6 @@ def leave_refunds_out_of_the_journal(planted):
     planted.setattr(journal, "add", lambda position, figures: figures.of(Figure.RETURNS) or add(position, figures))
 
 
-def never_restock(planted):
-    planted.setattr(reservations, "return_items", lambda *_: None)
-
-
 BUGS = [
     (repeat_a_refund, MoneyRule.ONCE),
     (repeat_a_sale, MoneyRule.RECEIPTS),
@@ -125,5 +125,4 @@ BUGS = [
     (lose_refunds_to_cards, MoneyRule.CARDS),
     (allow_an_overdraft, MoneyRule.OVERSPENT),
     (leave_refunds_out_of_the_journal, MoneyRule.JOURNAL),
-    (never_restock, MoneyRule.UNITS),
 ]
