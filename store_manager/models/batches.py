@@ -57,6 +57,8 @@ class BatchLine(StoreModel):
 
     product_id = shown(columns.UUID(), "The product; null for a customer, and if there is none")
     user_id = shown(columns.UUID(), "The customer; null for a product")
+    location = hidden(columns.Text())
+    """The location that the line names; null for the main one."""
     before = hidden(columns.Text())
     after = hidden(columns.Text())
     """The fields that the line changes, as JSON; of a customer only that there were some."""

@@ -7,8 +7,9 @@ from typing import TYPE_CHECKING, Any, ClassVar
 from flask_restx import Namespace
 from flask_restx import fields as restx
 
-from store_manager.controllers.catalogue.product_fields import DETAILS
+from store_manager.controllers.catalogue.product_fields import DETAILS, ByLocationField
 from store_manager.controllers.orders.order_inputs import items_field
+from store_manager.controllers.shop.location_fields import LocationField
 from store_manager.controllers.stock.stocks import UNIT_COST
 from store_manager.errors import BatchNotFound, FieldError, RequestInvalid, StoreError, UpgradeUnfinished
 from store_manager.http import problems
@@ -64,10 +65,12 @@ from store_manager.models.batches import (
     UNCHANGED,
     UNKNOWN,
 )
+from store_manager.models.locations import MAIN
 from store_manager.services.access.roles import CLERK, MANAGER, OWNER
 from store_manager.services.batches import runs
 from store_manager.services.batches.balance_lines import CREDIT, has_balances
 from store_manager.services.batches.previews import EXPECTED, HIDDEN
+from store_manager.services.batches.stock_lines import OTHER_STOCKS
 from store_manager.services.catalogue import products
 from store_manager.services.money.opening_balances import MAX_CODE_LENGTH
 
@@ -120,6 +123,7 @@ BATCH_LINE = Representation(
             example=CHANGED,
         ),
         **shown_fields(BatchLine, only=("product_id", "user_id")),
+        "location": LocationField("The location that the line names; otherwise `main`", required=True),
         "from": ObjectField(
             attribute="before",
             description="The changed fields, as they were; null for what is new. For customers, a batch that is read "
@@ -136,7 +140,8 @@ BATCH_LINE = Representation(
             example={"quantity": 42},
         ),
         "problem": ProblemField(
-            description="Why it was refused, or not undone: the `Problem` that a single request would return",
+            description="Why it was refused, not undone, or not counted at one of several locations: the "
+            "`Problem` that a single request would return",
             required=True,
             nullable=True,
         ),
@@ -186,6 +191,7 @@ _QUANTITY = WholeField(
     description="Units on hand", limits={"minimum": 0, "maximum": MAX_QUANTITY}, required=True, example=42
 )
 _COUNTED_AT = TimeField(description="When `quantity` was counted: the movements since then are added. By default, now")
+_LOCATION: Fields = {"location": LocationField("Where the stock is; by default `main`")}
 _PRICE = given_field(Product.column("price"))
 _EXPECTED: Fields = {
     EXPECTED: ExpectedField(
@@ -231,6 +237,12 @@ PRODUCT_BATCH = _input_of(
         "quantity": WholeField(
             description="Units on hand; replaces an existing count", limits=_QUANTITY.limits, example=42
         ),
+        **_LOCATION,
+        OTHER_STOCKS: ByLocationField(
+            Product.column("reorder_points"),
+            description="Units on hand at further locations. They count as the line's `initial_quantity` or `quantity`",
+            example={"north": 12},
+        ),
         "counted_at": _COUNTED_AT,
         **_EXPECTED,
     },
@@ -255,7 +267,7 @@ PRICE_BATCH = _input_of(
 )
 ADJUSTMENT_BATCH = _input_of(
     "Adjustment",
-    {**_PRODUCT_NAMES, **fields_on_create(LedgerMovement), **UNIT_COST},
+    {**_PRODUCT_NAMES, **fields_on_create(LedgerMovement), **UNIT_COST, **_LOCATION},
     example={"sku": "MOUSE-7", "delta": 30, "reason": "RECEIVED"},
 )
 COUNT_BATCH = _input_of(
@@ -263,6 +275,7 @@ COUNT_BATCH = _input_of(
     {
         **_PRODUCT_NAMES,
         "quantity": _QUANTITY,
+        **_LOCATION,
         "counted_at": _COUNTED_AT,
         "note": given_field(LedgerMovement.column("note"), required=False),
     },
@@ -367,6 +380,11 @@ def _check_stock_fields(lines: list[dict[str, Any]]) -> None:
     for number, line in enumerate(lines):
         if "quantity" in line or "initial_quantity" in line:
             require_operation("batch_counts")
+        else:
+            unused = [name for name in ("location", OTHER_STOCKS) if line.get(name)]
+            errors += [FieldError(f"lines[{number}].{name}", "needs initial_quantity or quantity") for name in unused]
+        if line.get("location", MAIN) in (line.get(OTHER_STOCKS) or ()):
+            errors.append(FieldError(f"lines[{number}].{OTHER_STOCKS}", "can't name the line's own location"))
         if "quantity" in line and "initial_quantity" in line:
             errors.append(FieldError(f"lines[{number}].initial_quantity", "can't be combined with quantity"))
         if "counted_at" in line and "quantity" not in line:

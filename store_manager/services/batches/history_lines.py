@@ -12,6 +12,10 @@ from store_manager.services.orders.history import PastSale
 class HistoryKind(Kind):
     """Past sales. A line whose sale is already stored has an empty `before`."""
 
+    def locations_of(self, line: Line) -> list[str]:
+        """Return the main location, where past sales count."""
+        return [line.location]
+
     def plan(self, lines: list[Line]) -> None:
         """Compare each sale with the one that is stored under its number."""
         sales = [PastSale(**line.given) for line in lines]

@@ -11,6 +11,7 @@ from uuid import UUID, uuid5
 
 from store_manager.errors import FieldError, ReferenceInvalid, RequestInvalid, StoreError
 from store_manager.models.batches import UNKNOWN, BatchLine
+from store_manager.models.locations import MAIN
 from store_manager.services.batches import steps
 from store_manager.services.catalogue import products
 from store_manager.services.common.idempotency_keys import IdempotencyKey
@@ -49,6 +50,7 @@ class Line:
     given: dict[str, Any] = field(default_factory=dict)
     product_id: UUID | None = None
     user_id: UUID | None = None
+    location: str = MAIN
     before: dict[str, Any] | None = None
     after: dict[str, Any] | None = None
     outcome: str = UNKNOWN
@@ -108,6 +110,10 @@ def fit_note(text: str) -> str:
 
 class Kind(ABC):
     """How the lines of one kind of batch are done. Each method raises as the single calls do."""
+
+    def locations_of(self, line: Line) -> Iterable[str]:  # noqa: ARG002 - most lines are about the whole chain
+        """Return where a caller must be allowed to work, to do a given line or to undo a recorded one."""
+        return ()
 
     @abstractmethod
     def plan(self, lines: list[Line]) -> None:

@@ -1,6 +1,6 @@
 """Creates the new products of a batch together, by the steps of `store_manager.services.unique.resources` (ADR 006).
 
-1. Write each draft with its first stock, by one plain write (`store_manager.dao.drafts`).
+1. Write each draft with its first stock at the main location, by one plain write (`store_manager.dao.drafts`).
 2. Claim its values. The last claim commits.
 3. Write the index rows of all products, by one statement for each partition.
 4. Make each product ACTIVE.
@@ -17,6 +17,7 @@ from typing import TYPE_CHECKING, NamedTuple
 from store_manager.dao import drafts
 from store_manager.models.batches import CREATED, UNKNOWN
 from store_manager.models.claims import ACTIVE, DRAFT
+from store_manager.models.locations import MAIN
 from store_manager.services.batches import steps, stock_lines
 from store_manager.services.catalogue import copies, rules
 from store_manager.services.catalogue.products import PRODUCTS
@@ -76,7 +77,7 @@ def create_all(batch: Batch, lines: list[Line]) -> list[Line]:
 def _write_and_claim(batch: Batch, line: Line) -> _Claimed | None:
     """Do steps 1 and 2. Return None if the product is past them, or was begun by a conditional write."""
     values = dict(line.after or {})
-    units = values.pop("quantity", None)
+    units = {line.location: values.pop("quantity", None), **values.pop(stock_lines.OTHER_STOCKS, {})}.get(MAIN)
     values = rules.complete(values, is_new=True) | {"currency": batch.currency}
     made = {"at": batch.head.created_at, "by": batch.head.created_by, "change_id": batch.operation_id_of(line, DRAFT)}
     draft = PRODUCTS.build_draft(values, batch.key_of(line), **made)

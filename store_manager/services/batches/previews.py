@@ -46,6 +46,8 @@ def require_as_previewed(line: Line) -> None:
 
 def _is_same(stored: Any, seen: Any) -> bool:
     """Compare a value with one that may have been through JSON."""
+    if isinstance(stored, dict) and isinstance(seen, dict):
+        return stored.keys() == seen.keys() and all(_is_same(value, seen[key]) for key, value in stored.items())
     with suppress(ArithmeticError, ValueError):
         if isinstance(stored, Decimal) and isinstance(seen, str):
             return stored == Decimal(seen)

@@ -3,24 +3,28 @@
 from __future__ import annotations
 
 from dataclasses import replace
+from functools import partial
 from typing import TYPE_CHECKING, Any
 
 from store_manager.errors import Conflict, FieldError, RequestInvalid
-from store_manager.models.batches import CHANGED, REFUSED, UNCHANGED
+from store_manager.models.batches import CHANGED, CREATED, REFUSED, UNCHANGED
 from store_manager.models.exposure import changeable_columns, exposure_of
+from store_manager.models.locations import MAIN
 from store_manager.models.product_details import DEFAULTS, FIXED
 from store_manager.models.products import Product
-from store_manager.services.batches import new_products, stock_lines
+from store_manager.services.batches import new_products, steps, stock_lines
 from store_manager.services.batches.lines import Batch, Line, find_products, refuse_repeated
 from store_manager.services.batches.resources import ResourceKind, changed_since_error, has_values, refuse_overtaken
+from store_manager.services.batches.stock_lines import OTHER_STOCKS
 from store_manager.services.catalogue import products, rules
+from store_manager.services.shop import shop
 from store_manager.services.stock import balances
 from store_manager.services.stock.balances import UnitsChange
 
 if TYPE_CHECKING:
     from store_manager.services.common.idempotency_keys import IdempotencyKey
 
-STOCK_FIELDS = ("quantity", "initial_quantity", "counted_at")
+STOCK_FIELDS = ("quantity", "initial_quantity", "counted_at", "location", OTHER_STOCKS)
 """The fields of a product's line that are about its stock."""
 
 MAX_PRICE = exposure_of(Product.column("price")).limits["maximum"]
@@ -38,6 +42,10 @@ class ProductKind(ResourceKind):
     required = ("name", "price")
     changeable = (*changeable_columns(Product), *FIXED)
     foreign = STOCK_FIELDS
+
+    def locations_of(self, line: Line) -> list[str]:
+        """Return where the line counts the stock."""
+        return [one.location for one in _given_counts(line)] or _planned_locations(line)
 
     def check(self, line: Line, row: Any) -> None:
         """Complete the values of a line, and raise if they don't fit together."""
@@ -62,35 +70,43 @@ class ProductKind(ResourceKind):
     def plan(self, lines: list[Line]) -> None:
         """Compare each line with its product, and with the product's stock."""
         super().plan(lines)
-        possible = [line for line in lines if line.problem is None]
-        initial = [line for line in possible if "initial_quantity" in line.given]
-        counted = balances.find_many(line.planned_id for line in initial if line.before is not None)
-        for line in initial:
-            if line.planned_id not in counted:
-                _note_units(line, UnitsChange(0, line.given["initial_quantity"]))
-        for line, expected in stock_lines.preview_units([line for line in possible if "quantity" in line.given]):
-            if line.before is None or expected.before != expected.after:
-                _note_units(line, expected)
+        counts = [one for line in lines if line.problem is None for one in _given_counts(line)]
+        by_number = {line.number: line for line in lines}
+        for location in {one.location for one in counts}:
+            initial = [one for one in counts if one.location == location and "initial_quantity" in one.given]
+            counted = balances.find_many((one.planned_id for one in initial if one.before is not None), location)
+            for one in initial:
+                if one.planned_id not in counted:
+                    _note_units(by_number[one.number], location, UnitsChange(0, one.given["initial_quantity"]))
+        for one, expected in stock_lines.preview_units([one for one in counts if "quantity" in one.given]):
+            if one.before is None or expected.before != expected.after:
+                _note_units(by_number[one.number], one.location, expected)
+        for one in counts:
+            by_number[one.number].problem = by_number[one.number].problem or one.problem
 
     def do_all(self, batch: Batch, lines: list[Line]) -> None:
         """Create the new products together, and then do the other lines one by one."""
         new, known = [line for line in lines if line.before is None], [one for one in lines if one.before is not None]
-        super().do_all(batch, new_products.create_all(batch, new) + known)
+        others = new_products.create_all(batch, new) + known
+        away = [line for line in new if line.outcome == CREATED and set(_planned_locations(line)) - {MAIN}]
+        steps.act_on_each(away, partial(_count_away_from_main, batch))
+        super().do_all(batch, others)
         for line in new:
             if line.outcome == REFUSED:  # its draft and the stock of that draft stay, but are no product
                 line.product_id = None
 
     def do(self, batch: Batch, line: Line) -> str:
-        """Create or change the product, then count its stock."""
+        """Create or change the product, then count its stocks."""
         outcome = super().do(batch, _without_stock(line))
-        if "quantity" not in (line.after or {}):
+        if not (counts := _planned_counts(line)):
             return outcome
         try:
-            _note_units(line, stock_lines.change_units(batch, line))
+            _note_units(line, counts[0].location, stock_lines.change_units(batch, counts[0]))
         except Conflict:  # the stock has changed since the plan, and a refused line must change nothing
             if outcome != UNCHANGED:
                 super().undo(batch, _without_stock(line))
             raise
+        _count_further(batch, line, counts[1:])
         return CHANGED if outcome == UNCHANGED else outcome
 
     def create(self, line: Line, batch: Batch, key: IdempotencyKey) -> Product:
@@ -99,7 +115,7 @@ class ProductKind(ResourceKind):
 
     def undo(self, batch: Batch, line: Line) -> str:
         """Restore the former values and stock; retire a new product that nobody has changed, stocked or ordered."""
-        if line.before is not None and "quantity" not in line.before:
+        if line.before is not None and not _planned_locations(line):
             return super().undo(batch, line)
         product, own = self.find_created(line), _without_stock(line)
         if product is None:  # it was retired since, or never created
@@ -107,27 +123,68 @@ class ProductKind(ResourceKind):
         if own.before is not None:
             if not (has_values(product, own.after or {}) or has_values(product, own.before)):
                 raise changed_since_error()
-            has_moved = stock_lines.undo_units(batch, line)
+            has_moved = stock_lines.undo_units(batch, [replace(line, location=one) for one in _planned_locations(line)])
             outcome = super().undo(batch, own)
             return CHANGED if has_moved else outcome
         created = dict.fromkeys(self.changeable) | DEFAULTS | (own.after or {})
         if product.updated_at != product.created_at and not has_values(product, created):
             raise changed_since_error()
-        has_moved = stock_lines.undo_units(batch, line, must_be_unused=True)
+        everywhere = [replace(line, location=one.location) for one in shop.read().all_locations]
+        has_moved = stock_lines.undo_units(batch, everywhere, must_be_unused=True)
         # Once its units are gone, it is too late to refuse. A restoration brings back what a colleague has just edited.
         products.retire(product.product_id, None if has_moved else product.version)
         return CHANGED
 
 
-def _note_units(line: Line, change: UnitsChange) -> None:
-    line.after = (line.after or {}) | {"quantity": change.after}
+def _given_counts(line: Line) -> list[Line]:
+    """Return a copy of a line for each location at which it gives the units."""
+    name = next((name for name in ("quantity", "initial_quantity") if name in line.given), None)
+    if name is None:
+        return []
+    units = {line.location: line.given[name], **(line.given.get(OTHER_STOCKS) or {})}
+    return [replace(line, location=code, given={**line.given, name: count}) for code, count in units.items()]
+
+
+def _planned_locations(line: Line) -> list[str]:
+    after = line.after or {}
+    return [*([line.location] if "quantity" in after else []), *after.get(OTHER_STOCKS, ())]
+
+
+def _planned_counts(line: Line) -> list[Line]:
+    planned = _planned_locations(line)
+    return [one for one in _given_counts(line) if one.location in planned]
+
+
+def _count_away_from_main(batch: Batch, line: Line) -> str:
+    _count_further(batch, line, [one for one in _planned_counts(line) if one.location != MAIN])
+    return CREATED
+
+
+def _count_further(batch: Batch, line: Line, counts: list[Line]) -> None:
+    """Count the stocks of a line that can no longer be refused. It gets the problem of a count that fails."""
+    for one in counts:
+        try:
+            _note_units(line, one.location, stock_lines.change_units(batch, one))
+        except Conflict as error:
+            on_hand = balances.get(line.planned_id, one.location).on_hand
+            _note_units(line, one.location, UnitsChange(on_hand, on_hand))
+            line.note_error(Conflict(f"The stock at {one.location} was not counted. {error.message}"))
+
+
+def _note_units(line: Line, location: str, change: UnitsChange) -> None:
+    def add(values: dict[str, Any], units: int) -> dict[str, Any]:
+        if location == line.location:
+            return values | {"quantity": units}
+        return values | {OTHER_STOCKS: values.get(OTHER_STOCKS, {}) | {location: units}}
+
+    line.after = add(line.after or {}, change.after)
     if line.before is not None:
-        line.before["quantity"] = change.before
+        line.before = add(line.before, change.before)
 
 
 def _without_stock(line: Line) -> Line:
     def of_product(values: dict[str, Any] | None) -> dict[str, Any] | None:
-        return values and {name: value for name, value in values.items() if name != "quantity"}
+        return values and {name: value for name, value in values.items() if name not in STOCK_FIELDS}
 
     return replace(line, before=of_product(line.before), after=of_product(line.after))
 

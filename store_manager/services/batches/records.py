@@ -14,6 +14,7 @@ from store_manager.dao import batches, changes
 from store_manager.database import context
 from store_manager.errors import DatabaseUnavailable, OutcomeUnknown, RequestInvalid
 from store_manager.models.batches import CUSTOMERS, REFUSED, UNKNOWN, BatchLine
+from store_manager.models.locations import MAIN
 from store_manager.models.order_money import read_amounts
 from store_manager.models.product_details import ProductDetails
 from store_manager.services.batches.lines import Batch, Line, Problem
@@ -68,6 +69,7 @@ def read(recorded: list[BatchLine], sent: Batch | None = None) -> Batch:
             sent.lines[row.line] if sent else Line(row.line),
             product_id=row.product_id,
             user_id=row.user_id,
+            location=row.location or MAIN,
             before=_read_values(row.before),
             after=_read_values(row.after),
             outcome=row.outcome or UNKNOWN,
@@ -92,6 +94,7 @@ def _rows_of(batch: Batch, lines: list[Line]) -> list[BatchLine]:
             line=line.number,
             product_id=line.product_id,
             user_id=line.user_id,
+            location=None if line.location == MAIN else line.location,
             before=_write_values(line.before, is_personal=is_personal),
             after=_write_values(line.after, is_personal=is_personal),
             outcome=None if line.outcome == UNKNOWN else line.outcome,

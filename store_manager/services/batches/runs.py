@@ -40,6 +40,7 @@ from store_manager.models.batches import (
     BatchLine,
 )
 from store_manager.models.changes import KEPT_DAYS
+from store_manager.models.locations import MAIN
 from store_manager.money import round_amount
 from store_manager.services.access import callers
 from store_manager.services.batches import categories, records, steps
@@ -53,6 +54,7 @@ from store_manager.services.batches.stock_lines import StockKind
 from store_manager.services.common import clocks, upgrades
 from store_manager.services.common.idempotency_keys import IdempotencyKey, derive_id
 from store_manager.services.common.pages import Page, decode_cursor, encode_cursor
+from store_manager.services.shop import locations
 
 if TYPE_CHECKING:
     from decimal import Decimal
@@ -89,7 +91,8 @@ def run(
     outcomes are what would come now. `currency` is that of the store, which new products need. A line of a
     product, a price or a customer may have the `before` of its preview as `expected` (`previews`).
 
-    Raises `DatabaseUnavailable` if nothing was begun; with a key also `KeyReused` and `KeyInUse`.
+    Raises `RequestInvalid` for an unknown or closed location, `OperationNotAllowed` for one where the caller may not
+    work, and `DatabaseUnavailable` if nothing was begun; with a key also `KeyReused` and `KeyInUse`.
     """
     if not 1 <= len(lines) <= MAX_LINES:
         raise ValueError(f"a batch of {len(lines)} lines")
@@ -99,6 +102,9 @@ def run(
     digest = _digest_of(reference, note, [line.given for line in read])  # a repeated call may have had no preview
     batch = Batch(BatchLine(kind=kind, reference=reference, note=note, request_digest=digest), read, currency)
     with context.deadline(LEASE_S):
+        for line in read:
+            for location in KINDS[kind].locations_of(line):
+                locations.resolve_allowed(location, f"lines[{line.number}].location")
         if preview:
             return _preview(batch)
         recorded = _find_first_call(batch.head, key)
@@ -143,7 +149,7 @@ def _add_percent(price: Decimal, percent: Decimal, currency: str) -> Decimal:
 def _lines_of(given: list[dict[str, Any]]) -> list[Line]:
     lines = [Line(number, dict(values), was_previewed=EXPECTED in values) for number, values in enumerate(given)]
     for line in lines:
-        line.expected = line.given.pop(EXPECTED, None)
+        line.expected, line.location = line.given.pop(EXPECTED, None), line.given.get("location") or MAIN
     return lines
 
 
@@ -241,7 +247,7 @@ def undo(batch_id: UUID) -> Batch:
     A line that can't be taken back says why in its `problem`, and is tried again by the next call. From now on the call
     that made the batch does nothing more, even if it is sent again.
 
-    Raises `BatchNotFound`, and `Contended` while another call works on the batch.
+    Raises `BatchNotFound`, `OperationNotAllowed` as `run`, and `Contended` while another call works on the batch.
     """
     with context.deadline(LEASE_S):
         recorded = rows.find(batch_id, serial=True)
@@ -254,6 +260,8 @@ def undo(batch_id: UUID) -> Batch:
             for line in batch.lines
             if line.outcome in (CREATED, CHANGED, UNKNOWN) and line.taken_back in (None, REFUSED, UNKNOWN)
         ]
+        for location in {code for line in batch.lines for code in kind.locations_of(line)}:
+            locations.require_allowed(location)
         if head.taken_back_at and not todo:
             return batch
         if head.taken_back_at is None:

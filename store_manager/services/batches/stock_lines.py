@@ -23,10 +23,11 @@ from store_manager.errors import (
     VersionStale,
 )
 from store_manager.models.batches import CHANGED, UNCHANGED
-from store_manager.models.products import Product
+from store_manager.models.locations import MAIN
 from store_manager.services.batches.lines import Batch, Kind, Line, find_products, fit_note, refuse_repeated
 from store_manager.services.common import clocks
 from store_manager.services.common.versions import ABSENT
+from store_manager.services.shop import locations
 from store_manager.services.stock import balances
 from store_manager.services.stock.balances import UNDO_REASON, UnitsChange, undo_id_of
 from store_manager.services.stock.rules import Action, Operation
@@ -37,9 +38,16 @@ if TYPE_CHECKING:
     from store_manager.models.products import Product
     from store_manager.models.stocks import MovementColumns
 
+OTHER_STOCKS = "other_stocks"
+"""The field of a product's line that has its units at further locations."""
+
 
 class StockKind(Kind):
     """Counts, or adjustments."""
+
+    def locations_of(self, line: Line) -> list[str]:
+        """Return the location of the stock."""
+        return [line.location]
 
     def plan(self, lines: list[Line]) -> None:
         """Find the products."""
@@ -50,7 +58,7 @@ class StockKind(Kind):
                     balances.require_tracked(product)
                 except ReferenceInvalid as error:
                     line.note_error(error)
-        refuse_repeated(lines, lambda line: [] if "delta" in line.given else [line.product_id])
+        refuse_repeated(lines, lambda line: [] if "delta" in line.given else [(line.product_id, line.location)])
 
     def preview(self, lines: list[Line]) -> None:
         """Compare the lines with the present balances, one after the other."""
@@ -63,7 +71,7 @@ class StockKind(Kind):
 
     def undo(self, batch: Batch, line: Line) -> str:
         """Add the units that the line removed, or remove those that it added; sales since then stay."""
-        return CHANGED if undo_units(batch, line) else UNCHANGED
+        return CHANGED if undo_units(batch, [line]) else UNCHANGED
 
 
 def _note_units(line: Line, done: UnitsChange) -> str:
@@ -73,36 +81,44 @@ def _note_units(line: Line, done: UnitsChange) -> str:
 
 def preview_units(lines: list[Line]) -> list[tuple[Line, UnitsChange]]:
     """Return the lines that could be done now with their changes, and note the problem of the others."""
-    operations = []
+    by_location: dict[str, list[tuple[Line, Operation]]] = {}
     for line in lines:
         try:
-            operations.append((line.planned_id, replace(_operation_of(line, uuid4()), expected_version=None)))
+            operation = replace(_operation_of(line, uuid4()), expected_version=None)
+            by_location.setdefault(line.location, []).append((line, operation))
         except (Conflict, RequestInvalid) as error:
             line.note_error(error)
-    possible, accepted = [line for line in lines if line.problem is None], []
-    for line, expected in zip(possible, balances.preview_changes(operations), strict=True):
-        if isinstance(expected, StoreError):
-            line.note_error(expected)
-        else:
-            accepted.append((line, expected))
+    accepted = []
+    for location, possible in by_location.items():
+        changes = balances.preview_changes([(line.planned_id, operation) for line, operation in possible], location)
+        for (line, _), expected in zip(possible, changes, strict=True):
+            if isinstance(expected, StoreError):
+                line.note_error(expected)
+            else:
+                accepted.append((line, expected))
     return accepted
 
 
 def change_units(batch: Batch, line: Line) -> UnitsChange:
     """Count or adjust the stock of a line's product, once. An initial quantity leaves an existing stock as it is."""
-    operation_id, head = batch.operation_id_of(line), batch.head
+    operation_id, head, key = _movement_id_of(batch, line), batch.head, line.planned_id
     # The record of an operation expires in days, and a batch may be sent again later. Its movement stays.
-    if line.was_tried and (done := balances.find_units_change(line.planned_id, operation_id, since=head.created_at)):
+    if line.was_tried and (done := balances.find_units_change(key, operation_id, line.location, since=head.created_at)):
         return done
     for _ in conditional.attempts():
         operation = _operation_of(line, operation_id)
         note = line.given.get("note") or batch.describe()
         with suppress(VersionStale):
-            return balances.change_units(line.planned_id, replace(operation, note=note, digest=head.request_digest))
+            return balances.change_units(key, replace(operation, note=note, digest=head.request_digest), line.location)
         if "initial_quantity" in line.given:
-            on_hand = balances.get(line.planned_id).on_hand
+            on_hand = balances.get(key, line.location).on_hand
             return UnitsChange(on_hand, on_hand)
     raise _contended_error()
+
+
+def _movement_id_of(batch: Batch, line: Line) -> UUID:
+    """Return the id of a line's movement. The line of a product may make one at each location."""
+    return batch.operation_id_of(line, "" if line.location == MAIN else line.location)
 
 
 def build_first_count(batch: Batch, line: Line, product: Product, units: int) -> balances.FirstCount:
@@ -128,7 +144,7 @@ def _operation_of(line: Line, operation_id: UUID) -> Operation:
         return Operation(Action.COUNT, operation_id, given["quantity"])
     if counted_at > clocks.now() + clocks.USUAL_SKEW:
         raise RequestInvalid("The time of the count is in the future.", [FieldError("counted_at", "is in the future")])
-    stock = balances.find(line.planned_id, serial=True)
+    stock = balances.find(line.planned_id, line.location, serial=True)
     later = _standing([one for one in balances.read_back(stock, since=counted_at) if one.created_at > counted_at])
     moved = [one for one in _without_earlier_sales(later, counted_at) if one.reason != Action.COUNT]
     quantity = given["quantity"] + sum(one.delta for one in moved)
@@ -152,43 +168,58 @@ def _without_earlier_sales(movements: list[MovementColumns], counted_at: datetim
     return [one for one in movements if one.order_id not in earlier or one.reason == Action.RETURN]
 
 
-def undo_units(batch: Batch, line: Line, *, must_be_unused: bool = False) -> bool:
-    """Undo the movement of a line, once; return False if the line moved no units.
+def undo_units(batch: Batch, lines: list[Line], *, must_be_unused: bool = False) -> bool:
+    """Undo the movements of a line, once; return False if it moved no units. `lines` has it for each location.
 
-    Raises `Conflict` if the stock was counted later, and with `must_be_unused` if others have stocked or ordered the
-    product.
+    Raises `Conflict` if a stock was counted later, and with `must_be_unused` if others have stocked or ordered the
+    product. Raises `RequestInvalid` if its location is closed.
     """
-    operation_id = batch.operation_id_of(line)
-    undo_ids = (undo_id_of(operation_id), batch.operation_id_of(line, UNDO_REASON))  # older releases used the second
+    for line in lines[1:]:  # a refusal must come before the first change
+        _plan_undo(batch, line, must_be_unused=must_be_unused)
+    moved = [_undo_movement(batch, line, must_be_unused=must_be_unused) for line in lines]
+    return any(moved)
+
+
+def _undo_movement(batch: Batch, line: Line, *, must_be_unused: bool) -> bool:
     for _ in conditional.attempts():
-        stock = balances.find(line.planned_id, serial=True)
-        if stock is None:
-            return False
-        movements = list(balances.read_back(stock, since=batch.head.created_at - clocks.USUAL_SKEW))
-        is_undone = any(one.movement_id in undo_ids for one in movements)
-        delta = 0 if is_undone else sum(one.delta for one in movements if one.movement_id == operation_id)
-        if must_be_unused and (stock.on_hand != delta or any(one.order_id for one in movements)):
-            raise Conflict("This product was stocked or ordered since; nothing was changed.")
-        if not delta:
-            return is_undone
-        _require_no_count(_standing(list(takewhile(lambda one: one.movement_id != operation_id, movements))))
-        own_ids = {batch.operation_id_of(one) for one in batch.lines if one.product_id == line.product_id}
-        if delta < 0 and stock.available < sum(one.delta for one in _standing(movements) if one.movement_id in own_ids):
-            raise Conflict("Too few units are left to undo the other lines of this product; nothing was changed.")
-        operation = Operation(
-            Action.ADJUST,
-            undo_ids[0],
-            -delta,
-            reason=UNDO_REASON,
-            note=fit_note(f"Taken back: {batch.describe() or batch.head.batch_id}"),
-            expected_version=stock.version,
-            value=next(one.moved_value for one in movements if one.movement_id == operation_id),
-            digest=batch.head.request_digest,
-        )
+        operation = _plan_undo(batch, line, must_be_unused=must_be_unused)
+        if isinstance(operation, bool):
+            return operation
         with suppress(VersionStale):
-            balances.change_units(line.planned_id, operation)
+            balances.change_units(line.planned_id, operation, line.location)
             return True
     raise _contended_error()
+
+
+def _plan_undo(batch: Batch, line: Line, *, must_be_unused: bool) -> Operation | bool:
+    """Return the operation that undoes a line. If none is needed, tell whether the line was undone before."""
+    operation_id = _movement_id_of(batch, line)
+    undo_ids = (undo_id_of(operation_id), batch.operation_id_of(line, UNDO_REASON))  # older releases used the second
+    stock = balances.find(line.planned_id, line.location, serial=True)
+    if stock is None:
+        return False
+    movements = list(balances.read_back(stock, since=batch.head.created_at - clocks.USUAL_SKEW))
+    is_undone = any(one.movement_id in undo_ids for one in movements)
+    delta = 0 if is_undone else sum(one.delta for one in movements if one.movement_id == operation_id)
+    if must_be_unused and (stock.on_hand != delta or any(one.order_id for one in movements)):
+        raise Conflict("This product was stocked or ordered since; nothing was changed.")
+    if not delta:
+        return is_undone
+    locations.resolve(line.location)
+    _require_no_count(_standing(list(takewhile(lambda one: one.movement_id != operation_id, movements))))
+    own_ids = {_movement_id_of(batch, one) for one in batch.lines if one.product_id == line.product_id}
+    if delta < 0 and stock.available < sum(one.delta for one in _standing(movements) if one.movement_id in own_ids):
+        raise Conflict("Too few units are left to undo the other lines of this product; nothing was changed.")
+    return Operation(
+        Action.ADJUST,
+        undo_ids[0],
+        -delta,
+        reason=UNDO_REASON,
+        note=fit_note(f"Taken back: {batch.describe() or batch.head.batch_id}"),
+        expected_version=stock.version,
+        value=next(one.moved_value for one in movements if one.movement_id == operation_id),
+        digest=batch.head.request_digest,
+    )
 
 
 def _standing(movements: list[MovementColumns]) -> list[MovementColumns]:
