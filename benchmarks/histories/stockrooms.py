@@ -102,7 +102,7 @@ class Stockroom:
             }
             for _ in range(LINES_PER_IMPORT)
         ]
-        told = client.import_products(lines, **_choose_sending(random)).response.get("lines", ())
+        told = client.import_products(lines, **_choose_sending(random)).response.get("lines") or ()
         for line, one in zip(lines[: LINES_PER_IMPORT // 2], told, strict=False):
             if one["outcome"] == "created":
                 self.imported.append((one["product_id"], line["initial_quantity"]))

@@ -6,6 +6,7 @@ No test of `make test`, which does not find it by its name: `make drill`.
 from __future__ import annotations
 
 from functools import partial
+from random import Random
 from typing import TYPE_CHECKING
 
 import pytest
@@ -56,6 +57,21 @@ def test_clerks_and_cashiers_meet_a_planted_bug(plant, rule, app, tmp_path):
 def test_competing_cashiers_keep_every_rule(app, tmp_path):
     def compete(checkout, new_client):
         at_once(*(partial(money.act_at_random, checkout, new_client, seed) for seed in range(3)))
+
+    assert check(money.record(app, tmp_path / "history.jsonl", compete, lambda _: None)) == []
+
+
+def test_competing_clerks_and_cashiers_keep_every_rule(app, tmp_path):
+    def work(acts, client, seed):
+        random = Random(seed)
+        for act in acts:
+            act(client, random)
+
+    def compete(checkout, new_client):
+        stockroom = checkout.stockroom
+        selling = [stockroom.import_products, *[checkout.sell_scarce_goods, checkout.act] * 5] * 3
+        roles = [[stockroom.move_goods] * 40, selling] * 2
+        at_once(*(partial(work, acts, new_client(), seed) for seed, acts in enumerate(roles)))
 
     assert check(money.record(app, tmp_path / "history.jsonl", compete, lambda _: None)) == []
 

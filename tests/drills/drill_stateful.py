@@ -53,6 +53,13 @@ def quote_without_discounts(planted):
         money.forget_cash_rounding,
         money.leave_refunds_out_of_the_journal,
         goods.never_restock,
+        goods.restock_where_it_was_sold,
+        goods.round_the_average_down,
+        goods.never_put_back,
+        goods.repeat_a_step,
+        goods.receive_twice,
+        goods.lose_a_cent_in_transit,
+        goods.forget_the_freight,
     ],
 )
 def test_a_few_shops_reveal_a_planted_bug(plant, database, settings, monkeypatch):

@@ -29,3 +29,4 @@ def test_the_store_agrees_with_the_model_and_the_audit_is_clean(own, database):
         results = machine.run(own, database)
         assert find_wrong() == []
     assert {name for name, code in results if not code} == {method.__name__ for method, _ in machine.ACTIONS}
+    assert len({name for name, code in results if code == "CRASH"}) == 3

@@ -16,11 +16,19 @@ from hypothesis.internal.conjecture.providers import HypothesisProvider
 from hypothesis.stateful import RuleBasedStateMachine, initialize, invariant, rule, run_state_machine_as_test
 
 from store_manager.app import create_app
+from store_manager.dao import consignments, orders
+from store_manager.services.common import clocks
+from store_manager.services.consignments import settling
+from store_manager.services.orders import recovery
+from tests.support.crashes import CrashError
 from tests.support.owners import made, sign_in
-from tests.support.stateful.model import CREDIT, GIFT_CARD, Product, RefusedError, Shop, cents
+from tests.support.stateful.amounts import RefusedError, cents
+from tests.support.stateful.goods import LOCATIONS, MAIN, NORTH, Lot, Purchase, Transfer
+from tests.support.stateful.model import CREDIT, GIFT_CARD, Product, Shop
 from tests.support.tills import configured_shop
 
 PRICES = ("3.37", "19.99", "0.10", "7.45", "0.01")
+COSTS, UNIT_COSTS = ("1.13", "0.07", "12.50"), ("0.3333", "2.035", "17.00", "0.00")
 RATES = {
     "quebec": {"standard": {"GST": 5, "QST": Fraction("9.975")}, "reduced": {"GST": 5}, "zero": {}},
     "france": {"standard": {"VAT20": 20}, "reduced": {"VAT5.5": Fraction("5.5")}, "zero": {}},
@@ -75,6 +83,30 @@ def order_action(weight, fits):
     return declare
 
 
+def document_action(weight, fits):
+    """Declare an action on a transfer or a purchase order, as `order_action` does."""
+
+    def declare(method):
+        def act(self):
+            numbers = [number for number, document in enumerate(self.model.documents) if fits(document)]
+            kind = type(self.model.documents[numbers[-1]])
+            others = [number for number, document in enumerate(self.model.documents) if isinstance(document, kind)]
+            method(self, self.pick(*(others if self.one_in(6) else numbers[-2:])))
+
+        act.__name__ = method.__name__
+        return action(weight, lambda self: any(map(fits, self.model.documents)))(act)
+
+    return declare
+
+
+def is_on_the_way(kind):
+    return lambda document: isinstance(document, kind) and document.status == "SENT"
+
+
+def has_arrived_from_supplier(document):
+    return isinstance(document, Purchase) and any(document.lot("arrived", key).units for key in document.ordered)
+
+
 def is_returnable(order):
     return any(line.product_id and line.handed_over > line.returned for line in order.lines)
 
@@ -91,7 +123,7 @@ class StoreMachine(RuleBasedStateMachine):
     def __init__(self, callers, results):
         super().__init__()
         self.callers, self.results = callers, results
-        self.order_ids, self.batch_ids, self.keyed_requests = [], [], []
+        self.order_ids, self.batch_ids, self.document_paths, self.keyed_requests = [], [], [], []
         self.offsets = Random(0)
         self.cleanup, self.is_between_steps = ExitStack(), False
 
@@ -100,12 +132,18 @@ class StoreMachine(RuleBasedStateMachine):
         self.data, post = data, self.callers[0].post
         preset, is_exempt, products = self.pick(*RATES), self.one_in(5), {}
         self.till = self.cleanup.enter_context(configured_shop(preset))
+        made(post("/locations", json={"location": NORTH, "name": "North"}))
+        self.supplier_id = made(post("/suppliers", json={"name": uuid4().hex}))["supplier_id"]
         for tax_class, rates in RATES[preset].items():
             values = {"sku": uuid4().hex, "name": "Pen", "price": self.pick(*PRICES), "tax_class": tax_class}
             values |= {"unit": "g", "price_per": 4} if tax_class == "reduced" else {}
-            product_id = made(post("/products", json=values))["product_id"]
-            made(post("/stocks", json={"product_id": product_id, "quantity": 20}))
-            products[product_id] = Product(cents(values["price"]), rates, 20, values.get("price_per", 1))
+            prices, cost = {NORTH: "4.44"} if tax_class == "standard" else {}, self.pick(*COSTS)
+            product_id = made(post("/products", json=values | {"cost": cost, "prices": prices}))["product_id"]
+            product = products[product_id] = Product(cents(values["price"]), rates, values.get("price_per", 1))
+            product.prices = {location: cents(price) for location, price in prices.items()}
+            for location, units in ((MAIN, 20), (NORTH, 12)):
+                made(post(f"/stocks?location={location}", json={"product_id": product_id, "quantity": units}))
+                product.count_first(location, units, cost)
         customer = {"name": "Zoé", "email": f"{uuid4().hex}@example.ca", "tax_exemption": "Yes" if is_exempt else None}
         self.user_id, self.card = made(post("/users", json=customer))["user_id"], made(post("/gift-cards"))
         self.first_day = datetime.now(UTC).date() - timedelta(days=1)
@@ -127,8 +165,11 @@ class StoreMachine(RuleBasedStateMachine):
     def get(self, path):
         return made(self.callers[0].get(path))
 
-    def send(self, method, path, body, predict):
-        """Send a request, and apply it to the model. Return the response's body, or None if both refuse it."""
+    def send(self, method, path, body, predict, *, interrupt=None):
+        """Send a request, and apply it to the model. Return the response's body, or None if both refuse it.
+
+        `interrupt` first makes an attempt at the request that dies.
+        """
         after, code = deepcopy(self.model), None
         try:
             predict(after, body)
@@ -139,6 +180,8 @@ class StoreMachine(RuleBasedStateMachine):
         if method == "POST" and not path.endswith("/closing"):
             request["headers"] = {"Idempotency-Key": self.pick(str(uuid4()), f"own-{uuid4().hex[:12]}")}
         hypothesis.note(f"{method} {path} {body}: {code or 'success'}")
+        if interrupt and not code:
+            interrupt(caller, request)
         response = caller.open(**request)
         assert response.json.get("code") == code, response.text
         self.results[self.action.__name__, code] += 1
@@ -159,6 +202,51 @@ class StoreMachine(RuleBasedStateMachine):
             expected = None, None
         assert found == expected, response.text
         self.results["repeat_an_old_request", found[0]] += 1
+
+    def crash(self, caller, request, module, name):
+        """Let a request die where it calls a function. Return the first argument of that call."""
+        hypothesis.note(f"dies in {name}")
+        with patch.object(module, name, side_effect=CrashError) as planted:
+            assert caller.open(**request).status_code >= 500
+        self.results[f"crash in {name}", "CRASH"] += 1
+        return planted.call_args.args[0]
+
+    def interrupt_sale(self, caller, request):
+        """Let the same sale die before its decision. Recovery must give back its units, their value and its debits."""
+        order = self.crash(caller, request | {"headers": {}}, orders, "complete_sale")
+        recovery.finish_placing(order.head.order_id, pending_before=clocks.now() + timedelta(hours=1))
+
+    def interrupt_step(self, caller, request):
+        """Let a step die before or after it moves the stock. Recovery or the repeated request finishes it."""
+        if self.one_in(2):
+            document_id = self.crash(caller, request, settling, "move_stock").row.consignment_id
+        else:
+            document_id = self.crash(caller, request, consignments, "mark_settled").head.consignment_id
+        if self.one_in(2):
+            settling.finish(document_id)
+
+    def make_step(self, number, suffix, body, name):
+        """Send a step of a document, which the model's document makes by the method of this name."""
+        path, interrupt = (
+            self.document_paths[number],
+            self.interrupt_step if name != "close" and self.one_in(3) else None,
+        )
+
+        def predict(shop, body):
+            getattr(shop.documents[number], name)(shop, body)
+
+        shown = self.send("POST", f"{path}/{suffix}", body, predict, interrupt=interrupt)
+        self.compare_document(number, shown or self.get(path))
+
+    def compare_document(self, number, shown):
+        document = self.model.documents[number]
+        found = {
+            (name, line["product_id"]): Lot(line[name], cents(line[f"{name}_value"]))
+            for line in shown["items"]
+            for name in document.SHOWN
+        }
+        expected = {(name, key): document.lot(name, key) for key in document.ordered for name in document.SHOWN}
+        assert (shown["status"], found) == (document.status, expected)
 
     def send_for_order(self, number, method, suffix, body, predict):
         path = f"/orders/{self.order_ids[number]}"
@@ -189,8 +277,11 @@ class StoreMachine(RuleBasedStateMachine):
     def stocks_cards_and_till_agree(self):
         model = self.model
         for product_id, product in model.products.items():
-            stock = self.get(f"/stocks/{product_id}")
-            assert (stock["quantity"], stock["reserved"]) == (product.on_hand, model.reserved(product_id))
+            stocks = self.get(f"/stocks/{product_id}/locations")["stocks"]
+            assert {one["location"]: (one["quantity"], one["reserved"], cents(one["value"])) for one in stocks} == {
+                location: (stock.units, model.reserved(product_id, location), stock.value)
+                for location, stock in product.stocks.items()
+            }
         for account, name in ((GIFT_CARD, {"code": self.card["code"]}), (CREDIT, {"user_id": self.user_id})):
             card = made(self.callers[0].post("/gift-cards/lookup", json=name))
             assert cents(card["balance"]) == -model.accounts[account] >= 0, account
@@ -200,7 +291,7 @@ class StoreMachine(RuleBasedStateMachine):
 
     def read_accounts(self):
         accounts = Counter()
-        for line in self.get(f"/orders/reports/journal?per=day&from={self.first_day}")["lines"]:
+        for line in self.get(f"/orders/reports/journal?location=all&per=day&from={self.first_day}")["lines"]:
             accounts[line["account"]] += cents(line["debit"]) - cents(line["credit"])
         return accounts
 
@@ -255,6 +346,20 @@ class StoreMachine(RuleBasedStateMachine):
     def some_till(self):
         return {} if self.one_in(4) else {"till": self.till}
 
+    def some_place(self):
+        """Return a till, which stands at `main`, or a location, or neither."""
+        return {"location": self.pick(NORTH, NORTH, MAIN)} if self.one_in(3) else self.some_till()
+
+    def some_way_back(self):
+        return self.some_place() | ({"method": "STORE_CREDIT"} if self.one_in(3) else {})
+
+    def some_goods(self, product_ids, *quantities):
+        return [{"product_id": product_id, "quantity": self.pick(*quantities)} for product_id in product_ids]
+
+    def some_of_document(self, number):
+        ordered = list(self.model.documents[number].ordered)
+        return {"items": self.some_goods(self.pick(ordered, ordered[-1:]), 1, 2, 3)}
+
     def some_payout(self):
         return self.some_till() | ({"method": "STORE_CREDIT"} if self.one_in(3) else {})
 
@@ -273,14 +378,16 @@ class StoreMachine(RuleBasedStateMachine):
 
     def some_change(self, kind):
         if kind == "adjustments":
-            return {"delta": self.pick(12, 5, -2, -15), "reason": "CORRECTION"}
+            delta = self.pick(12, 5, -2, -15)
+            cost = {"unit_cost": self.pick(*UNIT_COSTS)} if delta > 0 and self.one_in(2) else {}
+            return {"delta": delta, "reason": "RECEIVED" if cost else "CORRECTION"} | cost
         return {"quantity": self.pick(30, 20, 2)} if kind == "counts" else {"price": self.pick(*PRICES)}
 
     # Actions
 
-    def quote_and_send(self, path, basket, rest, predict):
-        quote = self.callers[0].post("/orders/quote", json=basket).json
-        if shown := self.send("POST", path, basket | rest, predict):
+    def quote_and_send(self, path, basket, rest, predict, **options):
+        quote = self.callers[0].post("/orders/quote", json=basket | {"location": rest.get("location", MAIN)}).json
+        if shown := self.send("POST", path, basket | rest, predict, **options):
             self.add_order(shown)
             assert (prices_of(quote), quote["taxes"]) == (prices_of(shown), shown["taxes"])
         return shown
@@ -288,19 +395,20 @@ class StoreMachine(RuleBasedStateMachine):
     @action(3)
     def sell(self):
         loads = self.pick({}, {"gift_cards": [{"code": self.card["code"], "amount": "5.00"}]})
-        rest = {"payments": [*self.pick([], [self.partial_payment()]), self.last_payment()]} | self.some_till()
-        if sale := self.quote_and_send("/sales", self.some_basket() | loads, rest, Shop.sell):
+        rest = {"payments": [*self.pick([], [self.partial_payment()]), self.last_payment()]} | self.some_place()
+        interrupt = self.interrupt_sale if self.one_in(3) else None
+        if sale := self.quote_and_send("/sales", self.some_basket() | loads, rest, Shop.sell, interrupt=interrupt):
             assert sale["receipt_number"] == (len(self.model.receipts) if "till" in rest else None)
 
     @action()
     def sell_offline(self):
         basket = {"user_id": self.user_id, "items": self.items_of(self.some_products())}
         rest = {"payments": [self.last_payment()], "sold_at": (datetime.now(UTC) - timedelta(hours=1)).isoformat()}
-        self.quote_and_send("/sales", basket, rest | self.some_till(), Shop.sell)
+        self.quote_and_send("/sales", basket, rest | self.some_place(), Shop.sell)
 
     @action(3)
     def place(self):
-        self.quote_and_send("/orders", self.some_basket(), {}, Shop.place)
+        self.quote_and_send("/orders", self.some_basket(), self.pick({}, {}, {"location": NORTH}), Shop.place)
 
     @order_action(3, lambda order: order.status == "CONFIRMED" and not order.paid)
     def change_items(self, number):
@@ -330,7 +438,7 @@ class StoreMachine(RuleBasedStateMachine):
     def take_back(self, number):
         less = {"refund": self.pick("1.01", "0.00")} if self.one_in(5) else {}
         item = self.some_units(number, by_line=bool(less)) | {"restock": not self.one_in(3)}
-        self.send_for_order(number, "POST", "/returns", {"items": [item]} | less | self.some_payout(), Shop.take_back)
+        self.send_for_order(number, "POST", "/returns", {"items": [item]} | less | self.some_way_back(), Shop.take_back)
 
     @order_action(2, is_returnable)
     def refund_without_units(self, number):
@@ -340,7 +448,7 @@ class StoreMachine(RuleBasedStateMachine):
     @order_action(2, is_returnable)
     def exchange(self, number):
         returned = self.some_units(number) | {"restock": not self.one_in(3)}
-        body = {"returned": [returned], "items": self.items_of(self.some_products()[:1])} | self.some_payout()
+        body = {"returned": [returned], "items": self.items_of(self.some_products()[:1])} | self.some_way_back()
         body |= {} if self.one_in(3) else {"payments": [self.last_payment()]}
         if shown := self.send_for_order(number, "POST", "/exchanges", body, Shop.exchange):
             self.add_order(shown["sale"])
@@ -348,7 +456,7 @@ class StoreMachine(RuleBasedStateMachine):
     @action()
     def return_without_order(self):
         items = [item | {"restock": not self.one_in(3)} for item in self.items_of(self.some_products())]
-        body = {"user_id": self.user_id, "items": items, "method": "CARD"} | self.some_payout()
+        body = {"user_id": self.user_id, "items": items, "method": "CARD"} | self.some_way_back()
         self.send("POST", "/returns", body, Shop.return_without_order)
 
     @action()
@@ -362,7 +470,50 @@ class StoreMachine(RuleBasedStateMachine):
         values = self.some_change(kind)
         line = {"product_id": product_id} | values
         path, body = ("/stocks", line) if kind == "counts" else (f"/stocks/{product_id}/adjustments", values)
-        self.send("POST", path, body, lambda shop, _: shop.change_stock(kind, line))
+        location = self.pick(*LOCATIONS)
+        self.send("POST", f"{path}?location={location}", body, lambda shop, _: shop.change_stock(kind, line, location))
+
+    @action()
+    def revalue(self):
+        key, location = self.pick(*self.model.products), self.pick(*LOCATIONS)
+        path, body = f"/stocks/{key}/revaluations?location={location}", {"unit_cost": self.pick(*UNIT_COSTS)}
+        self.send("POST", path, body, lambda shop, _: shop.revalue(key, location, body))
+
+    def draft_and_dispatch(self, path, id_name, body, predict):
+        self.document_paths.append(f"{path}/{self.send('POST', path, body, predict)[id_name]}")
+        if not self.one_in(8):
+            self.make_step(-1, "dispatch", None, "dispatch")
+
+    @action(2)
+    def transfer(self):
+        source, destination = self.pick(LOCATIONS, LOCATIONS[::-1])
+        body = {"from": source, "to": destination, "items": self.some_goods(self.some_products(), 3, 4, 7)}
+        self.draft_and_dispatch("/transfers", "transfer_id", body, Shop.draft_transfer)
+
+    @action(2)
+    def buy(self):
+        cost = {"unit_cost": self.pick(*UNIT_COSTS)}
+        items = [item | cost for item in self.some_goods(self.some_products(), 3, 4, 7)]
+        body = {"supplier_id": self.supplier_id, "location": self.pick(*LOCATIONS), "items": items}
+        self.draft_and_dispatch("/purchase-orders", "purchase_order_id", body, Shop.draft_purchase)
+
+    @document_action(3, is_on_the_way(Transfer))
+    def receive_a_transfer(self, number):
+        recall = {"location": self.model.documents[number].source} if self.one_in(4) else {}
+        self.make_step(number, "arrivals", self.some_of_document(number) | recall, "receive")
+
+    @document_action(3, is_on_the_way(Purchase))
+    def receive_a_purchase(self, number):
+        more = self.pick({}, {"freight": "1.01"}, {"freight": "0.07", "allow_more": True})
+        self.make_step(number, "arrivals", self.some_of_document(number) | more, "receive")
+
+    @document_action(2, has_arrived_from_supplier)
+    def return_to_the_supplier(self, number):
+        self.make_step(number, "returns", self.some_of_document(number), "send_back")
+
+    @document_action(2, lambda document: document.status != "CLOSED")
+    def close_a_document(self, number):
+        self.make_step(number, "closing", None, "close")
 
     @action(3)
     def run_batch(self):

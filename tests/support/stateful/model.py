@@ -1,44 +1,18 @@
-"""A shop in memory, with one till, one gift card and one customer. It imports nothing from the store.
+"""A shop in memory, with two locations, one till at `main`, one gift card and one customer.
 
-Amounts are whole cents. The methods take the bodies of the API's requests. A method that raises `RefusedError` may
-leave the model half changed, so the caller works on a copy.
+It imports nothing from the store. Amounts are whole cents. The methods take the bodies of the API's requests. A method
+that raises `RefusedError` may leave the model half changed, so the caller works on a copy.
 """
 
 from collections import Counter
 from dataclasses import dataclass, field
 from fractions import Fraction
-from math import floor
+
+from tests.support.stateful.amounts import cents, require, rounded, spread
+from tests.support.stateful.goods import LOCATIONS, MAIN, Lot, Purchase, Stock, Transfer, units_of
 
 INVALID, CONFLICT, NO_BALANCE = "REQUEST_INVALID", "ORDER_STATE_CONFLICT", "INSUFFICIENT_BALANCE"
 CASH, GIFT_CARD, CREDIT = "payments:CASH", "gift_cards", "store_credit"
-
-
-class RefusedError(Exception):
-    """The store must refuse the request with this code."""
-
-
-def require(condition, code):
-    if not condition:
-        raise RefusedError(code)
-
-
-def cents(amount):
-    exact = Fraction(amount) * 100
-    assert exact.denominator == 1, amount
-    return int(exact)
-
-
-def rounded(value, step=1):
-    return floor(Fraction(value) / step + Fraction(1, 2)) * step
-
-
-def spread(amount, weights):
-    """Split an amount by the largest remainder method."""
-    exact = [Fraction(amount * weight, sum(weights) or 1) for weight in weights]
-    parts = [floor(one) for one in exact]
-    while sum(parts) < amount:
-        parts[max(range(len(parts)), key=lambda index: exact[index] - parts[index])] += 1
-    return parts
 
 
 @dataclass(eq=False)
@@ -51,21 +25,27 @@ class Change:
     after: int
     outcome: str
     taken_back: str | None = None
+    value: int = 0  # of the units that it moved
 
 
 @dataclass
 class Product:
     price: int
     rates: dict
-    on_hand: int
     price_per: int = 1  # more for a product that is sold by the gram
     sale_price: int | None = None
-    was_counted: bool = False  # after its first count
-    changes: list = field(default_factory=list)  # those that were not undone
+    prices: dict = field(default_factory=dict)  # by location
+    stocks: dict = field(default_factory=dict)
 
-    @property
-    def charged(self):
-        return min(self.sale_price or self.price, self.price)
+    def charged(self, location):
+        price = self.prices.get(location, self.price)
+        return min(self.sale_price or price, price)
+
+    def value_at(self, unit_cost, units):
+        return rounded(Fraction(unit_cost) * 100 * units / self.price_per)
+
+    def count_first(self, location, units, cost):
+        self.stocks[location] = Stock(units, self.value_at(cost, units), Fraction(cents(cost), self.price_per))
 
 
 @dataclass
@@ -100,9 +80,12 @@ class Payment:
 class Order:
     lines: list
     discounts: list
+    location: str
     status: str = "CONFIRMED"
     payments: list = field(default_factory=list)
     cash_paid_out: int = 0
+    handed_over: dict = field(default_factory=dict)  # by product, the lot that left in parts and has not come back
+    fulfilled: dict = field(default_factory=dict)  # what left at the end; a return uses it only if it must
 
     @property
     def total(self):
@@ -125,6 +108,7 @@ class Shop:
     is_exempt: bool
     orders: list = field(default_factory=list)
     batches: list = field(default_factory=list)
+    documents: list = field(default_factory=list)
     undone_batches: set = field(default_factory=set)
     accounts: Counter = field(default_factory=Counter)  # debits less credits
     receipts: list = field(default_factory=list)  # the shift and the amount of each
@@ -134,33 +118,43 @@ class Shop:
 
     # Stock and batches
 
-    def reserved(self, product_id):
-        lines = (line for order in self.orders if order.status != "CANCELLED" for line in order.lines)
-        return sum(line.waiting for line in lines if line.product_id == product_id)
+    def stock(self, product_id, location=MAIN):
+        return self.products[product_id].stocks[location]
 
-    def available(self, product_id):
-        return self.products[product_id].on_hand - self.reserved(product_id)
+    def reserved(self, product_id, location=MAIN):
+        orders = (order for order in self.orders if order.status != "CANCELLED" and order.location == location)
+        return sum(line.waiting for order in orders for line in order.lines if line.product_id == product_id)
+
+    def available(self, product_id, location=MAIN):
+        return self.stock(product_id, location).units - self.reserved(product_id, location)
 
     def require_stock(self):
-        require(all(self.available(product_id) >= 0 for product_id in self.products), "STOCK_SHORT")
+        require(all(self.available(key, place) >= 0 for key in self.products for place in LOCATIONS), "STOCK_SHORT")
 
-    def change(self, kind, line):
+    def change(self, kind, line, location=MAIN):
         product_id = line["product_id"]
-        product = self.products[product_id]
+        product, stock = self.products[product_id], self.stock(product_id, location)
         if kind == "prices":
-            before, after = product.price, cents(line["price"])
-            product.price = after
-        else:
-            before, after = product.on_hand, line["quantity"] if kind == "counts" else product.on_hand + line["delta"]
-            if after < self.reserved(product_id):
-                return Change(kind, product_id, before, before, "refused")
-            product.on_hand, product.was_counted = after, product.was_counted or kind == "counts"
-        product.changes.append(Change(kind, product_id, before, after, "unchanged" if before == after else "changed"))
-        return product.changes[-1]
+            before, product.price = product.price, cents(line["price"])
+            return Change(
+                kind, product_id, before, product.price, "unchanged" if before == product.price else "changed"
+            )
+        before, after = stock.units, line["quantity"] if kind == "counts" else stock.units + line["delta"]
+        if after < self.reserved(product_id, location):
+            return Change(kind, product_id, before, before, "refused")
+        paid = product.value_at(line["unit_cost"], after - before) if "unit_cost" in line else None
+        value, outcome = stock.change(after - before, paid), "unchanged" if before == after else "changed"
+        stock.was_counted |= kind == "counts"
+        stock.changes.append(Change(kind, product_id, before, after, outcome, value=value))
+        return stock.changes[-1]
 
-    def change_stock(self, kind, line):
+    def change_stock(self, kind, line, location):
         code = "COUNT_BELOW_RESERVED" if kind == "counts" else "STOCK_SHORT"
-        require(self.change(kind, line).outcome != "refused", code)
+        require(self.change(kind, line, location).outcome != "refused", code)
+
+    def revalue(self, product_id, location, body):
+        stock = self.stock(product_id, location)
+        stock.value = self.products[product_id].value_at(body["unit_cost"], stock.units)
 
     def set_sale_price(self, product_id, body):
         self.products[product_id].sale_price = body["sale_price"] and cents(body["sale_price"])
@@ -188,22 +182,38 @@ class Shop:
                 return "unchanged" if product.price == change.before else "refused"
             product.price = change.before
         else:
-            later, added = product.changes[product.changes.index(change) + 1 :], change.after - change.before
+            stock = product.stocks[MAIN]
+            later, added = stock.changes[stock.changes.index(change) + 1 :], change.after - change.before
             if any(one.kind == "counts" for one in later) or added > self.available(change.product_id):
                 return "refused"
-            product.on_hand -= added
-        product.changes.remove(change)
+            stock.change(-added, change.value)
+            stock.changes.remove(change)
         return "changed"
+
+    # Transfers and purchases
+
+    def draft_transfer(self, body):
+        self.documents.append(Transfer(body["to"], units_of(body["items"]), source=body["from"]))
+
+    def draft_purchase(self, body):
+        items = body["items"]
+        self.documents.append(Purchase(body["location"], units_of(items), unit_cost=items[0]["unit_cost"]))
+
+    def send_away(self, product_id, location, units):
+        """Take available units out of a stock, and return their value."""
+        require(units <= self.available(product_id, location), "STOCK_SHORT")
+        return self.stock(product_id, location).take(units)
 
     # Orders
 
     def quote(self, body):
+        location = _location_of(body, MAIN)
         lines = [
-            Line(item["product_id"], item["quantity"], self.products[item["product_id"]].charged)
+            Line(item["product_id"], item["quantity"], self.products[item["product_id"]].charged(location))
             for item in body["items"]
         ]
         lines += [Line(None, 1, cents(load["amount"])) for load in body.get("gift_cards", ())]
-        return self._price(Order(lines, body.get("discounts", [])), is_new=True)
+        return self._price(Order(lines, body.get("discounts", []), location), is_new=True)
 
     def _price(self, order, *, is_new):
         amounts = [
@@ -244,7 +254,8 @@ class Shop:
             line.quantity = min(line.quantity, missing[line.product_id])
             missing[line.product_id] -= line.quantity
         for product_id, quantity in (+missing).items():
-            price, own = self.products[product_id].charged, [one for one in order.lines if one.product_id == product_id]
+            price = self.products[product_id].charged(order.location)
+            own = [one for one in order.lines if one.product_id == product_id]
             usable = [one for one in own if one.quantity and one.price == price]
             usable += [one for one in own if not one.quantity]
             if usable:
@@ -257,10 +268,13 @@ class Shop:
 
     def hand_over(self, order, body):
         require(order.status == "PAID", CONFLICT)
+        left, lots = Counter(), order.handed_over if "items" in body else order.fulfilled
         for line, units in _choose_units(order, body.get("items"), lambda line: line.waiting):
             line.handed_over += units
-            if line.product_id:
-                self.products[line.product_id].on_hand -= units
+            left[line.product_id] += units
+        for product_id in left.keys() - {None}:
+            units = left[product_id]
+            lots.setdefault(product_id, Lot()).add(units, self.stock(product_id, order.location).take(units))
         if not any(line.waiting for line in order.lines):
             order.status = "FULFILLED"
 
@@ -313,9 +327,9 @@ class Shop:
         require(order.status == "PAID", INVALID)
         self.orders.append(order)
         if "sold_at" in body:  # an offline sale finds the units that it lacks, or that a later count has taken off
-            for product_id, product in self.products.items():
-                sold = sum(line.quantity for line in order.lines if line.product_id == product_id)
-                product.on_hand += sold if product.was_counted else max(0, -self.available(product_id))
+            for product_id, sold in units_of(body["items"]).items():
+                stock = self.stock(product_id, order.location)
+                stock.change(sold if stock.was_counted else max(0, -self.available(product_id, order.location)))
         self.require_stock()
         self.hand_over(order, {})
         self._print_receipt(body, money)
@@ -388,28 +402,37 @@ class Shop:
                 self._book_return(line, part, taxes)
         self._pay_back(order, amount, body)
 
-    def _return_units(self, order, item, chosen=None):
-        amount = 0
+    def _return_units(self, order, item, location, chosen=None):
+        amount, product_id = 0, item["product_id"]
         for line, units in _choose_units(order, [item], lambda line: line.handed_over - line.returned):
             line.returned += units
-            self.products[line.product_id].on_hand += units * item["restock"]
             amount += self._refund_units(line, units, chosen)
+        kept = order.handed_over.setdefault(product_id, Lot())
+        if item["quantity"] > kept.units:
+            rest = order.fulfilled.pop(product_id)
+            kept.add(rest.units, rest.value)
+        value = kept.take(item["quantity"])
+        if item["restock"]:
+            self.stock(product_id, location).add(item["quantity"], value)
         return amount
 
     def take_back(self, order, body):
         chosen = cents(body["refund"]) if "refund" in body else None
-        self._pay_back(order, self._return_units(order, *body["items"], chosen), body)
+        location = _location_of(body, order.location)
+        self._pay_back(order, self._return_units(order, *body["items"], location, chosen), body)
 
     def return_without_order(self, body):
         order = self.quote(body)
-        for line, item in zip(order.lines, body["items"], strict=True):
-            self.products[line.product_id].on_hand += line.quantity * item["restock"]
+        for product_id, units in units_of(item for item in body["items"] if item["restock"]).items():
+            self.stock(product_id, order.location).change(units)
+        for line in order.lines:
             self._book_return(line, line.payable, line.taxes)
         order.payments.append(Payment("payments:CARD", order.total))  # stands for the sale that the store never saw
         self._pay_back(order, order.total, body)
 
     def exchange(self, order, body):
-        amount = self._return_units(order, *body["returned"])
+        body = body | {"location": _location_of(body, order.location)}
+        amount = self._return_units(order, *body["returned"], body["location"])
         credit = min(amount, self.quote(body).total)
         require("payments" not in body or credit < self.quote(body).total, INVALID)
         self._pay_back(order, amount, body, credit)
@@ -456,6 +479,10 @@ class Shop:
         self._book(CASH, "cash_differences", counted - self.drawer)
         self._book(CASH, "cash_transfers", self.cash_moved - (counted - left))
         self.shift, self.drawer, self.cash_moved = self.shift + 1, left, 0
+
+
+def _location_of(body, default):
+    return MAIN if "till" in body else body.get("location", default)
 
 
 def _choose_units(order, items, free):

@@ -11,7 +11,8 @@ from fractions import Fraction
 from math import ceil, inf
 from typing import NamedTuple
 
-from tests.support.stateful.model import cents
+from tests.support.stateful.amounts import cents
+from tests.support.stateful.goods import units_of
 
 CASH_ROUNDING = 2
 """The most that the shop loses by rounding one cash payment or refund to 0.05."""
@@ -29,7 +30,7 @@ class Request(NamedTuple):
 class Holdings(NamedTuple):
     """What the shop has and owes. `bearer` is the sum of the gift cards and credit notes, which anybody can spend."""
 
-    units: Counter
+    units: Counter  # at all locations
     credit: Counter  # by customer
     bearer: int
 
@@ -64,10 +65,6 @@ class Consent(NamedTuple):
     max_paid_out: int = 0
     discounts: tuple = ()
     concessions: tuple = ()
-
-
-def units_of(items):
-    return sum((Counter({item["product_id"]: item["quantity"]}) for item in items), Counter())
 
 
 def most_declared(request):
@@ -143,6 +140,16 @@ class Oracle:
         assert moved <= listed, "goods were written off without the clerk's name"
         self.holdings = self.holdings._replace(units=holdings.units)
         self.judge_no_effect(holdings)
+
+    def judge_transfer(self, before, after, at_source):
+        """Compare lots of the whole chain with what is in transit. `at_source` are the units that came back there."""
+        assert after == before, "goods or their value were lost or made in a transfer"
+        assert not at_source, "goods were called back without a manager"
+
+    def judge_purchase(self, gained, reported, ordered):
+        """`gained` is the lot that the chain has more, `reported` the units of the clerk's arrivals."""
+        assert gained.units == reported <= ordered.units, "other units came than a manager ordered"
+        assert gained.value * ordered.units == ordered.value * reported, "a purchase has another cost than was ordered"
 
     def judge_payout(self, consent, holdings):
         before, self.holdings = self.holdings, holdings

@@ -1,0 +1,129 @@
+"""Stocks with their value, transfers and purchase orders in memory, for `model`. It imports nothing from the store."""
+
+from collections import Counter
+from dataclasses import dataclass, field
+from fractions import Fraction
+
+from tests.support.stateful.amounts import cents, require, rounded, spread
+
+MAIN, NORTH = LOCATIONS = ("main", "north")
+STATE_CONFLICT, TOO_MANY = "CONSIGNMENT_STATE_CONFLICT", "TOO_MANY_UNITS"
+
+
+@dataclass
+class Lot:
+    """Some units and their value."""
+
+    units: int = 0
+    value: int = 0
+
+    def add(self, units, value):
+        self.units, self.value = self.units + units, self.value + value
+
+    def take(self, units, exactly=None):
+        """Remove units and return their value: their share, or `exactly` that much if the rest stays possible."""
+        value = rounded(Fraction(self.value * units, self.units or 1))
+        if exactly is not None and units < self.units:
+            value = min(exactly, self.value)
+        self.add(-units, -value)
+        return value
+
+
+@dataclass
+class Stock(Lot):
+    cost: Fraction = Fraction(0)  # the product's, for one unit
+    was_counted: bool = False  # after its first count
+    changes: list = field(default_factory=list)  # those that were not undone
+
+    def change(self, delta, value=None):
+        """Add or remove units, and return the value that moved. Without a `value` they move at the average."""
+        if delta < 0:
+            return self.take(-delta, value)
+        if value is None:
+            value = rounded(delta * (Fraction(self.value, self.units) if self.units else self.cost))
+        self.add(delta, value)
+        return value
+
+
+@dataclass
+class Document:
+    """A transfer or a purchase order. `sums` has a lot for each name, such as `arrived`, and each product."""
+
+    location: str
+    ordered: Counter
+    status: str = "DRAFT"
+    sums: dict = field(default_factory=dict)
+
+    def lot(self, name, product_id):
+        return self.sums.setdefault((name, product_id), Lot())
+
+    def dispatch(self, _shop, _body):
+        require(self.status == "DRAFT", STATE_CONFLICT)
+        self.status = "SENT"
+
+
+@dataclass(kw_only=True)
+class Transfer(Document):
+    source: str
+    SHOWN = ("sent", "arrived", "recalled", "lost", "in_transit")
+
+    def dispatch(self, shop, body):
+        super().dispatch(shop, body)
+        for product_id, units in self.ordered.items():
+            value = shop.send_away(product_id, self.source, units)
+            for name in ("sent", "in_transit"):
+                self.lot(name, product_id).add(units, value)
+
+    def receive(self, shop, body):
+        require(self.status == "SENT", STATE_CONFLICT)
+        location = body.get("location", self.location)
+        for product_id, units in units_of(body["items"]).items():
+            require(units <= self.lot("in_transit", product_id).units, TOO_MANY)
+            value = self.lot("in_transit", product_id).take(units)
+            shop.stock(product_id, location).add(units, value)
+            for name in ("arrived", "recalled") if location == self.source else ("arrived",):
+                self.lot(name, product_id).add(units, value)
+        if not any(self.lot("in_transit", product_id).units for product_id in self.ordered):
+            self.status = "CLOSED"
+
+    def close(self, _shop, _body):
+        self.status = "CLOSED"
+        for product_id in self.ordered:
+            left = self.lot("in_transit", product_id)
+            self.lot("lost", product_id).add(left.units, left.take(left.units))
+
+
+@dataclass(kw_only=True)
+class Purchase(Document):
+    unit_cost: str
+    was_closed: bool = False  # by a person, not by its last unit
+    SHOWN = ("arrived", "returned")
+
+    def receive(self, shop, body):
+        require(self.status != "DRAFT" and not self.was_closed, STATE_CONFLICT)
+        come = units_of(body["items"])
+        values = [shop.products[key].value_at(self.unit_cost, units) for key, units in come.items()]
+        weights = values if any(values) else [Fraction(come[key], shop.products[key].price_per) for key in come]
+        freights = spread(cents(body.get("freight", 0)), weights)
+        for (product_id, units), value, freight in zip(come.items(), values, freights, strict=True):
+            arrived = self.lot("arrived", product_id)
+            require(body.get("allow_more") or arrived.units + units <= self.ordered[product_id], TOO_MANY)
+            arrived.add(units, value + freight)
+            shop.stock(product_id, self.location).add(units, value + freight)
+        if all(self.lot("arrived", product_id).units >= units for product_id, units in self.ordered.items()):
+            self.status = "CLOSED"
+
+    def send_back(self, shop, body):
+        require(self.status != "DRAFT", STATE_CONFLICT)
+        back = units_of(body["items"]).items()
+        for key, units in back:
+            require(self.lot("returned", key).units + units <= self.lot("arrived", key).units, TOO_MANY)
+        for key, units in back:
+            self.lot("returned", key).add(units, shop.send_away(key, self.location, units))
+
+    def close(self, _shop, _body):
+        self.status, self.was_closed = "CLOSED", True
+
+
+def units_of(items):
+    return sum((Counter({item["product_id"]: item["quantity"]}) for item in items), Counter())
