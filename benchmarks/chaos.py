@@ -47,6 +47,7 @@ from rich.table import Table
 
 from benchmarks import harness
 from benchmarks.faults import CALM_S, Faults
+from benchmarks.histories import followers
 from benchmarks.histories.cashiers import create_checkout, read_books
 from benchmarks.histories.checks import check
 from benchmarks.histories.clients import Client, HttpServer, get_until_answered, parse_order
@@ -154,7 +155,7 @@ def set_up(plan: Plan) -> Iterator[Testbed]:
             for process in processes:
                 stack.callback(process.kill)
                 process.start()
-        connections = plan.workload.threads
+        connections = plan.workload.threads + 2  # the followers
         servers = [HttpServer(HOST, port, timeout_s=CLIENT_TIMEOUT_S, connections=connections) for port in PORTS]
         yield Testbed(cluster, processes, servers)
 
@@ -168,6 +169,7 @@ def _settings_for(settings: Settings, port: int) -> Settings:
         request_timeout_s=REQUEST_TIMEOUT_S,
         order_pending_limit_s=PENDING_LIMIT_S,
         recovery_interval_s=RECOVERY_INTERVAL_S,
+        webhook_private_hosts=(followers.HOST,),
     )
 
 
@@ -298,16 +300,23 @@ def audit_store(settings: Settings) -> dict[str, Any]:
 def run(plan: Plan, seed: str) -> Report:
     """Shop among faults on a new cluster, and check the result."""
     path = RUN_DIRECTORY / "history.jsonl"
-    with set_up(plan) as testbed:
+    with set_up(plan) as testbed, followers.follow(testbed.servers) as following:
         journal = Journal(path)
         shop, faults = shop_among_faults(testbed, plan, seed, journal)
         settling = wait_until_settled(testbed, journal)
         journal.close(read_store(testbed, shop, journal))
+        with console.status("Followers"):
+            paths = [f"/{kind}/{key}" for kind in ("products", "stocks") for key in shop.product_ids]
+            paths += [f"/users/{key}" for key in shop.user_ids]
+            paths += [f"/orders/{key}" for key in journal.orders | journal.sales]
+            gaps = followers.find_gaps(following, testbed.servers[0], paths, RECOVERY_TIMEOUT_S)
+        for gap in gaps[:MAX_SHOWN]:
+            console.print(gap)
         with console.status("Audit"):
             audit = audit_store(testbed.processes[0].settings)
     with console.status("Checking the history"):
         history = read_history(path)
-        return Report(seed, faults, settling, history, check(history), audit)
+        return Report(seed, faults, settling, history, check(history), audit, gaps)
 
 
 @dataclass(frozen=True)
@@ -320,11 +329,13 @@ class Report:
     history: History
     breaches: list[Breach]
     audit: dict[str, Any]
+    gaps: Sequence[str] = ()
+    """Where the copy of a follower differs from the store."""
 
     @property
     def is_clean(self) -> bool:
         """Whether no check has found anything."""
-        return not self.breaches and not self.audit["wrong"]
+        return not (self.breaches or self.gaps or self.audit["wrong"])
 
     def operations(self) -> list[dict[str, Any]]:
         """Return, for each kind of operation, the number of each outcome, and how many unknown ones were resolved."""

@@ -109,6 +109,7 @@ BOUNDS = {
     "shop_versions": Bound(10_000, "10,000 changes of the settings"),
     "staff": Bound(10_000, "10,000 people", 1_000),
     "approvals": Bound(1, "one request", 1_000_000),
+    "webhooks": Bound(20, "20 webhooks", 2_500),
     "access_keys": Bound(100_000, "100,000 keys and sessions", 500),
 }
 

@@ -14,6 +14,7 @@ from store_manager.controllers.batches import batches, spreadsheets
 from store_manager.controllers.catalogue import copies, products, suppliers
 from store_manager.controllers.consignments import purchase_orders, transfers
 from store_manager.controllers.customers import users
+from store_manager.controllers.events import events, webhooks
 from store_manager.controllers.money import gift_cards, receipts, tills
 from store_manager.controllers.orders import order_changes, sales
 from store_manager.controllers.reports import changes, journal_files, margins, reordering, reports, stock_reports
@@ -66,6 +67,8 @@ NAMESPACES = (
     devices.ns,
     pin_sessions.ns,
     changes.ns,
+    events.ns,
+    webhooks.ns,
     cluster_api.ns,
     backups.ns,
     health.ns,

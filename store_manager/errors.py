@@ -5,10 +5,10 @@ StoreError
 ├── SettingError, SchemaBehind
 ├── AccessKeyNeeded (SignInLinkSpent, DeviceNotEnrolled, RecoveryCodeInvalid), OperationNotAllowed, TooManyRequests
 ├── PinWrong, PinLocked, ApprovalInvalid
-├── RequestInvalid, ReferenceInvalid, KeyReused, VersionStale, SpreadsheetUnreadable
+├── RequestInvalid, ReferenceInvalid, KeyReused, VersionStale, SpreadsheetUnreadable, CursorExpired
 ├── NotFound: ProductNotFound, StockNotFound, OrderNotFound, UserNotFound, AccessKeyNotFound,
 │             BatchNotFound, GiftCardNotFound, ShiftNotFound, StaffMemberNotFound, SupplierNotFound,
-│             TransferNotFound, PurchaseOrderNotFound
+│             TransferNotFound, PurchaseOrderNotFound, WebhookNotFound
 ├── Conflict: SkuTaken, BarcodeTaken, EmailTaken, StockShort, StockFull, CountBelowReserved, OrderStateConflict,
 │             KeyInUse, KeySpent, AccessKeyLimit, ReferenceTaken, TotalChanged, InsufficientBalance, ShiftClosed,
 │             NameTaken, LastOwner, SupplierExists, UpgradeUnfinished, ConsignmentStateConflict, TooManyUnits
@@ -206,6 +206,18 @@ class AccessKeyNotFound(NotFound):
     """There is no access key with this id."""
 
     code = "ACCESS_KEY_NOT_FOUND"
+
+
+class WebhookNotFound(NotFound):
+    """There is no webhook with this id."""
+
+    code = "WEBHOOK_NOT_FOUND"
+
+
+class CursorExpired(StoreError):
+    """The events after this cursor are no longer complete."""
+
+    code = "CURSOR_EXPIRED"
 
 
 class StaffMemberNotFound(NotFound):

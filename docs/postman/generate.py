@@ -469,6 +469,13 @@ FOLDERS: dict[str, tuple[Step, ...]] = {
         Step("list_changes", 200, query={"kind": "ORDER"}, checks=("answer.changes.length > 0",)),
     ),
     "9 Access keys and sign-in": (
+        Step("list_events", 200, checks=("answer.next.length > 0",)),
+        Step("create_webhook", 400, name="Add a webhook with a private address", body={"url": "http://127.0.0.1/"}),
+        Step("list_webhooks", 200),
+        *(
+            Step(f"{verb}_webhook", 404, path={"webhook_id": "{{$guid}}"})
+            for verb in ("get", "test", "resume", "delete")
+        ),
         Step("list_keys", 200),
         Step(
             "create_key",

@@ -90,6 +90,7 @@ PROBLEM_TYPES: dict[str, ProblemType] = {
     "SHIFT_NOT_FOUND": ProblemType(404, "Till or shift not found", "`GET /tills` lists the tills and open shifts."),
     "ACCESS_KEY_NOT_FOUND": ProblemType(404, "Access key not found", "`GET /keys` lists all keys."),
     "STAFF_MEMBER_NOT_FOUND": ProblemType(404, "Member of staff not found", "`GET /staff` lists everybody."),
+    "WEBHOOK_NOT_FOUND": ProblemType(404, "Webhook not found", "`GET /webhooks` lists all webhooks."),
     "ROUTE_NOT_FOUND": ProblemType(404, "Endpoint not found", "`/swagger.json` lists all endpoints."),
     "METHOD_NOT_ALLOWED": ProblemType(405, "Method not allowed", "The header `Allow` lists the allowed methods."),
     "BODY_INCOMPLETE": ProblemType(408, "The body did not arrive in time", "Send it again."),
@@ -139,6 +140,9 @@ PROBLEM_TYPES: dict[str, ProblemType] = {
     ),
     "REFERENCE_TAKEN": ProblemType(
         409, "Another delivery has this reference", "Choose another, or undo that delivery."
+    ),
+    "CURSOR_EXPIRED": ProblemType(
+        410, "The cursor has expired", "Take a new cursor from `GET /events`, then copy everything again."
     ),
     "VERSION_STALE": ProblemType(
         412, "The resource has changed since you read it", "Read it again, and send its new `ETag` as `If-Match`."

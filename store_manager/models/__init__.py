@@ -8,6 +8,7 @@ from store_manager.models.batches import BatchLine
 from store_manager.models.changes import BusyDay, Change
 from store_manager.models.claims import Claim
 from store_manager.models.consignments import ConsignmentListing, ConsignmentListingDirectory, ConsignmentRow
+from store_manager.models.events import Webhook
 from store_manager.models.facts import StoreFact
 from store_manager.models.gift_cards import CardOperation, GiftCard
 from store_manager.models.journal import JournalDocument, JournalSum
@@ -89,6 +90,7 @@ MODELS: tuple[type[StoreModel], ...] = (
     Change,
     BusyDay,
     AccessKey,
+    Webhook,
     StaffMember,
     Approval,
     BatchLine,
@@ -157,5 +159,6 @@ __all__ = [
     "UserListingDirectory",
     "UserOrderListing",
     "UserOrderListingDirectory",
+    "Webhook",
     "Word",
 ]

@@ -356,6 +356,11 @@ class Settings:
             "roles such as packer=viewer+list_orders+fulfil_order",
         ),
     )
+    webhook_private_hosts: tuple[str, ...] = _declare(
+        (),
+        "Hosts that webhooks may call although their addresses are not public",
+        list_of(r"[A-Za-z0-9._:-]+(/\d{1,3})?", "host names, addresses or networks"),
+    )
     log_level: str = _declare("INFO", "Lowest level that is logged", one_of("DEBUG", "INFO", "WARNING", "ERROR"))
     log_format: str = _declare("json", "json for log collectors, console for a terminal", one_of("json", "console"))
 

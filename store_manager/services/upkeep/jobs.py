@@ -14,6 +14,7 @@ import structlog
 from store_manager.errors import StoreError
 from store_manager.services.access import callers
 from store_manager.services.common import upgrades
+from store_manager.services.events import deliveries, horizon
 from store_manager.services.indexes import former_words, sales_sums, tallies
 from store_manager.services.money import journal
 from store_manager.services.orders import recovery
@@ -46,9 +47,12 @@ def list_jobs(settings: Settings, keys: callers.AccessKeys) -> list[Job]:
     """Return all background jobs."""
     interval_s = settings.recovery_interval_s
     limits = recovery.limits_of(settings.order_pending_limit_s, settings.order_unpaid_limit_s)
+    sending = deliveries.Deliveries(settings.webhook_private_hosts)
     return [
+        Job("webhooks", sending.start_passes, deliveries.PASS_INTERVAL_S, "webhooks_put_off", "webhooks_failed"),
+        Job("commits", sending.wait_and_send, deliveries.AT_ONCE_INTERVAL_S, "webhooks_put_off", "webhooks_failed"),
         Job("access-keys", keys.read, callers.REFRESH_S, "access_keys_not_read", "access_keys_not_read", jitter=0),
-        Job("recovery", partial(_recover, limits), interval_s, "recovery_put_off", "recovery_failed"),
+        Job("recovery", partial(_recover, limits), interval_s, "recovery_put_off", "recovery_failed", jitter=0.3),
         Job("sales-sums", _SalesSums().catch_up, interval_s, "sales_sums_put_off", "sales_sums_failed"),
         Job("former-words", former_words.catch_up, former_words.INTERVAL_S, "words_not_copied", "words_not_copied"),
         Job(
@@ -85,8 +89,9 @@ def repeat(job: Job, require_database: Callable[[], object]) -> None:
 
 
 def _recover(limits: recovery.Limits) -> None:
-    for one in recovery.recover(limits, shares=True):
-        log.info("order_recovered", purpose=one.purpose, order_id=str(one.order_id), finished=one.finished)
+    with horizon.advancing(limits.pending):
+        for one in recovery.recover(limits, shares=True):
+            log.info("order_recovered", purpose=one.purpose, order_id=str(one.order_id), finished=one.finished)
 
 
 class _SalesSums:

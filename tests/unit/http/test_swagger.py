@@ -97,6 +97,9 @@ def test_every_call_of_the_table_is_documented(operations: dict[str, Any]) -> No
         *(f"POST /orders/{{order_id}}/{step}" for step in ("cancellations", "exchanges", "review")),
         "PATCH /orders/{order_id}/payment",
         "GET /changes",
+        *("GET /events", "GET /webhooks", "POST /webhooks", "GET /webhooks/{webhook_id}"),
+        *("DELETE /webhooks/{webhook_id}", "POST /webhooks/{webhook_id}/test"),
+        "POST /webhooks/{webhook_id}/resumption",
         *(f"POST /batches/{kind}" for kind in KINDS),
         *("GET /batches", "GET /batches/{batch_id}", "DELETE /batches/{batch_id}"),
         "POST /spreadsheets",
@@ -164,7 +167,7 @@ def test_every_operation_with_a_body_documents_it_and_what_is_refused_of_it(oper
     for name, operation in operations.items():
         bodies = [one for one in operation["all_parameters"] if one["in"] == "body"]
         expected = name.split()[0] in ("POST", "PUT", "PATCH") and not name.endswith(
-            ("/repeat", "/restoration", "/gift-cards", "/code", "/dispatch")
+            ("/repeat", "/restoration", "/gift-cards", "/code", "/dispatch", "/test", "/resumption")
         )
         assert len(bodies) == expected, name
         if bodies:
@@ -198,7 +201,7 @@ def test_every_list_bounds_its_limit(operations: dict[str, Any]) -> None:
         name: (one["minimum"], one["maximum"], one["default"])
         for name, operation in operations.items()
         for one in operation["all_parameters"]
-        if one["name"] == "limit"
+        if one["name"] == "limit" and name != "GET /events"  # a follower wants full pages
     }
 
     assert limits.pop("GET /catalogue") == (1, 500, 500)
@@ -244,6 +247,8 @@ def test_every_get_of_what_is_stored_takes_a_level_and_says_who_answered(operati
             continue
         if operation["tags"] in (["staff"], ["devices"]):  # access is always read at the serial level
             continue
+        if operation["tags"] in (["events"], ["webhooks"]):  # a lower level could skip events
+            continue
         if name in (
             "GET /backup",
             "GET /shop/presets",
@@ -264,7 +269,7 @@ def test_every_post_takes_an_idempotency_key_unless_its_answer_has_a_secret_that
     operations: dict[str, Any],
 ) -> None:
     for name, operation in operations.items():
-        if operation["tags"] in (["keys"], ["devices"], ["session"], ["spreadsheets"]):
+        if operation["tags"] in (["keys"], ["devices"], ["session"], ["spreadsheets"], ["webhooks"]):
             continue
         if name in ("POST /staff", "POST /staff/first-owner"):  # a name exists once
             continue
@@ -279,7 +284,7 @@ def test_every_post_takes_an_idempotency_key_unless_its_answer_has_a_secret_that
 
 
 def test_every_reference_leads_somewhere_and_every_definition_describes_its_fields(swagger: Any) -> None:
-    referred = set(re.findall(r"#/definitions/(\w+)", str(swagger)))
+    referred = set(re.findall(r"(?:#/definitions/|'x-callback': ')(\w+)", str(swagger)))
 
     assert referred == set(swagger["definitions"])
     for name, definition in swagger["definitions"].items():

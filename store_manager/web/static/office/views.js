@@ -29,6 +29,7 @@ export const VIEWS = [
   { name: "import", needs: "list_products", load: () => import("./import/view.js") },
   // The shop
   { name: "staff", needs: "list_staff", load: () => import("./staff/view.js") },
+  { name: "webhooks", needs: "list_webhooks", load: () => import("./webhooks/view.js") },
   { name: "changes", needs: "list_changes", load: () => import("./changes/view.js") },
   { name: "settings", needs: "change_shop", load: () => import("./settings/view.js") },
   { name: "state", needs: "get_health", load: () => import("./state/view.js") },
