@@ -35,6 +35,7 @@ GAUGES: dict[str, tuple[str, tuple[str, ...]]] = {
     "store_node_clock_skew_seconds": ("The node's clock minus the server's", ("node",)),
     "store_node_unsafe_setting": ("1 for each unsafe setting", ("node", "setting")),
     "store_repairs_overdue": ("How many kinds of repair are overdue", ()),
+    "store_events_lag_seconds": ("How far the event feed is behind; absent until recovery has run", ()),
     "store_backup_age_seconds": ("Time since the last good backup began; absent without one", ()),
     "store_backup_overdue": ("1 if there is no backup within BACKUP_ALARM_HOURS", ()),
 }

@@ -11,7 +11,9 @@ from store_manager.audit.order_money import find_wrong_money
 from store_manager.dao import listings, scans
 from store_manager.dao import orders as order_rows
 from store_manager.models.orders import STATUSES, VOID, Order
+from store_manager.services.common import clocks
 from store_manager.services.orders import recovery
+from store_manager.services.orders.intents import PLACING, Intent
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterator, Sequence
@@ -76,8 +78,13 @@ class OrderCheck(Check[Order, UUID]):
             f"The order is {head.status} since {listings.time_of(head.updated_at)}, but not settled",
             f"orders {head.order_id}",
             grace.judge_severity(head.updated_at),
-            repair=lambda: recovery.finish_placing(head.order_id, pending_before=grace.start()),
+            repair=partial(_finish, head.order_id, grace),
         )
+
+
+def _finish(order_id: UUID, grace: GracePeriod) -> bool:
+    Intent(PLACING, order_id, clocks.now()).write()  # for the event feed
+    return recovery.finish_placing(order_id, pending_before=grace.start())
 
 
 def inspect_order(order_id: UUID, judge: Callable[[Order], Iterator[Finding]]) -> list[Finding]:

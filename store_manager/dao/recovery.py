@@ -14,6 +14,7 @@ PENDING, ENDING, CHANGED, UNPAID = "pending", "ending", "changed", "unpaid"
 
 _FIND = prepare(RecoveryCheckpoint.objects.filter(purpose=param(), shard=param()))
 _FIND_ALL = prepare(RecoveryCheckpoint.objects.filter(purpose=param(), shard__in=param("shards")).only(["position"]))
+_FIND_MANY = prepare(RecoveryCheckpoint.objects.filter(purpose__in=param("purposes"), shard__in=param("shards")))
 _SAVE = prepare(RecoveryCheckpoint.objects.insert("purpose", "shard", "position"))
 
 
@@ -24,6 +25,15 @@ def find_checkpoint(purpose: str, shard: int) -> str:
     """
     found = _FIND.one(purpose=purpose, shard=shard)
     return "" if found is None else str(found.position)
+
+
+def find_checkpoints(purposes: list[str]) -> dict[tuple[str, int], str]:
+    """Return the checkpoints that these purposes have, by purpose and shard.
+
+    Consistency: the read level. Idempotent. Partitions: each (purpose, shard).
+    """
+    found = _FIND_MANY.all(purposes=purposes, shards=range(intent_rows.INTENTS.shards))
+    return {(row.purpose, row.shard): row.position for row in found}
 
 
 def find_finished_until(purpose: str) -> datetime:

@@ -12,7 +12,7 @@ from uuid import UUID, uuid4
 
 from cassandra.query import UNSET_VALUE
 
-from store_manager.dao import chunks, conditional
+from store_manager.dao import chunks, commits, conditional
 from store_manager.database.queries import param, params, prepare, run_batch
 from store_manager.models.base import StoreModel
 from store_manager.models.exposure import changeable_columns
@@ -118,6 +118,7 @@ class VersionedRows(Generic[RowT]):
         def was_written() -> bool:
             return conditional.has_written(self.find(getattr(row, self._key), serial=True), row.change_id, row.version)
 
-        if others:
-            return conditional.apply(partial(run_batch, [query.part(row, **values), *others]), was_written)
-        return conditional.apply(partial(query.run, row, **values), was_written)
+        send = partial(run_batch, [query.part(row, **values), *others]) if others else partial(query.run, row, **values)
+        if is_written := conditional.apply(send, was_written):
+            commits.note(row)
+        return is_written

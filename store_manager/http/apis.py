@@ -89,6 +89,7 @@ def _declare_files(paths: dict[str, Any]) -> None:
 def register(app: Flask, namespaces: Iterable[Namespace]) -> StoreApi:
     """Register these namespaces, the Swagger document, the Swagger page and the start page on the application."""
     app.config["RESTX_MASK_SWAGGER"] = False  # each contract documents `X-Fields` itself
+    app.config["RESTX_INCLUDE_ALL_MODELS"] = True  # no operation takes or returns the message of a webhook
     app.url_map.strict_slashes = False  # `/products/` is `/products`
     api = StoreApi(
         app,

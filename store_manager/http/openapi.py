@@ -52,7 +52,22 @@ def _convert_operation(operation: Json, shared: list[Json]) -> Json:
         status: _convert_response(response, [] if status in ("204", "304") else media_types)
         for status, response in operation["responses"].items()
     }
+    if message := converted.pop("x-callback", None):
+        converted["callbacks"] = {"events": {"{$request.body#/url}": {"post": _describe_callback(message)}}}
     return converted
+
+
+def _describe_callback(model: str) -> Json:
+    """Return the request that a webhook's endpoint gets."""
+    headers = ("webhook-id", "webhook-timestamp", "webhook-signature")
+    content = {JSON_TYPE: {"schema": {"$ref": f"#/components/schemas/{model}"}}}
+    return {
+        "parameters": [
+            {"name": name, "in": "header", "required": True, "schema": {"type": "string"}} for name in headers
+        ],
+        "requestBody": {"required": True, "content": content},
+        "responses": {"2XX": {"description": "Delivered"}, "410": {"description": "Pauses the webhook"}},
+    }
 
 
 def _convert_response(response: Json, media_types: list[str]) -> Json:

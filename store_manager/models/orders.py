@@ -484,6 +484,19 @@ class OrderIntent(Listing):
     __table_name__ = "order_intents"
     __options__ = INTENT_OPTIONS
 
+    withdrawn_key = columns.UUID()
+    """The key of a withdrawn intent. Recovery skips it, but the event feed does not."""
+    version = columns.BigInt()
+    location = columns.Text()
+    repeats = columns.TinyInt()
+    """For a product, a customer or a stock: the version to be replaced, and how often the intent was written again."""
+
+    @property
+    def subject(self) -> UUID:
+        """What the call was going to change."""
+        subject: UUID = self.withdrawn_key or self.key
+        return subject
+
 
 class OrderIntentDirectory(ListingDirectory):
     """Which buckets `order_intents` has. Serves: recovery's walk. Scope: the intents'.

@@ -18,6 +18,7 @@ from store_manager.http.fields import FlagField, NumberField, TextField
 from store_manager.http.operations import Answer, Contract, StoreResource, answer, operation
 from store_manager.http.representations import Representation
 from store_manager.services.access.roles import MONITOR, NO_KEY
+from store_manager.services.events import horizon
 from store_manager.services.upkeep import backup_records, disks, repair_alarms
 
 if TYPE_CHECKING:
@@ -50,6 +51,7 @@ class Condition:
     backup_failure: str | None = None
     disk_free_mb: int | None = None
     disk_nearly_full: bool = False
+    events_lag_s: float | None = None
 
     @property
     def build(self) -> str:
@@ -144,6 +146,12 @@ SUMMARY = Representation(
             example=52000,
         ),
         "disk_nearly_full": FlagField(description="Whether that is less than `DISK_ALARM_MB`", required=True),
+        "events_lag_s": NumberField(
+            description="Seconds by which `GET /events` is behind; null if recovery has not run yet",
+            required=True,
+            nullable=True,
+            example=35.0,
+        ),
         "nodes": restx.List(restx.Nested(NODE.model), required=True, description="The nodes of the cluster"),
     },
 )
@@ -187,6 +195,7 @@ def _examine_with_upkeep() -> Condition:
         )
         age_s = backup_records.find_age_s()
         file, failure = backup_records.find_file_and_failure()
+        condition = replace(condition, events_lag_s=horizon.find_lag_s())
     except StoreError as error:
         reasons.append(f"It is not known whether a backup or a repair is overdue: {error.message}")
     else:
@@ -206,6 +215,7 @@ def _gauges_of(condition: Condition) -> Iterator[metrics.Sample]:
     for unsafe in condition.unsafe_settings:
         yield "store_node_unsafe_setting", (unsafe.node, unsafe.name), 1
     yield "store_repairs_overdue", (), condition.repairs_overdue
+    yield "store_events_lag_seconds", (), condition.events_lag_s
     yield "store_backup_age_seconds", (), condition.backup_age_s
     yield "store_backup_overdue", (), condition.backup_overdue
 

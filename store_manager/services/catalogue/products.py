@@ -16,6 +16,7 @@ from store_manager.errors import (
     SkuTaken,
 )
 from store_manager.models.claims import ACTIVE, BARCODE, SCALE_CODE, SKU, VARIANT
+from store_manager.models.events import PRODUCT
 from store_manager.models.products import RETIRED, Product
 from store_manager.services.catalogue import rules
 from store_manager.services.common import barcodes, outcomes, texts, words
@@ -85,7 +86,7 @@ class _Products(UniqueResource[Product]):
     """Products, each with a SKU of its own, and with a barcode of its own if it has one."""
 
     noun, path, model, rows = "product", "/products", Product, products
-    source = SOURCE
+    source, event_kind = SOURCE, PRODUCT
     unique, changeable = (_BARCODE, *_UNIQUE_DETAILS, _SKU, _SKU_AS_WRITTEN), _BARCODE
     label = "sku"
     ended = RETIRED

@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING, Any
 from store_manager.dao import listings, users
 from store_manager.errors import EmailTaken, FieldError, RequestInvalid, UserNotFound
 from store_manager.models.claims import ACTIVE, EMAIL
+from store_manager.models.events import CUSTOMER
 from store_manager.models.exposure import changeable_columns
 from store_manager.models.users import DELETED, User
 from store_manager.services.common import phones, texts, words
@@ -42,7 +43,7 @@ class _Users(UniqueResource[User]):
     """Users, each with an e-mail address of their own or none."""
 
     noun, path, model, rows = "user", "/users", User, users
-    source = SOURCE
+    source, event_kind = SOURCE, CUSTOMER
     unique, changeable = (_EMAIL,), _EMAIL
     ended = DELETED
     erased = (*changeable_columns(User), "pending_email")

@@ -87,7 +87,8 @@ def change(order_id: UUID, values: dict[str, Any], version: int | None = None) -
             present = order.head.status
             message = f"The order is {present}; it can only be changed while it is {' or '.join(OPEN_STATUSES)}."
             raise OrderStateConflict(message, order_status=present)
-        changed = orders.change(settling.ensure_settled(order), values)
+        with changing(settling.ensure_settled(order), clocks.now()):
+            changed = orders.change(order, values)
         if changed is not None:
             names = [name for name, value in values.items() if value != getattr(order.head, name)]
             if names:

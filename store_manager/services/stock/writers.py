@@ -24,10 +24,11 @@ from uuid import UUID, uuid5
 
 import structlog
 
-from store_manager.dao import conditional, products, stocks
+from store_manager.dao import commits, conditional, intents, products, stocks
 from store_manager.database import context
 from store_manager.database.stats import StatementStats
 from store_manager.errors import Contended, DatabaseUnavailable, OutcomeUnknown, StoreError
+from store_manager.models.events import STOCK
 from store_manager.models.locations import MAIN
 from store_manager.models.stocks import (
     DONE,
@@ -43,7 +44,8 @@ from store_manager.models.stocks import (
     StockOperation,
     StockPlace,
 )
-from store_manager.services.common import clocks, upgrades
+from store_manager.services.access import callers
+from store_manager.services.common import clocks, outcomes, upgrades
 from store_manager.services.common.versions import ABSENT
 from store_manager.services.indexes import low_stock
 from store_manager.services.stock.drains import MAX_REMEMBERED_PRODUCTS, Drains
@@ -298,13 +300,25 @@ def _commit_operations(
         drained = 0 if head is None else head.drained
         removed = copied if copied is not None and copied.drained == drained else None
         after = build_head(place, last, at, removed.last_version if removed else drained)
+        _note_intent(place, balance.version, operations)
         if stocks.commit(head, after, written, removed):
+            commits.note(after)
             if is_main and product is not None and last.available > balance.available:
                 low_stock.remove_after_rise(product, balance.available, last.available, at)
             return _Committed(completed, after, lost_races)
         failed_versions.add(balance.version)
         time.sleep(pause_s)
     raise Contended("Other requests kept changing the stock of this product; nothing was changed.")
+
+
+def _note_intent(place: StockPlace, version: int, operations: list[Operation]) -> None:
+    """Write an intent for the event feed, unless the intents of documents cover all these operations.
+
+    They do not cover the service's own operations: the audit repairs long after them.
+    """
+    if any(not (one.order_id or one.consignment_id) or one.made_by == callers.SERVICE.name for one in operations):
+        with outcomes.nothing_follows():
+            intents.note_versions(STOCK, [(place.product_id, version)], place.location)
 
 
 def _add_product(place: StockPlace, operations: list[Operation]) -> list[Operation]:

@@ -29,7 +29,7 @@ from typing import TYPE_CHECKING, Any, ClassVar, Generic, NamedTuple, Protocol, 
 from uuid import UUID, uuid4
 
 from store_manager.dao import claims as claim_rows
-from store_manager.dao import conditional, listings
+from store_manager.dao import conditional, intents, listings
 from store_manager.errors import Contended, DatabaseUnavailable, KeyInUse, OutcomeUnknown
 from store_manager.models.base import StoreModel
 from store_manager.models.changes import CHANGED, CREATED, Change
@@ -131,6 +131,7 @@ class UniqueResource(ABC, Generic[RowT]):
 
     noun: str
     """What callers call a row."""
+    event_kind: str
     path: str
     """The path of the collection in the API."""
     model: type[RowT]
@@ -168,6 +169,8 @@ class UniqueResource(ABC, Generic[RowT]):
         """Change a row and its indexes if it still has the version that was read; return whether it had."""
         values = values | {"updated_at": time_next_change(row), "updated_by": callers.caller_name()}
         changed = row.replace(**values)
+        with outcomes.nothing_follows():
+            intents.note_versions(self.event_kind, [(self.id_of(row), row.version)])
         afterwards = self.writes_on_end(changed) if changed.state == self.ended else ()
         if not self.source.change(row, changed, lambda: self.rows.change(row, values), afterwards=afterwards):
             return False
@@ -302,9 +305,13 @@ class UniqueResource(ABC, Generic[RowT]):
         release_all(held)
         return True
 
+    def intents_of(self, drafts: list[RowT]) -> list[BatchPart]:
+        """Return the writes that give drafts with their claims an event. They must be sent before the activation."""
+        return intents.additions_of_versions(self.event_kind, [(self.id_of(one), one.version) for one in drafts])
+
     def finish(self, draft: RowT) -> RowT:
         """Add a draft that has its claims to the listings and make it active. Idempotent."""
-        self.source.add(draft, others=self.writes_on_creation(draft))
+        self.source.add(draft, others=[*self.writes_on_creation(draft), *self.intents_of([draft])])
         return self.activate(draft)
 
     def activate(self, draft: RowT) -> RowT:

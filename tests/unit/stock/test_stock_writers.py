@@ -14,7 +14,7 @@ import pytest
 from cassandra import WriteTimeout, WriteType
 from structlog.testing import capture_logs
 
-from store_manager.dao import products, stocks
+from store_manager.dao import intents, products, stocks
 from store_manager.dao.stocks import LedgerCopy
 from store_manager.database.context import deadline
 from store_manager.errors import Contended, DatabaseUnavailable, OutcomeUnknown
@@ -33,6 +33,11 @@ if TYPE_CHECKING:
     from store_manager.models import Stock
     from store_manager.models.stocks import StockMovement
     from store_manager.services.stock.writers import CompletedOperation
+
+
+@pytest.fixture(autouse=True)
+def _no_intents(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(intents, "note_versions", lambda *_: None)
 
 
 PATIENCE_S = 20.0

@@ -1,0 +1,1 @@
+"""The endpoints by which other systems follow the store."""

@@ -1,0 +1,208 @@
+"""Sends events to the webhooks in two ways. Each webhook has a thread for each way, so none waits for another.
+
+- **At once**: the process that has committed a change posts its event. It stores nothing, and may fail.
+- **The pass** posts the feed page by page, and moves the webhook's position after each 2xx. So it has no gaps: a crash
+  or a lost lease only repeats a page.
+"""
+
+from __future__ import annotations
+
+import threading
+from datetime import timedelta
+from functools import partial
+from typing import TYPE_CHECKING
+from uuid import UUID, uuid4, uuid5
+
+import structlog
+
+from store_manager.dao import commits, listings
+from store_manager.dao import webhooks as rows
+from store_manager.errors import StoreError
+from store_manager.models.claims import ACTIVE, DRAFT, REFUSED
+from store_manager.models.consignments import ConsignmentRow
+from store_manager.models.events import CUSTOMER, KINDS, ORDER, PRODUCT, STOCK, Event
+from store_manager.models.orders import PENDING, REJECTED, VOID, Order, OrderRow
+from store_manager.models.products import Product
+from store_manager.models.stocks import Stock
+from store_manager.models.users import User
+from store_manager.services.common import clocks, leases
+from store_manager.services.events import feed, horizon, posting, webhooks
+
+if TYPE_CHECKING:
+    from collections.abc import Callable, Collection, Iterable, Iterator
+
+    from store_manager.models.base import StoreModel
+    from store_manager.models.events import Webhook
+
+AT_ONCE_INTERVAL_S = 0.25
+"""The changes of this time share one message."""
+
+PASS_INTERVAL_S = 4.0
+
+MAX_WAITING = 2_000
+"""How many events wait for a slow endpoint. It gets further ones from the pass."""
+
+FIRST_PAUSE, MAX_PAUSE, GIVE_UP_AFTER = timedelta(seconds=5), timedelta(hours=1), timedelta(days=3)
+
+SAVE_IDLE_AFTER = timedelta(minutes=5)
+"""A position that passes no event is saved this often, so that an idle store writes little."""
+
+log = structlog.get_logger(__name__)
+
+
+class Deliveries:
+    """The deliveries of this process."""
+
+    def __init__(self, private_hosts: Collection[str]) -> None:
+        self._private_hosts = private_hosts
+        self._threads: dict[tuple[str, UUID], threading.Thread] = {}
+        self._lock = threading.Lock()
+        self._waiting: dict[UUID, dict[Event, None]] = {}
+        self._passed: dict[UUID, tuple[int, str]] = {}
+        """The version and the horizon with which each webhook was last found to have nothing to get."""
+
+    def wait_and_send(self) -> None:
+        """Wait for a commit of this process, and then `send_committed`."""
+        commits.wait()
+        self.send_committed()
+
+    def send_committed(self) -> None:
+        """Start to post the events of what this process has committed."""
+        committed = commits.take()
+        active = [one.row for one in webhooks.list_all() if one.state == webhooks.ACTIVE]
+        events = _events_of(committed) if active else []
+        for row in active:
+            with self._lock:
+                is_sending = row.webhook_id in self._waiting
+                waiting = self._waiting.setdefault(row.webhook_id, {})
+                waiting |= dict.fromkeys(_select(row, events)[: MAX_WAITING - len(waiting)])
+            if not is_sending:
+                self._start("at once", row, self._send_waiting)
+
+    def _send_waiting(self, row: Webhook) -> None:
+        while True:
+            with self._lock:
+                events = list(self._waiting.pop(row.webhook_id))
+                if not events:
+                    return
+                self._waiting[row.webhook_id] = dict.fromkeys(events[feed.ENOUGH_EVENTS :])
+            message = posting.Message(f"msg_{uuid4().hex}", posting.CHANGED, clocks.now(), events[: feed.ENOUGH_EVENTS])
+            posting.post(row, message, self._private_hosts)
+
+    def start_passes(self) -> None:
+        """Start the pass of each webhook that is due, unless it is still running."""
+        now = clocks.now()
+        found = [one.row for one in webhooks.list_all() if one.state in (webhooks.ACTIVE, webhooks.FAILING)]
+        until = horizon.find() if found else ""
+        for row in found:
+            running = self._threads.get(("pass", row.webhook_id))
+            is_due = (row.retry_at or now) <= now and self._passed.get(row.webhook_id) != (row.version, until)
+            if is_due and not (running and running.is_alive()):
+                self._start("pass", row, partial(self._run_pass, until))
+
+    def _run_pass(self, until: str, row: Webhook) -> None:
+        if _is_idle(row, until):
+            self._passed[row.webhook_id] = row.version, until
+            return
+        with leases.hold(f"webhook {row.webhook_id}") as is_mine:
+            present = rows.find(row.webhook_id) if is_mine else None
+            if present is None or present.version != row.version:
+                return
+            while present and _has_work(present, until):
+                present = self._deliver_next(present, until)
+                if present and present.failing_since:
+                    return
+
+    def _deliver_next(self, row: Webhook, until: str) -> Webhook | None:
+        """Post a webhook's next message, and store the outcome. Return None if the webhook was changed meanwhile."""
+        now = clocks.now()
+        if feed.has_expired(row.position):
+            return rows.change(row, position=feed.find_start(), has_gap=True, **webhooks.HEALTHY)
+        page = feed.read_after(row.position, row.position if row.has_gap else row.failed_until or until)
+        events = _select(row, page.events)
+        if not (events or row.has_gap):
+            return rows.change(row, position=page.next, **webhooks.HEALTHY)
+        message_id = uuid5(row.webhook_id, f"{row.restored_at} {row.position} {page.next} {events}")
+        kind = posting.RESET if row.has_gap else posting.CHANGED
+        message = posting.Message(f"msg_{message_id.hex}", kind, listings.moment_of(page.next), events)
+        failure = posting.post(row, message, self._private_hosts)
+        if failure is None:
+            return rows.change(row, position=page.next, has_gap=False, delivered_at=now, **webhooks.HEALTHY)
+        now = clocks.now()
+        since = row.failing_since or now
+        is_paused = failure.is_gone or now - since >= GIVE_UP_AFTER
+        log.warning("webhook_failed", webhook_id=str(row.webhook_id), reason=failure.reason, paused=is_paused)
+        return rows.change(
+            row,
+            failing_since=since,
+            failed_until=page.next,
+            retry_at=None if is_paused else now + min(max(now - since, FIRST_PAUSE), MAX_PAUSE),
+            is_paused=is_paused,
+            last_error=failure.reason,
+            last_error_at=now,
+        )
+
+    def _start(self, way: str, row: Webhook, work: Callable[[Webhook], None]) -> None:
+        thread = threading.Thread(target=_run_logged, args=(work, row), name="webhook", daemon=True)
+        self._threads[way, row.webhook_id] = thread
+        thread.start()
+
+    def join(self, webhook_id: UUID) -> None:
+        """Wait until the deliveries to a webhook that were started have ended."""
+        for (_, its_id), thread in list(self._threads.items()):
+            if its_id == webhook_id:
+                thread.join()
+
+
+def _run_logged(work: Callable[[Webhook], None], row: Webhook) -> None:
+    try:
+        work(row)
+    except StoreError as error:
+        log.warning("webhooks_put_off", webhook_id=str(row.webhook_id), reason=error.message)
+    except Exception:
+        log.exception("webhooks_failed", webhook_id=str(row.webhook_id))
+
+
+def _has_work(row: Webhook, until: str) -> bool:
+    return bool(row.has_gap or row.failed_until or row.position < until)
+
+
+def _is_idle(row: Webhook, until: str) -> bool:
+    """Tell whether a webhook has no event to get, and a position that need not be saved yet."""
+    if not _has_work(row, until):
+        return True
+    if (
+        row.has_gap
+        or row.failed_until
+        or listings.moment_of(until) - listings.moment_of(row.position) > SAVE_IDLE_AFTER
+    ):
+        return False
+    page = feed.read_after(row.position, until)
+    return not (page.has_more or _select(row, page.events))
+
+
+def _select(row: Webhook, events: Iterable[Event]) -> list[Event]:
+    return [event for event in events if event.kind in (row.kinds or KINDS)]
+
+
+def _events_of(committed: list[StoreModel]) -> list[Event]:
+    created = [
+        row.product_id
+        for row in committed
+        if isinstance(row, Product) and (row.state, row.version) == (ACTIVE, feed.DRAFT_VERSION + 1)
+    ]
+    events = [event for row in committed for event in _events_of_row(row)]
+    return list(dict.fromkeys((*events, *feed.find_first_stocks(created).values())))
+
+
+def _events_of_row(row: StoreModel) -> Iterator[Event]:
+    if isinstance(row, Stock):
+        yield Event(STOCK, *row.place)
+    elif isinstance(row, OrderRow) and row.status not in (PENDING, REJECTED, VOID):
+        yield Event(ORDER, row.order_id, Order((row,)).location)
+    elif isinstance(row, Product) and row.state not in (DRAFT, REFUSED):
+        yield Event(PRODUCT, row.product_id)
+    elif isinstance(row, User) and row.state not in (DRAFT, REFUSED):
+        yield Event(CUSTOMER, row.user_id)
+    elif isinstance(row, ConsignmentRow) and row.status != VOID:
+        yield from (Event(row.kind, row.consignment_id, one) for one in (row.source, row.destination) if one)

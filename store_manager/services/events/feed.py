@@ -1,0 +1,154 @@
+"""The event feed: the intents up to the horizon, as events (ADR 040).
+
+Invariant: every committed change is followed by an event that names its resource, and a read after the event shows the
+change. Each change writes an intent first, and the `horizon` passes an intent only when its call can change no more.
+"""
+
+from __future__ import annotations
+
+import re
+from datetime import timedelta
+from typing import TYPE_CHECKING, NamedTuple
+
+from store_manager.dao import consignments, intents, listings, orders, stocks
+from store_manager.dao.keyspaces import current_keyspace
+from store_manager.errors import CursorExpired, RequestInvalid, field_error
+from store_manager.models.consignments import CONSIGNING, DRAFT
+from store_manager.models.events import ORDER, PRODUCT, ROW_KINDS, STOCK, Event
+from store_manager.models.locations import MAIN
+from store_manager.models.orders import REJECTED, VOID
+from store_manager.models.stocks import stock_id_of
+from store_manager.services.common import clocks, pages, restores, upgrades
+from store_manager.services.events import horizon
+
+if TYPE_CHECKING:
+    from collections.abc import Iterable, Iterator
+    from uuid import UUID
+
+    from store_manager.models.consignments import Consignment
+    from store_manager.models.orders import Order, OrderIntent
+
+MAX_AGE = timedelta(days=28)
+"""How old a position may be. Intents expire after 30 days."""
+
+MAX_INTENTS = 100
+ENOUGH_EVENTS = 500
+"""A page ends with the change that reaches this number."""
+
+MAX_REMEMBERED = 10_000
+
+DRAFT_VERSION = 1
+
+_CURSOR = re.compile(r"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3}Z(/[0-9a-f-]{36})?\|[0-9T:.-]*")
+
+_remembered: dict[tuple[str, str], list[Event]] = {}
+"""The events of intents by keyspace and position, so that several followers share one read of each order."""
+
+
+class Page(NamedTuple):
+    """Events, and the position or cursor from which to go on."""
+
+    events: list[Event]
+    next: str
+    has_more: bool
+
+
+def read(cursor: str | None, limit: int = MAX_INTENTS) -> Page:
+    """Return the events of up to `limit` changes after a cursor; without one, only the cursor to start from.
+
+    Raises `UpgradeUnfinished`, `RequestInvalid`, `CursorExpired`.
+    """
+    upgrades.require_finished("Reading events")
+    restored_at = restores.find_time()
+    restore = restored_at.isoformat() if restored_at else ""
+    if cursor is None:
+        page = Page([], find_start(), has_more=False)
+    else:
+        page = read_after(_position_of(cursor, restore), horizon.find(), limit)
+    return page._replace(next=pages.encode_cursor(f"{page.next}|{restore}"))
+
+
+def _position_of(cursor: str, restore: str) -> str:
+    try:
+        position, its_restore = str(pages.decode_cursor(cursor, _CURSOR)).split("|")
+        is_too_old = has_expired(position)
+    except (RequestInvalid, ValueError):
+        raise field_error("after", "is not a valid cursor; use the `next` value of the previous response") from None
+    if its_restore != restore:
+        raise CursorExpired("The store was restored from a backup after this cursor was made.")
+    if is_too_old:
+        raise CursorExpired(f"The cursor is more than {MAX_AGE.days} days old.")
+    return position
+
+
+def has_expired(position: str) -> bool:
+    """Tell whether intents after a position may be gone."""
+    return listings.moment_of(position) < clocks.now() - MAX_AGE
+
+
+def find_start() -> str:
+    """Return the position for a new follower. It is the horizon, because a later intent's call may still be running."""
+    return max(horizon.find(), listings.time_of(clocks.now() - MAX_AGE / 2))
+
+
+def read_after(position: str, until: str, limit: int = MAX_INTENTS) -> Page:
+    """Return the events after a position and up to another, which the horizon has passed."""
+    found = intents.list_between(horizon.SCOPES, after=position, until=until, limit=limit)
+    keyspace = current_keyspace()
+    known = {one.position: events for one in found if (events := _remembered.get((keyspace, one.position))) is not None}
+    known |= _read_events([one for one in found if one.position not in known])
+    if len(_remembered) > MAX_REMEMBERED:
+        _remembered.clear()
+    _remembered.update({(keyspace, key): events for key, events in known.items()})
+    page: dict[Event, None] = {}
+    for number, intent in enumerate(found, 1):
+        page |= dict.fromkeys(known[intent.position])
+        if number == limit or len(page) >= ENOUGH_EVENTS:
+            return Page(list(page), intent.position, has_more=True)
+    return Page(list(page), max(position, until), has_more=False)
+
+
+def _read_events(found: list[OrderIntent]) -> dict[str, list[Event]]:
+    """Return the events of these intents by position."""
+
+    def keys_in(*scopes: str) -> set[UUID]:
+        return {one.subject for one in found if one.scope in scopes}
+
+    of_documents = {key: list(_of_order(one)) for key, one in orders.find_many(keys_in(*horizon.ORDER_SCOPES)).items()}
+    of_documents |= {
+        key: list(_of_consignment(one)) for key, one in consignments.find_many(keys_in(CONSIGNING)).items()
+    }
+    first_stocks = find_first_stocks(one.key for one in found if (one.scope, one.version) == (PRODUCT, DRAFT_VERSION))
+
+    def events_of(one: OrderIntent) -> list[Event]:
+        if one.scope not in ROW_KINDS:
+            return of_documents.get(one.subject, [])
+        has_first_stock = one.scope == PRODUCT and one.key in first_stocks
+        return [Event(one.scope, one.key, one.location), *([first_stocks[one.key]] if has_first_stock else [])]
+
+    return {one.position: events_of(one) for one in found}
+
+
+def find_first_stocks(product_ids: Iterable[UUID]) -> dict[UUID, Event]:
+    """Return the events of the stocks that these new products have: an import writes them with the product."""
+    return {key: Event(STOCK, key, MAIN) for key in stocks.find_many(map(stock_id_of, product_ids))}
+
+
+def _of_order(order: Order) -> Iterator[Event]:
+    head = order.head
+    if head.status == VOID:
+        return
+    # No list has an order that was refused, but its reservations were visible for a moment.
+    if head.status != REJECTED or not (orders.find(head.order_id) or order).was_refused:
+        yield Event(ORDER, head.order_id, order.location)
+    if not order.terms.imported_number:
+        for location in dict.fromkeys((order.location, *(one.location for one in order.handovers))):
+            yield from (Event(STOCK, product_id, location) for product_id in order.stock_demand)
+
+
+def _of_consignment(consignment: Consignment) -> Iterator[Event]:
+    head = consignment.head
+    for location in () if head.status == VOID else consignment.locations:
+        yield Event(head.kind, head.consignment_id, location)
+        if head.status != DRAFT:
+            yield from (Event(STOCK, product_id, location) for product_id in consignment.product_ids)

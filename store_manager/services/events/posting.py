@@ -1,0 +1,192 @@
+"""Posts one signed message to a webhook's endpoint, by the Standard Webhooks specification.
+
+The host is resolved and checked for each message, and the connection goes to an address that was checked. No redirect
+is followed, and nothing of the response is read but its status.
+"""
+
+from __future__ import annotations
+
+import base64
+import hmac
+import re
+import secrets
+import socket
+import ssl
+import threading
+import time
+from contextlib import closing, suppress
+from functools import cache
+from http import HTTPStatus
+from http.client import HTTPConnection, HTTPException
+from ipaddress import IPv6Address, ip_address, ip_network
+from typing import TYPE_CHECKING, NamedTuple
+from urllib.parse import quote, urlsplit
+
+import orjson
+
+from store_manager import __version__
+from store_manager.dao import listings
+from store_manager.errors import field_error
+
+if TYPE_CHECKING:
+    from collections.abc import Collection, Iterable
+    from datetime import datetime
+
+    from store_manager.models.events import Event, Webhook
+
+TYPES = CHANGED, RESET, TEST = "store.changed", "store.reset", "store.test"
+"""A message has events, or says that events were missed, or was sent by an owner."""
+
+TIMEOUT_S = 15.0
+SECRET_PREFIX = "whsec_"  # noqa: S105 - no secret
+PORTS = {"http": 80, "https": 443}
+
+
+class Failure(NamedTuple):
+    """Why a message was not delivered. With `is_gone`, the endpoint wants no more."""
+
+    reason: str
+    is_gone: bool = False
+
+
+class _Target(NamedTuple):
+    scheme: str
+    host: str
+    port: int
+    path: str
+
+
+class _NotPublicError(OSError):
+    """The host has an address that webhooks may not call."""
+
+
+def make_secret() -> str:
+    """Return a new signing secret."""
+    return SECRET_PREFIX + base64.b64encode(secrets.token_bytes(32)).decode()
+
+
+def check_url(url: str, private_hosts: Collection[str]) -> None:
+    """Raise `RequestInvalid` for a URL that webhooks may not call. A name may get its address later."""
+    try:
+        _find_addresses(_parse(url), private_hosts)
+    except ValueError:
+        raise field_error("url", "must be a URL such as https://shop.example/hook, without a password") from None
+    except _NotPublicError:
+        raise field_error("url", "must have a public host, or one that WEBHOOK_PRIVATE_HOSTS lists") from None
+    except OSError:
+        return
+
+
+def _parse(url: str) -> _Target:
+    parts = urlsplit(url)
+    host = (parts.hostname or "").encode("idna").decode()
+    if parts.scheme not in PORTS or "@" in parts.netloc or parts.port == 0 or not re.fullmatch(r"[\w.:-]+", host):
+        raise ValueError(url)
+    path = (parts.path or "/") + (f"?{parts.query}" if parts.query else "")
+    return _Target(parts.scheme, host, parts.port or PORTS[parts.scheme], quote(path, safe="%/?&=:@!$'()*+,;[]"))
+
+
+def resolve(host: str) -> list[str]:
+    """Return the addresses of a host. Raises `OSError`."""
+    return list(dict.fromkeys(str(one[4][0]) for one in socket.getaddrinfo(host, None, type=socket.SOCK_STREAM)))
+
+
+def _find_addresses(target: _Target, private_hosts: Collection[str]) -> list[str]:
+    addresses = resolve(target.host)
+    is_listed = target.host in map(str.lower, private_hosts)
+    if not (is_listed or all(is_public(one) or _is_in(one, private_hosts) for one in addresses)):
+        raise _NotPublicError("its address is not public, and WEBHOOK_PRIVATE_HOSTS does not list it")
+    return addresses
+
+
+def is_public(text: str) -> bool:
+    """Tell whether an address belongs to the internet. An IPv6 address that wraps an IPv4 address does not."""
+    address = ip_address(text)
+    if isinstance(address, IPv6Address) and (address.is_site_local or address.sixtofour or address.ipv4_mapped):
+        return False
+    return address.is_global and not (address.is_multicast or address.is_reserved)
+
+
+def _is_in(address: str, private_hosts: Iterable[str]) -> bool:
+    for one in private_hosts:
+        with suppress(ValueError):  # a name
+            if ip_address(address) in ip_network(one, strict=False):
+                return True
+    return False
+
+
+class Message(NamedTuple):
+    """What is posted. A repetition has the same id."""
+
+    message_id: str
+    type: str
+    at: datetime
+    events: Collection[Event] = ()
+
+
+def post(
+    webhook: Webhook, message: Message, private_hosts: Collection[str], timeout_s: float = TIMEOUT_S
+) -> Failure | None:
+    """Post a message; return None if the endpoint responded with 2xx."""
+    events = [event._asdict() for event in message.events]
+    body = orjson.dumps({"type": message.type, "timestamp": listings.time_of(message.at), "events": events})
+    sent_s, key = str(int(time.time())), base64.b64decode(webhook.secret.removeprefix(SECRET_PREFIX))
+    signature = hmac.digest(key, f"{message.message_id}.{sent_s}.".encode() + body, "sha256")
+    headers = {
+        "Content-Type": "application/json",
+        "User-Agent": f"store-manager/{__version__}",
+        "Connection": "close",
+        "webhook-id": message.message_id,
+        "webhook-timestamp": sent_s,
+        "webhook-signature": f"v1,{base64.b64encode(signature).decode()}",
+    }
+    target, end_s = _parse(webhook.url), time.monotonic() + timeout_s
+    try:
+        status = _exchange(
+            _connect(_find_addresses(target, private_hosts), target, end_s), target, headers, body, end_s
+        )
+    except (OSError, HTTPException) as error:
+        if time.monotonic() >= end_s:
+            return Failure(f"The endpoint did not respond within {timeout_s:.0f} s")
+        reason = error.strerror or str(error) if isinstance(error, OSError) else "its response is not HTTP"
+        return Failure(f"{target.host} can't be reached: {reason}")
+    if HTTPStatus.OK <= status < HTTPStatus.MULTIPLE_CHOICES:
+        return None
+    is_redirect = HTTPStatus.MULTIPLE_CHOICES <= status < HTTPStatus.BAD_REQUEST
+    reason = f"The endpoint responded with {status}" + (", and redirects are not followed" if is_redirect else "")
+    return Failure(reason, is_gone=status == HTTPStatus.GONE)
+
+
+def _connect(addresses: list[str], target: _Target, end_s: float) -> socket.socket:
+    for address in addresses[:-1]:
+        with suppress(OSError):
+            return socket.create_connection((address, target.port), max((end_s - time.monotonic()) / 3, 0.001))
+    return socket.create_connection((addresses[-1], target.port), max(end_s - time.monotonic(), 0.001))
+
+
+def _exchange(connected: socket.socket, target: _Target, headers: dict[str, str], body: bytes, end_s: float) -> int:
+    """Send the request and return the status. A timer ends it: a socket's timeout begins again with each byte."""
+    with connected, connected.dup() as same, closing(HTTPConnection(target.host, target.port)) as connection:
+        connected.settimeout(None)
+        timer = threading.Timer(end_s - time.monotonic(), _shut_down, [same])
+        timer.daemon = True
+        timer.start()
+        try:
+            is_tls = target.scheme == "https"
+            connection.default_port = PORTS[target.scheme]
+            connection.sock = _tls().wrap_socket(connected, server_hostname=target.host) if is_tls else connected
+            connection.request("POST", target.path, body, headers)
+            with connection.getresponse() as response:
+                return response.status
+        finally:
+            timer.cancel()
+
+
+def _shut_down(connected: socket.socket) -> None:
+    with suppress(OSError):
+        connected.shutdown(socket.SHUT_RDWR)
+
+
+@cache
+def _tls() -> ssl.SSLContext:
+    return ssl.create_default_context()

@@ -1,0 +1,104 @@
+// The webhooks: the addresses to which the store posts what has changed.
+
+import { call } from "../../ui/api.js";
+import { confirm, Dialog } from "../../ui/dialog.js";
+import { Field, Form, useForm } from "../../ui/form.js";
+import { dateTime } from "../../ui/formats.js";
+import { Heading } from "../../ui/heading.js";
+import { loaded, useLoad } from "../../ui/loading.js";
+import { Action, notify } from "../../ui/notice.js";
+import { h, useState } from "../../ui/preact.js";
+import { texts } from "../../ui/texts.js";
+import { Entry, entryList, opener, Section } from "../section.js";
+
+/** @import { Schema } from "../../ui/api.js" */
+/** @import { Values } from "../../ui/form.js" */
+
+const t = texts("webhooks");
+const ui = texts("ui");
+
+const KINDS = /** @type {const} */ (["PRODUCT", "STOCK", "ORDER", "CUSTOMER", "TRANSFER", "PURCHASE_ORDER"]);
+
+export function View() {
+  const all = useLoad(async () => (await call("GET", "/webhooks")).webhooks, []);
+  const [isAdding, setAdding] = useState(false);
+  function onClose() {
+    setAdding(false);
+    all.reload();
+  }
+  /** @param {Schema<"Webhook">} webhook */
+  function entry(webhook) {
+    const { webhook_id, url, state, kinds, last_error, last_error_at } = webhook;
+    const path = { webhook_id };
+    async function test() {
+      const { error } = await call("POST", "/webhooks/{webhook_id}/test", { path });
+      notify(error ? t("test_failed", { error }) : t("test_delivered"));
+    }
+    async function resume() {
+      await call("POST", "/webhooks/{webhook_id}/resumption", { path });
+      await all.reload();
+    }
+    async function remove() {
+      if (await confirm({ title: t("delete_title"), text: url, action: t("delete_it"), isDanger: true })) {
+        await call("DELETE", "/webhooks/{webhook_id}", { path });
+        await all.reload();
+      }
+    }
+    /** @param {string} name @param {() => Promise<void>} run */
+    const button = (name, run) => h(Action, { run, class: "quiet", "aria-label": `${t(name)} ${url}` }, t(name));
+    const note = [
+      t(`state_${state}`),
+      kinds.length === KINDS.length ? t("all_kinds") : kinds.map((kind) => t(`kind_${kind}`)).join(", "),
+      last_error && t("last_error", { at: dateTime(last_error_at ?? ""), error: last_error }),
+    ];
+    return h(
+      Entry,
+      { key: webhook_id, name: url, note: note.filter(Boolean).join(" · ") },
+      state !== "ACTIVE" && button("resume", resume),
+      button("test", test),
+      button("delete", remove),
+    );
+  }
+  return [
+    h(Heading, { title: t("title") }),
+    h(
+      Section,
+      { title: t("addresses"), buttons: [opener(t("add"), () => setAdding(true))] },
+      h("p", { class: "soft" }, t("text")),
+      loaded(all, (webhooks) => webhooks.length > 0 && entryList(webhooks.map(entry))),
+      isAdding && h(AddDialog, { onClose }),
+    ),
+  ];
+}
+
+/** @param {{ onClose: () => void }} props */
+function AddDialog({ onClose }) {
+  const form = useForm({ url: "", ...Object.fromEntries(KINDS.map((kind) => [kind, true])) });
+  const [secret, setSecret] = useState("");
+  /** @param {Values} values */
+  async function onSubmit(values) {
+    const kinds = KINDS.filter((kind) => values[kind]);
+    if (kinds.length === 0) {
+      return form.fail(KINDS[0], t("choose_kind"));
+    }
+    setSecret((await call("POST", "/webhooks", { body: { url: values.url, kinds } })).secret);
+  }
+  return h(
+    Dialog,
+    { title: t("add"), onClose },
+    secret
+      ? h(
+          "div",
+          { class: "stack" },
+          h("p", null, t("secret_text")),
+          h("p", { class: "secret" }, secret),
+          h("div", { class: "buttons" }, h("button", { type: "button", onClick: onClose }, ui("close"))),
+        )
+      : h(
+          Form,
+          { form, submit: t("save"), onSubmit, onCancel: onClose },
+          h(Field, { name: "url", label: t("url"), required: true, maxLength: 2000, inputMode: "url" }),
+          KINDS.map((kind) => h(Field, { key: kind, name: kind, label: t(`kind_${kind}`), kind: "checkbox" })),
+        ),
+  );
+}

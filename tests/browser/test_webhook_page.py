@@ -1,0 +1,33 @@
+"""An owner manages a webhook in the back office, in a real browser."""
+
+from uuid import UUID
+
+from store_manager.dao import webhooks
+from store_manager.services.common import clocks
+from store_manager.services.events import posting
+from tests.support.receivers import receiving
+
+
+def test_an_owner_adds_tests_resumes_and_deletes_a_webhook(page, site, monkeypatch):
+    monkeypatch.setattr(posting, "is_public", lambda address: address == "127.0.0.1")
+    with receiving() as receiver:
+        page.open("/office#/webhooks")
+        page.click("Add a webhook")
+        page.fill("Address (URL)", receiver.url)
+        page.click("Add it")
+        page.see("whsec_")
+        page.click("Close")
+        page.click(f"Send a test {receiver.url}")
+        page.see("The test was delivered.")
+        assert len(receiver.requests) == 1
+    row = webhooks.find(UUID(site.call("GET", "/webhooks")["webhooks"][-1]["webhook_id"]))
+    webhooks.change(row, is_paused=True, last_error="The endpoint responded with 410", last_error_at=clocks.now())
+    page.open("/office#/webhooks", language="fr")
+    page.see("En pause après des échecs", "responded with 410")
+    page.check("webhooks")
+    page.click(f"Reprendre {receiver.url}")
+    page.see("Actif")
+    page.click(f"Supprimer {receiver.url}")
+    page.click("Le supprimer")
+    page.see_no(receiver.url)
+    assert webhooks.find(row.webhook_id) is None

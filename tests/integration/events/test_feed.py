@@ -1,0 +1,122 @@
+"""`GET /events`: every change is followed by an event, also after a crash."""
+
+from datetime import timedelta
+from uuid import UUID, uuid4
+
+import pytest
+
+from store_manager.dao import facts, products, stocks
+from store_manager.services.catalogue import products as catalogue
+from store_manager.services.common import clocks, restores
+from store_manager.services.events import horizon
+from store_manager.services.stock import balances
+from tests.support.counters import new_item
+from tests.support.crashes import crash_in
+from tests.support.locations import limit_caller
+from tests.support.receivers import advance_feed, skip_earlier_events
+
+
+@pytest.fixture
+def news(api):
+    """Returns the events since its last call."""
+    skip_earlier_events()
+    page = api.call("GET", "/events")
+    assert page["events"] == []
+
+    def read(advance=advance_feed):
+        advance()
+        found = set()
+        while True:
+            page.update(api.call("GET", f"/events?limit=2&after={page['next']}"))
+            found |= {(one["kind"], one["id"], one["location"]) for one in page["events"]}
+            if not page["has_more"]:
+                return found
+
+    return read
+
+
+def test_each_change_is_followed_by_its_events(api, news):
+    key = api.call("POST", "/products", sku=uuid4().hex, name="Tea", price="5")["product_id"]
+    product, stock, item = ("PRODUCT", key, None), ("STOCK", key, "main"), {"product_id": key, "quantity": 1}
+    user = api.call("POST", "/users", name="Ann", email=f"{uuid4().hex}@example.ca")["user_id"]
+    assert news() == {product, ("CUSTOMER", user, None)}
+    api.call("PUT", f"/stocks/{key}", quantity=5)
+    assert api.send("PATCH", f"/products/{key}", price="6").status_code == 200
+    assert news() == {product, stock}
+    order = api.place(item)
+    both = {("ORDER", order["order_id"], "main"), stock}
+    assert news() == both
+    api.on(order, verb="PATCH", note="Ring twice")  # this intent is withdrawn
+    assert news() == both
+    api.call("POST", "/orders", status=409, items=[item | {"quantity": 99}])
+    assert news() == {stock}
+    assert news() == set()
+    assert 0 <= api.send("GET", "/health").json["events_lag_s"] < 120
+    assert "\nstore_events_lag_seconds " in api.send("GET", "/metrics").text
+
+
+def test_an_import_and_a_transfer_have_events(api, news, chain, monkeypatch):  # noqa: ARG001
+    sku = uuid4().hex
+    api.call(
+        "POST",
+        "/batches/products",
+        status=207,
+        key=sku,
+        lines=[{"sku": sku, "name": "Tea", "price": "5", "quantity": 3}],
+    )
+    key = api.call("GET", f"/products?sku={sku}")["products"][0]["product_id"]
+    assert news() == {("PRODUCT", key, None), ("STOCK", key, "main")}
+    body = {"from": "main", "to": "north", "items": [{"product_id": key, "quantity": 1}]}
+    transfer = api.call("POST", "/transfers", **body)["transfer_id"]
+    assert news() == {("TRANSFER", transfer, "main"), ("TRANSFER", transfer, "north")}
+    api.call("POST", f"/transfers/{transfer}/dispatch")
+    advance_feed()
+    limit_caller(monkeypatch, "north")
+    assert news(lambda: None) == {("TRANSFER", transfer, "north"), ("STOCK", key, "north")}
+
+
+def test_the_feed_waits_for_recovery(api, news):
+    order = api.place(new_item())
+
+    def advance_without_recovery():
+        with horizon.advancing(timedelta(0)):
+            pass
+
+    assert ("ORDER", order["order_id"], "main") not in news(advance_without_recovery)
+    assert ("ORDER", order["order_id"], "main") in news()
+
+
+def test_a_write_that_arrives_after_its_event_is_refused(news, monkeypatch):
+    key = UUID(new_item()["product_id"])
+    product, late = products.find(key), []
+    news()
+    with crash_in(products, "change"):
+        catalogue.change(key, {"name": "Late"}, None)
+    with monkeypatch.context() as planted, pytest.raises(ZeroDivisionError):  # noqa: PT012
+        planted.setattr(stocks, "commit", lambda *batch: late.append(batch) or 1 / 0)
+        balances.count(key, 7, None)
+    assert news() == {("PRODUCT", str(key), None), ("STOCK", str(key), "main")}
+    assert not products.change(product, {"name": "Late"})
+    assert not stocks.commit(*late[0])
+
+
+def test_a_cursor_expires_by_age_and_by_a_restore(api, monkeypatch):
+    skip_earlier_events()
+    url = f"/events?after={api.call('GET', '/events')['next']}"
+    api.call("GET", "/events?after=nonsense", status=400)
+    with monkeypatch.context() as planted:
+        later = clocks.now() + timedelta(days=29)
+        planted.setattr(clocks, "now", lambda: later)
+        assert api.call("GET", url, status=410)["code"] == "CURSOR_EXPIRED"
+    restores.record()
+    try:
+        api.call("GET", url, status=410)
+        api.call("GET", f"/events?after={api.call('GET', '/events')['next']}")
+    finally:
+        facts.record(restores.RESTORED, "")
+
+
+@pytest.mark.usefixtures("during_upgrade")
+def test_the_feed_and_webhooks_wait_for_the_upgrade(api):
+    assert api.call("GET", "/events", status=409)["code"] == "UPGRADE_UNFINISHED"
+    assert api.call("POST", "/webhooks", status=409, url="http://127.0.0.1/")["code"] == "UPGRADE_UNFINISHED"

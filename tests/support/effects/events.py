@@ -1,0 +1,25 @@
+"""The event feed and webhooks."""
+
+from store_manager.dao import webhooks
+from store_manager.services.events import feed, posting
+from tests.support.effects import Call, case
+from tests.support.receivers import advance_feed, skip_earlier_events
+
+
+@case("list_events")
+def list_events(shop):
+    skip_earlier_events()
+    cursor = feed.read(None).next
+    shop.product()
+    shop.product()
+    advance_feed()
+    return Call(f"/events?after={cursor}", None, {"?limit": 1, "?after": feed.read(None).next}, only=("events",))
+
+
+@case("create_webhook")
+def create_webhook(shop):
+    shop.callback(setattr, posting, "resolve", posting.resolve)
+    shop.callback(lambda: [webhooks.delete(one) for one in webhooks.list_all()])
+    posting.resolve = lambda _: []
+    vary = {"url": "https://other.test/", "kinds": ["STOCK"]}
+    return Call("/webhooks", {"url": "https://shop.test/"}, vary, only=("url", "kinds"))

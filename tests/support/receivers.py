@@ -1,0 +1,67 @@
+"""A webhook's endpoint on loopback, and a feed that does not make tests wait."""
+
+import threading
+from contextlib import contextmanager
+from datetime import timedelta
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+
+from store_manager.dao import intents, listings
+from store_manager.dao import recovery as checkpoints
+from store_manager.services.common import clocks
+from store_manager.services.events import horizon
+from store_manager.services.orders import recovery
+from tests.support.waiting import until
+
+
+class Receiver(ThreadingHTTPServer):
+    """Keeps the headers and the body of each request, and responds with `status` while `is_free` is set."""
+
+    def __init__(self):
+        super().__init__(("127.0.0.1", 0), _Handler)
+        self.url = f"http://127.0.0.1:{self.server_port}/hook"
+        self.requests, self.status, self.is_free = [], 204, threading.Event()
+        self.is_free.set()
+
+
+class _Handler(BaseHTTPRequestHandler):
+    def do_POST(self):
+        self.server.requests.append((dict(self.headers), self.rfile.read(int(self.headers["Content-Length"]))))
+        self.server.is_free.wait()
+        self.send_response(self.server.status)
+        self.send_header("Location", "/elsewhere")
+        self.end_headers()
+
+    def log_message(self, *_):
+        pass
+
+
+@contextmanager
+def receiving():
+    with Receiver() as receiver:
+        threading.Thread(target=receiver.serve_forever, args=(0.01,), daemon=True).start()
+        try:
+            yield receiver
+        finally:
+            receiver.is_free.set()
+            receiver.shutdown()
+
+
+def _next_millisecond():
+    now = clocks.now()
+    until(lambda: clocks.now() > now)
+
+
+def skip_earlier_events():
+    """Move recovery and the horizon to the present, past what other tests have left."""
+    _next_millisecond()
+    now = listings.time_of(clocks.now())
+    for purpose in (*horizon.PURPOSES.values(), horizon.HORIZON):
+        for shard in range(intents.INTENTS.shards):
+            checkpoints.save_checkpoint(purpose, shard, now)
+
+
+def advance_feed():
+    """Do a round of recovery that waits for no call, so that the feed has all changes until now."""
+    _next_millisecond()
+    with horizon.advancing(timedelta(0)):
+        list(recovery.recover(recovery.Limits(timedelta(0), None)))
