@@ -75,6 +75,8 @@ BOUNDS = {
     "consignments": Bound(4_500, "the most items of one transfer or purchase order"),
     "consignment_listing": Bound(10_000, "10,000 transfers or purchase orders on one day"),
     "supplier_listing": Bound(10_000, "10,000 suppliers"),
+    "mails": Bound(1, "a purchase order with 500 lines", 1_000_000),
+    "mail_listing": Bound(10_000, "10,000 mails a day"),
     "order_listing": Bound(SALES_A_DAY // listings.ORDERS.shards, "a day"),
     "open_order_listing": Bound(SALES_A_DAY // listings.OPEN_ORDERS.shards, "a day, all in one status"),
     "user_order_listing": Bound(HOT_SALES_A_DAY, "a day of the best customer"),

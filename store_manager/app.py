@@ -15,6 +15,7 @@ from store_manager.controllers.catalogue import copies, products, suppliers
 from store_manager.controllers.consignments import purchase_orders, transfers
 from store_manager.controllers.customers import users
 from store_manager.controllers.events import events, webhooks
+from store_manager.controllers.mail import mails
 from store_manager.controllers.money import gift_cards, receipts, tills
 from store_manager.controllers.orders import order_changes, sales
 from store_manager.controllers.reports import changes, journal_files, margins, reordering, reports, stock_reports
@@ -62,6 +63,7 @@ NAMESPACES = (
     reordering.ns,
     purchase_orders.ns,
     transfers.ns,
+    mails.ns,
     keys.ns,
     staff.ns,
     devices.ns,

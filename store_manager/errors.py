@@ -8,10 +8,11 @@ StoreError
 ├── RequestInvalid, ReferenceInvalid, KeyReused, VersionStale, SpreadsheetUnreadable, CursorExpired
 ├── NotFound: ProductNotFound, StockNotFound, OrderNotFound, UserNotFound, AccessKeyNotFound,
 │             BatchNotFound, GiftCardNotFound, ShiftNotFound, StaffMemberNotFound, SupplierNotFound,
-│             TransferNotFound, PurchaseOrderNotFound, WebhookNotFound
+│             TransferNotFound, PurchaseOrderNotFound, WebhookNotFound, MailNotFound
 ├── Conflict: SkuTaken, BarcodeTaken, EmailTaken, StockShort, StockFull, CountBelowReserved, OrderStateConflict,
 │             KeyInUse, KeySpent, AccessKeyLimit, ReferenceTaken, TotalChanged, InsufficientBalance, ShiftClosed,
-│             NameTaken, LastOwner, SupplierExists, UpgradeUnfinished, ConsignmentStateConflict, TooManyUnits
+│             NameTaken, LastOwner, SupplierExists, UpgradeUnfinished, ConsignmentStateConflict, TooManyUnits,
+│             MailNotSetUp, MailNotFailed, TooManyMails
 ├── DatabaseUnavailable (nothing was changed): Contended, OrderGivenUp
 └── OutcomeUnknown (a change may have been made)
 ```
@@ -184,6 +185,12 @@ class SupplierNotFound(NotFound):
     code = "SUPPLIER_NOT_FOUND"
 
 
+class MailNotFound(NotFound):
+    """There is no mail with this id, or it has expired, or its customer was deleted."""
+
+    code = "MAIL_NOT_FOUND"
+
+
 class BatchNotFound(NotFound):
     """There is no batch with this id, or it has expired."""
 
@@ -354,6 +361,24 @@ class UpgradeUnfinished(Conflict):
     """Servers of an older version may still run, and would misread or erase what the request stores."""
 
     code = "UPGRADE_UNFINISHED"
+
+
+class MailNotSetUp(Conflict):
+    """The settings name no mail server or no sender."""
+
+    code = "MAIL_NOT_SET_UP"
+
+
+class MailNotFailed(Conflict):
+    """The mail was sent, so it can't be retried."""
+
+    code = "MAIL_NOT_FAILED"
+
+
+class TooManyMails(Conflict):
+    """The caller, the document or the address has had its mail for a day."""
+
+    code = "TOO_MANY_MAILS"
 
 
 class ReferenceTaken(Conflict):

@@ -85,6 +85,7 @@ PROBLEM_TYPES: dict[str, ProblemType] = {
     "SUPPLIER_NOT_FOUND": ProblemType(404, "Supplier not found", "Check the id. Retired suppliers can only be read."),
     "TRANSFER_NOT_FOUND": ProblemType(404, "Transfer not found", "Check the id."),
     "PURCHASE_ORDER_NOT_FOUND": ProblemType(404, "Purchase order not found", "Check the id."),
+    "MAIL_NOT_FOUND": ProblemType(404, "Mail not found", "Check the id. Mail is kept for seven days."),
     "BATCH_NOT_FOUND": ProblemType(404, "Batch not found", "Check the id. Batches are kept for 400 days."),
     "GIFT_CARD_NOT_FOUND": ProblemType(404, "Gift card not found", "Check the code."),
     "SHIFT_NOT_FOUND": ProblemType(404, "Till or shift not found", "`GET /tills` lists the tills and open shifts."),
@@ -138,6 +139,9 @@ PROBLEM_TYPES: dict[str, ProblemType] = {
     "UPGRADE_UNFINISHED": ProblemType(
         409, "The upgrade is not finished", "Stop all old servers, then run `store-manager audit --finish-upgrade`."
     ),
+    "MAIL_NOT_SET_UP": ProblemType(409, "Mail is not set up", "Set what `detail` names, and restart the store."),
+    "MAIL_NOT_FAILED": ProblemType(409, "The mail was sent", "Request a new mail to send another copy."),
+    "TOO_MANY_MAILS": ProblemType(409, "Too many mails", "Print the document, or send it tomorrow."),
     "REFERENCE_TAKEN": ProblemType(
         409, "Another delivery has this reference", "Choose another, or undo that delivery."
     ),

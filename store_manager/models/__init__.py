@@ -13,6 +13,7 @@ from store_manager.models.facts import StoreFact
 from store_manager.models.gift_cards import CardOperation, GiftCard
 from store_manager.models.journal import JournalDocument, JournalSum
 from store_manager.models.leases import Lease
+from store_manager.models.mails import Mail, MailListing
 from store_manager.models.orders import (
     OpenOrderListing,
     OpenOrderListingDirectory,
@@ -101,6 +102,8 @@ MODELS: tuple[type[StoreModel], ...] = (
     Posting,
     JournalDocument,
     JournalSum,
+    Mail,
+    MailListing,
 )
 """Every Model, in the order in which the tables are created. A table that Models share has the columns of all."""
 
@@ -125,6 +128,8 @@ __all__ = [
     "Lease",
     "LedgerMovement",
     "LowStock",
+    "Mail",
+    "MailListing",
     "OpenOrderListing",
     "OpenOrderListingDirectory",
     "OrderIntent",

@@ -361,6 +361,31 @@ class Settings:
         "Hosts that webhooks may call although their addresses are not public",
         list_of(r"[A-Za-z0-9._:-]+(/\d{1,3})?", "host names, addresses or networks"),
     )
+    smtp_host: str = _declare(
+        "", "Mail server; empty: the store sends no e-mail", matching(r"[A-Za-z0-9._:-]+", "a host name or an address")
+    )
+    smtp_port: int = _declare(
+        0, "Its port; 0: 587 for `starttls`, 465 for `implicit`, 25 for `none`", between(0, 65535, int)
+    )
+    smtp_tls: str = _declare(
+        "starttls",
+        "How the connection is encrypted; the certificate is always checked",
+        one_of("starttls", "implicit", "none"),
+    )
+    smtp_tls_ca: str = _declare("", "Authorities that sign its certificate; empty: the system's", CERTIFICATES)
+    smtp_username: str = _declare("", "User of the mail server; empty without authentication", TEXT)
+    smtp_password: str = _declare("", "Password of that user", TEXT, secret=True)
+    smtp_from: str = _declare(
+        "",
+        "Address of the sender, which also gets replies and bounces",
+        matching(
+            r"[A-Za-z0-9_+'-]{1,64}(\.[A-Za-z0-9_+'-]+)*@[A-Za-z0-9-]+(\.[A-Za-z0-9-]+)+",
+            "an address without a name or accents, such as shop@example.ca",
+        ),
+    )
+    smtp_daily_limit: int = _declare(
+        500, "Mails that each person or access key may request in 24 hours", between(1, 10_000, int)
+    )
     log_level: str = _declare("INFO", "Lowest level that is logged", one_of("DEBUG", "INFO", "WARNING", "ERROR"))
     log_format: str = _declare("json", "json for log collectors, console for a terminal", one_of("json", "console"))
 
@@ -369,6 +394,7 @@ class Settings:
         self._check_address()
         self._check_limits()
         self._check_tls()
+        self._check_mail()
         if bool(self.cassandra_username) != bool(self.cassandra_password):
             raise SettingError(
                 "CASSANDRA_USERNAME and CASSANDRA_PASSWORD must be set together", setting="CASSANDRA_USERNAME"
@@ -407,6 +433,16 @@ class Settings:
             )
         if self.cassandra_tls_cert:
             load_certificate("CASSANDRA_TLS", self.cassandra_tls_cert, self.cassandra_tls_key)
+
+    def _check_mail(self) -> None:
+        if bool(self.smtp_username) != bool(self.smtp_password):
+            raise SettingError("SMTP_USERNAME and SMTP_PASSWORD must be set together", setting="SMTP_USERNAME")
+        if self.smtp_tls == "none" and (self.smtp_tls_ca or (self.smtp_password and not is_loopback(self.smtp_host))):
+            raise SettingError(
+                "SMTP_TLS is none, so SMTP_PASSWORD would cross the network unencrypted and SMTP_TLS_CA would have no "
+                "effect: set it to starttls or implicit",
+                setting="SMTP_TLS",
+            )
 
     def check_certificate(self) -> None:
         """Raise SettingError if every client would reject the API's certificate, or the server can't use its key.

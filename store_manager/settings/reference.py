@@ -28,6 +28,7 @@ _GROUPS = {
     "HTTP_HOST": "The API",
     "SCHEMA_BEHIND": "The schema",
     "STORE_CURRENCY": "The shop",
+    "SMTP_HOST": "E-mail\n\n[Send e-mail](../how-to/mail.md) has the steps.",
     "LOG_LEVEL": "The log",
 }
 """The heading before a setting, with what holds for all that follow."""

@@ -2,11 +2,19 @@
 
 from __future__ import annotations
 
+from contextlib import suppress
 from functools import partial
 from typing import TYPE_CHECKING, Any
 
 from store_manager.dao import listings, users
-from store_manager.errors import EmailTaken, FieldError, RequestInvalid, UserNotFound
+from store_manager.errors import (
+    DatabaseUnavailable,
+    EmailTaken,
+    FieldError,
+    OutcomeUnknown,
+    RequestInvalid,
+    UserNotFound,
+)
 from store_manager.models.claims import ACTIVE, EMAIL
 from store_manager.models.events import CUSTOMER
 from store_manager.models.exposure import changeable_columns
@@ -15,6 +23,7 @@ from store_manager.services.common import phones, texts, words
 from store_manager.services.common.pages import Page, read_page
 from store_manager.services.indexes import former_words
 from store_manager.services.indexes.search import Search
+from store_manager.services.mail import outbox
 from store_manager.services.shop import shop
 from store_manager.services.unique.resources import UniqueColumn, UniqueResource, source_of
 
@@ -127,5 +136,7 @@ def change(user_id: UUID, changes: dict[str, Any], version: int | None) -> User:
 
 
 def delete(user_id: UUID, version: int | None) -> None:
-    """Delete all that callers have set of a user; the id and the orders stay. Raises `UserNotFound`, `VersionStale`."""
+    """Delete a user's details and mail; the id and the orders stay. Raises `UserNotFound`, `VersionStale`."""
     USERS.end(user_id, version)
+    with suppress(DatabaseUnavailable, OutcomeUnknown):  # the job sends no mail of a deleted user, and mail expires
+        outbox.delete_all_of(user_id)

@@ -16,6 +16,7 @@ from store_manager.services.access import callers
 from store_manager.services.common import upgrades
 from store_manager.services.events import deliveries, horizon
 from store_manager.services.indexes import former_words, sales_sums, tallies
+from store_manager.services.mail.sending import Sender
 from store_manager.services.money import journal
 from store_manager.services.orders import recovery
 from store_manager.services.shop import shop
@@ -48,6 +49,7 @@ def list_jobs(settings: Settings, keys: callers.AccessKeys) -> list[Job]:
     interval_s = settings.recovery_interval_s
     limits = recovery.limits_of(settings.order_pending_limit_s, settings.order_unpaid_limit_s)
     sending = deliveries.Deliveries(settings.webhook_private_hosts)
+    mail = Sender(settings)
     return [
         Job("webhooks", sending.start_passes, deliveries.PASS_INTERVAL_S, "webhooks_put_off", "webhooks_failed"),
         Job("commits", sending.wait_and_send, deliveries.AT_ONCE_INTERVAL_S, "webhooks_put_off", "webhooks_failed"),
@@ -58,6 +60,7 @@ def list_jobs(settings: Settings, keys: callers.AccessKeys) -> list[Job]:
         Job(
             "journal-sums", journal.BackgroundSums().catch_up, interval_s, "journal_sums_put_off", "journal_sums_failed"
         ),
+        Job("mail", mail.send_due, mail.interval_s, "mail_put_off", "mail_failed"),
         Job("shop-settings", shop.read, shop.REFRESH_S, "shop_settings_not_read", "shop_settings_not_read", jitter=0),
         Job("upgrade", upgrades.read, upgrades.REFRESH_S, "upgrade_not_read", "upgrade_not_read", jitter=0),
     ]

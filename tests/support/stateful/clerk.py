@@ -16,7 +16,7 @@ from tests.support.stateful.model import cents
 from tests.support.stateful.oracle import REFUNDS, Holdings, Oracle, Request
 from tests.support.tills import configured_shop
 
-MOVES_NOTHING = {"check_availability", "read_spreadsheet", "change_pin", "sign_out"}
+MOVES_NOTHING = {"check_availability", "read_spreadsheet", "change_pin", "sign_out", "mail_receipt"}
 """The calls of the role that can't move goods or money, besides those with GET. The clerk uses all others."""
 
 ON_ORDERS = {

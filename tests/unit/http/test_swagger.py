@@ -105,6 +105,9 @@ def test_every_call_of_the_table_is_documented(operations: dict[str, Any]) -> No
         "POST /spreadsheets",
         "GET /journal/export",
         *("GET /suppliers", "POST /suppliers"),
+        *("POST /orders/{order_id}/mails", "POST /purchase-orders/{purchase_order_id}/mails"),
+        *("GET /mails", "GET /mails/{mail_id}", "POST /mails/{mail_id}/retry"),
+        *("GET /mail-sending", "POST /mail-sending/resumption"),
         *("GET /reorder-suggestions", "POST /reorder-suggestions/draft"),
         *(f"{method} /{kind}" for method in ("GET", "POST") for kind in ("transfers", "purchase-orders")),
         *(f"GET {TRANSFER}", f"GET {PURCHASE}", f"GET {PURCHASE}/order.html", *CONSIGNMENT_STEPS),
@@ -168,6 +171,7 @@ def test_every_operation_with_a_body_documents_it_and_what_is_refused_of_it(oper
         bodies = [one for one in operation["all_parameters"] if one["in"] == "body"]
         expected = name.split()[0] in ("POST", "PUT", "PATCH") and not name.endswith(
             ("/repeat", "/restoration", "/gift-cards", "/code", "/dispatch", "/test", "/resumption")
+            ("/repeat", "/restoration", "/gift-cards", "/code", "/dispatch", "/retry", "/resumption")
         )
         assert len(bodies) == expected, name
         if bodies:
@@ -276,6 +280,8 @@ def test_every_post_takes_an_idempotency_key_unless_its_answer_has_a_secret_that
         if name.endswith(("/gift-cards", "/lookup", "/closing", "/quote", "/restoration", "/review")):  # safe to repeat
             continue
         if name == "POST /gift-cards/{card_id}/code":  # a repeat gives another code, and moves no money
+            continue
+        if name in ("POST /mails/{mail_id}/retry", "POST /mail-sending/resumption"):  # a repeat changes nothing
             continue
         if name == "POST /catalogue/availability":  # only reads
             continue
