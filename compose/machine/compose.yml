@@ -32,6 +32,15 @@ x-store: &store
     BACKUP_PUBLIC_KEYS: ${BACKUP_PUBLIC_KEYS:-}
     # A container's own files are on the disk of Docker's volumes.
     DISK_ALARM_PATH: /
+    SMTP_HOST: ${SMTP_HOST:-}
+    SMTP_PORT: ${SMTP_PORT:-}
+    SMTP_TLS: ${SMTP_TLS:-}
+    SMTP_TLS_CA: ${SMTP_TLS_CA:-}
+    SMTP_USERNAME: ${SMTP_USERNAME:-}
+    SMTP_PASSWORD: ${SMTP_PASSWORD:-}
+    SMTP_PASSWORD_FILE: ${SMTP_PASSWORD_FILE:-}
+    SMTP_FROM: ${SMTP_FROM:-}
+    SMTP_DAILY_LIMIT: ${SMTP_DAILY_LIMIT:-}
 
 services:
   cassandra:

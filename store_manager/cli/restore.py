@@ -127,6 +127,7 @@ def carry_out(
     elif people:
         click.echo(f"These people have no PIN now: {people}. Sign in by `store-manager keys link`, and set new ones")
     click.echo(f"Enter the sales since {began} again, and delete the customers who were deleted since")
+    click.echo("E-mail is paused. Unless this is a trial, an owner resumes it in the back office, under E-mail")
     for finding in restored.wrong[:MAX_SHOWN]:
         click.echo(f"{finding.code} {finding.where}: {finding.what}", err=True)
     if restored.wrong:

@@ -28,6 +28,7 @@ from store_manager.models.locations import ALL
 from store_manager.services.access.roles import VIEWER
 from store_manager.services.common import scale_labels
 from store_manager.services.common.pages import Page
+from store_manager.services.mail import outbox
 from store_manager.services.money import shifts
 from store_manager.services.reports.accounting import FIXED_ACCOUNTS
 from store_manager.services.shop import locations, presets, shop
@@ -164,6 +165,11 @@ SHOP = Representation(
             "The time zone of the shop's days",
             "America/Toronto",
             attribute=lambda settings: settings.timezone or str(store().settings.timezone),
+            required=True,
+        ),
+        "sends_mail": FlagField(
+            description="Whether `SMTP_HOST` and `SMTP_FROM` are set",
+            attribute=lambda _: not outbox.list_missing_settings(store().settings),
             required=True,
         ),
         "updated_at": TimeField(description="When this version was made, UTC", required=True, nullable=True),

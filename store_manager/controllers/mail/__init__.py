@@ -1,0 +1,1 @@
+"""The endpoints that send receipts and purchase orders by e-mail."""

@@ -1,0 +1,86 @@
+"""Composes the mail of a receipt or a purchase order. A caller chooses only its address and language."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Any
+
+from store_manager.controllers.consignments import printed_orders
+from store_manager.controllers.mail import bodies
+from store_manager.controllers.money.receipts import answer_page
+from store_manager.errors import FieldError, RequestInvalid, UserNotFound
+from store_manager.http.contexts import store
+from store_manager.models.mails import PURCHASE_ORDER, RECEIPT
+from store_manager.services.catalogue import suppliers
+from store_manager.services.common import texts
+from store_manager.services.consignments.purchases import PURCHASE_ORDERS
+from store_manager.services.customers import users
+from store_manager.services.mail import messages
+from store_manager.services.money import receipts
+from store_manager.services.orders import lifecycle
+from store_manager.services.shop import shop
+
+if TYPE_CHECKING:
+    from uuid import UUID
+
+    from store_manager.models import User
+
+
+def compose_receipt(
+    order_id: UUID, to: str | None = None, lang: str | None = None, entry: int | None = None
+) -> dict[str, Any]:
+    """Return the columns of a receipt's mail. Raises `RequestInvalid`, and what reading the receipt raises."""
+    order = lifecycle.get(order_id)
+    receipt, customer = receipts.build(order, entry), _find_customer(order.head.user_id)
+    address = _choose_address(to, customer.email if customer else None, "the order has no customer with an address")
+    owner = next(iter(users.find_page(limit=1, cursor=None, email=address).items), None)
+    language = lang or receipt.shop.language
+    page = answer_page(receipt, {"lang": language, "paper": "a4"}).get_data(as_text=True)
+    return _describe(page, language, receipt.shop.name) | {
+        "kind": RECEIPT,
+        "document_id": order_id,
+        "address": address,
+        "recipient_name": customer.name if customer and _is_same(address, customer.email) else None,
+        "user_ids": list({user.user_id for user in (customer, owner) if user}),
+    }
+
+
+def compose_purchase_order(purchase_order_id: UUID, to: str | None = None, lang: str | None = None) -> dict[str, Any]:
+    """Return the columns of a purchase order's mail. Raises `RequestInvalid`, and what reading the order raises."""
+    order, settings = PURCHASE_ORDERS.get(purchase_order_id), shop.current()
+    supplier, language = suppliers.get(order.head.supplier_id), lang or settings.language
+    address = _choose_address(to, supplier.email, "the supplier has no address")
+    return _describe(printed_orders.render(order, language, store().settings.timezone), language, settings.name) | {
+        "kind": PURCHASE_ORDER,
+        "document_id": purchase_order_id,
+        "address": address,
+        "recipient_name": supplier.name if _is_same(address, supplier.email) else None,
+        "location": order.head.destination,
+    }
+
+
+def _find_customer(user_id: UUID | None) -> User | None:
+    try:
+        return users.get(user_id) if user_id else None
+    except UserNotFound:
+        return None
+
+
+def _is_same(address: str, other: str | None) -> bool:
+    return other is not None and texts.identity_of_email(address) == texts.identity_of_email(other)
+
+
+def _choose_address(given: str | None, known: str | None, why_needed: str) -> str:
+    address = given or known
+    if not address:
+        raise RequestInvalid(f"`to` is required, because {why_needed}.", [FieldError("to", "is required")])
+    try:
+        messages.encode_address(address)
+    except ValueError as error:
+        raise RequestInvalid(f"No mail can be sent to {address!r}.", [FieldError("to", str(error))]) from error
+    return address
+
+
+def _describe(page: str, language: str, shop_name: str | None) -> dict[str, Any]:
+    title, html, text = bodies.convert(page)
+    subject = f"{title} - {shop_name}" if shop_name else title
+    return {"subject": subject, "language": language, "sender_name": shop_name, "html_body": html, "text_body": text}

@@ -1,0 +1,209 @@
+"""E-mail of receipts and purchase orders, and `/mails`. The use cases are in `store_manager.services.mail.outbox`."""
+
+from __future__ import annotations
+
+from functools import partial
+from types import SimpleNamespace
+from typing import TYPE_CHECKING, Any
+
+from flask_restx import Namespace
+from flask_restx import fields as restx
+
+from store_manager.controllers.mail import documents
+from store_manager.controllers.money.receipts import PRINT_OPTIONS
+from store_manager.errors import (
+    MailNotFailed,
+    MailNotFound,
+    MailNotSetUp,
+    NotFound,
+    OrderNotFound,
+    OrderStateConflict,
+    PurchaseOrderNotFound,
+    TooManyMails,
+)
+from store_manager.http.access import require_operation
+from store_manager.http.contexts import store
+from store_manager.http.fields import SEES_COST, FlagField, IdField, TextField, WholeField
+from store_manager.http.operations import READS_OTHER, Answer, Contract, StoreResource, answer, operation, path_id
+from store_manager.http.pagination import page_of, page_query
+from store_manager.http.representations import Input, Representation, shown_fields
+from store_manager.models.mails import STATUSES, Mail
+from store_manager.services.access.roles import CLERK, MANAGER
+from store_manager.services.mail import outbox
+
+if TYPE_CHECKING:
+    from uuid import UUID
+
+    from flask import Response
+
+    from store_manager.services.common.idempotency_keys import IdempotencyKey
+
+ns = Namespace("mails", path="/", description="Receipts and purchase orders by e-mail")
+
+
+def _address_field(whose: str) -> TextField:
+    limits = {"format": "email", "maxLength": 254}
+    return TextField(description=f"The address; by default, the {whose}", example="jd@example.ca", limits=limits)
+
+
+MAIL = Representation("Mail", shown_fields(Mail))
+MAIL_PAGE = page_of("MailPage", "mails", MAIL)
+SENDING = Representation(
+    "MailSending",
+    {
+        "missing_settings": restx.List(
+            TextField(example="SMTP_HOST"), description="What to set before the store sends mail", required=True
+        ),
+        "paused": FlagField(description="Whether mail waits for an owner after a restore", required=True),
+    },
+)
+RECEIPT_MAIL = Input(
+    "ReceiptMailNew",
+    {
+        "to": _address_field("customer's"),
+        "lang": PRINT_OPTIONS["lang"],
+        "entry": WholeField(
+            description="The number of a payment or refund; by default, the sale", example=1, limits={"minimum": 1}
+        ),
+    },
+    example={"to": "jd@example.ca"},
+)
+PURCHASE_ORDER_MAIL = Input(
+    "PurchaseOrderMailNew",
+    {"to": _address_field("supplier's"), "lang": PRINT_OPTIONS["lang"]},
+    example={"to": "orders@example.ca"},
+)
+MAIL_QUERY = page_query(
+    "MailQuery",
+    {
+        "status": TextField(description="Only mail with this status", limits={"enum": list(STATUSES)}),
+        "document_id": IdField(description="Only the mail of this order or purchase order"),
+    },
+)
+
+_ID = path_id("mail_id", "The mail's id")
+_ACCEPTED = {202: Answer("The mail, which is sent in the background", MAIL, located=True)}
+_REFUSALS = (MailNotSetUp, TooManyMails, MailNotFound)
+_requesting = partial(Contract, answers=_ACCEPTED, body_is_optional=True, writes=True, keyed=True)
+
+
+def _answer_accepted(mail: Mail) -> Response:
+    return answer(MAIL, mail, status=202, location=f"/mails/{mail.mail_id}")
+
+
+def _answer_sending() -> Response:
+    missing = outbox.list_missing_settings(store().settings)
+    return answer(SENDING, SimpleNamespace(missing_settings=missing, paused=outbox.is_paused()))
+
+
+@ns.route("/orders/<order_id>/mails")
+@ns.doc(params=path_id("order_id", "The order's id"))
+class ReceiptMails(StoreResource):
+    """The mails with a receipt of an order."""
+
+    @operation(
+        ns,
+        _requesting(
+            "mail_receipt",
+            body=RECEIPT_MAIL,
+            needs=CLERK,
+            refuses=(OrderNotFound, NotFound, OrderStateConflict, *_REFUSALS),
+        ),
+    )
+    def post(self, order_id: UUID, body: dict[str, Any], key: IdempotencyKey | None) -> Response:
+        """Send the receipt of a sale, a deposit or a refund by e-mail.
+
+        An accepted mail is sent at least once, or its `status` becomes FAILED.
+        """
+        compose = partial(documents.compose_receipt, order_id, **body)
+        return _answer_accepted(outbox.accept(compose, store().settings, key))
+
+
+@ns.route("/purchase-orders/<purchase_order_id>/mails")
+@ns.doc(params=path_id("purchase_order_id", "The purchase order's id"))
+class PurchaseOrderMails(StoreResource):
+    """The mails with a purchase order."""
+
+    @operation(
+        ns,
+        _requesting(
+            "mail_purchase_order", body=PURCHASE_ORDER_MAIL, needs=MANAGER, refuses=(PurchaseOrderNotFound, *_REFUSALS)
+        ),
+    )
+    def post(self, purchase_order_id: UUID, body: dict[str, Any], key: IdempotencyKey | None) -> Response:
+        """Send a purchase order by e-mail. It has costs, so it also needs `report_margins`.
+
+        This does not dispatch the order. The mail of a draft says that nothing is ordered yet.
+        """
+        require_operation(SEES_COST)
+        compose = partial(documents.compose_purchase_order, purchase_order_id, **body)
+        return _answer_accepted(outbox.accept(compose, store().settings, key))
+
+
+@ns.route("/mails")
+class Mails(StoreResource):
+    """The outbox."""
+
+    @operation(
+        ns,
+        Contract(
+            "list_mails", {200: Answer("A page of mail", MAIL_PAGE)}, query=MAIL_QUERY, needs=CLERK, reads=READS_OTHER
+        ),
+    )
+    def get(self, query: dict[str, Any]) -> Response:
+        """List the mail of the last seven days, newest first."""
+        return answer(MAIL_PAGE, outbox.find_page(**query))
+
+
+@ns.route("/mails/<mail_id>")
+@ns.doc(params=_ID)
+class OneMail(StoreResource):
+    """One mail."""
+
+    @operation(
+        ns,
+        Contract("get_mail", {200: Answer("The mail", MAIL)}, needs=CLERK, refuses=(MailNotFound,), reads=READS_OTHER),
+    )
+    def get(self, mail_id: UUID) -> Response:
+        """Read whether a mail was sent, or why not."""
+        return answer(MAIL, outbox.get(mail_id))
+
+
+@ns.route("/mails/<mail_id>/retry")
+@ns.doc(params=_ID)
+class MailRetry(StoreResource):
+    """Another try at a failed mail."""
+
+    @operation(
+        ns,
+        Contract(
+            "retry_mail", _ACCEPTED, needs=MANAGER, refuses=(MailNotFound, MailNotFailed, MailNotSetUp), writes=True
+        ),
+    )
+    def post(self, mail_id: UUID) -> Response:
+        """Send a failed mail again, with the same address and content."""
+        return _answer_accepted(outbox.retry(mail_id, store().settings))
+
+
+@ns.route("/mail-sending")
+class MailSending(StoreResource):
+    """Whether the store sends mail."""
+
+    @operation(ns, Contract("get_mail_sending", {200: Answer("The state", SENDING)}, needs=CLERK, reads=READS_OTHER))
+    def get(self) -> Response:
+        """Read whether mail lacks a setting, or is paused."""
+        return _answer_sending()
+
+
+@ns.route("/mail-sending/resumption")
+class MailResumption(StoreResource):
+    """The end of the pause after a restore."""
+
+    @operation(ns, Contract("resume_mail", {200: Answer("The new state", SENDING)}, writes=True))
+    def post(self) -> Response:
+        """Resume mail after a restore.
+
+        The waiting mail is sent, also if the store had sent it after its backup was made.
+        """
+        outbox.resume()
+        return _answer_sending()

@@ -1,0 +1,1 @@
+"""E-mail: the outbox, and the job that sends it by SMTP."""

@@ -1,0 +1,101 @@
+"""The job that sends the outbox. It has its own thread, so a slow mail server holds up nothing else.
+
+A mail is marked only after the mail server has answered. So a crash may send it twice, with the same `Message-ID`, and
+never loses it.
+"""
+
+from __future__ import annotations
+
+from datetime import timedelta
+from typing import TYPE_CHECKING, Any
+
+import structlog
+
+from store_manager.dao import listings, mails, users
+from store_manager.models.mails import FAILED, SENT, WAITING
+from store_manager.models.users import DELETED
+from store_manager.services.common import clocks, leases
+from store_manager.services.mail import messages, outbox, smtp
+
+if TYPE_CHECKING:
+    from datetime import datetime
+    from uuid import UUID
+
+    from store_manager.models.mails import Mail
+    from store_manager.settings import Settings
+
+log = structlog.get_logger(__name__)
+
+INTERVAL_S = 2.0
+
+FIRST_PAUSE, MAX_PAUSE = timedelta(seconds=30), timedelta(hours=1)
+"""The pause after a failed attempt doubles from the first to the longest."""
+
+REREAD = 2 * clocks.USUAL_SKEW
+"""How far back each round reads the listing: a request writes its mail after its entry, and by its own clock."""
+
+FULL_READ_EVERY = timedelta(minutes=30)
+"""A write that timed out may apply later than `REREAD` allows for."""
+
+
+class Sender:
+    """Remembers which mails wait, so that a round reads only those that are new or due."""
+
+    def __init__(self, settings: Settings) -> None:
+        self._settings = settings
+        self.interval_s = 0 if outbox.list_missing_settings(settings) else INTERVAL_S
+        self._due_at: dict[UUID, datetime] = {}
+        self._known_positions: set[str] = set()
+        self._read_at = self._fully_read_at = clocks.now() - outbox.MAX_WAIT
+
+    def send_due(self) -> None:
+        """Try each mail that is due, unless mail is paused or another process is at it."""
+        self._read_new()
+        due = [mail_id for mail_id, due_at in self._due_at.items() if due_at <= clocks.now()]
+        if not due or outbox.is_paused():
+            return
+        with leases.hold("mail") as is_mine:
+            for mail_id in due if is_mine else ():
+                mail = self._attempt(mail_id)
+                if mail and mail.status == WAITING:
+                    self._due_at[mail_id] = mail.next_attempt_at
+                else:
+                    del self._due_at[mail_id]
+
+    def _read_new(self) -> None:
+        now = clocks.now()
+        is_full = now >= self._fully_read_at + FULL_READ_EVERY
+        entries = list(outbox.walk(listings.ALL, now - outbox.MAX_WAIT if is_full else self._read_at - REREAD))
+        found = mails.find_many({entry.key for entry in entries if entry.position not in self._known_positions})
+        for mail in sorted(found.values(), key=mails.position_of):
+            if mail.status == WAITING:
+                self._due_at[mail.mail_id] = mail.next_attempt_at
+        self._known_positions &= {entry.position for entry in entries}
+        self._known_positions |= set(map(mails.position_of, found.values()))
+        self._read_at, self._fully_read_at = now, now if is_full else self._fully_read_at
+
+    def _attempt(self, mail_id: UUID) -> Mail | None:
+        """Send a mail if it still waits and is due; return it as it is afterwards."""
+        stored = mails.find(mail_id, serial=True)
+        mail = stored and outbox.as_of_now(stored)
+        if not mail or mail.status != WAITING or mail.next_attempt_at > clocks.now():
+            return mail
+        if any(user.state == DELETED for user in users.find_many(mail.user_ids or ()).values()):
+            outbox.delete(mail_id)  # the deletion of the customer was interrupted, or overtook the request
+            return None
+        outcome = self._send(mail) | {"attempts": mail.attempts + 1}
+        return mails.change(mail, outcome, clocks.now()) or mails.find(mail_id, serial=True)
+
+    def _send(self, mail: Mail) -> dict[str, Any]:
+        """Hand a mail to the mail server, and return the columns that record the outcome."""
+        sender, recipient = self._settings.smtp_from, messages.encode_address(mail.address)
+        try:
+            smtp.send(self._settings, sender, recipient, messages.build(mail, sender))
+        except smtp.NotSent as error:
+            # The reason may quote the address, which must not outlive the mail in a log.
+            log.warning("mail_not_sent", mail_id=str(mail.mail_id), is_final=error.is_final)
+            if error.is_final:
+                return {"status": FAILED, "reason": error.reason, "next_attempt_at": None}
+            pause = min(FIRST_PAUSE * 2 ** min(mail.attempts, 10), MAX_PAUSE)
+            return {"reason": error.reason, "next_attempt_at": clocks.now() + pause}
+        return {"status": SENT, "sent_at": clocks.now(), **dict.fromkeys(("reason", "next_attempt_at", *mails.BODIES))}

@@ -1,0 +1,93 @@
+"""Hands one message to the mail server of the settings."""
+
+from __future__ import annotations
+
+import base64
+import smtplib
+import ssl
+from contextlib import closing, suppress
+from typing import TYPE_CHECKING
+
+if TYPE_CHECKING:
+    from store_manager.settings import Settings
+
+TIMEOUT_S = 30.0
+"""How long the mail server may stay silent."""
+
+MAX_REASON_LENGTH = 300
+
+_AUTHENTICATED, _FIRST_PERMANENT_CODE = 235, 500
+_USUAL_PORTS = {"starttls": 587, "implicit": 465, "none": 25}
+
+
+class NotSent(Exception):
+    """The mail server has not confirmed a message. If `is_final`, the same attempt would fail again."""
+
+    def __init__(self, reason: str, *, is_final: bool) -> None:
+        super().__init__(reason)
+        self.reason = " ".join(reason.split())[:MAX_REASON_LENGTH]
+        self.is_final = is_final
+
+
+def send(settings: Settings, sender: str, recipient: str, message: bytes) -> None:
+    """Return once the mail server has taken a message. Raises `NotSent`."""
+    try:
+        _converse(settings, sender, recipient, message)
+    except smtplib.SMTPRecipientsRefused as error:
+        raise _refusal_error("the address", *error.recipients[recipient]) from error
+    except smtplib.SMTPAuthenticationError as error:
+        raise _refusal_error("SMTP_USERNAME or SMTP_PASSWORD", error.smtp_code, error.smtp_error) from error
+    except smtplib.SMTPSenderRefused as error:
+        raise _refusal_error("the sender SMTP_FROM", error.smtp_code, error.smtp_error) from error
+    except smtplib.SMTPResponseException as error:
+        raise _refusal_error("the mail", error.smtp_code, error.smtp_error) from error
+    except smtplib.SMTPNotSupportedError as error:
+        raise NotSent(f"The mail server lacks a feature: {error}", is_final=True) from error
+    except ssl.SSLCertVerificationError as error:
+        reason = f"The certificate of SMTP_HOST is not trusted: {error.verify_message}. See SMTP_TLS_CA"
+        raise NotSent(reason, is_final=True) from error
+    except (OSError, UnicodeError) as error:  # the latter for a host name that can't exist
+        reason = f"The connection to the mail server failed: {error}. Check SMTP_HOST, SMTP_PORT and SMTP_TLS"
+        raise NotSent(reason, is_final=False) from error
+
+
+def _converse(settings: Settings, sender: str, recipient: str, message: bytes) -> None:
+    host, port = settings.smtp_host, settings.smtp_port or _USUAL_PORTS[settings.smtp_tls]
+    # Without a name of ours, smtplib would look up that of this machine for each mail.
+    own_name = sender.rpartition("@")[2]
+    server: smtplib.SMTP
+    if settings.smtp_tls == "implicit":
+        server = smtplib.SMTP_SSL(host, port, own_name, timeout=TIMEOUT_S, context=_make_context(settings))
+    else:
+        server = smtplib.SMTP(host, port, own_name, timeout=TIMEOUT_S)
+    with closing(server):
+        if settings.smtp_tls == "starttls":
+            server.starttls(context=_make_context(settings))
+        server.ehlo_or_helo_if_needed()
+        if settings.smtp_username:
+            _log_in(server, settings.smtp_username, settings.smtp_password)
+        is_international = not (sender + recipient).isascii()
+        if is_international and not server.has_extn("smtputf8"):
+            raise smtplib.SMTPNotSupportedError("it takes no address with accents before the @ (SMTPUTF8)")
+        server.sendmail(sender, [recipient], message, ["SMTPUTF8"] if is_international else [])
+        with suppress(OSError):  # the message is taken, whatever follows
+            server.quit()
+
+
+def _make_context(settings: Settings) -> ssl.SSLContext:
+    return ssl.create_default_context(cafile=settings.smtp_tls_ca or None)
+
+
+def _log_in(server: smtplib.SMTP, username: str, password: str) -> None:
+    if (username + password).isascii():
+        server.login(username, password)
+        return
+    # smtplib sends only ASCII, although the mechanism PLAIN is defined for UTF-8.
+    code, reply = server.docmd("AUTH", "PLAIN " + base64.b64encode(f"\0{username}\0{password}".encode()).decode())
+    if code != _AUTHENTICATED:
+        raise smtplib.SMTPAuthenticationError(code, reply)
+
+
+def _refusal_error(what: str, code: int, reply: bytes | str) -> NotSent:
+    text = reply.decode(errors="replace") if isinstance(reply, bytes) else reply
+    return NotSent(f"The mail server refused {what}: {code} {text}", is_final=code >= _FIRST_PERMANENT_CODE)
