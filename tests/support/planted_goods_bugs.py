@@ -21,8 +21,8 @@ CENT = Decimal("0.01")
 
 def stocks_seem_sufficient():
     """Let sales find a short line only when they take it, as if another sale had come first."""
-    read_stocks = sold_units.read_stocks
-    return patch.object(sold_units, "read_stocks", lambda order: (read_stocks(order)[0], set()))
+    note_stocks = sold_units.note_stocks
+    return patch.object(sold_units, "note_stocks", lambda *given: (note_stocks(*given)[0], set()))
 
 
 def act_by_script(checkout, new_client):
