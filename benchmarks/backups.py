@@ -6,8 +6,6 @@ includes creating the tables and the audit, which must be clean.
 
 from __future__ import annotations
 
-import os
-import sys
 import tempfile
 import time
 from contextlib import closing
@@ -20,7 +18,8 @@ from uuid import uuid4
 
 import click
 
-from benchmarks import harness
+from benchmarks import checkouts, harness
+from benchmarks.command_costs import measure_command
 from store_manager import logs
 from store_manager.backups.saving import MARGIN_S
 from store_manager.dao import copies, journal
@@ -70,8 +69,9 @@ def measure(settings: Settings, count: int) -> None:
     time.sleep(MARGIN_S)  # otherwise the last orders would count as sold during the backup
     with tempfile.TemporaryDirectory() as folder:
         file = str(Path(folder) / "store.backup")
-        _run(settings, "backup", file)
-        _run(replace(settings, cassandra_keyspace=f"{settings.cassandra_keyspace}_restored"), "restore", file, "--yes")
+        _run(settings, "backup", file, expected="verified")
+        restored = replace(settings, cassandra_keyspace=f"{settings.cassandra_keyspace}_restored")
+        _run(restored, "restore", file, "--yes", expected="Audit: 0 wrong")
 
 
 def _seed(count: int) -> None:
@@ -112,14 +112,9 @@ def _sell(sale: OrderRow, product_id: UUID, times: int) -> Iterator[BatchPart]:
     yield _STOCK.part(head, on_hand=left, reserved=0, version=len(moved), drained=len(moved))
 
 
-def _run(settings: Settings, *arguments: str) -> None:
-    command = [sys.executable, "-c", "from store_manager.cli import main; main()", *arguments]
-    began_s = time.monotonic()
-    _, status, used = os.wait4(os.posix_spawn(sys.executable, command, os.environ | to_environment(settings)), 0)
-    if status:
-        raise click.ClickException(f"`{arguments[0]}` failed")
-    took_s, cpu_s = time.monotonic() - began_s, used.ru_utime + used.ru_stime
-    click.echo(f"{arguments[0]}: {took_s:.1f} s, {cpu_s:.1f} s of CPU, at most {used.ru_maxrss / 1024:.0f} MiB")
+def _run(settings: Settings, *arguments: str, expected: str) -> None:
+    cost = measure_command(checkouts.ROOT, to_environment(settings), *arguments, expected=expected)
+    click.echo(f"{arguments[0]}: {cost}; {expected}")
 
 
 if __name__ == "__main__":

@@ -1,46 +1,23 @@
 """How fast `store-manager import` brings in products with their stock, and how much memory it needs.
 
-Each version runs its own command, in its own keyspace on a Cassandra that already runs on this machine.
+Each version runs its own command, in its own keyspace on one node. Its report must count every row as new.
 """
 
 from __future__ import annotations
 
-import os
 import statistics
-import subprocess
-import sys
-import time
+from contextlib import ExitStack
+from functools import partial
 from ipaddress import ip_address
 from pathlib import Path
 from tempfile import TemporaryDirectory
-from typing import NamedTuple
 from uuid import uuid4
 
 import click
 from cassandra.cluster import Cluster
 
-from benchmarks.harness import format_run
-
-CHECKOUT = Path(__file__).parent.parent
-
-
-class Cost(NamedTuple):
-    """What a command took."""
-
-    seconds: float
-    cpu_s: float
-    memory_mb: float
-
-
-def run_command(checkout: Path, environment: dict[str, str], *arguments: str) -> Cost:
-    """Run `store-manager` of a checkout."""
-    command = [sys.executable, "-c", "from store_manager.cli import main; main()", *arguments]
-    started = time.monotonic()
-    with subprocess.Popen(command, cwd=checkout, env=os.environ | environment, stdout=subprocess.DEVNULL) as process:  # noqa: S603
-        _, status, usage = os.wait4(process.pid, 0)
-    if status:
-        raise click.ClickException(f"{' '.join(arguments)} failed in {checkout}")
-    return Cost(time.monotonic() - started, usage.ru_utime + usage.ru_stime, usage.ru_maxrss / 1024)
+from benchmarks import checkouts, harness
+from benchmarks.command_costs import Cost, measure_command
 
 
 def write_catalogue(path: Path, rows: int) -> str:
@@ -53,39 +30,45 @@ def write_catalogue(path: Path, rows: int) -> str:
 
 
 @click.command()
-@click.option("--host", default="127.0.0.1", help="The loopback address of Cassandra.")
+@click.option("--host", help="The loopback address of a running Cassandra. By default, a node is started.")
 @click.option("--rows", default=1_000)
 @click.option("--rounds", default=3)
-@click.option("--preview-rows", default=100_000, help="The size of one more file, which is only previewed.")
-@click.option(
-    "--against", type=click.Path(path_type=Path), help="An older checkout, which reads stock in a second run."
-)
-def main(host: str, rows: int, rounds: int, preview_rows: int, against: Path | None) -> None:
+@click.option("--preview-rows", default=0, help="The size of one more file, which is only previewed.")
+@click.option("--against", help="A commit or a checkout's directory, from version 1.0.0 on.")
+def main(host: str | None, rows: int, rounds: int, preview_rows: int, against: str | None) -> None:
     """Import a new file in each round, with each version in turn, and print the medians."""
-    if not ip_address(host).is_loopback:
+    if host and not ip_address(host).is_loopback:
         raise click.BadParameter("--host must be on this machine")
-    click.echo(format_run())
-    shared = {"CASSANDRA_HOSTS": host, "CASSANDRA_REPLICATION_FACTOR": "1"}
-    versions = {one: shared | {"CASSANDRA_KEYSPACE": f"bench_{uuid4().hex[:10]}"} for one in (CHECKOUT, against) if one}
-    seconds: dict[Path, list[float]] = {checkout: [] for checkout in versions}
-    with TemporaryDirectory() as folder, Cluster([host]) as cluster:
-        try:
-            for checkout, environment in versions.items():
-                run_command(checkout, environment, "schema", "sync")
-            for _ in range(rounds):
-                file = write_catalogue(Path(folder, "catalogue.csv"), rows)
-                for checkout, environment in versions.items():
-                    kinds = ["products", "stock"] if checkout == against else ["products"]
-                    costs = [run_command(checkout, environment, "import", file, "--yes", "--as", one) for one in kinds]
-                    seconds[checkout].append(sum(cost.seconds for cost in costs))
-                    click.echo(f"{checkout.name}: {costs}")
-            for checkout, times in seconds.items():
-                click.echo(f"{checkout.name}: median {statistics.median(times):.1f} s for {rows:,} rows")
+    click.echo(harness.format_run())
+    versions = {"store": checkouts.ROOT} | ({f"store at {against}": checkouts.find(against)} if against else {})
+    seconds: dict[str, list[float]] = {name: [] for name in versions}
+    with ExitStack() as stack:
+        host = host or stack.enter_context(harness.new_cluster("imports", 1, production_jit=True)).addresses[0]
+        folder = stack.enter_context(TemporaryDirectory())
+        run = {name: _create_store(stack, checkout, host) for name, checkout in versions.items()}
+        for _ in range(rounds):
+            file = write_catalogue(Path(folder, "catalogue.csv"), rows)
+            for name, times in seconds.items():
+                cost = run[name]("import", file, "--yes", expected=f"Done: {rows:,} new\n")
+                times.append(cost.seconds)
+                click.echo(f"{name}: {cost}")
+        for name, times in seconds.items():
+            median_s = statistics.median(times)
+            click.echo(f"{name}: median {median_s:.1f} s for {rows:,} rows, {rows / median_s:.0f} a second")
+        if preview_rows:
             file = write_catalogue(Path(folder, "large.csv"), preview_rows)
-            click.echo(f"preview: {run_command(CHECKOUT, versions[CHECKOUT], 'import', file, '--preview')}")
-        finally:
-            for environment in versions.values():
-                cluster.connect().execute(f"DROP KEYSPACE IF EXISTS {environment['CASSANDRA_KEYSPACE']}", timeout=120)
+            click.echo(f"preview of {preview_rows:,} rows: {run['store']('import', file, '--preview')}")
+
+
+def _create_store(stack: ExitStack, checkout: Path, host: str) -> partial[Cost]:
+    """Let a checkout create a keyspace, which is dropped with the stack. Return what runs its commands there."""
+    keyspace = f"bench_{uuid4().hex[:10]}"
+    session = stack.enter_context(Cluster([host])).connect()
+    stack.callback(session.execute, f"DROP KEYSPACE IF EXISTS {keyspace}", timeout=120)
+    environment = {"CASSANDRA_HOSTS": host, "CASSANDRA_REPLICATION_FACTOR": "1", "CASSANDRA_KEYSPACE": keyspace}
+    run = partial(measure_command, checkout, environment)
+    run("schema", "sync")
+    return run
 
 
 if __name__ == "__main__":

@@ -85,6 +85,9 @@ class StoreModel(Model, metaclass=_ModelType):
     __rows_with__: ClassVar[tuple[str, Any] | None] = None
     """If Models share a table: the column and value of this Model's rows. Queries that run at once filter by it."""
 
+    __keeps_null__: ClassVar[frozenset[str]] = frozenset()
+    """The collections that are read as None if they have no items. Others are then empty."""
+
     objects = _Objects()
 
     _converters: ClassVar[dict[str, Callable[[Any], Any]]] = {}
@@ -145,7 +148,7 @@ class StoreModel(Model, metaclass=_ModelType):
         if cls._db_map:
             row = {cls._db_map.get(name, name): value for name, value in row.items()}
         for name, convert in cls._converters.items():
-            if name in row:
+            if row.get(name) is not None or (name not in cls.__keeps_null__ and name in row):
                 row[name] = convert(row[name])
         instance = cls.__new__(cls)
         instance.__dict__ = row

@@ -47,6 +47,7 @@ FIXED = ("unit", "price_per")
 def decode_details(text: str | None) -> dict[str, Any]:
     """Return the columns that a JSON text stands for."""
     details = vars(ProductDetails.decode(text or NO_DETAILS))
+    details |= {name: details[name] or None for name in ("options", "barcodes", "requested_claims")}
     return details | {"option_names": list(details["options"] or ()) or None}
 
 

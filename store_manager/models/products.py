@@ -54,6 +54,7 @@ class Product(StoreModel):
     __table_name__ = "products"
     __options__ = QUICK_READ_OPTIONS
     __written_by__ = "store_manager.services.catalogue.products"
+    __keeps_null__ = frozenset({"options", "option_names", "barcodes", "requested_claims", *BY_LOCATION})
 
     product_id = shown(columns.UUID(partition_key=True), "The product's id")
     sku = on_create(
@@ -206,9 +207,6 @@ class Product(StoreModel):
         row = product.__dict__
         if "details_json" in row and product.has_outdated_columns:
             row.update(decode_details(product.details_json))
-        for name in ("options", "option_names", "barcodes", "requested_claims", *BY_LOCATION):
-            if name in row and not row[name]:
-                row[name] = None
         for name in ("sale_from", "sale_until"):
             if moment := row.get(name):  # the driver reads a time as a float, which is inexact in the year 9999
                 row[name] = moment.replace(microsecond=min(round(moment.microsecond, -3), 999_000))

@@ -13,8 +13,8 @@ if TYPE_CHECKING:
 
 T = TypeVar("T")
 
-THREADS = 192
-"""Enough for 64 `HTTP_THREADS`: each request runs at most three parts beside the one in its own thread."""
+THREADS = 256
+"""Enough for 64 `HTTP_THREADS`: each request runs at most four parts beside the one in its own thread."""
 
 
 def run(first: Callable[[], Any], *others: Callable[[], Any], pool: str = "parallel") -> tuple[Any, ...]:

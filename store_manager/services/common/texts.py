@@ -42,7 +42,7 @@ def identity_of(text: str) -> str:
     accents do.
     """
     if _is_plain(text):
-        return " ".join(text.translate(_ON_KEYBOARDS).split()).upper()
+        return " ".join(text.replace("`", "'").split()).upper()  # ASCII has no other sign of `_ON_KEYBOARDS`
     # Twice: the first step takes some of these characters apart, and makes others.
     plain = normalize("NFKC", text.translate(_ON_KEYBOARDS)).translate(_ON_KEYBOARDS)
     visible = " ".join(_drop_invisible(plain).split())

@@ -28,6 +28,9 @@ _COMPLETE = re.compile(rf"[\d{_HANGUL}]")
 _DECIMAL = re.compile(r"(?:0|[1-9]\d{0,2})\.\d{1,2}(?![\d.])")
 _BEFORE_FRACTION = re.compile(r"(?<=\d)(?=[\u00bc-\u00be\u2150-\u215e])")
 
+_PLAIN = re.compile(r"(?:(?:[A-Za-z]++|[0-9]++)(?: |\Z))*+")
+"""A text with nothing to fold or to split, as many names are."""
+
 _ELISION = re.compile(r"\b\w['\u2019](?=[^\W\d])")
 """A French article that lost its vowel: the `l'` of *l'eau*."""
 
@@ -76,6 +79,8 @@ def words_of(text: str) -> list[str]:
     What punctuation separates is found in parts and as one: `USB-C` gives `usb`, `c` and `usbc`. So are letters and
     digits. A sign between digits stays: `2,5` gives only `2.5`, and `38/40` gives `38/40`, `38` and `40`.
     """
+    if _PLAIN.fullmatch(text):
+        return list(dict.fromkeys(text.lower().split()))
     words: list[str] = []
     for typed in _normalize(text).split():
         if typed.isascii() and (typed.isalpha() or typed.isdigit()):  # most words have nothing to split

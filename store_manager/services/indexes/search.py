@@ -67,13 +67,13 @@ class Search(Generic[T]):
         self.source.index(words.TABLE, self._rows_of)
 
     def _identities_of(self, row: object) -> list[str]:
-        return [read(text)[0] for name, read in self.exact.items() for text in _texts(row, name)]
+        return [self.exact[name](text)[0] for name, text in _list_texts(row, self.exact)]
 
     def _names_of(self, row: object) -> list[str]:
-        return [word + END for name in self.names for text in _texts(row, name) for word in words_of(text)]
+        return [word + END for _, text in _list_texts(row, self.names) for word in words_of(text)]
 
     def _codes_of(self, row: object) -> list[str]:
-        return [word + END for name, split in self.codes.items() for text in _texts(row, name) for word in split(text)]
+        return [word + END for name, text in _list_texts(row, self.codes) for word in self.codes[name](text)]
 
     def _words_of(self, resource: T) -> Words:
         row = self.source.head_of(resource)
@@ -160,9 +160,14 @@ class Search(Generic[T]):
                         yield number, position, read[key]
 
 
-def _texts(row: object, column: str) -> Iterable[str]:
-    value = getattr(row, column) or ()
-    return [value] if isinstance(value, str) else value
+def _list_texts(row: object, columns: Iterable[str]) -> list[tuple[str, str]]:
+    """Return each text in these columns, with the name of its column."""
+    return [
+        (name, text)
+        for name in columns
+        if (value := getattr(row, name))
+        for text in ((value,) if isinstance(value, str) else value)
+    ]
 
 
 def _exact(identity: str) -> str:

@@ -135,10 +135,12 @@ def resume(order: Order) -> Order:
 
 
 def _draft(basket: Basket, tenders: Sequence[Tender], till: str | None, order_id: UUID, at: datetime) -> _Draft:
-    (order, found), stamp = parallel.run(
-        partial(baskets.draft, basket, order_id, at), partial(entries.make_stamp, at, till)
+    (order, found), stamp, stocks = parallel.run(
+        partial(baskets.draft, basket, order_id, at),
+        partial(entries.make_stamp, at, till),
+        partial(sold_units.read_stocks, basket),
     )
-    order, scarce = sold_units.read_stocks(entries.as_sale(order, plan_payments(order, tenders, stamp)))
+    order, scarce = sold_units.note_stocks(entries.as_sale(order, plan_payments(order, tenders, stamp)), stocks)
     return _Draft(order, found, scarce)
 
 

@@ -29,6 +29,8 @@ if TYPE_CHECKING:
     from uuid import UUID
 
     from store_manager.models.products import Product
+    from store_manager.models.stocks import Stock
+    from store_manager.services.orders.baskets import Basket
 
 
 class Taken(NamedTuple):
@@ -39,16 +41,19 @@ class Taken(NamedTuple):
     untried: Collection[UUID] = ()
 
 
-def read_stocks(order: Order) -> tuple[Order, set[UUID]]:
-    """Read the stocks of a sale that is not written yet. Return it with their versions, and the scarce products.
-
-    The stocks may change before the units are taken, so no sale is refused because of this read.
-    """
-    demand = order.stock_demand
-    stock_ids = {product_id: stock_id_of(product_id, order.location) for product_id in demand}
+def read_stocks(basket: Basket) -> dict[UUID, Stock]:
+    """Read the stocks of a sale that is not written yet, by product. Their writers start from these balances."""
+    stock_ids = {item.product_id: stock_id_of(item.product_id, basket.location) for item in basket.items}
     found = balances.WRITERS.prefetch_heads(stock_ids.values(), skips_busy=False)
-    heads = {product_id: found[key] for product_id, key in stock_ids.items() if key in found}
-    scarce = {key for key, units in demand.items() if key not in heads or heads[key].available < units}
+    return {product_id: found[key] for product_id, key in stock_ids.items() if key in found}
+
+
+def note_stocks(order: Order, heads: Mapping[UUID, Stock]) -> tuple[Order, set[UUID]]:
+    """Return a sale with the versions of the stocks from `read_stocks`, and its scarce products.
+
+    The stocks may change before the units are taken, so no sale is refused because of that read.
+    """
+    scarce = {key for key, units in order.stock_demand.items() if key not in heads or heads[key].available < units}
     if not upgrades.is_finished():
         return order, scarce
     versions = {product_id: head.version for product_id, head in heads.items()}

@@ -88,7 +88,7 @@ def test_tills_that_race_for_one_card_never_overspend_it(api):
     assert (sorted(statuses), balance_of(code), stock_of(item)) == ([201, 201, 409, 409, 409], 5, (48, 0))
 
 
-def test_three_lines_at_a_till_take_thirteen_statements_in_seven_round_trips(till, monkeypatch):
+def test_three_lines_at_a_till_take_thirteen_statements_in_six_round_trips(till, monkeypatch):
     basket = Basket([Item(shops.new_product(5000).product_id, 1) for _ in range(3)], "CAD")
 
     def sell():
@@ -98,7 +98,7 @@ def test_three_lines_at_a_till_take_thirteen_statements_in_seven_round_trips(til
 
     sell()
     # A statement is held until all of its round trip are waiting. One that depends on another breaks the barrier.
-    trips = [threading.Barrier(size, timeout=shops.PATIENCE_S) for size in (3, 1, 1, 4, 1, 2, 1)]
+    trips = [threading.Barrier(size, timeout=shops.PATIENCE_S) for size in (4, 1, 4, 1, 2, 1)]
     barriers, session = iter([trip for trip in trips for _ in range(trip.parties)]), type(get_session())
     execute = session._send
 
