@@ -16,6 +16,7 @@ job_store() {
     store_pid=$!
     wait_until 180 store_answers || { cat "$work/store.log"; fail 'the store did not open'; }
     run_newman
+    require_newman_spares_a_shop
     stop "$store_pid" 60
     store_pid=''
     wait_until 10 nothing_is_left || { pgrep -af "$work/lab"; fail '`make run` left processes behind'; }
@@ -32,4 +33,17 @@ run_newman() {
     "$newman" run docs/postman/store-manager.postman_collection.json --color off \
         --environment docs/postman/store-manager.postman_environment.json --env-var "baseUrl=$store" \
         --reporters cli --reporter-cli-no-success-assertions
+}
+
+require_newman_spares_a_shop() {
+    say 'The collection writes nothing into a shop with a sale'
+    local product before
+    product=$(curl --silent --fail "$store/products?sku=MOUSE-1" | .venv/bin/python -c \
+        'import json, sys; print(json.load(sys.stdin)["products"][0]["product_id"])')
+    curl --silent --fail --output /dev/null "$store/sales" --header 'Content-Type: application/json' \
+        --data '{"items": [{"product_id": "'"$product"'", "quantity": 1}], "payments": [{"method": "CARD"}]}'
+    before=$(curl --silent --fail "$store/products?limit=100")
+    ! run_newman >"$work/newman.log" || fail 'the collection ran against a shop in use'
+    grep --quiet 'This shop is in use' "$work/newman.log" || { cat "$work/newman.log"; fail 'the collection did not say why it stopped'; }
+    [ "$(curl --silent --fail "$store/products?limit=100")" = "$before" ] || fail 'the collection changed a shop in use'
 }

@@ -27,6 +27,7 @@ HERE = Path(__file__).parent
 CONVERTER = HERE / "node_modules" / ".bin" / "openapi2postmanv2"
 COLLECTION = HERE / "store-manager.postman_collection.json"
 ENVIRONMENT = HERE / "store-manager.postman_environment.json"
+GUARD = HERE / "guard.js"
 BASE_URL = "http://127.0.0.1:5000"
 NOBODY = "00000000-0000-4000-8000-000000000000"
 
@@ -692,6 +693,7 @@ def _collection(info: Json, folders: list[Json]) -> Json:
     # Empty on a store without access keys, which heeds none.
     key = [{"key": "token", "value": "{{access_key}}", "type": "string"}]
     variables = sorted({name for steps in FOLDERS.values() for step in steps for name in step.saves})
+    guard = GUARD.read_text(encoding="utf-8").splitlines()
     use = "Run the folders from top to bottom: each step uses what those before it left. Made by `make postman`."
     return {
         "info": {
@@ -700,6 +702,7 @@ def _collection(info: Json, folders: list[Json]) -> Json:
             "schema": "https://schema.getpostman.com/json/collection/v2.1.0/collection.json",
         },
         "auth": {"type": "bearer", "bearer": key},
+        "event": [{"listen": "prerequest", "script": {"type": "text/javascript", "exec": guard}}],
         "item": folders,
         "variable": [{"key": name, "value": ""} for name in ("access_key", *variables)],
     }
