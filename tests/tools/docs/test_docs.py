@@ -41,6 +41,7 @@ TWINS = [
     ("docs/arc42/store-manager.fr.md", "docs/arc42/store-manager.en.md"),
     ("docs/adr/adr001.md", "docs/adr/adr001.en.md"),
     ("docs/fr/back-office.md", "docs/how-to/back-office.md"),
+    ("docs/fr/buy-and-move-goods.md", "docs/how-to/buy-and-move-goods.md"),
 ]
 LINK = re.compile(r"\]\(([^)\s]+)\)")
 IN_CODE = re.compile(r"`([^`\n]+)`")

@@ -54,6 +54,6 @@ def test_the_list_of_errands_counts_only_what_a_browser_test_proves():
     tests = "".join(path.read_text("utf-8") for path in (ROOT / "tests/browser").glob("test_*.py"))
     proven = {int(number) for number in re.findall(r"^def test_errand_(\d\d)_", tests, re.MULTILINE)}
 
-    assert [int(number) for number, _ in rows] == list(range(1, 51))
+    assert [int(number) for number, _ in rows] == list(range(1, len(rows) + 1))
     assert counted - proven == set()
-    assert f"{len(counted)} of 50 errands" in page
+    assert f"{len(counted)} of {len(rows)} errands" in page

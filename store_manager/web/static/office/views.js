@@ -19,6 +19,9 @@ export const VIEWS = [
   { name: "prices", needs: "batch_prices", load: () => import("./prices/view.js") },
   { name: "stock", needs: "report_low_stock", load: () => import("./stock/view.js") },
   { name: "delivery", needs: "batch_adjustments", load: () => import("./delivery/view.js") },
+  { name: "transfers", needs: "list_transfers", needsChain: true, load: () => import("./transfers/view.js") },
+  { name: "purchases", needs: "list_purchase_orders", load: () => import("./purchases/view.js") },
+  { name: "suppliers", needs: "create_supplier", load: () => import("./suppliers/view.js") },
   { name: "stocktake", needs: "batch_counts", load: () => import("./stocktake/view.js") },
   { name: "labels", needs: "draw_barcode", load: () => import("./labels/view.js") },
   // Selling

@@ -1,7 +1,8 @@
 // The locations of a chain, and the one at which this browser works. Both are remembered for a start without the server.
 
 import { call, Refused, Unanswered } from "./api.js";
-import { h, useEffect, useId, useState } from "./preact.js";
+import { h, useEffect, useState } from "./preact.js";
+import { Select } from "./select.js";
 import { session } from "./session.js";
 import { texts } from "./texts.js";
 
@@ -79,26 +80,8 @@ export function useLocation() {
  * @param {{ value?: string, options?: string[][], onChange?: (code: string) => void, disabled?: boolean }} props
  */
 export function LocationSelect({ value, options = locationOptions(), onChange = chooseLocation, disabled }) {
-  const id = useId();
   const current = useLocation();
-  if (!isChain()) {
-    return null;
-  }
-  return h(
-    "div",
-    { class: "field location" },
-    h("label", { for: id }, t("location")),
-    h(
-      "select",
-      {
-        id,
-        disabled,
-        value: value ?? current,
-        onChange: (/** @type {Event} */ event) => onChange(/** @type {HTMLSelectElement} */ (event.target).value),
-      },
-      options.map(([code, name]) => h("option", { key: code, value: code }, name)),
-    ),
-  );
+  return isChain() ? h(Select, { label: t("location"), value: value ?? current, options, onChange, disabled }) : null;
 }
 
 /** @param {Partial<State>} changes */

@@ -1,7 +1,8 @@
-// A field for a scanner or a name. Scans queue up, and one that finds nothing stays visible. A scan that lands
-// elsewhere on the page is taken out of there.
+// A field for a scanner, a camera or a name. Scans queue up, and one that finds nothing stays visible. A scan that
+// lands elsewhere on the page is taken out of there.
 
 import { beep } from "../../shared/beep.js";
+import { CameraPicture, hasCamera } from "../../shared/camera.js";
 import { Keystrokes, likeliest } from "../../shared/keystrokes.js";
 import { call, Refused } from "../../ui/api.js";
 import { explain } from "../../ui/errors.js";
@@ -13,6 +14,7 @@ import { nameOf } from "./catalogue.js";
 /** @typedef {{ text: string, failure?: string, matches?: Product[], hasMore?: boolean }} Lookup */
 
 const t = texts("goods");
+const counter = texts("counter");
 const MAX_MATCHES = 12;
 
 /**
@@ -25,6 +27,10 @@ export function Picker({ onPick, onBusy }) {
   const field = useRef(/** @type {HTMLInputElement | null} */ (null));
   const queue = useRef({ last: Promise.resolve(), waiting: 0, keys: new Keystrokes() }).current;
   const [open, setOpen] = useState(/** @type {Lookup[]} */ ([]));
+  const [isCameraOn, setCameraOn] = useState(false);
+  // A scan may end long after the drawing in which it began.
+  const latest = useRef({ onPick });
+  latest.current = { onPick };
   /** @param {Lookup} lookup */
   function show(lookup) {
     setOpen((others) => [...others, lookup]);
@@ -36,7 +42,7 @@ export function Picker({ onPick, onBusy }) {
     try {
       const scan = await call("GET", "/products/scan", { query: { code: text } }).catch(ignoreUnknown);
       if (scan) {
-        onPick(scan.product, scan.quantity);
+        latest.current.onPick(scan.product, scan.quantity);
         return;
       }
       const { products, next } = await call("GET", "/products", { query: { search: text, limit: MAX_MATCHES } });
@@ -58,6 +64,11 @@ export function Picker({ onPick, onBusy }) {
   function take(typed) {
     const text = likeliest(queue.keys.readings(typed)).trim();
     queue.keys.clear();
+    enqueue(text);
+  }
+
+  /** @param {string} text */
+  function enqueue(text) {
     if (text) {
       queue.waiting++;
       onBusy?.(true);
@@ -152,7 +163,19 @@ export function Picker({ onPick, onBusy }) {
         }),
       ),
       h("button", { type: "submit", class: "quiet" }, t("find")),
+      hasCamera() &&
+        h(
+          "button",
+          { type: "button", class: "quiet", onClick: () => setCameraOn(!isCameraOn) },
+          counter(isCameraOn ? "camera_close" : "camera"),
+        ),
     ),
+    isCameraOn &&
+      h(CameraPicture, {
+        onCode: enqueue,
+        onRefused: () => show({ text: counter("camera"), failure: counter("camera_refused") }),
+        onClose: () => setCameraOn(false),
+      }),
     open.map(drawLookup),
   );
 }

@@ -4,6 +4,7 @@ import { confirm } from "../../ui/dialog.js";
 import { Mistake } from "../../ui/errors.js";
 import { dateTime } from "../../ui/formats.js";
 import { Heading } from "../../ui/heading.js";
+import { LocationSelect, MAIN, useLocation } from "../../ui/locations.js";
 import { Action, Empty, Notice } from "../../ui/notice.js";
 import { h, useEffect, useMemo, useState } from "../../ui/preact.js";
 import { may } from "../../ui/session.js";
@@ -13,9 +14,13 @@ import { explainProblem, undoBatches } from "./batches.js";
 import { nameCell, nameOf } from "./catalogue.js";
 import { focusPicker, Picker } from "./picker.js";
 import { Tally } from "./tally.js";
-import { parseUnits, showChange, showUnits, unitOf } from "./units.js";
+import { costLabel, parseCost, parseUnits, priceUnitOf, showChange, showUnits, unitOf } from "./units.js";
 
-/** @import { Booked, Item, Line, Send } from "./tally.js" */
+/** @import { Booked, Item, Line } from "./tally.js" */
+/** @import { Schema } from "../../ui/api.js" */
+/** @import { ComponentChildren } from "../../ui/preact.js" */
+/** @typedef {Line & { location?: string, cost?: string }} PlacedLine */
+/** @typedef {(lines: PlacedLine[], reference: string, key: string) => Promise<Schema<"Batch">>} Send */
 
 const t = texts("goods");
 
@@ -32,17 +37,25 @@ export const isMeant = async (units, product) =>
     action: t("unlikely_action"),
   });
 
-/** `area` names the texts and the stored list. @param {{ area: "delivery" | "stocktake", send: Send }} props */
-export function TallyView({ area, send }) {
+/** `area` names the texts and the stored list, of which each location has its own. @param {{ area: "delivery" | "stocktake", send: Send, children?: ComponentChildren }} props */
+export function TallyView({ area, send, children }) {
   const own = texts(area);
   const isCount = area === "stocktake";
-  const tally = useTally(area);
+  const current = useLocation();
+  const location = current === MAIN ? undefined : current;
+  const tally = useTally(location ? `${area}.${location}` : area);
+  const setsCosts = !isCount && may("report_margins");
   const [isScanning, setScanning] = useState(false);
   const [isBooking, setBooking] = useState(false);
   const [booked, setBooked] = useState(/** @type {Booked[]} */ ([]));
-  const { lines, reference, pending } = tally.draft;
+  const { lines, reference, extras, pending } = tally.draft;
   const disabled = Boolean(pending);
   useEffect(focusPicker, []);
+  useEffect(() => setBooked([]), [tally]);
+
+  /** Return the cost that was typed on a line: undefined for none, null for a wrong one. @param {Line} line */
+  const costOf = ({ product }) =>
+    extras[product.product_id]?.trim() ? parseCost(extras[product.product_id]) : undefined;
 
   /** @param {Line} line */
   function isValid({ typed, product }) {
@@ -63,6 +76,9 @@ export function TallyView({ area, send }) {
       if (!isValid(line)) {
         throw new Mistake(t("needs_quantity", { name: nameOf(line.product) }));
       }
+      if (costOf(line) === null) {
+        throw new Mistake(t("needs_cost", { name: nameOf(line.product) }));
+      }
       if (!(await isMeant(Number(parseUnits(line.typed, line.product)), line.product))) {
         return;
       }
@@ -72,16 +88,32 @@ export function TallyView({ area, send }) {
     }
     setBooked([]);
     setBooking(true);
-    await tally.book(send, (more) => setBooked((before) => [...before, ...more])).finally(() => setBooking(false));
+    const place = (/** @type {Line} */ line) => ({ ...line, location, cost: costOf(line) ?? undefined });
+    await tally
+      .book(
+        (sent, ...rest) => send(sent.map(place), ...rest),
+        (more) => setBooked((before) => [...before, ...more]),
+      )
+      .finally(() => setBooking(false));
   }
 
-  async function discard() {
-    if (
-      await confirm({ title: t("discard_question", { count: lines.length }), action: t("discard"), isDanger: true })
-    ) {
-      tally.edit({ lines: [], reference: "" });
-    }
-  }
+  /** @param {Line} line */
+  const costCell = (line) =>
+    h(
+      "span",
+      { class: "amount" },
+      h("input", {
+        value: extras[line.product.product_id] ?? "",
+        disabled,
+        inputMode: "decimal",
+        autocomplete: "off",
+        "aria-label": t("field_of", { label: costLabel(line.product), name: nameOf(line.product) }),
+        "aria-invalid": costOf(line) === null,
+        onInput: (event) => tally.typeExtra(line.product.product_id, event.currentTarget.value),
+        onKeyDown: (event) => event.key === "Enter" && focusPicker(),
+      }),
+      line.product.unit && `/${priceUnitOf(line.product)}`,
+    );
 
   /** @param {Line} line */
   const quantityCell = (line) =>
@@ -116,6 +148,7 @@ export function TallyView({ area, send }) {
       },
       isCount && { title: own("counted_at"), isWide: true, cell: (line) => dateTime(line.at) },
       { title: own("quantity"), cell: quantityCell },
+      setsCosts && { title: own("cost"), isWide: true, cell: costCell },
       {
         title: t("remove"),
         hasHiddenTitle: true,
@@ -126,8 +159,9 @@ export function TallyView({ area, send }) {
   });
 
   return [
-    h(Heading, { title: own("title") }),
+    h(Heading, { title: own("title") }, h(LocationSelect, { disabled: isScanning || isBooking })),
     h("p", { class: "soft" }, own("explanation")),
+    children,
     h(Picker, { onPick, onBusy: setScanning }),
     pending && !isBooking && h(Notice, { kind: "warn" }, t("pending", { button: own("book") })),
     lines.length === 0 && booked.length === 0 && h(Empty, { title: own("empty") }),
@@ -148,7 +182,7 @@ export function TallyView({ area, send }) {
         "div",
         { class: "buttons" },
         h(Action, { run: book, disabled: isScanning }, own("book")),
-        h("button", { type: "button", class: "quiet", disabled, onClick: discard }, t("discard")),
+        h("button", { type: "button", class: "quiet", disabled, onClick: () => discardList(tally) }, t("discard")),
       ),
     ],
     booked.length > 0 && h(Result, { key: booked[0].batchId, booked, title: own("booked", { count: booked.length }) }),
@@ -165,8 +199,16 @@ export function removeButton(product, remove, disabled = false) {
   return h("button", { type: "button", class: "bare", disabled, "aria-label": label, onClick }, "✕");
 }
 
-/** @param {string} name */
-function useTally(name) {
+/** Empty a list, if the person confirms it. @param {Tally} tally */
+export async function discardList(tally) {
+  const title = t("discard_question", { count: tally.draft.lines.length });
+  if (await confirm({ title, action: t("discard"), isDanger: true })) {
+    tally.edit({ lines: [], reference: "", extras: {} });
+  }
+}
+
+/** Return the stored list of this name, and draw the component again when it changes. @param {string} name */
+export function useTally(name) {
   const tally = useMemo(() => new Tally(name, localStorage), [name]);
   const [, redraw] = useState({});
   tally.onChange = () => redraw({});

@@ -1,4 +1,5 @@
-// A list of products with quantities, which this browser keeps until it is booked: a delivery or a stocktake.
+// A list of products with quantities, which this browser keeps until it is booked: a delivery, a stocktake, or a
+// step of a transfer or purchase order.
 //
 // Each line is booked once. A request and its key are stored before it is sent, and the list is locked until the
 // response says what became of every line. So a reload or a lost response leads to the same request again.
@@ -7,16 +8,20 @@ import { newKey, Refused, serverNow, Unanswered } from "../../ui/api.js";
 import { parseUnits, unitsInput } from "./units.js";
 
 /** @import { Schema } from "../../ui/api.js" */
-/** @typedef {Pick<Schema<"Product">, "product_id" | "name" | "sku" | "unit" | "options">} Item */
+/** @typedef {Pick<Schema<"Product">, "product_id" | "name" | "sku" | "unit" | "options"> & { price_per?: number | null }} Item */
 /** @typedef {{ product: Item, typed: string, at: string, problem?: Schema<"Problem"> }} Line */
-/** @typedef {{ lines: Line[], reference: string, pending: { key: string, ids: string[] } | null }} Draft */
+/** @typedef {{ key: string, ids: string[], request?: any }} Pending */
+/**
+ * `extras` has what else was typed: a cost by its product's id, or a value of the whole list by its name.
+ * @typedef {{ lines: Line[], reference: string, extras: Record<string, string>, pending: Pending | null }} Draft
+ */
 /** @typedef {(lines: Line[], reference: string, key: string) => Promise<Schema<"Batch">>} Send */
 /** @typedef {{ line: Line, result: Schema<"BatchLine">, batchId: string }} Booked */
 
 const MAX_BATCH_LINES = 100;
 
 export class Tally {
-  /** @param {string} name @param {Pick<Storage, "getItem" | "setItem">} storage */
+  /** @param {string} name @param {Pick<Storage, "getItem" | "setItem" | "removeItem">} storage */
   constructor(name, storage) {
     this.storageKey = `store-manager.${name}`;
     this.storage = storage;
@@ -25,12 +30,18 @@ export class Tally {
 
   /** Read from the storage each time, because another tab may have changed it. @returns {Draft} */
   get draft() {
-    return { lines: [], reference: "", pending: null, ...JSON.parse(this.storage.getItem(this.storageKey) ?? "{}") };
+    return {
+      lines: [],
+      reference: "",
+      extras: {},
+      pending: null,
+      ...JSON.parse(this.storage.getItem(this.storageKey) ?? "{}"),
+    };
   }
 
   /** Add units to a product's line, and move the line to the top. @param {Item} product @param {number | null} units */
-  add({ product_id, name, sku, unit, options }, units) {
-    const product = { product_id, name, sku, unit, options };
+  add({ product_id, name, sku, unit, price_per, options }, units) {
+    const product = { product_id, name, sku, unit, price_per, options };
     const { lines } = this.draft;
     const before = lines.find((line) => line.product.product_id === product_id);
     const sum = parseUnits(before?.typed || "0", product);
@@ -42,13 +53,19 @@ export class Tally {
   /** @param {Item} product @param {string} typed */
   type(product, typed) {
     const changed = { product, typed, at: now() };
-    this.edit({
-      lines: this.draft.lines.map((line) => (line.product.product_id === product.product_id ? changed : line)),
-    });
+    const { lines } = this.draft;
+    const before = lines.find((line) => line.product.product_id === product.product_id);
+    this.edit({ lines: before ? lines.map((line) => (line === before ? changed : line)) : [...lines, changed] });
+  }
+
+  /** @param {string} name @param {string} typed */
+  typeExtra(name, typed) {
+    this.edit({ extras: { ...this.draft.extras, [name]: typed } });
   }
 
   /** @param {Item} product */
   remove({ product_id }) {
+    this.typeExtra(product_id, "");
     this.edit({ lines: this.draft.lines.filter((line) => line.product.product_id !== product_id) });
   }
 
@@ -71,7 +88,10 @@ export class Tally {
       const waiting = lines.map((line) => line.product.product_id).filter((id) => !tried.has(id));
       const pending = earlier ?? { key: newKey(), ids: waiting.slice(0, MAX_BATCH_LINES) };
       if (pending.ids.length === 0) {
-        this.#store({ reference: lines.length ? reference : "" });
+        const kept = Object.entries(this.draft.extras).filter(([id]) =>
+          lines.some((line) => line.product.product_id === id),
+        );
+        this.#store({ reference: lines.length ? reference : "", extras: Object.fromEntries(kept) });
         return;
       }
       this.#store({ pending });
@@ -102,6 +122,26 @@ export class Tally {
         tried.add(id);
       }
     }
+  }
+
+  /**
+   * Book the whole list in one request, and forget it. While an earlier request is pending, that one is sent instead.
+   * Throws what `send` throws.
+   * @template Request
+   * @param {Request} request @param {(request: Request, key: string) => Promise<unknown>} send
+   */
+  async bookAtOnce(request, send) {
+    const earlier = this.draft.pending;
+    const pending = earlier ?? { key: newKey(), ids: [], request };
+    this.#store({ pending });
+    await send(pending.request, pending.key).catch((error) => {
+      // A caller who is turned away learns nothing about the earlier attempt.
+      if (error instanceof Refused && !(earlier && [401, 403].includes(error.status))) {
+        this.#store({ pending: null });
+      }
+      throw error;
+    });
+    this.storage.removeItem(this.storageKey);
   }
 
   /** @param {Partial<Draft>} changes */

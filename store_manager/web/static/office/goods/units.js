@@ -1,9 +1,13 @@
 // The API counts grams, millilitres and millimetres. People read and type kilograms, litres and metres.
 
-import { decimalInput, money, parseDecimal, parseWhole, quantity } from "../../ui/formats.js";
+import { decimalInput, money, parseDecimal, parseMoney, parseWhole, quantity } from "../../ui/formats.js";
+import { texts } from "../../ui/texts.js";
 
 /** @typedef {{ unit?: "g" | "ml" | "mm" | null, price_per?: number | null }} Measured */
 
+const t = texts("goods");
+
+export const COST_PLACES = 4;
 const LARGE_UNITS = { g: "kg", ml: "L", mm: "m" };
 
 /** Return the unit in which people type a product's quantities; empty for pieces. @param {Measured} product */
@@ -39,3 +43,12 @@ export const priceUnitOf = (product) =>
 
 /** @param {string} price @param {Measured} product */
 export const showPrice = (price, product) => [money(price), priceUnitOf(product)].filter(Boolean).join("/");
+
+/** Read a typed unit cost, or return null. @param {string} text */
+export function parseCost(text) {
+  const cost = parseMoney(text, COST_PLACES);
+  return cost?.startsWith("-") ? null : cost;
+}
+
+/** Return the label of a field for a unit cost. @param {Measured} product */
+export const costLabel = (product) => (product.unit ? t("cost_per", { unit: priceUnitOf(product) }) : t("unit_cost"));

@@ -9,7 +9,7 @@ import { signedBy } from "../../ui/shop-names.js";
 import { texts } from "../../ui/texts.js";
 import { noteCategory } from "../goods/catalogue.js";
 import { fitTogether, ProductFields } from "./fields.js";
-import { changedNames, findConflicts, toBody, toForm } from "./values.js";
+import { changedNames, findConflicts, toBody, toForm, toMaps } from "./values.js";
 
 /** @import { Values } from "../../ui/form.js" */
 /** @import { Product } from "../goods/catalogue.js" */
@@ -31,9 +31,7 @@ export function EditForm({ product, onSaved }) {
       return;
     }
     const names = changedNames(toForm(seen.current), form.values);
-    const all = toBody(values, product);
-    const body = Object.fromEntries(names.map((name) => [name, all[name]]));
-    const saved = names.length ? await save(body) : seen.current;
+    const saved = names.length ? await save(names, values) : seen.current;
     if (saved) {
       seen.current = saved;
       form.set(toForm(saved));
@@ -43,13 +41,21 @@ export function EditForm({ product, onSaved }) {
     }
   }
 
-  /** Return the saved product, or null if the person has to decide about a colleague's change. @param {Values} body */
-  async function save(body) {
+  /** Return the saved product, or null if the person has to decide about a colleague's change. @param {string[]} names @param {Values} values */
+  async function save(names, values) {
+    const changes = Object.fromEntries(
+      Object.entries(toBody(values, product)).filter(([name]) => names.includes(name)),
+    );
+    const bodyFor = (/** @type {Product} */ present) => ({ ...changes, ...toMaps(names, values, present) });
     const base = toForm(seen.current);
-    const mine = toForm({ ...seen.current, ...body });
+    const mine = toForm({ ...seen.current, ...bodyFor(seen.current) });
     for (let present = seen.current, attempt = 1; ; attempt++) {
       try {
-        return await call("PATCH", "/products/{product_id}", { path, body, version: versionOf(present) });
+        return await call("PATCH", "/products/{product_id}", {
+          path,
+          body: bodyFor(present),
+          version: versionOf(present),
+        });
       } catch (error) {
         if (!(error instanceof Refused && error.code === "VERSION_STALE") || attempt === MAX_ATTEMPTS) {
           throw error;
@@ -60,7 +66,7 @@ export function EditForm({ product, onSaved }) {
       const conflicts = findConflicts(base, mine, theirs);
       if (conflicts.length > 0) {
         seen.current = present;
-        form.set({ ...theirs, ...Object.fromEntries(Object.keys(body).map((name) => [name, form.values[name]])) });
+        form.set({ ...theirs, ...Object.fromEntries(names.map((name) => [name, form.values[name]])) });
         for (const name of conflicts) {
           form.fail(
             name,

@@ -1,12 +1,15 @@
 // The fields of a product. What most products need comes first; the rest is folded away.
 
 import { Field } from "../../ui/form.js";
+import { useLoad } from "../../ui/loading.js";
+import { currentLocation, isChain, locationName, MAIN, ownLocations } from "../../ui/locations.js";
 import { h, useId, useState } from "../../ui/preact.js";
 import { may, shop } from "../../ui/session.js";
 import { taxClassName } from "../../ui/shop-names.js";
 import { texts } from "../../ui/texts.js";
 import { useCategories } from "../goods/catalogue.js";
-import { priceUnitOf, unitsField } from "../goods/units.js";
+import { COST_PLACES, priceUnitOf, unitsField } from "../goods/units.js";
+import { listSuppliers } from "../suppliers/form.js";
 import { parseOptions } from "./values.js";
 
 /** @import { FormState, Values } from "../../ui/form.js" */
@@ -19,6 +22,13 @@ const t = texts("products");
 export function ProductFields({ values, measured, isNew }) {
   const categoriesId = useId();
   const categories = useCategories().data;
+  const suppliersId = useId();
+  const suppliers = useLoad(
+    async () => (may("report_margins") && may("list_suppliers") ? listSuppliers() : []),
+    [],
+  ).data;
+  const places = ownLocations();
+  const branches = places.filter((one) => one.location !== MAIN);
   const per = priceUnitOf(measured);
   const taxClasses = shop()?.tax_classes ?? [];
   /** @param {string} name @param {Record<string, unknown>} [more] */
@@ -30,6 +40,10 @@ export function ProductFields({ values, measured, isNew }) {
   /** @param {string} name @param {string[]} names @param {...ComponentChildren} children */
   const section = (name, names, ...children) =>
     h(Section, { title: t(name), startsOpen: names.some((one) => values[one]) }, ...children);
+  /** @param {string} map @param {{ location: string, name: string }} place */
+  const level = (map, { location, name }) =>
+    h(Field, { name: `${map}.${location}`, ...unitsField(isChain() ? `${t(map)}, ${name}` : t(map), measured) });
+  const quantityLabel = isChain() ? `${t("quantity")}, ${locationName(currentLocation())}` : t("quantity");
   const units = ["piece", "g", "ml", "mm"].map((unit) => [unit === "piece" ? "" : unit, t(`unit_${unit}`)]);
   const classes = [["", t("usual_tax_class")], ...taxClasses.map((one) => [one.name, taxClassName(one)])];
   return [
@@ -47,15 +61,52 @@ export function ProductFields({ values, measured, isNew }) {
     ),
     columns(
       isNew && field("unit", { kind: "select", options: units }),
-      isNew && field("quantity", { ...unitsField(t("quantity"), measured), hint: t("quantity_hint") }),
+      isNew && field("quantity", { ...unitsField(quantityLabel, measured), hint: t("quantity_hint") }),
       (isNew || values.tracked) &&
         field("low_stock_at", { ...unitsField(t("low_stock_at"), measured), hint: t("low_stock_hint") }),
     ),
+    branches.length > 0 &&
+      section(
+        "prices",
+        branches.map((one) => `prices.${one.location}`),
+        h("p", { class: "soft small" }, t("prices_hint")),
+        columns(
+          branches.map(({ location, name }) =>
+            h(Field, {
+              name: `prices.${location}`,
+              kind: "money",
+              label: `${t("price")}, ${name}${per && ` / ${per}`}`,
+            }),
+          ),
+        ),
+      ),
     may("report_margins") &&
       section(
         "buying",
-        ["cost", "supplier"],
-        columns(amount("cost", { hint: t("cost_hint") }), field("supplier", { maxLength: 200 })),
+        ["cost", "supplier", "supplier_sku", "pack_size", "purchase_cost"],
+        columns(amount("cost", { hint: t("cost_hint") }), field("supplier", { maxLength: 200, list: suppliersId })),
+        h(
+          "datalist",
+          { id: suppliersId },
+          suppliers?.map(({ name }) => h("option", { value: name })),
+        ),
+        columns(
+          amount("purchase_cost", { kind: "decimal", places: COST_PLACES, hint: t("purchase_cost_hint") }),
+          field("supplier_sku", { maxLength: 200, onKeyDown: ignoreEnter }),
+          field("pack_size", {
+            ...unitsField(t("pack_size"), measured),
+            min: measured.unit ? 0.001 : 1,
+            hint: t("pack_size_hint"),
+          }),
+        ),
+      ),
+    may("list_reorder_suggestions") &&
+      (isNew || values.tracked) &&
+      section(
+        "reordering",
+        places.map((one) => `reorder_points.${one.location}`),
+        h("p", { class: "soft small" }, t("reordering_hint")),
+        places.map((place) => columns(level("reorder_points", place), level("reorder_targets", place))),
       ),
     section(
       "sale",
@@ -94,9 +145,22 @@ export function fitTogether(form, values) {
     family: options && !values.family ? t("family_missing") : "",
     sale_price: hadNoSale ? t("sale_price_missing") : "",
     sale_until: values.sale_until && values.sale_from >= values.sale_until ? t("sale_ends_early") : "",
+    ...Object.fromEntries(ownLocations().map(({ location }) => checkLevels(form, values, location))),
   }).filter(([, message]) => message);
   form.setErrors(Object.fromEntries(errors));
   return errors.length === 0;
+}
+
+/** Return the field of a location's levels that is wrong, and why. @param {FormState} form @param {Values} values @param {string} location */
+function checkLevels(form, values, location) {
+  const [point, target] = [`reorder_points.${location}`, `reorder_targets.${location}`];
+  if (!form.fields.has(point)) {
+    return [point, ""];
+  }
+  if ((values[point] === null) !== (values[target] === null)) {
+    return [values[point] === null ? point : target, t("levels_incomplete")];
+  }
+  return [target, Number(values[target]) < Number(values[point]) ? t("target_too_low") : ""];
 }
 
 /** @param {{ title: string, startsOpen: boolean, children?: ComponentChildren }} props */

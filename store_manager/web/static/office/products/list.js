@@ -2,6 +2,7 @@ import { call } from "../../ui/api.js";
 import { SearchField } from "../../ui/form.js";
 import { Heading } from "../../ui/heading.js";
 import { useDebounced, usePages } from "../../ui/loading.js";
+import { currentLocation, LocationSelect, useLocation } from "../../ui/locations.js";
 import { Empty } from "../../ui/notice.js";
 import { h, useState } from "../../ui/preact.js";
 import { href } from "../../ui/routes.js";
@@ -23,6 +24,7 @@ let lastFilter = { search: "", category: "" };
 export function List() {
   const [filter, setFilter] = useState(lastFilter);
   lastFilter = filter;
+  useLocation();
   const search = useDebounced(filter.search.trim());
   const { category } = filter;
   const pages = usePages(
@@ -78,6 +80,7 @@ export function List() {
         value: category,
         onChange: (one) => setFilter({ ...filter, category: one }),
       }),
+      h(LocationSelect, null),
     ),
     pagedTable({
       label: t("title"),
@@ -103,13 +106,14 @@ const thumbnail = (product) =>
     ? h("img", { class: "thumbnail", src: photoUrl(product), alt: "", loading: "lazy" })
     : h("span", { class: "thumbnail" });
 
-/** @param {Product} product */
+/** The price at the current location. @param {Product} product */
 export function priceCell(product) {
   if (product.open_price) {
     return t("price_is_open");
   }
-  const salePrice = salePriceOf(product);
-  const regular = showPrice(product.price, product);
+  const price = product.prices?.[currentLocation()] ?? product.price;
+  const salePrice = salePriceOf({ ...product, price });
+  const regular = showPrice(price, product);
   return salePrice
     ? h("div", { class: "named" }, showPrice(salePrice, product), h("s", { class: "soft small" }, regular))
     : regular;

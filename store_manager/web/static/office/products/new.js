@@ -3,6 +3,7 @@ import { Form, useForm } from "../../ui/form.js";
 import { Heading } from "../../ui/heading.js";
 import { useLeaveQuestion } from "../../ui/leaving.js";
 import { loaded, useLoad } from "../../ui/loading.js";
+import { currentLocation } from "../../ui/locations.js";
 import { notify } from "../../ui/notice.js";
 import { h, useState } from "../../ui/preact.js";
 import { go, href } from "../../ui/routes.js";
@@ -11,7 +12,7 @@ import { noteCategory } from "../goods/catalogue.js";
 import { isMeant } from "../goods/tally-view.js";
 import { parseUnits } from "../goods/units.js";
 import { fitTogether, ProductFields } from "./fields.js";
-import { changedNames, makeSku, toBody, toForm } from "./values.js";
+import { changedNames, makeSku, toBody, toForm, toMaps } from "./values.js";
 
 /** @import { Schema } from "../../ui/api.js" */
 /** @import { Product } from "../goods/catalogue.js" */
@@ -26,7 +27,9 @@ export function NewProduct({ likeId, barcode }) {
   );
   return [
     h(Heading, { title: t("new"), back: [href("products"), t("title")] }),
-    loaded(like, (product) => h(NewForm, { like: { ...product, barcode, barcodes: null, scale_code: null } })),
+    loaded(like, (product) =>
+      h(NewForm, { like: { ...product, barcode, barcodes: null, scale_code: null, supplier_sku: null } }),
+    ),
   ];
 }
 
@@ -56,7 +59,8 @@ function NewForm({ like }) {
     if (!tracked && values.low_stock_at !== null) {
       return form.fail("quantity", t("minimum_needs_stock"));
     }
-    const given = Object.entries({ ...toBody(values, measured), ...measured, sku, tracked }).filter(
+    const maps = toMaps([...form.fields.keys()], values, { unit });
+    const given = Object.entries({ ...toBody(values, measured), ...maps, ...measured, sku, tracked }).filter(
       ([, value]) => value !== null,
     );
     const body = /** @type {Schema<"ProductNew">} */ (Object.fromEntries(given));
@@ -84,7 +88,11 @@ function NewForm({ like }) {
 /** Tell whether the first count was stored. The product exists either way. @param {string} product_id @param {number} quantity */
 async function count(product_id, quantity) {
   try {
-    await call("PUT", "/stocks/{product_id}", { path: { product_id }, body: { quantity } });
+    await call("PUT", "/stocks/{product_id}", {
+      path: { product_id },
+      query: { location: currentLocation() },
+      body: { quantity },
+    });
     return true;
   } catch (error) {
     if (error instanceof Refused || error instanceof Unanswered) {

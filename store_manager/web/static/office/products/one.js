@@ -2,6 +2,7 @@ import { call } from "../../ui/api.js";
 import { confirm } from "../../ui/dialog.js";
 import { Heading } from "../../ui/heading.js";
 import { loaded, useLoad } from "../../ui/loading.js";
+import { isChain, locationName, useLocation } from "../../ui/locations.js";
 import { Action, Notice, notify } from "../../ui/notice.js";
 import { h } from "../../ui/preact.js";
 import { go, href } from "../../ui/routes.js";
@@ -95,11 +96,12 @@ function facts(product) {
 
 /** @param {{ product: Product }} props */
 function Stock({ product }) {
-  const load = useLoad(() => readStock(product.product_id), []);
+  const location = useLocation();
+  const load = useLoad(() => readStock(product.product_id), [location]);
   return h(
     "section",
     { class: "card stack" },
-    h("h2", null, t("stock")),
+    h("h2", null, isChain() ? `${t("stock")}, ${locationName(location)}` : t("stock")),
     loaded(load, (stock) => h(Units, { product, stock })),
     h("a", { href: href("stock", product.product_id) }, t("to_stock")),
   );

@@ -1,6 +1,7 @@
 // Converts between a product and the content of its form, and finds what two people changed.
 
 import { decimalInput, fromShopClock, shopClock } from "../../ui/formats.js";
+import { allLocations } from "../../ui/locations.js";
 import { parseUnits, unitsInput } from "../goods/units.js";
 
 /** @import { Product } from "../goods/catalogue.js" */
@@ -15,9 +16,13 @@ const TEXTS = /** @type {const} */ ([
   "family",
   "scale_code",
   "supplier",
+  "supplier_sku",
 ]);
-const AMOUNTS = /** @type {const} */ (["price", "cost", "sale_price"]);
+const AMOUNTS = /** @type {const} */ (["price", "cost", "purchase_cost", "sale_price"]);
 const TIMES = /** @type {const} */ (["sale_from", "sale_until"]);
+const QUANTITIES = /** @type {const} */ (["low_stock_at", "pack_size"]);
+/** The form has a field for each location, such as `prices.north`. */
+const BY_LOCATION = /** @type {const} */ (["prices", "reorder_points", "reorder_targets"]);
 
 /** Return what the form shows of the fields that can change. @param {Partial<Product>} product @returns {Values} */
 export const toForm = (product) => ({
@@ -25,8 +30,14 @@ export const toForm = (product) => ({
     ...TEXTS.map((name) => [name, product[name] ?? ""]),
     ...AMOUNTS.map((name) => [name, decimalInput(product[name])]),
     ...TIMES.map((name) => [name, product[name] ? shopClock(product[name]) : ""]),
+    ...QUANTITIES.map((name) => [name, unitsInput(product[name], product)]),
+    ...BY_LOCATION.flatMap((name) =>
+      allLocations().map(({ location }) => {
+        const value = mapOf(product, name)[location];
+        return [`${name}.${location}`, name === "prices" ? decimalInput(value) : unitsInput(value, product)];
+      }),
+    ),
   ]),
-  low_stock_at: unitsInput(product.low_stock_at, product),
   tracked: product.tracked !== false,
   open_price: Boolean(product.open_price),
   barcodes: (product.barcodes ?? []).join("\n"),
@@ -40,13 +51,36 @@ export const toBody = (values, product) => ({
   ...Object.fromEntries([
     ...[...TEXTS, ...AMOUNTS].map((name) => [name, values[name] || null]),
     ...TIMES.map((name) => [name, values[name] && values.sale_price ? fromShopClock(values[name]) : null]),
+    ...QUANTITIES.map((name) => [name, parseUnits(values[name] ?? "", product)]),
   ]),
-  low_stock_at: parseUnits(values.low_stock_at ?? "", product),
   tracked: values.tracked,
   open_price: values.open_price,
   barcodes: values.barcodes ? values.barcodes.split(/\s*[\n,;]\s*/).filter(Boolean) : null,
   options: parseOptions(values.options),
 });
+
+/** @param {Partial<Product>} product @param {(typeof BY_LOCATION)[number]} name @returns {Values} */
+const mapOf = (product, name) => product[name] ?? {};
+
+/**
+ * Return the API's maps by location in which one of the named fields lies. Other locations keep what the product has.
+ * @param {string[]} names @param {Values} values @param {Partial<Product>} product @returns {Values}
+ */
+export function toMaps(names, values, product) {
+  const maps = BY_LOCATION.flatMap((map) => {
+    const changes = names
+      .filter((name) => name.startsWith(`${map}.`))
+      .map((name) => [
+        name.slice(map.length + 1),
+        map === "prices" ? values[name] || null : parseUnits(values[name] ?? "", product),
+      ]);
+    const entries = Object.entries({ ...mapOf(product, map), ...Object.fromEntries(changes) }).filter(
+      ([, value]) => value !== null,
+    );
+    return changes.length ? [[map, entries.length ? Object.fromEntries(entries) : null]] : [];
+  });
+  return Object.fromEntries(maps);
+}
 
 /** Read lines such as "Size: M". Return null for no line, undefined for a malformed or repeated one. @param {string | null} text */
 export function parseOptions(text) {
@@ -60,7 +94,8 @@ export function parseOptions(text) {
 }
 
 /** Return the names of the fields in which two contents of the form differ. @param {Values} before @param {Values} after */
-export const changedNames = (before, after) => Object.keys(before).filter((name) => before[name] !== after[name]);
+export const changedNames = (before, after) =>
+  Object.keys(before).filter((name) => before[name] !== (after[name] ?? ""));
 
 /**
  * Return the fields that I and a colleague have both changed, to different values.

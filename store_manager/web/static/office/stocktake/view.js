@@ -6,16 +6,17 @@ import { BATCH_TIMEOUT_MS } from "../goods/batches.js";
 import { TallyView } from "../goods/tally-view.js";
 import { parseUnits } from "../goods/units.js";
 
-/** @type {import("../goods/tally.js").Send} */
+/** @type {import("../goods/tally-view.js").Send} */
 const send = (lines, reference, key) =>
   call("POST", "/batches/counts", {
     key,
     timeoutMs: BATCH_TIMEOUT_MS,
     body: {
       reference: reference.trim() || undefined,
-      lines: lines.map(({ product, typed, at }) => ({
+      lines: lines.map(({ product, typed, at, location }) => ({
         product_id: product.product_id,
         quantity: Number(parseUnits(typed, product)),
+        location,
         counted_at: at,
       })),
     },

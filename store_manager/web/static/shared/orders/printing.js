@@ -1,4 +1,4 @@
-// Prints the store's receipts through a hidden frame, on the paper that was chosen on this device.
+// Prints the store's documents through a hidden frame; receipts on the paper that was chosen on this device.
 
 import { call, Unanswered, url } from "../../ui/api.js";
 import { h, useId } from "../../ui/preact.js";
@@ -11,17 +11,17 @@ const PAPERS = ["80mm", "58mm", "a4"];
 
 export const paper = () => PAPERS.find((one) => one === localStorage.getItem(PAPER_KEY)) ?? PAPERS[0];
 
-/** Print a page of the API. Throws `Unanswered` if it is no receipt. @param {string} path @param {object} [query] */
+/** Print a page of the API. Throws `Unanswered` if it is no document. @param {string} path @param {object} [query] */
 async function print(path, query) {
   document.getElementById("receipt")?.remove();
   const frame = Object.assign(document.createElement("iframe"), { id: "receipt", className: "unseen", tabIndex: -1 });
   frame.setAttribute("aria-hidden", "true");
-  frame.src = url(path, { ...query, paper: paper() });
+  frame.src = url(path, { paper: paper(), ...query });
   await new Promise((resolve) => {
     frame.addEventListener("load", resolve);
     document.body.append(frame);
   });
-  if (!frame.contentDocument?.querySelector("html[class^=paper-]")) {
+  if (!frame.contentDocument?.querySelector("html[class^=paper-], link[href*=purchase-order]")) {
     throw new Unanswered();
   }
   const focused = /** @type {HTMLElement | null} */ (document.activeElement);
@@ -43,6 +43,12 @@ export async function printReceipt(order_id, entry, buyer) {
 export async function printPayout(card_id, payout_id) {
   await call("GET", "/gift-cards/{card_id}/payouts/{payout_id}/receipt", { path: { card_id, payout_id } });
   await print(`/gift-cards/${card_id}/payouts/${payout_id}/receipt.html`);
+}
+
+/** @param {string} purchase_order_id @param {string} lang */
+export async function printPurchaseOrder(purchase_order_id, lang) {
+  await call("GET", "/purchase-orders/{purchase_order_id}", { path: { purchase_order_id } });
+  await print(`/purchase-orders/${purchase_order_id}/order.html`, { lang, paper: null });
 }
 
 export function PaperChoice() {

@@ -1,12 +1,13 @@
 // The single field. A scanner types a code and Enter or Tab, a hand types words, and a phone's camera reads a barcode.
 
+import { hasCamera } from "../../shared/camera.js";
 import { likeliest } from "../../shared/keystrokes.js";
 import { h, useEffect, useLayoutEffect, useRef, useState } from "../../ui/preact.js";
 import { texts } from "../../ui/texts.js";
 import { icon } from "../icons.js";
 import { focusField } from "../input-guards.js";
 import { productButton } from "../product-text.js";
-import { Camera, hasCamera } from "./camera.js";
+import { Camera } from "./camera.js";
 import { readCount } from "./codes.js";
 import { interpret } from "./scans.js";
 

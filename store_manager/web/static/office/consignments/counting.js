@@ -1,0 +1,230 @@
+// Counts the goods of one step against its document: an arrival, a recall, or a return to the supplier.
+
+import { beep } from "../../shared/beep.js";
+import { Mistake } from "../../ui/errors.js";
+import { decimalInput, parseMoney } from "../../ui/formats.js";
+import { Action, Notice, notify } from "../../ui/notice.js";
+import { h, useEffect, useState } from "../../ui/preact.js";
+import { href } from "../../ui/routes.js";
+import { may } from "../../ui/session.js";
+import { texts } from "../../ui/texts.js";
+import { nameCell, nameOf } from "../goods/catalogue.js";
+import { focusPicker, Picker } from "../goods/picker.js";
+import { discardList, isMeant, useTally } from "../goods/tally-view.js";
+import { costLabel, parseCost, parseUnits, showUnits, unitsInput } from "../goods/units.js";
+import { numberInput, withUnit } from "./draft.js";
+import { itemOf } from "./lines.js";
+import { idOf } from "./list.js";
+import { input, isOvertaken, nameProducts, overtakenNotice, requireOpen } from "./parts.js";
+
+/** @import { Consignment, Item } from "./lines.js" */
+/** @import { Area } from "./parts.js" */
+/** @typedef {{ product_id: string, quantity: number, unit_cost?: string }} Counted */
+/** @typedef {{ body: { items: Counted[], note?: string, freight?: string, allow_more?: boolean }, version: number, summary: string[] }} Request */
+/**
+ * @template {Consignment} C
+ * @typedef {object} Props
+ * @property {Area} area
+ * @property {"receive" | "recall" | "return"} step It begins the names of its texts.
+ * @property {C} consignment
+ * @property {string} place The location whose stock changes.
+ * @property {(line: C["items"][number]) => number} limitOf How many units the step can take.
+ * @property {(request: Request & { key: string }) => Promise<unknown>} send
+ * @property {() => Promise<void>} reload
+ */
+
+const t = texts("consignments");
+const goods = texts("goods");
+
+/** @template {Consignment} C @param {Props<C>} props */
+export function useCounting({ area, step, consignment, place, limitOf, send, reload }) {
+  const id = idOf(consignment);
+  const tally = useTally(`${step}.${id}`);
+  const [scanned, setScanned] = useState(/** @type {string[]} */ ([]));
+  const [isScanning, setScanning] = useState(false);
+  const [isBooking, setBooking] = useState(false);
+  const [wasOvertaken, setOvertaken] = useState(false);
+  const [allowsMore, setAllowsMore] = useState(false);
+  useEffect(focusPicker, []);
+  const { lines, reference, extras, pending } = tally.draft;
+  const disabled = Boolean(pending);
+  const isPurchaseArrival = area === "purchases" && step === "receive";
+  const setsCosts = isPurchaseArrival && may("change_purchase_order") && may("report_margins");
+
+  const typedById = new Map(lines.map((line) => [line.product.product_id, line.typed]));
+  const rows = consignment.items.map((line) => {
+    const product = itemOf(line);
+    const typed = typedById.get(product.product_id) ?? "";
+    const ordered = "unit_cost" in line ? decimalInput(line.unit_cost) : "";
+    const cost = (setsCosts ? extras[product.product_id] : null) ?? ordered;
+    const packSize = "pack_size" in line ? Number(line.pack_size) : 0;
+    const units = parseUnits(typed.trim() || "0", product);
+    return { product, typed, units, limit: limitOf(line), ordered, cost, packSize };
+  });
+  /** @typedef {(typeof rows)[number]} Row */
+  const excess = rows.filter((row) => Number(row.units) > row.limit);
+
+  /** @param {Item} product @param {number | null} units */
+  function onPick(product, units) {
+    const row = rows.find((one) => one.product.product_id === product.product_id);
+    if (!row || tally.draft.pending) {
+      throw new Mistake(row ? goods("locked") : texts(area)("not_on_it", { name: nameOf(product) }));
+    }
+    tally.add(row.product, units);
+    setScanned((before) => [product.product_id, ...before.filter((one) => one !== product.product_id)]);
+    if (units === null || Number(parseUnits(tally.draft.lines[0].typed, product)) > row.limit) {
+      beep("ask");
+    }
+  }
+
+  /** Return the item of a counted row. Throws if it can't be booked. @param {Row} row @returns {Counted} */
+  function toItem({ product, units, limit, cost, ordered }) {
+    const { product_id, name } = product;
+    if (units === null) {
+      throw new Mistake(goods("needs_quantity", { name }));
+    }
+    if (units > limit && !(isPurchaseArrival && allowsMore)) {
+      throw new Mistake(
+        t(isPurchaseArrival ? "needs_consent" : "at_most", { name, quantity: showUnits(limit, product) }),
+      );
+    }
+    const unit_cost = parseCost(cost);
+    if (cost !== ordered && unit_cost === null) {
+      throw new Mistake(goods("needs_cost", { name }));
+    }
+    return { product_id, quantity: units, ...(unit_cost && unit_cost !== parseCost(ordered) && { unit_cost }) };
+  }
+
+  /** Return what to send, or null if the person has doubts. @returns {Promise<Request | null>} */
+  async function prepare() {
+    requireOpen(place);
+    const counted = rows.filter((row) => row.units !== 0);
+    const items = counted.map(toItem);
+    const freight = setsCosts && extras.freight?.trim() ? parseMoney(extras.freight) : undefined;
+    if (items.length === 0 || freight === null || Number(freight) < 0) {
+      throw new Mistake(t(items.length ? "needs_freight" : "nothing_counted"));
+    }
+    for (const { units, product } of excess) {
+      if (!(await isMeant(Number(units), product))) {
+        return null;
+      }
+    }
+    if (JSON.stringify(tally.draft.lines) !== JSON.stringify(lines)) {
+      throw new Mistake(goods("list_changed"));
+    }
+    const summary = excess.map(({ product, units, limit }) =>
+      t("item_short", {
+        name: product.name,
+        quantity: showUnits(Number(units), product),
+        of: showUnits(limit, product),
+      }),
+    );
+    const body = { items, note: reference.trim() || undefined, freight, allow_more: excess.length > 0 || undefined };
+    return { body, version: Number(consignment.version), summary };
+  }
+
+  async function book() {
+    const request = pending?.request ?? (await prepare());
+    if (!request) {
+      return;
+    }
+    setOvertaken(false);
+    setBooking(true);
+    try {
+      await tally.bookAtOnce(request, (stored, key) => send({ ...stored, key }));
+    } catch (error) {
+      setBooking(false);
+      if (!isOvertaken(error)) {
+        throw nameProducts(error, consignment);
+      }
+      await reload();
+      setAllowsMore(false);
+      setOvertaken(true);
+      return;
+    }
+    notify(t(`${step}_done`));
+    location.replace(href(area, id));
+  }
+
+  function fill() {
+    for (const { product, limit } of rows.filter((row) => row.units === 0 && row.limit > 0)) {
+      tally.type(product, unitsInput(limit, product));
+    }
+  }
+
+  /** @param {string} name @returns {(value: string) => void} */
+  const setExtra = (name) => (value) => tally.typeExtra(name, value);
+
+  /** @param {Row} row */
+  function drawRow({ product, typed, units, limit, cost, packSize }) {
+    const left = limit - Number(units);
+    const quantity = showUnits(Math.abs(left), product);
+    const [colour, text] = left < 0 ? ["bad", "too_many"] : left > 0 ? ["warn", "left"] : ["good", "complete"];
+    return h(
+      "li",
+      { key: product.product_id },
+      h(
+        "div",
+        null,
+        nameCell(product),
+        h(
+          "div",
+          { class: "marks small" },
+          t(`${step}_limit`, { quantity: showUnits(limit, product) }),
+          packSize > 1 && h("span", { class: "soft" }, t("in_packs", { size: showUnits(packSize, product) })),
+          !disabled &&
+            Boolean(units) &&
+            (step === "receive" || left < 0) &&
+            h("span", { class: `mark ${colour}` }, t(text, { quantity })),
+        ),
+      ),
+      h(
+        "div",
+        { class: "line-fields" },
+        numberInput(withUnit(t("quantity"), product), product, typed, (text) => tally.type(product, text), {
+          disabled,
+          "aria-invalid": units === null,
+        }),
+        setsCosts &&
+          numberInput(costLabel(product), product, cost, setExtra(product.product_id), {
+            disabled,
+            "aria-invalid": parseCost(cost) === null,
+          }),
+      ),
+    );
+  }
+
+  /** The latest scan comes first, and what needs nothing comes last. @param {Row} row */
+  const rankOf = ({ product, limit }) =>
+    scanned.includes(product.product_id) ? scanned.indexOf(product.product_id) : rows.length + Number(limit === 0);
+  const consent = h("input", {
+    type: "checkbox",
+    checked: allowsMore,
+    onChange: (event) => setAllowsMore(event.currentTarget.checked),
+  });
+  return [
+    h("p", { class: "soft" }, t(`${step}_explanation`)),
+    h(Picker, { onPick, onBusy: setScanning }),
+    h("ul", { class: "goods-lines" }, [...rows].sort((a, b) => rankOf(a) - rankOf(b)).map(drawRow)),
+    h(
+      "div",
+      { class: "buttons" },
+      h("button", { type: "button", class: "quiet", disabled, onClick: fill }, t("fill")),
+      lines.length > 0 &&
+        h("button", { type: "button", class: "quiet", disabled, onClick: () => discardList(tally) }, goods("discard")),
+    ),
+    h(
+      "div",
+      { class: "columns" },
+      input(t(step === "receive" ? "delivery_note" : "reason"), reference, (text) => tally.edit({ reference: text }), {
+        disabled,
+        maxLength: 500,
+      }),
+      setsCosts && input(t("freight"), extras.freight ?? "", setExtra("freight"), { disabled, inputMode: "decimal" }),
+    ),
+    isPurchaseArrival && excess.length > 0 && !disabled && h("label", { class: "check" }, consent, t("allow_more")),
+    wasOvertaken && overtakenNotice(area, consignment),
+    pending && !isBooking && h(Notice, { kind: "warn" }, goods("pending", { button: t(`${step}_book`) })),
+    h("div", { class: "buttons" }, h(Action, { run: book, disabled: isScanning }, t(`${step}_book`))),
+  ];
+}

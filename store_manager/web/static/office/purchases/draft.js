@@ -1,0 +1,138 @@
+// The draft of a purchase order, with packs and costs.
+
+import { sum, toDecimal } from "../../shared/amounts.js";
+import { call, callOnce } from "../../ui/api.js";
+import { Mistake } from "../../ui/errors.js";
+import { decimalInput, money } from "../../ui/formats.js";
+import { loaded, useLoad } from "../../ui/loading.js";
+import { currentLocation, isChain, locationOptions } from "../../ui/locations.js";
+import { h, useState } from "../../ui/preact.js";
+import { Select } from "../../ui/select.js";
+import { may, shop } from "../../ui/session.js";
+import { texts } from "../../ui/texts.js";
+import { DraftEditor, numberInput, quantityInput, withUnit } from "../consignments/draft.js";
+import { amountOf, itemOf, parseQuantity, quantityOfPacks, withTerms } from "../consignments/lines.js";
+import { nameOf } from "../goods/catalogue.js";
+import { costLabel, parseCost, unitsInput } from "../goods/units.js";
+import { opener } from "../section.js";
+import { listSuppliers, SupplierForm } from "../suppliers/form.js";
+import { partiesOf } from "./list.js";
+
+/** @import { Schema } from "../../ui/api.js" */
+/** @import { Details } from "../consignments/draft.js" */
+/** @import { DraftLine } from "../consignments/lines.js" */
+
+const t = texts("purchases");
+const goods = texts("goods");
+
+/** @param {{ supplierId: string | null }} props */
+export const NewOrder = ({ supplierId }) =>
+  loaded(useLoad(listSuppliers, []), (known) => h(OrderDraft, { known, supplierId }));
+
+/** @param {Schema<"PurchaseOrder">["items"][number]} line @returns {DraftLine} */
+function toDraftLine(line) {
+  const product = { ...itemOf(line), pack_size: line.pack_size };
+  return { product, quantity: unitsInput(line.quantity, product), cost: decimalInput(line.unit_cost) };
+}
+
+/** @param {{ draft?: Schema<"PurchaseOrder">, known?: Schema<"Supplier">[], supplierId?: string | null }} props */
+export function OrderDraft({ draft, known = [], supplierId }) {
+  const [suppliers, setSuppliers] = useState(known);
+  const [chosenId, setChosenId] = useState(supplierId ?? (known.length === 1 ? known[0].supplier_id : ""));
+  const [isAdding, setAdding] = useState(false);
+  const [location, setLocation] = useState(currentLocation);
+  const [lines, setLines] = useState(draft?.items.map(toDraftLine) ?? []);
+  const supplier = suppliers.find((one) => one.supplier_id === chosenId);
+  const complete = (/** @type {DraftLine} */ line) => withTerms(line, draft?.supplier_name ?? supplier?.name ?? "");
+  const places = shop()?.decimal_places ?? 2;
+  const seesCosts = may("report_margins");
+
+  /** @param {DraftLine} line */
+  function toItem(line) {
+    const { product, quantity, packSize, cost } = complete(line);
+    const [pack_size, unit_cost] = [parseQuantity(packSize, product), parseCost(cost)];
+    if (packSize.trim() && pack_size === null) {
+      throw new Mistake(t("needs_pack_size", { name: nameOf(product) }));
+    }
+    if (seesCosts && unit_cost === null) {
+      throw new Mistake(goods("needs_cost", { name: nameOf(product) }));
+    }
+    return {
+      product_id: product.product_id,
+      quantity: Number(parseQuantity(quantity, product)),
+      // Without a pack size, the store would take the product's.
+      pack_size: pack_size ?? (product.pack_size ? 1 : undefined),
+      unit_cost: unit_cost ?? undefined,
+    };
+  }
+
+  /** @param {Details} details @param {number | null} [version] */
+  function save(details, version) {
+    const body = { ...details, items: lines.map(toItem) };
+    if (draft) {
+      const path = { purchase_order_id: draft.purchase_order_id };
+      return call("PATCH", "/purchase-orders/{purchase_order_id}", { path, version, body });
+    }
+    if (!supplier) {
+      throw new Mistake(t("needs_supplier"));
+    }
+    return callOnce("POST", "/purchase-orders", { body: { ...body, supplier_id: supplier.supplier_id, location } });
+  }
+
+  /** @param {DraftLine} typed @param {(changes: Partial<DraftLine>) => void} change */
+  function fieldsOf(typed, change) {
+    const line = complete(typed);
+    const { product, packs, packSize, cost } = line;
+    const hasPacks = Number(parseQuantity(packSize, product)) > 1;
+    const amount = amountOf(line, places);
+    return [
+      numberInput(withUnit(t("pack_size"), product), product, packSize, (text) =>
+        change({ packSize: text, packs: undefined }),
+      ),
+      numberInput(
+        t("packs"),
+        product,
+        hasPacks ? packs : "",
+        (text) => change({ packs: text, quantity: quantityOfPacks(text, line) }),
+        {
+          disabled: !hasPacks,
+        },
+      ),
+      quantityInput(line, change),
+      seesCosts && [
+        numberInput(costLabel(product), product, cost, (text) => change({ cost: text }), {
+          "aria-invalid": parseCost(cost) === null,
+        }),
+        h("span", { class: "line-note number" }, amount !== null && money(toDecimal(amount, places))),
+      ],
+    ];
+  }
+
+  /** A scan stands for one pack. @param {DraftLine} line @param {number | null} units */
+  const unitsOfScan = (line, units) => parseQuantity(complete(line).packSize, line.product) ?? units;
+
+  /** @param {Schema<"Supplier">} added */
+  function onAdded(added) {
+    setSuppliers([...suppliers, added]);
+    setChosenId(added.supplier_id);
+  }
+
+  const amount = money(toDecimal(sum(lines.map((line) => amountOf(complete(line), places) ?? 0n)), places));
+  const total = seesCosts && lines.length > 0 && h("p", { class: "lines-total" }, t("total_is", { amount }));
+  const options = [["", t("choose")], ...suppliers.map((one) => [one.supplier_id, one.name])];
+  return h(
+    DraftEditor,
+    { area: "purchases", draft, lines, setLines, save, fieldsOf, unitsOfScan, total },
+    draft
+      ? h("p", null, partiesOf(draft))
+      : h(
+          "div",
+          { class: "toolbar" },
+          h(Select, { label: t("supplier"), value: supplier?.supplier_id ?? "", options, onChange: setChosenId }),
+          may("create_supplier") && opener(texts("suppliers")("new"), () => setAdding(true)),
+          isChain() &&
+            h(Select, { label: t("deliver_to"), value: location, options: locationOptions(), onChange: setLocation }),
+        ),
+    isAdding && h(SupplierForm, { onSaved: onAdded, onClose: () => setAdding(false) }),
+  );
+}

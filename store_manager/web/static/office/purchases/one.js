@@ -1,0 +1,184 @@
+// One purchase order: what has arrived, and the steps that it can take.
+
+import { printPurchaseOrder } from "../../shared/orders/printing.js";
+import { call, callOnce, Refused } from "../../ui/api.js";
+import { confirm } from "../../ui/dialog.js";
+import { Mistake } from "../../ui/errors.js";
+import { decimalInput, money, number } from "../../ui/formats.js";
+import { isChain, locationName } from "../../ui/locations.js";
+import { Action, notify } from "../../ui/notice.js";
+import { h, useState } from "../../ui/preact.js";
+import { href } from "../../ui/routes.js";
+import { may } from "../../ui/session.js";
+import { table } from "../../ui/table.js";
+import { language, texts } from "../../ui/texts.js";
+import { useCounting } from "../consignments/counting.js";
+import { itemOf, sumOf } from "../consignments/lines.js";
+import { ClosingDialog, facts, history, linkButton, requireOpen, useSteps } from "../consignments/parts.js";
+import { nameCell } from "../goods/catalogue.js";
+import { priceUnitOf, showUnits } from "../goods/units.js";
+import { partiesOf } from "./list.js";
+
+/** @import { Schema } from "../../ui/api.js" */
+/** @import { Measured } from "../goods/units.js" */
+/** @typedef {Schema<"PurchaseOrder">} Order */
+/** @typedef {Order["items"][number]} Line */
+
+const t = texts("purchases");
+const shared = texts("consignments");
+
+/** Return units, and below them their packs. @param {number} units @param {number | null} packs @param {Measured & { pack_size?: number | null }} product */
+export const packsCell = (units, packs, product) =>
+  h(
+    "div",
+    { class: "named" },
+    showUnits(units, product),
+    packs !== null &&
+      Number(product.pack_size) > 1 &&
+      h("span", { class: "soft small" }, `${number(packs)} × ${showUnits(Number(product.pack_size), product)}`),
+  );
+
+/** Return a unit cost with all its decimal places. @param {string | null} cost @param {Measured} product */
+export const showCost = (cost, product) => cost && [decimalInput(cost), priceUnitOf(product)].filter(Boolean).join("/");
+
+/** @param {{ order: Order, reload: () => Promise<void> }} props */
+export function OneOrder({ order, reload }) {
+  const { purchase_order_id: id, status, items, version, total } = order;
+  const path = { purchase_order_id: id };
+  const [isClosing, setClosing] = useState(false);
+  const { make, notice } = useSteps("purchases", order, reload);
+  const has = (/** @type {string} */ action) => order.steps.some((step) => step.action === action);
+  const isDraft = status === "DRAFT";
+  const seesCosts = may("report_margins");
+
+  async function dispatch() {
+    requireOpen(order.location);
+    const question = { title: t("dispatch_question"), text: t("dispatch_text"), action: t("dispatch") };
+    const step = () =>
+      callOnce("POST", "/purchase-orders/{purchase_order_id}/dispatch", { path, version }).catch((error) => {
+        throw error instanceof Refused && error.code === "REFERENCE_INVALID"
+          ? new Mistake(shared("supplier_retired"))
+          : error;
+      });
+    if ((await confirm(question)) && (await make(step))) {
+      notify(t("dispatched"));
+    }
+  }
+
+  /** @param {string | null} note */
+  const close = (note) =>
+    make(() => callOnce("POST", "/purchase-orders/{purchase_order_id}/closing", { path, version, body: { note } }));
+
+  /** @param {"arrived" | "returned" | "outstanding"} name */
+  const column = (name) => ({
+    title: t(name),
+    isNumber: true,
+    isWide: name === "returned" && status === "SENT",
+    cell: (/** @type {Line} */ line) => showUnits(line[name], itemOf(line)),
+  });
+  const arrivedValue = has("ARRIVAL") && sumOf(items.map((line) => line.arrived_value));
+  const returnedValue = has("RETURN") && sumOf(items.map((line) => line.returned_value));
+  const closing = isDraft ? shared("give_up") : t("close");
+  const takesGoods = has("DISPATCH") && !has("CLOSING") && may("receive_purchase_order");
+  const supplier = may("create_supplier")
+    ? h("a", { href: href("suppliers", String(order.supplier_id)) }, order.supplier_name)
+    : order.supplier_name;
+  return [
+    h(
+      "div",
+      { class: "card stack" },
+      facts("purchases", order, [
+        [t("supplier"), supplier],
+        [t("deliver_to"), isChain() && locationName(order.location)],
+        [t("total"), total && t("before_taxes", { amount: money(total) })],
+        [t("arrived_value"), arrivedValue && money(arrivedValue)],
+        [t("returned_value"), returnedValue && money(returnedValue)],
+      ]),
+      notice,
+      h(
+        "div",
+        { class: "buttons" },
+        isDraft && may("dispatch_purchase_order") && h(Action, { run: dispatch }, t("dispatch")),
+        isDraft && may("change_purchase_order") && linkButton(href("purchases", id, "edit"), shared("edit_title")),
+        takesGoods &&
+          linkButton(
+            href("purchases", id, "receive"),
+            status === "SENT" ? shared("receive_title") : t("receive_more"),
+            status === "SENT",
+          ),
+        seesCosts &&
+          may("print_purchase_order") &&
+          h(Action, { class: "quiet", run: () => printPurchaseOrder(id, language) }, t("print")),
+        may("return_to_supplier") &&
+          items.some((line) => line.arrived > line.returned) &&
+          linkButton(href("purchases", id, "return"), shared("return_title")),
+        status !== "CLOSED" &&
+          may("close_purchase_order") &&
+          h("button", { type: "button", class: "danger", onClick: () => setClosing(true) }, closing),
+      ),
+    ),
+    table({
+      label: shared("lines"),
+      rows: items,
+      columns: [
+        { title: shared("product"), cell: (line) => nameCell(itemOf(line), "products") },
+        items.some((line) => line.supplier_sku) && {
+          title: t("supplier_sku"),
+          isWide: true,
+          cell: (line) => line.supplier_sku,
+        },
+        {
+          title: t("ordered"),
+          isNumber: true,
+          isWide: has("ARRIVAL") && status === "SENT",
+          cell: (line) => packsCell(Number(line.quantity), line.packs, { ...itemOf(line), pack_size: line.pack_size }),
+        },
+        has("ARRIVAL") && column("arrived"),
+        has("RETURN") && column("returned"),
+        has("ARRIVAL") && status === "SENT" && column("outstanding"),
+        seesCosts && {
+          title: texts("goods")("unit_cost"),
+          isNumber: true,
+          isWide: true,
+          cell: (line) => showCost(line.unit_cost, itemOf(line)),
+        },
+        seesCosts && {
+          title: t("amount"),
+          isNumber: true,
+          isWide: has("ARRIVAL"),
+          cell: ({ value }) => value && money(value),
+        },
+      ],
+    }),
+    history("purchases", order),
+    isClosing &&
+      h(
+        ClosingDialog,
+        {
+          title: isDraft ? shared("give_up_question") : t("close_question"),
+          action: closing,
+          close,
+          onClose: () => setClosing(false),
+        },
+        !isDraft && h("p", null, t("close_text")),
+      ),
+  ];
+}
+
+/** Goods arrive, or go back to the supplier. @param {{ order: Order, step: "receive" | "return", reload: () => Promise<void> }} props */
+export function Counting({ order, step, reload }) {
+  const path = { purchase_order_id: order.purchase_order_id };
+  const counting = useCounting({
+    area: "purchases",
+    step,
+    consignment: order,
+    place: order.location,
+    reload,
+    limitOf: (line) => (step === "receive" ? line.outstanding : line.arrived - line.returned),
+    send: (options) =>
+      step === "receive"
+        ? call("POST", "/purchase-orders/{purchase_order_id}/arrivals", { ...options, path })
+        : call("POST", "/purchase-orders/{purchase_order_id}/returns", { ...options, path }),
+  });
+  return [h("p", null, h("strong", null, step === "receive" ? partiesOf(order) : order.supplier_name)), counting];
+}

@@ -1,0 +1,267 @@
+"""Suppliers, purchase orders and transfers in the back office, in a real browser."""
+
+import pytest
+from selenium.webdriver import Keys
+
+from tests.support.sites import unique_word
+
+
+def scan(page, *products):
+    page.field("Scan a barcode").send_keys("".join(one["barcode"] + Keys.ENTER for one in products))
+
+
+def tap_twice(page, name):
+    button = page.wait(lambda: page.find("button", name), name)
+    page.driver.execute_script("arguments[0].click(); arguments[0].click()", button)
+
+
+def item(product, quantity, **more):
+    return {"product_id": product["product_id"], "quantity": quantity, **more}
+
+
+def held(site, product, location="main"):
+    stock = site.get(f"/stocks/{product['product_id']}?location={location}")
+    return stock["quantity"], stock["value"]
+
+
+def shown_url(page, path):
+    return f"{path}/{page.driver.current_url.rsplit('/', 1)[1]}"
+
+
+def dispatched(site, path, **body):
+    draft = site.post(path, body)
+    key = draft.get("transfer_id") or draft["purchase_order_id"]
+    site.post(f"{path}/{key}/dispatch")
+    return key
+
+
+@pytest.mark.usefixtures("chain")
+def test_errand_15_goods_move_to_another_shop_once_although_responses_are_lost(page, site):
+    tea, cheese = site.product(cost="2.00"), site.product(quantity=3000, unit="g", cost="20.00")
+    page.open("/office#/transfers")
+    page.click("New transfer")
+    scan(page, tea, tea, cheese)
+    page.see("3 kg available")
+    assert page.field(f"Quantity of {tea['name']}").get_attribute("value") == "2"
+    page.fill(f"Quantity (kg) of {cheese['name']}", "3,5")
+    page.click("Save the draft")
+    page.see("Choose a destination")
+    page.fill("To", "North")
+    page.check("transfer-draft")
+    tap_twice(page, "Save the draft")
+    page.click("Dispatch")
+    page.see("Dispatch these goods to North?")
+    page.click("Dispatch")
+    page.see(f"Nothing was booked. {cheese['name']}: only 3 kg available.")
+    url = shown_url(page, "/transfers")
+    page.click("Edit the draft")
+    page.fill(f"Quantity (kg) of {cheese['name']}", "1,5")
+    page.click("Save the draft")
+
+    site.line.is_cut_by = f"{url}/dispatch"
+    for outcome in ("The store did not answer.", "Value sent $34.00"):
+        page.click("Dispatch")
+        page.see("Dispatch these goods to North?")
+        page.click("Dispatch")
+        page.see(outcome)
+        site.line.mend()
+    page.click("Receive goods")
+    page.click("Fill in the empty quantities")
+    site.line.is_cut_by = f"{url}/arrivals"
+    page.click("Book the arrival")
+    page.see("nothing is booked twice")
+    site.line.mend()
+    page.driver.refresh()
+    page.click("Book the arrival")
+    page.see("The goods are in stock.", "Status Arrived")
+    assert [held(site, tea), held(site, tea, "north")] == [(8, "16.00"), (2, "4.00")]
+    assert held(site, cheese, "north") == (1500, "30.00")
+
+
+@pytest.mark.usefixtures("chain")
+def test_errand_51_a_transfer_arrives_in_parts_and_the_rest_comes_back_or_is_lost(page, site):
+    tea = site.product(cost="2.00")
+    key = dispatched(site, "/transfers", to="north", items=[item(tea, 10)], **{"from": "main"})
+    page.open(f"/office#/transfers/{key}/receive", language="fr", width=390)
+    page.fill(f"Quantité de {tea['name']}", "4")
+    site.post(f"/transfers/{key}/arrivals", {"items": [item(tea, 3)], "note": "First box"})
+    page.click("Enregistrer la réception")
+    page.see("modifié ce document entre-temps", f"{tea['name']} : 3", "Attendu : 7")
+    assert held(site, tea, "north") == (3, "6.00")
+    tap_twice(page, "Enregistrer la réception")
+    page.click("Rappeler la marchandise")
+    page.fill(f"Quantité de {tea['name']}", "4")
+    page.click("Remettre en stock")
+    page.see("vous pouvez enregistrer au plus 3.")
+    page.fill(f"Quantité de {tea['name']}", "1")
+    page.click("Remettre en stock")
+    page.click("Déclarer le reste perdu")
+    assert f"{tea['name']} : 2" in page.dialog()
+    page.fill("Motif", "Cassé")
+    page.click("Déclarer le reste perdu")
+    page.see("Clos avec pertes", "Valeur perdue 4,00", "Cassé")
+    page.check("transfer-phone")
+    assert [held(site, tea), held(site, tea, "north")] == [(1, "2.00"), (7, "14.00")]
+
+
+def test_errand_44_a_single_shop_orders_packs_from_a_new_supplier_and_prints_the_order(page, site):
+    name = f"Thés {unique_word()}"
+    tea = site.product(supplier=name.upper(), pack_size=12, purchase_cost="2.035", supplier_sku="T-1")
+    mug = site.product()
+    page.open("/office#/suppliers")
+    page.click("New supplier")
+    page.fill("Name", name)
+    page.fill("Days to deliver", "3")
+    page.check("supplier-form")
+    page.click("Save")
+    page.see("Days to deliver 3")
+    page.click("New purchase order")
+    scan(page, tea, mug)
+    page.fill(f"Quantity of {mug['name']}", "5")
+    page.fill(f"Packs of {tea['name']}", "2")
+    page.click("Save the draft")
+    page.see(f"Correct the cost of {mug['name']}.")
+    page.fill(f"Unit cost of {mug['name']}", "1,5")
+    page.see("Total before taxes and freight: $56.34")
+    page.check("purchase-draft")
+    assert not {"Transfers", "Location", "Deliver"} & set(page.text().split())
+    page.click("Save the draft")
+    page.click("Mark as ordered")
+    page.see("Mark this as ordered?")
+    page.click("Mark as ordered")
+    page.see("Status Ordered", "$56.34")
+    assert page.row(tea["name"]).endswith("T-1 24 2 \N{MULTIPLICATION SIGN} 12 2.035 $48.84")
+    page.click("Print")
+    printed = "return document.getElementById('receipt')?.contentDocument.body?.textContent.includes('T-1')"
+    page.wait(lambda: page.driver.execute_script(printed), "the printed order")
+
+    page.click(name)
+    page.click("Retire")
+    page.see(f"Retire {name}?")
+    page.click("Retire")
+    page.click("Restore")
+    page.click("Edit")
+    page.fill("Phone", "555-0199")
+    page.click("Save")
+    page.see("Phone 555-0199 Days to deliver 3", "Ordered")
+
+
+def test_errand_52_a_clerk_scans_a_part_of_an_order_on_a_phone_and_sees_no_cost(page, site):
+    tea, other = site.product(quantity=None), site.product(quantity=None)
+    supplier = site.post("/suppliers", {"name": unique_word()})
+    order = {"supplier_id": supplier["supplier_id"], "items": [item(tea, 6, unit_cost="7.77")]}
+    dispatched(site, "/purchase-orders", **order)
+    page.sign_in("clerk")
+    page.open("/office#/delivery", width=390)
+    page.see("expected. If these are")
+    page.driver.execute_script(
+        """
+        document.querySelector("details").open = true;
+        const codes = [[{ rawValue: arguments[0] }]];
+        navigator.mediaDevices.getUserMedia = async () => new MediaStream();
+        window.BarcodeDetector = class {
+          static getSupportedFormats = async () => ["ean_13"];
+          detect = async () => codes.pop() ?? [];
+        };
+        """,
+        tea["barcode"],
+    )
+    page.click(supplier["name"])
+    page.see("Expected: 6")
+    page.click("Scan with the camera")
+    scan(page, other, tea)
+    page.see(f"{other['name']} is not in this order.", "4 to come")
+    page.check("receiving-phone")
+    assert not page.find("input", "Unit cost")
+    assert not page.find("input", "Freight")
+    tap_twice(page, "Book the arrival")
+    page.see("Partly arrived")
+    page.resize(1280)
+    assert not any(text in page.text() for text in ("7.77", "$", "Close the order"))
+    assert held(site, tea) == (2, "15.54")
+
+
+def test_errand_53_more_than_was_ordered_arrives_with_freight_and_some_goes_back(page, site):
+    tea, mug = site.product(quantity=None), site.product(quantity=None)
+    supplier_id = site.post("/suppliers", {"name": unique_word()})["supplier_id"]
+    items = [item(tea, 4, unit_cost="2"), item(mug, 1, unit_cost="5")]
+    key = dispatched(site, "/purchase-orders", supplier_id=supplier_id, items=items)
+    page.open(f"/office#/purchases/{key}/receive")
+    page.fill(f"Quantity of {tea['name']}", "5")
+    page.fill(f"Unit cost of {tea['name']}", "2,2")
+    page.fill("Freight", "4")
+    page.click("Book the arrival")
+    page.see("only 4 expected")
+    page.click("Accept more than was ordered")
+    page.click("Book the arrival")
+    page.click("Return to the supplier")
+    assert held(site, tea) == (5, "15.00")
+    page.see("Can go back: 5")
+    scan(page, tea)
+    page.wait(lambda: page.field(f"Quantity of {tea['name']}").get_attribute("value") == "1", "the scan")
+    page.click("Book the return")
+    page.click("Close the order")
+    page.see("Close this order?")
+    site.post(f"/purchase-orders/{key}/returns", {"items": [item(tea, 1)]})
+    page.click("Close the order")
+    page.see("somebody changed this document in the meantime")
+    page.click("Close the order")
+    page.see("Close this order?")
+    page.click("Close the order")
+    page.see("Closed incomplete", "Returned $6.00")
+    page.check("purchase-order")
+    assert held(site, tea) == (3, "9.00")
+
+
+@pytest.mark.usefixtures("chain")
+def test_errand_54_a_products_levels_lead_to_a_suggestion_and_in_one_step_to_a_draft(page, site):
+    name = unique_word()
+    tea = site.product(supplier=name)
+    url = f"/products/{tea['product_id']}"
+    page.open(f"/office#{url}")
+    page.click("Prices by location")
+    page.fill("Price, North", "4,95")
+    page.fill("Supplier\u2019s price", "1,2345")
+    page.fill("Pack size", "6")
+    page.click("Reordering")
+    page.fill("Reorder point, North", "0")
+    page.click("Save")
+    page.see("Enter both the reorder point and the target")
+    page.fill("Target, North", "20")
+    site.patch(url, {"prices": {"south": "3.00"}})
+    page.click("Save")
+    page.see("The product was saved.")
+    assert site.get(url)["prices"] == {"north": "4.95", "south": "3.00"}
+
+    page.click("Purchase orders")
+    page.click("What to reorder")
+    page.fill("Location", "North")
+    page.see(f"{tea['sku']} 0 available. Its reorder point is 0, and its target is 20.")
+    adding = f"//section[.//h2='{name}']//button"
+    page.driver.find_element("xpath", adding).click()
+    page.click("Save")
+    page.wait(lambda: page.find("button", f"Create a draft for {name}"), "the new supplier")
+    page.check("suggestions")
+    tap_twice(page, f"Create a draft for {name}")
+    page.see("Deliver to North", "$29.63")
+    order = site.get(shown_url(page, "/purchase-orders"))
+    assert [(line["quantity"], line["unit_cost"]) for line in order["items"]] == [(24, "1.2345")]
+    assert len(site.get(f"/purchase-orders?supplier_id={order['supplier_id']}")["purchase_orders"]) == 1
+
+
+@pytest.mark.usefixtures("chain")
+def test_a_delivery_with_a_cost_and_a_count_go_to_the_chosen_location(page, site):
+    tea = site.product(cost="1.00")
+    page.open("/office#/delivery")
+    page.fill("Location", "North")
+    scan(page, tea)
+    page.fill(f"Quantity of {tea['name']}", "4")
+    page.fill(f"Unit cost of {tea['name']}", "2,5")
+    page.click("Book the delivery")
+    page.see("1 product was received.")
+    page.click("Stocktake")
+    page.see("Scan the first product")
+    scan(page, tea)
+    page.click("Book the counts")
+    page.see("1 count was booked.")
+    assert [held(site, tea), held(site, tea, "north")] == [(10, "10.00"), (1, "2.50")]
