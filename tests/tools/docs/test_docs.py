@@ -42,6 +42,7 @@ TWINS = [
     ("docs/adr/adr001.md", "docs/adr/adr001.en.md"),
     ("docs/fr/back-office.md", "docs/how-to/back-office.md"),
     ("docs/fr/buy-and-move-goods.md", "docs/how-to/buy-and-move-goods.md"),
+    ("docs/fr/several-shops.md", "docs/how-to/several-shops.md"),
 ]
 LINK = re.compile(r"\]\(([^)\s]+)\)")
 IN_CODE = re.compile(r"`([^`\n]+)`")
