@@ -15,15 +15,16 @@ from store_manager import logs
 from store_manager.app import roles_of
 from store_manager.controllers.access.keys import LINK_NEW
 from store_manager.database import connections
+from store_manager.errors import FieldError, RequestInvalid
 from store_manager.services.access import keys as access_keys
 from store_manager.services.access import leaks, staff
-from store_manager.services.common import clocks
+from store_manager.services.common import clocks, upgrades
+from store_manager.services.shop import locations
 from store_manager.settings import load
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
 
-    from store_manager.errors import FieldError
     from store_manager.models import AccessKey, StaffMember
     from store_manager.settings import Settings
 
@@ -49,6 +50,21 @@ def _check(settings: Settings, name: str, role: str) -> str:
     return str(given["name"])
 
 
+def _read_limit(named: tuple[str, ...]) -> set[str]:
+    """Return the codes of the locations to which a key is limited. Raises BadParameter and `UpgradeUnfinished`."""
+    if named:
+        upgrades.require_finished("A limit to locations")
+    try:
+        return {locations.resolve(text, allows_closed=True) for text in named}
+    except RequestInvalid as error:
+        raise click.BadParameter(error.fields[0].message, param_hint="--location") from error
+
+
+_location_option = click.option(
+    "--location", "named", multiple=True, metavar="CODE", help="Limit it to this location. May be repeated."
+)
+
+
 @click.group()
 def keys() -> None:
     """Create, list and revoke access keys. Once the store has one, every request needs a key."""
@@ -64,7 +80,8 @@ def keys() -> None:
     show_default=True,
     help="Days until it expires.",
 )
-def create(name: str, role: str, days: int) -> None:
+@_location_option
+def create(name: str, role: str, days: int, named: tuple[str, ...]) -> None:
     """Print a new key for a program or person.
 
     It is shown only once.
@@ -72,8 +89,10 @@ def create(name: str, role: str, days: int) -> None:
     settings = load()
     name = _check(settings, name, role)
     with _connected(settings):
-        new = access_keys.create(name, role, days)
-    click.echo(f"{name} has access as {role} until {new.key.ends_at:%Y-%m-%d}, with this key:", err=True)
+        new = access_keys.create(name, role, days, _read_limit(named))
+    click.echo(
+        f"{name} has access as {_describe_access(new.key)} until {new.key.ends_at:%Y-%m-%d}, with this key:", err=True
+    )
     click.echo(new.secret)
 
 
@@ -81,7 +100,8 @@ def create(name: str, role: str, days: int) -> None:
 @click.argument("name")
 @click.option("--role", required=True, help="As for `create`.")
 @click.option("--url", help="The address by which that device reaches the store.")
-def link(name: str, role: str, url: str | None) -> None:
+@_location_option
+def link(name: str, role: str, url: str | None, named: tuple[str, ...]) -> None:
     """Print a link that signs NAME in on one device.
 
     Its QR code is for a phone.
@@ -93,7 +113,7 @@ def link(name: str, role: str, url: str | None) -> None:
     if url is None and not settings.is_local:  # the settings have the address of this machine or container
         raise click.UsageError("Add --url and the address by which that device reaches the store")
     with _connected(settings):
-        new = access_keys.create_link(name, role)
+        new = access_keys.create_link(name, role, _read_limit(named))
     address = access_keys.url_of(new, (url or settings.http_url).rstrip("/"))
     segno.make(address, error="l").terminal(out=sys.stderr, compact=True)
     click.echo(f"Open this on the device of {name} within {access_keys.LINK_MINUTES} minutes:", err=True)
@@ -108,12 +128,17 @@ def list_keys(*, as_json: bool) -> None:
         found = access_keys.list_all()
     if as_json:
         names = ("key_id", "kind", "name", "role", "created_at", "created_by", "ends_at", "revoked_at")
-        click.echo(json.dumps([{name: getattr(key, name) for name in names} for key in found], default=str, indent=2))
+        shown = [{name: getattr(key, name) for name in names} | {"locations": sorted(key.locations)} for key in found]
+        click.echo(json.dumps(shown, default=str, indent=2))
         return
     table = Table("id", "kind", "name", "role", "state", box=None, pad_edge=False)
     for key in found:
-        table.add_row(str(key.key_id), key.kind.lower(), key.name, key.role or "", _state(key))
+        table.add_row(str(key.key_id), key.kind.lower(), key.name, _describe_access(key), _state(key))
     out.print(table)
+
+
+def _describe_access(key: AccessKey) -> str:
+    return f"{key.role} at {', '.join(sorted(key.locations))}" if key.locations else key.role or ""
 
 
 def _state(key: AccessKey) -> str:

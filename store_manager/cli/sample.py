@@ -17,10 +17,11 @@ from store_manager.settings import load
 @click.option(
     "--full",
     is_flag=True,
-    help="Load a whole shop: taxes, a till, 60 products with variants and costs, and four weeks of sales. "
-    "The store must have no settings, products or orders of its own.",
+    help="Load a whole shop: taxes, a till, 60 products with variants and costs, four weeks of sales, "
+    "a supplier and an open purchase order. The store must have no settings, products or orders of its own.",
 )
-def sample(*, full: bool) -> None:
+@click.option("--chain", is_flag=True, help="As --full, with two more shops, their stock and sales, and a transfer.")
+def sample(*, full: bool, chain: bool) -> None:
     """Load five products, their stock and a customer. Existing data is not changed."""
     logs.configure("WARNING", "console")
     settings = load()
@@ -28,5 +29,8 @@ def sample(*, full: bool) -> None:
         database.prepare()
         former_words.read_state()
         currency = settings.store_currency
-        for line in sample_shop.load(currency, settings.timezone) if full else samples.load(currency):
+        is_whole = full or chain
+        for line in (
+            sample_shop.load(currency, settings.timezone, is_chain=chain) if is_whole else samples.load(currency)
+        ):
             click.echo(line)

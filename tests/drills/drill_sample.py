@@ -7,7 +7,9 @@ import pytest
 
 from store_manager.dao import scans
 from store_manager.errors import Conflict
+from store_manager.models.consignments import PURCHASE_ORDER
 from store_manager.services.catalogue import products
+from store_manager.services.consignments import finding, transit
 from store_manager.services.shop import shop
 from store_manager.services.stock import balances
 from store_manager.services.upkeep import sample_catalogue, sample_shop
@@ -40,4 +42,22 @@ def test_the_full_sample_is_loaded_once_and_never_into_a_real_shop(database, set
 
         before = backups.dump(database, own, TABLES)
         assert "exist already" in backups.run(own, "sample", "--full")
+        assert backups.dump(database, own, TABLES) == before
+
+        [purchase] = finding.list_open(PURCHASE_ORDER)
+        assert (purchase.head.status, purchase.head.supplier_name) == ("SENT", "Rivière Paper")
+
+        backups.run(own, "sample", "--chain")
+        orders = [order for page in scans.scan_orders() for order in page.items]
+        assert {(order.location, order.terms.flags) for order in orders} == {
+            ("main", ()),
+            ("laval", ()),
+            ("quebec", ()),
+        }
+        assert [till.location for till in shop.read().tills] == ["main", "laval", "quebec"]
+        assert sum(transit.count_incoming("laval").values()) == 66
+        assert audits.find_wrong() == []
+
+        before = backups.dump(database, own, TABLES)
+        assert "exist already" in backups.run(own, "sample", "--full", "--chain")
         assert backups.dump(database, own, TABLES) == before

@@ -1,4 +1,4 @@
-"""A whole sample shop: taxes, a till, some 60 products, customers, and the sales of the last four weeks.
+"""A whole sample shop: taxes, a till, some 60 products, customers, four weeks of sales, and a purchase order.
 
 Each step first looks whether it is done, and each sale has a fixed id. So a second run changes nothing, also on another
 day, and it finishes a run that was interrupted.
@@ -15,17 +15,18 @@ from typing import TYPE_CHECKING, NamedTuple
 
 from store_manager.dao import orders, scans
 from store_manager.errors import Conflict
+from store_manager.models.locations import MAIN
 from store_manager.models.orders import FULFILLED
 from store_manager.money import round_amount
 from store_manager.services.catalogue import products
-from store_manager.services.common import clocks, parallel
+from store_manager.services.common import clocks, parallel, upgrades
 from store_manager.services.common.idempotency_keys import IdempotencyKey, derive_id
 from store_manager.services.orders import sales
 from store_manager.services.orders.baskets import Basket, Item
 from store_manager.services.orders.entries import Tender
 from store_manager.services.orders.offline import OfflineSale
 from store_manager.services.shop import presets, shop
-from store_manager.services.upkeep import samples
+from store_manager.services.upkeep import sample_supply, samples
 from store_manager.services.upkeep.sample_catalogue import CUSTOMERS, Article, list_articles
 
 if TYPE_CHECKING:
@@ -61,10 +62,16 @@ class PlannedSale(NamedTuple):
     units: dict[str, int]
     method: str
     customer: int | None
+    location: str = MAIN
 
 
-def load(currency: str, timezone: tzinfo) -> Iterator[str]:
-    """Create the sample shop, and yield a line after each step. Raises `Conflict` in a store that has its own data."""
+def load(currency: str, timezone: tzinfo, *, is_chain: bool = False) -> Iterator[str]:
+    """Create the sample shop, and yield a line after each step. A chain has two more shops.
+
+    Raises `Conflict` in a store that has its own data, and for a chain `UpgradeUnfinished`.
+    """
+    if is_chain:
+        upgrades.require_finished("A sample chain")
     yield _set_up_shop(currency)
     yield from samples.load(currency)
     articles = list_articles()
@@ -77,6 +84,13 @@ def load(currency: str, timezone: tzinfo) -> Iterator[str]:
     yield f"catalogue of {len(found) + len(samples.PRODUCTS)} products"
     customers = [samples.load_user(values)[0].user_id for values in CUSTOMERS]
     yield f"{len(customers) + 1} customers"
+    if is_chain:
+        at_branches = plan_branch_sales(planned)
+        yield sample_supply.open_branches(_plan_branch_stocks(articles, at_branches), found)
+        yield sample_supply.send_transfer(found, currency)
+        planned += at_branches
+    if upgrades.is_finished():
+        yield sample_supply.order_goods(found, currency)
     book, now, booked = partial(_book, found, customers, currency, timezone), clocks.now(), 0
     for start in range(0, len(planned), AT_ONCE):
         bookings = (partial(book, sale, now) for sale in planned[start : start + AT_ONCE])
@@ -99,6 +113,26 @@ def plan_sales(articles: list[Article]) -> list[PlannedSale]:
             method = random.choice(("CARD", "CARD", "CASH"))
             planned.append(PlannedSale(len(planned), days_ago, progress, units, method, customer))
     return planned
+
+
+def plan_branch_sales(at_main: list[PlannedSale]) -> list[PlannedSale]:
+    """Return the sales of the other shops. Each repeats a different share of those of the main one."""
+    repeated = [
+        sale._replace(location=location)
+        for place, location in enumerate(sample_supply.BRANCHES)
+        for sale in at_main[::-1][place :: 4 + 2 * place]
+    ]
+    return [sale._replace(number=len(at_main) + place) for place, sale in enumerate(repeated)]
+
+
+def _plan_branch_stocks(articles: list[Article], planned: list[PlannedSale]) -> dict[str, dict[str, int]]:
+    """Return the first counts by location and SKU. After its sales, a shop has a part of the main one's stock."""
+    counts = {}
+    for place, location in enumerate(sample_supply.BRANCHES):
+        sold = sum((Counter(sale.units) for sale in planned if sale.location == location), Counter[str]())
+        left = {str(values["sku"]): stock for values, stock in articles if stock is not None}
+        counts[location] = {sku: stock // (2 + place) + 8 + sold[sku] for sku, stock in left.items()}
+    return counts
 
 
 def _set_up_shop(currency: str) -> str:
@@ -141,7 +175,8 @@ def _book(
     items = [Item(found[sku].product_id, units, unit=found[sku].unit) for sku, units in sale.units.items()]
     basket = Basket(items, currency, timezone, None if sale.customer is None else customers[sale.customer])
     sold_at = _time_of(sale, now, timezone)
-    sales.book_offline(OfflineSale(basket, [Tender(sale.method)], sold_at, may_discount=True), key)
+    location = None if sale.location == MAIN else sale.location
+    sales.book_offline(OfflineSale(basket, [Tender(sale.method)], sold_at, may_discount=True, location=location), key)
     return True
 
 

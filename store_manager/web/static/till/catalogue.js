@@ -1,6 +1,7 @@
 // The till's copy of the catalogue. It finds products by code and by words without the server.
 
 import { toDecimal, toUnits } from "../shared/amounts.js";
+import { pricedAt } from "../shared/at-location.js";
 import { identitiesOfScan, identityOfBarcode, identityOfSku, wordsOf } from "./scan/codes.js";
 import { quantityFor, readGs1Quantity, readScaleLabel } from "./scan/scale-labels.js";
 
@@ -9,7 +10,9 @@ import { quantityFor, readGs1Quantity, readScaleLabel } from "./scan/scale-label
  * @property {string} product_id
  * @property {string} sku
  * @property {string} name
- * @property {string} price
+ * @property {string} price The price at the till's location.
+ * @property {Record<string, string>} [prices]
+ * @property {string} [usual_price]
  * @property {string} [barcode]
  * @property {string[]} [barcodes]
  * @property {string} [category]
@@ -31,7 +34,7 @@ import { quantityFor, readGs1Quantity, readScaleLabel } from "./scan/scale-label
 
 const KEPT = new Set([
   ...["product_id", "sku", "name", "price", "barcode", "barcodes", "category", "tax_class", "family", "options"],
-  ...["unit", "price_per", "tracked", "open_price", "scale_code", "sale_price", "sale_from", "sale_until"],
+  ...["unit", "price_per", "tracked", "open_price", "scale_code", "sale_price", "sale_from", "sale_until", "prices"],
 ]);
 
 /**
@@ -85,6 +88,7 @@ export class Catalogue {
   #words = new WeakMap();
   /** Counts the changes, so that what is derived from the products is computed only after one. */
   revision = 0;
+  #location = "main";
   #shop;
   #now;
 
@@ -106,6 +110,16 @@ export class Catalogue {
     return this.#byId.get(id);
   }
 
+  /** Give the products the prices of a location. Tell whether that is a change. @param {string} location */
+  moveTo(location) {
+    const isOther = location !== this.#location;
+    if (isOther) {
+      this.#location = location;
+      this.update(this.products);
+    }
+    return isOther;
+  }
+
   /**
    * Add or replace products, and remove the retired ones.
    * @param {Product[]} products
@@ -115,7 +129,7 @@ export class Catalogue {
     for (const id of retired) {
       this.#remove(id);
     }
-    for (const product of products) {
+    for (const product of products.map((one) => pricedAt(one, this.#location))) {
       const before = this.#byId.get(product.product_id);
       if (!before || JSON.stringify(before) !== JSON.stringify(product)) {
         this.#remove(product.product_id);

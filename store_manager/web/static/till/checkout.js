@@ -1,13 +1,17 @@
 // What becomes of the basket: a sale, an order for pick-up, or a changed order. What these functions throw is shown.
 
+import { toDecimal } from "../shared/amounts.js";
+import { pricedAt } from "../shared/at-location.js";
 import { nameUnits } from "../shared/orders/labels.js";
 import { call, hooks, newKey, Refused, url } from "../ui/api.js";
 import { confirm } from "../ui/dialog.js";
 import { Mistake } from "../ui/errors.js";
 import { quantity } from "../ui/formats.js";
+import { loadLocations, locationName } from "../ui/locations.js";
 import { go } from "../ui/routes.js";
 import { loadShop, session } from "../ui/session.js";
 import { texts } from "../ui/texts.js";
+import { priceBasket, reprice } from "./basket/basket.js";
 import { readBasketOfOrder } from "./basket/order-basket.js";
 import { nameOf } from "./catalogue.js";
 import { now } from "./offline/connection.js";
@@ -29,8 +33,21 @@ const CHECK_PATIENCE_MS = 1500;
 /** Tell whether the basket has a discount that the caller may not give alone. @param {Till} till */
 export const needsApproval = (till) => Boolean(till.cart.request().discounts) && !till.may("batch_prices");
 
+/** Return the basket with the prices and taxes of a location. @param {Till} till @param {string} location */
+export function basketAt(till, location) {
+  const { cart, copy } = till;
+  /** @param {string} id */
+  function find(id) {
+    const product = copy.catalogue.get(id);
+    return product && pricedAt(product, location);
+  }
+  const basket = location === till.location ? cart.basket : reprice(cart.basket, find, now());
+  const priced = location === till.location ? cart.priced : priceBasket(basket, till.shopAt(location), now());
+  return { basket, priced, total: toDecimal(priced.total, till.places) };
+}
+
 /** Wait for the scans, settle what is open about the basket, and tell whether to go on. @param {Till} till */
-export async function prepare(till) {
+export async function prepare(till, { needsOwnStock = true } = {}) {
   const { cart } = till;
   while (cart.scans.isLooking) {
     await new Promise((resolve) => {
@@ -58,7 +75,7 @@ export async function prepare(till) {
   if (retired) {
     throw new Mistake(t("remove_retired", { name: nameOf(retired.product) }));
   }
-  return !cart.isEmpty && (cart.shortages.length === 0 || (await bookAsFound(till, cart.shortages)));
+  return !cart.isEmpty && (!needsOwnStock || cart.shortages.length === 0 || (await bookAsFound(till, cart.shortages)));
 }
 
 /**
@@ -81,7 +98,13 @@ async function bookAsFound(till, shortages) {
   }
   for (const { product_id, requested, available } of short) {
     const body = { delta: requested - available, reason: /** @type {const} */ ("FOUND"), note: t("found_note") };
-    const options = { path: { product_id }, body, key: newKey(), summary: sentences };
+    const options = {
+      path: { product_id },
+      query: { location: till.namedLocation },
+      body,
+      key: newKey(),
+      summary: sentences,
+    };
     const request = call("POST", "/stocks/{product_id}/adjustments", options);
     // Without a response the sale goes on offline, and the server books the missing units with it.
     const { refusal } = await till.connection.attempt(request);
@@ -108,7 +131,7 @@ const summaryOf = ({ money }, { discounts, cards, payments, total }) => [
 async function refresh({ cart, connection }) {
   const user_id = cart.basket.customer?.user_id;
   const reading = user_id ? connection.attempt(call("GET", "/users/{user_id}", { path: { user_id } })) : undefined;
-  const [customer] = await Promise.all([reading, cart.check(), loadShop()]);
+  const [customer] = await Promise.all([reading, cart.check(), loadShop(), loadLocations()]);
   if (customer?.result) {
     const { name, tax_exemption, exempt_from } = customer.result;
     cart.setCustomer({ user_id: customer.result.user_id, name: name ?? "", tax_exemption, exempt_from });
@@ -171,12 +194,17 @@ async function submit(till, content, body) {
     countSold(till.cart.basket);
     return till.endSale(sale.id);
   }
+  const location = sale.slip.pickupLocation ?? till.location;
+  if (refusal.code === "STOCK_SHORT" && location !== till.location) {
+    throw new Mistake(t("short_elsewhere", { location: locationName(location) }));
+  }
   if (refusal.code === "STOCK_SHORT" && (await bookAsFound(till, shortagesOf(refusal)))) {
     return submit(till, content, body);
   }
   await refresh(till);
   if (refusal.code === "TOTAL_CHANGED") {
-    throw new Mistake(t("total_changed", { before: till.money(sale.slip.total), now: till.money(till.cart.total) }));
+    const { total } = basketAt(till, location);
+    throw new Mistake(t("total_changed", { before: till.money(sale.slip.total), now: till.money(total) }));
   }
   throw refusal;
 }
@@ -185,17 +213,25 @@ async function submit(till, content, body) {
 export function sell(till, payments, paid) {
   const { cart, places } = till;
   const at = now().toISOString();
-  const details = { payments, places, at, till: till.code, seller: session()?.name ?? undefined };
+  const details = {
+    payments,
+    places,
+    at,
+    till: till.code,
+    location: till.namedLocation,
+    seller: session()?.name ?? undefined,
+  };
   const { online, offline } = saleRequestsOf(cart.basket, cart.priced, details);
   const slip = slipOf(cart.basket, cart.priced, paid, places);
   return cart.hold(() => submit(till, { at, path: "/sales", body: offline, slip }, online));
 }
 
-/** @param {Till} till */
-export function keepForPickUp(till) {
+/** Reserve the basket, by default at the till's location. @param {Till} till */
+export function keepForPickUp(till, location = till.namedLocation) {
   const { cart, places } = till;
-  const body = orderRequestOf(cart.basket, cart.priced, places);
-  const slip = slipOf(cart.basket, cart.priced, [], places);
+  const { basket, priced } = basketAt(till, location ?? till.location);
+  const body = { ...orderRequestOf(basket, priced, places), location };
+  const slip = { ...slipOf(basket, priced, [], places), pickupLocation: location };
   return cart.hold(() => submit(till, { at: now().toISOString(), path: "/orders", body, slip }, body));
 }
 
@@ -223,7 +259,7 @@ export async function saveOrder(till, order, expected_total = till.cart.total) {
       throw error;
     }
     if (error.code === "VERSION_STALE") {
-      const present = await readBasketOfOrder(order.order_id, till.copy.catalogue);
+      const present = await readBasketOfOrder(order.order_id, till);
       // A new note or a refused change moves the version on, too.
       if (present.order && contentOf(present.order) === contentOf(order)) {
         return saveOrder(till, present.order, expected_total);

@@ -1,6 +1,7 @@
 // Starts the page /counter.
 
 import { ROOT } from "../ui/api.js";
+import { followClockOf } from "../ui/formats.js";
 import { start } from "../ui/frame.js";
 import { h, render } from "../ui/preact.js";
 import { useSession } from "../ui/session.js";
@@ -15,6 +16,7 @@ const t = texts("counter");
 const UPDATE_CHECK_MS = 15 * 60 * 1000;
 
 const till = new Till();
+followClockOf(() => till.location);
 
 /** While nobody is signed in, the frame draws no counter. The waiting sales must still be seen. */
 function WaitingOutside() {

@@ -3,6 +3,7 @@
 import { priceText } from "../shared/measures.js";
 import { printReceipt } from "../shared/orders/printing.js";
 import { dateTime, money, number, quantity as quantityText } from "../ui/formats.js";
+import { locationName } from "../ui/locations.js";
 import { Action } from "../ui/notice.js";
 import { Fragment, h } from "../ui/preact.js";
 import { language, texts } from "../ui/texts.js";
@@ -96,6 +97,8 @@ export function LastSale({ till, sale }) {
       order && h("span", { class: "order-number" }, order.number, " · "),
       dateTime(sale.at),
     ),
+    slip.pickupLocation &&
+      h("p", null, h("strong", null, t("pickup_location", { location: locationName(slip.pickupLocation) }))),
     h(SlipLines, { till, sale }),
     h(
       "div",

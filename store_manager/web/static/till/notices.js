@@ -2,10 +2,12 @@
 
 import { confirm } from "../ui/dialog.js";
 import { dateTime, money } from "../ui/formats.js";
+import { isChain, locationName, openLocations, worksAt } from "../ui/locations.js";
 import { Action, Notice } from "../ui/notice.js";
 import { h } from "../ui/preact.js";
 import { go, href, pageUrl } from "../ui/routes.js";
 import { useSession } from "../ui/session.js";
+import { tillLabel, tillName } from "../ui/shop-names.js";
 import { texts } from "../ui/texts.js";
 import { SlipLines } from "./last-sale.js";
 import { confirmGivingBack, listTenders } from "./payment-step.js";
@@ -106,9 +108,23 @@ function Unprinted({ till, sale }) {
   );
 }
 
+/** Says where this device works, and warns if the caller can't sell there. @param {Props} props */
+export function Whereabouts({ till }) {
+  const { code, location } = till;
+  const name = locationName(location);
+  const isOpen = openLocations().some((one) => one.location === location);
+  const obstacle = isOpen ? !worksAt(location) && "not_your_location" : "location_closed";
+  return (
+    isChain() && [
+      h("p", { class: "whereabouts soft small unprinted" }, [name, code && tillName(code)].filter(Boolean).join(" · ")),
+      obstacle && h(Notice, { kind: "bad" }, t(obstacle, { location: name })),
+    ]
+  );
+}
+
 /** @param {Props} props */
 export function Notices({ till }) {
-  const tills = till.code || !till.may("make_sale") ? [] : till.shop.tills;
+  const tills = till.code || !till.may("make_sale") ? [] : till.choices;
   return h(
     "div",
     { class: "notices" },
@@ -131,11 +147,7 @@ export function Notices({ till }) {
           "div",
           { class: "buttons" },
           tills.map((one) =>
-            h(
-              "button",
-              { type: "button", class: "quiet", onClick: () => till.chooseTill(one.till) },
-              one.name ?? one.till,
-            ),
+            h("button", { type: "button", class: "quiet", onClick: () => till.chooseTill(one.till) }, tillLabel(one)),
           ),
         ),
       ),

@@ -7,13 +7,15 @@ import { call } from "../ui/api.js";
 import { Dialog } from "../ui/dialog.js";
 import { Mistake } from "../ui/errors.js";
 import { Field, Form, SearchField, useForm } from "../ui/form.js";
-import { decimalInput, fromShopClock, money, shopClock } from "../ui/formats.js";
+import { decimalInput, fromShopClock, money, shopClock, timezoneOf } from "../ui/formats.js";
 import { loaded, useDebounced, useLoad } from "../ui/loading.js";
+import { isChain, locationName } from "../ui/locations.js";
 import { Action } from "../ui/notice.js";
 import { h, useState } from "../ui/preact.js";
 import { texts } from "../ui/texts.js";
 import { priceBasket, setDiscount } from "./basket/basket.js";
 import { nameOf } from "./catalogue.js";
+import { basketAt } from "./checkout.js";
 import { iconButton } from "./icons.js";
 import { usableCodeOf } from "./new-code.js";
 import { now } from "./offline/connection.js";
@@ -27,10 +29,11 @@ const MAX_CARDS = 20;
 /** Return the field of a customer that a search text belongs in. @param {string} text */
 const fieldOf = (text) => (text.includes("@") ? "email" : /^[\d\s()+.-]+$/.test(text) ? "phone" : "name");
 
-/** Each choice goes into the basket at once, so closing loses none. @param {Props & {onReserve?: () => Promise<void>}} props */
-export function CustomerDialog({ till, onClose, onReserve }) {
+/** Each choice goes into the basket at once, so closing loses none. @param {Props & {onReserve?: () => Promise<void>, location?: string}} props */
+export function CustomerDialog({ till, onClose, onReserve, location = till.location }) {
   const { cart } = till;
   const { customer, note, pickupAt } = cart.basket;
+  const timezone = timezoneOf(location);
   const [typed, setTyped] = useState("");
   const [isAdding, setAdding] = useState(false);
   const search = useDebounced(typed.trim());
@@ -97,11 +100,18 @@ export function CustomerDialog({ till, onClose, onReserve }) {
       { class: "stack" },
       chooser,
       onReserve &&
-        field(t("pickup_time"), { type: "datetime-local", defaultValue: pickupAt && shopClock(pickupAt) }, (clock) => ({
-          pickupAt: clock && fromShopClock(clock),
-        })),
+        field(
+          t("pickup_time"),
+          { type: "datetime-local", defaultValue: pickupAt && shopClock(pickupAt, timezone) },
+          (clock) => ({
+            pickupAt: clock && fromShopClock(clock, timezone),
+          }),
+        ),
       field(t("note"), { defaultValue: note, maxLength: 500 }, (text) => ({ note: text.trim() })),
-      onReserve && h("p", null, t("reserve_text", { total: money(cart.total) })),
+      onReserve &&
+        isChain() &&
+        h("p", null, h("strong", null, t("pickup_location", { location: locationName(location) }))),
+      onReserve && h("p", null, t("reserve_text", { total: money(basketAt(till, location).total) })),
       h(
         "div",
         { class: "buttons" },

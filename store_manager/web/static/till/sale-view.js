@@ -14,6 +14,7 @@ import { iconButton } from "./icons.js";
 import { focusField } from "./input-guards.js";
 import { figure, LastSale, taxFigures } from "./last-sale.js";
 import { slipOf } from "./offline/slips.js";
+import { OtherShopsDialog, otherLocations } from "./other-shops.js";
 import { PaymentStep } from "./payment-step.js";
 import { Picks } from "./picks.js";
 import { CustomerDialog, DiscountDialog, SellGiftCard } from "./sale-dialogs.js";
@@ -21,7 +22,7 @@ import { useScanField } from "./scan/scan-field.js";
 
 /**
  * @import {Till} from "./till.js"
- * @typedef {{name: "customer" | "pickup" | "discount" | "gift-card", line?: import("./basket/basket.js").Line}} OpenDialog
+ * @typedef {{name: "customer" | "pickup" | "discount" | "gift-card" | "other-shops", location?: string, line?: import("./basket/basket.js").Line}} OpenDialog
  */
 
 const t = texts("counter");
@@ -93,7 +94,14 @@ export function SaleView({ till }) {
     !isPaying && h(Picks, { till }),
     dialog?.name === "customer" && h(CustomerDialog, { till, onClose }),
     dialog?.name === "pickup" &&
-      h(CustomerDialog, { till, onClose, onReserve: () => keepForPickUp(till).then(onClose) }),
+      h(CustomerDialog, {
+        till,
+        onClose,
+        location: dialog.location,
+        onReserve: () => keepForPickUp(till, dialog.location).then(onClose),
+      }),
+    dialog?.name === "other-shops" &&
+      h(OtherShopsDialog, { till, onClose, onChoose: (location) => setDialog({ name: "pickup", location }) }),
     dialog?.name === "discount" && h(DiscountDialog, { till, line: dialog.line, onClose }),
     dialog?.name === "gift-card" && h(SellGiftCard, { till, onClose }),
   );
@@ -107,6 +115,8 @@ function Basket({ till, open }) {
   const slip = slipOf(basket, cart.priced, [], till.places);
   const isOpen = !order && !cart.isPaying;
   const mayDiscount = isOpen && till.mayAsk("batch_prices");
+  const mayReserve = isOpen && !cart.isEmpty && cards.length === 0 && till.may("place_order");
+  const showOtherShops = async () => (await prepare(till, { needsOwnStock: false })) && open({ name: "other-shops" });
   const discountLine = useCallback(
     (/** @type {OpenDialog["line"]} */ line) => open({ name: "discount", line }),
     [open],
@@ -157,11 +167,8 @@ function Basket({ till, open }) {
           till.may("issue_gift_card") &&
           link(t("sell_gift_card"), () => open({ name: "gift-card" })),
         isOpen && !cart.isEmpty && link(t("park"), () => till.park().then(() => focusField())),
-        isOpen &&
-          !cart.isEmpty &&
-          cards.length === 0 &&
-          till.may("place_order") &&
-          link(t("keep_for_pickup"), async () => (await prepare(till)) && open({ name: "pickup" })),
+        mayReserve && link(t("keep_for_pickup"), async () => (await prepare(till)) && open({ name: "pickup" })),
+        mayReserve && till.isOnline && otherLocations(till).length > 0 && link(t("other_shops"), showOtherShops),
       ),
   );
 }
@@ -185,7 +192,7 @@ function PayBar({ till }) {
   const { lines, cards, order } = cart.basket;
   const count = lines.reduce((units, line) => units + (line.product.unit ? 1 : line.quantity), cards.length);
   async function goOn() {
-    if (!order && !till.code && till.shop.tills.length > 0) {
+    if (!order && !till.code && till.choices.length > 0) {
       till.say(t("choose_till"), "bad");
     } else if (await prepare(till)) {
       till.say("");

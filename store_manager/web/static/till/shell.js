@@ -1,5 +1,6 @@
 // The counter's layout: the tabs, the single scan field, and the view that the address names.
 
+import { useLocation } from "../ui/locations.js";
 import { Empty } from "../ui/notice.js";
 import { h, useLayoutEffect, useState } from "../ui/preact.js";
 import { href, pageUrl, useRoute } from "../ui/routes.js";
@@ -8,7 +9,7 @@ import { texts } from "../ui/texts.js";
 import { icon } from "./icons.js";
 import { focusField } from "./input-guards.js";
 import { NewCode } from "./new-code.js";
-import { Notices } from "./notices.js";
+import { Notices, Whereabouts } from "./notices.js";
 import { OrdersView } from "./orders/view.js";
 import { SaleView } from "./sale-view.js";
 import { ScanField } from "./scan/scan-field.js";
@@ -45,6 +46,7 @@ export function useTill(till) {
 export function Shell({ till }) {
   useTill(till);
   const { session, shop, mustSignIn } = useSession();
+  useLocation();
   const [name, ...path] = useRoute().parts;
   const allowed = VIEWS.filter((view) => till.may(view.needs));
   const current = allowed.find((view) => view.name === name) ?? allowed[0];
@@ -94,6 +96,7 @@ export function Shell({ till }) {
       "main",
       { id: "main" },
       title,
+      h(Whereabouts, { till }),
       h(Notices, { till }),
       h("div", { class: `view view-${current.name}` }, h(current.View, { key: current.name, till, path })),
     ),

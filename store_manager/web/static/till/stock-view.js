@@ -1,5 +1,6 @@
 // The view of the stock: what is low, or one product with its last movements and a form to receive, count or write off.
 
+import { pricedAt } from "../shared/at-location.js";
 import { call, callOnce, Refused } from "../ui/api.js";
 import { confirm } from "../ui/dialog.js";
 import { explain, Mistake } from "../ui/errors.js";
@@ -12,6 +13,7 @@ import { signedBy } from "../ui/shop-names.js";
 import { table } from "../ui/table.js";
 import { hasText, texts } from "../ui/texts.js";
 import { focusField } from "./input-guards.js";
+import { otherLocations, StockElsewhere } from "./other-shops.js";
 import { NumberInput } from "./scan/number-input.js";
 import { useScanField } from "./scan/scan-field.js";
 
@@ -30,12 +32,13 @@ const UNLIKELY_PIECES = 10_000;
 /** @param {{till: Till, path: string[]}} props */
 export function StockView({ till, path: [id] }) {
   useScanField(till, { label: t("scan"), onProduct: (productId) => go("stock", productId) });
-  return id ? h(OneStock, { key: id, till, id }) : h(LowStock, { till });
+  return id ? h(OneStock, { key: `${id} ${till.location}`, till, id }) : h(LowStock, { key: till.location, till });
 }
 
 /** @param {{till: Till}} props */
 function LowStock({ till }) {
-  const low = useLoad(() => call("GET", "/stocks/reports/low-stock", { query: { limit: MAX_LOW } }), []);
+  const query = { limit: MAX_LOW, location: till.namedLocation };
+  const low = useLoad(() => call("GET", "/stocks/reports/low-stock", { query }), []);
   return h(
     "section",
     { class: "low stack" },
@@ -75,12 +78,15 @@ function nullIfUncounted(error) {
 /** @param {{till: Till, id: string}} props */
 function OneStock({ till, id }) {
   const path = { product_id: id };
+  const location = till.namedLocation;
   const all = useLoad(
     () =>
       Promise.all([
         call("GET", "/products/{product_id}", { path }),
-        call("GET", "/stocks/{product_id}", { path }).catch(nullIfUncounted),
-        call("GET", "/stocks/{product_id}/movements", { path, query: { limit: MOVEMENTS } }).catch(nullIfUncounted),
+        call("GET", "/stocks/{product_id}", { path, query: { location } }).catch(nullIfUncounted),
+        call("GET", "/stocks/{product_id}/movements", { path, query: { limit: MOVEMENTS, location } }).catch(
+          nullIfUncounted,
+        ),
       ]),
     [id],
   );
@@ -103,7 +109,7 @@ function OneStock({ till, id }) {
           h(
             "p",
             { class: "soft small" },
-            [product.sku, product.barcode, money(product.price)].filter(Boolean).join(" · "),
+            [product.sku, product.barcode, money(pricedAt(product, till.location).price)].filter(Boolean).join(" · "),
           ),
           product.tracked === false
             ? h("p", null, t("untracked"))
@@ -117,6 +123,7 @@ function OneStock({ till, id }) {
                 ),
                 h("p", { class: "soft" }, counts),
                 till.may("adjust_stock") && h(Booking, { till, product, stock, reload: all.reload }),
+                otherLocations(till).length > 0 && h(StockElsewhere, { till, product }),
               ],
         ),
         page?.movements.length ? h("div", { class: "card" }, movementsTable(page.movements, units)) : null,
@@ -172,12 +179,13 @@ function Booking({ till, product, stock, reload }) {
     if (!unit && amount >= UNLIKELY_PIECES && !(await confirm({ title, action: t("book") }))) {
       return false;
     }
+    const query = { location: till.namedLocation };
     if (kind === "recount") {
-      await callOnce("POST", "/stocks", { body: { product_id, quantity: amount }, version: stock?.version });
+      await callOnce("POST", "/stocks", { query, body: { product_id, quantity: amount }, version: stock?.version });
     } else {
       const reason = /** @type {"RECEIVED"} */ (kind === "receive" ? "RECEIVED" : values.reason);
       const body = { delta: kind === "receive" ? amount : -amount, reason, note: values.note.trim() || null };
-      await callOnce("POST", "/stocks/{product_id}/adjustments", { path: { product_id }, body });
+      await callOnce("POST", "/stocks/{product_id}/adjustments", { path: { product_id }, query, body });
     }
     return true;
   }

@@ -1,10 +1,12 @@
 // The state of the counter page, and what keeps it in step with the server and with other tabs.
 
+import { settingsAt } from "../shared/at-location.js";
 import { beep } from "../shared/beep.js";
 import { Keystrokes } from "../shared/keystrokes.js";
 import { newKey, ROOT } from "../ui/api.js";
 import { Mistake } from "../ui/errors.js";
 import { money } from "../ui/formats.js";
+import { allLocations, currentLocation, isChain, loadLocations, MAIN, worksAt } from "../ui/locations.js";
 import { go } from "../ui/routes.js";
 import { loadShop, may, session, shop } from "../ui/session.js";
 import { texts } from "../ui/texts.js";
@@ -33,6 +35,9 @@ const t = texts("counter");
 const NAME = `${ROOT}/till`;
 const REFRESH_MS = 30_000;
 const RETRY_MS = 3000;
+
+/** @param {string} location */
+const findPlace = (location) => allLocations().find((one) => one.location === location);
 
 export class Till {
   changed = () => {
@@ -76,9 +81,14 @@ export class Till {
   may = may;
   money = money;
 
-  /** The frame draws no view before it has the settings. */
+  /** The settings as they apply at this till. The frame draws no view before it has them. */
   get shop() {
-    return /** @type {Schema<"Shop">} */ (shop());
+    return this.shopAt(this.location);
+  }
+
+  /** @param {string} location */
+  shopAt(location) {
+    return settingsAt(/** @type {Schema<"Shop">} */ (shop()), findPlace(location));
   }
 
   get currency() {
@@ -101,16 +111,41 @@ export class Till {
     return this.outbox.sales.find((sale) => sale.id === this.lastSaleId);
   }
 
-  /** The code of this device's till. A shop's only till needs no choice. */
+  /** The tills at which the caller can sell. */
+  get choices() {
+    return (shop()?.tills ?? []).filter(({ location = MAIN }) => worksAt(location) && !findPlace(location)?.closed);
+  }
+
+  /** The code of this device's till. The only till that the caller can use needs no choice. */
   get code() {
-    const codes = this.shop.tills.map((one) => one.till);
-    return codes.length === 1 ? codes[0] : codes.find((code) => code === localStorage.getItem(`${NAME}/code`));
+    const chosen = localStorage.getItem(`${NAME}/code`);
+    const { choices } = this;
+    return (shop()?.tills.find((one) => one.till === chosen) ?? (choices.length === 1 ? choices[0] : undefined))?.till;
+  }
+
+  /** Whose prices, taxes and stock apply: the till's location, or without a till the one that this browser works at. */
+  get location() {
+    const { code } = this;
+    return shop()?.tills.find((one) => one.till === code)?.location ?? currentLocation();
+  }
+
+  /** The location for a request. A single shop names none, so that a server of an earlier release understands it. */
+  get namedLocation() {
+    const { location } = this;
+    return isChain() || location !== MAIN ? location : undefined;
   }
 
   /** @param {string} code */
   chooseTill(code) {
+    const isMove = (shop()?.tills.find((one) => one.till === code)?.location ?? MAIN) !== this.location;
+    if (isMove && (this.cart.tenders.length > 0 || this.cart.basket.order)) {
+      return this.say(t("finish_before_moving"), "bad");
+    }
     localStorage.setItem(`${NAME}/code`, code);
-    this.changed();
+    if (isMove) {
+      this.cart.setPaying(false);
+    }
+    this.#reprice();
   }
 
   /** Tell whether the caller may use an operation, or can ask a manager to approve it. @param {Operation} operation */
@@ -141,6 +176,7 @@ export class Till {
   /** Read what this device has stored, and begin to keep it in step with the server. */
   async open() {
     const tab = JSON.parse(sessionStorage.getItem(NAME) ?? "null") ?? { basket: adoptBasket(sessionStorage, ROOT) };
+    this.copy.moveTo(this.namedLocation);
     try {
       await Promise.all([this.copy.open(), this.partPayments.read(), this.#readParked()]);
     } catch {
@@ -195,7 +231,7 @@ export class Till {
     try {
       // The daily reading of all products takes a while, and must not hold up the next sales.
       this.copy.refresh();
-      await loadShop();
+      await Promise.all([loadShop(), loadLocations()]);
       this.hasStorage = await sending;
     } finally {
       this.#syncedAt = performance.now();
@@ -204,6 +240,7 @@ export class Till {
   }
 
   #reprice() {
+    this.copy.moveTo(this.namedLocation);
     for (const cart of this.carts) {
       if (!cart.isPaying && !cart.isHeld) {
         cart.reprice();
@@ -358,7 +395,7 @@ export class Till {
 
   /** Open an order in the basket, to change its items. @param {Schema<"Order">} order */
   async changeOrder(order) {
-    const basket = await readBasketOfOrder(order.order_id, this.copy.catalogue);
+    const basket = await readBasketOfOrder(order.order_id, this);
     await this.#swap(async () => basket);
     go("sale");
   }

@@ -1,5 +1,6 @@
 // Writes and reads amounts, numbers and times as people do. Amounts stay decimal strings, so they stay exact.
 
+import { allLocations, currentLocation } from "./locations.js";
 import { shop } from "./session.js";
 import { language } from "./texts.js";
 
@@ -21,6 +22,13 @@ export function money(amount, currency = shop()?.currency ?? "") {
   return format.format(/** @type {number} */ (amount));
 }
 
+/** Return a cost, which may have more decimal places than the currency. @param {string | number} amount */
+export const preciseMoney = (amount, currency = shop()?.currency) =>
+  new Intl.NumberFormat(locale, {
+    ...(currency && { style: "currency", currency, currencyDisplay: "narrowSymbol" }),
+    maximumFractionDigits: 4,
+  }).format(/** @type {number} */ (amount));
+
 /** @type {Intl.NumberFormat[]} By their decimal places. */
 const numberFormats = [];
 
@@ -33,10 +41,21 @@ export function number(value, maxPlaces = 3) {
 /** Return a number of units, with the product's unit if it has one. @param {number} units @param {string | null} [unit] */
 export const quantity = (units, unit) => (unit ? `${number(units)}\u00a0${unit}` : number(units));
 
+let locationOfPage = currentLocation;
+
+/** Show days and times as they are at another location than the chosen one. @param {() => string} locate */
+export function followClockOf(locate) {
+  locationOfPage = locate;
+}
+
+/** Return the time zone of a location, by default of the one that the page works at. */
+export const timezoneOf = (location = locationOfPage()) =>
+  allLocations().find((one) => one.location === location)?.timezone ?? shop()?.timezone;
+
 /** @param {string | number | Date} moment @param {Intl.DateTimeFormatOptions} options */
-function formatTime(moment, options) {
+function formatTime(moment, options, timezone = timezoneOf()) {
   const isDay = typeof moment === "string" && moment.length === 10;
-  const timeZone = isDay ? "UTC" : shop()?.timezone;
+  const timeZone = isDay ? "UTC" : timezone;
   return new Intl.DateTimeFormat(locale, { ...options, timeZone }).format(new Date(moment));
 }
 
@@ -49,12 +68,16 @@ export const time = (moment) => formatTime(moment, { timeStyle: "short" });
 /** @param {string | number | Date} moment */
 export const dateTime = (moment) => formatTime(moment, { dateStyle: "medium", timeStyle: "short" });
 
+/** Return a moment as the clock of a location shows it. @param {string} moment @param {string} location */
+export const dateTimeAt = (moment, location) =>
+  formatTime(moment, { dateStyle: "medium", timeStyle: "short" }, timezoneOf(location));
+
 /** Return a moment on the shop's clock, as 2026-11-22T12:00. @param {string | number | Date} moment */
-export const shopClock = (moment, timeZone = shop()?.timezone) =>
+export const shopClock = (moment, timeZone = timezoneOf()) =>
   new Date(moment).toLocaleString("sv-SE", { timeZone }).replace(" ", "T").slice(0, 16);
 
 /** Return the moment at which the shop's clock shows 2026-11-22T12:00, in UTC. @param {string} clock */
-export function fromShopClock(clock, timeZone = shop()?.timezone) {
+export function fromShopClock(clock, timeZone = timezoneOf()) {
   const shown = Date.parse(`${clock}Z`);
   const correct = (/** @type {number} */ guess) => guess + shown - Date.parse(`${shopClock(guess, timeZone)}Z`);
   // The second step is for a change of the offset between the first guess and the moment.

@@ -1,6 +1,7 @@
 // Names for people of the tills, tax classes and signatures that the API writes in its own form.
 
 import { number, today } from "./formats.js";
+import { isChain, locationName, MAIN } from "./locations.js";
 import { shop } from "./session.js";
 import { hasText, language, texts } from "./texts.js";
 
@@ -11,6 +12,10 @@ const ui = texts("ui");
 
 /** @param {string} code */
 export const tillName = (code) => shop()?.tills.find((one) => one.till === code)?.name || code;
+
+/** Return a till's name for a choice among tills. In a chain it has the location. @param {Schema<"ShopTill">} till */
+export const tillLabel = ({ till, name, location = MAIN }) =>
+  isChain() ? `${name || till} (${locationName(location)})` : name || till;
 
 /** @param {Schema<"ShopTax">} tax */
 export const nameOfTax = (tax) => (language === "fr" && tax.name_fr) || tax.name || tax.code;

@@ -4,11 +4,13 @@ import { call } from "../../ui/api.js";
 import { money, today } from "../../ui/formats.js";
 import { Heading } from "../../ui/heading.js";
 import { loaded, useLoad } from "../../ui/loading.js";
+import { currentLocation, isChain, locationName } from "../../ui/locations.js";
 import { Notice } from "../../ui/notice.js";
 import { h } from "../../ui/preact.js";
 import { href, pageUrl } from "../../ui/routes.js";
 import { may, session, shop } from "../../ui/session.js";
 import { texts } from "../../ui/texts.js";
+import { named, useScope } from "../scope.js";
 import { Section } from "../section.js";
 import { judgeBackup, judgeDisk, judgeNodes, judgeSchedule, judgeSelling } from "../state/findings.js";
 import { FirstSteps } from "./first-steps.js";
@@ -19,20 +21,25 @@ import { FirstSteps } from "./first-steps.js";
 const t = texts("home");
 const state = texts("state");
 
-/** What may need attention, each with the operation that finds it. @type {[Operation, () => Promise<Task[]>][]} */
+/** What may need attention, each with the operation that finds it. @type {[Operation, (location?: string) => Promise<Task[]>][]} */
 const CHECKS = [
   [
     "list_flagged_sales",
-    async () => {
-      const { orders } = await call("GET", "/sales/flagged", { query: { limit: 1 } });
+    async (location) => {
+      const { orders } = await call("GET", "/sales/flagged", { query: { limit: 1, location } });
       return orders.map(() => task("flagged", href("sales", "flagged")));
     },
   ],
   [
     "report_low_stock",
     async () => {
-      const { stocks } = await call("GET", "/stocks/reports/low-stock", { query: { limit: 1 } });
-      return stocks.map(() => task("low_stock", href("stock")));
+      const location = currentLocation();
+      const { stocks } = await call("GET", "/stocks/reports/low-stock", {
+        query: { limit: 1, location: named(location) },
+      });
+      return stocks.map(() =>
+        task(isChain() ? "low_stock_at" : "low_stock", href("stock"), { location: locationName(location) }),
+      );
     },
   ],
   [
@@ -71,22 +78,33 @@ const CHECKS = [
 const task = (name, address, values) => ({ text: t(name, values), link: t(`${name}_link`), address });
 
 export function View() {
+  const { scope, location, select } = useScope();
   return [
     h(Heading, { title: shop()?.name || t("welcome") }),
     may("change_shop") && h(FirstSteps, null),
-    h(Today, null),
-    h(Attention, null),
+    select,
+    h(Today, { scope }),
+    h(Attention, { location }),
   ];
 }
 
-function Today() {
+/** @param {{ scope?: string }} props */
+function Today({ scope }) {
   const report = useLoad(
-    () => call("GET", "/orders/reports/sales-by-day", { query: { from: today(), to: today() } }),
-    [],
+    () => call("GET", "/orders/reports/sales-by-day", { query: { from: today(), to: today(), location: scope } }),
+    [scope],
   );
   return h(
     Section,
-    { title: t("today"), buttons: h("a", { href: href("reports") }, t("reports")) },
+    {
+      title: t("today"),
+      buttons: [
+        isChain() &&
+          may("report_locations") &&
+          h("a", { href: href("reports", "locations") }, texts("reports")("report_locations")),
+        h("a", { href: href("reports") }, t("reports")),
+      ],
+    },
     loaded(report, ({ days: [day] }) =>
       day?.orders
         ? h("p", null, h("strong", { class: "figure" }, money(day.revenue)), " ", t("sales", { count: day.orders }))
@@ -95,11 +113,12 @@ function Today() {
   );
 }
 
-function Attention() {
+/** @param {{ location?: string }} props */
+function Attention({ location }) {
   const tasks = useLoad(async () => {
-    const found = await Promise.all(CHECKS.filter(([operation]) => may(operation)).map(([, check]) => check()));
+    const found = await Promise.all(CHECKS.filter(([operation]) => may(operation)).map(([, check]) => check(location)));
     return found.flat();
-  }, []);
+  }, [location]);
   return h(
     Section,
     { title: t("attention") },

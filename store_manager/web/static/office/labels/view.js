@@ -1,10 +1,12 @@
 // Labels with a name, a price and a barcode, for a label printer or for sheets.
 
+import { pricedAt } from "../../shared/at-location.js";
 import { call, url } from "../../ui/api.js";
 import { Mistake } from "../../ui/errors.js";
 import { parseWhole } from "../../ui/formats.js";
 import { Heading } from "../../ui/heading.js";
 import { loaded, useLoad } from "../../ui/loading.js";
+import { LocationSelect, useLocation } from "../../ui/locations.js";
 import { Action, Empty } from "../../ui/notice.js";
 import { h, useState } from "../../ui/preact.js";
 import { table } from "../../ui/table.js";
@@ -39,6 +41,7 @@ function Labels({ products }) {
   const [lines, setLines] = useState(products.map((product) => ({ product, typed: "1" })));
   const [category, setCategory] = useState("");
   const [paper, setPaper] = useState(localStorage.getItem(PAPER_KEY) ?? "letter");
+  const location = useLocation();
   const isValid = lines.every((line) => copiesOf(line) !== null);
   const count = lines.reduce((sum, line) => sum + (copiesOf(line) ?? 0), 0);
 
@@ -116,6 +119,7 @@ function Labels({ products }) {
       "div",
       { class: "stack unprinted" },
       h(Heading, { title: t("title") }),
+      h(LocationSelect, null),
       h(Picker, { onPick: add }),
       h(
         "div",
@@ -135,7 +139,7 @@ function Labels({ products }) {
             h("p", { class: "soft small" }, t("print_hint")),
           ],
     ),
-    count > 0 && count <= MAX_LABELS && sheets(lines, paper),
+    count > 0 && count <= MAX_LABELS && sheets(lines, paper, location),
   ];
 }
 
@@ -145,9 +149,11 @@ function copiesOf({ typed }) {
   return copies !== null && copies >= 1 && copies <= MAX_LABELS ? copies : null;
 }
 
-/** @param {Line[]} lines @param {string} paper */
-function sheets(lines, paper) {
-  const labels = lines.flatMap((line) => Array.from({ length: copiesOf(line) ?? 0 }, () => label(line.product)));
+/** @param {Line[]} lines @param {string} paper @param {string} location Whose prices they show. */
+function sheets(lines, paper, location) {
+  const labels = lines.flatMap((line) =>
+    Array.from({ length: copiesOf(line) ?? 0 }, () => label(pricedAt(line.product, location))),
+  );
   const size = PAPERS[paper];
   const pages = Array.from({ length: Math.ceil(labels.length / size) }, (_, page) =>
     h("div", { class: "label-page" }, labels.slice(page * size, (page + 1) * size)),

@@ -6,6 +6,7 @@ import { Field, Form, useForm } from "../../ui/form.js";
 import { dateTime, number } from "../../ui/formats.js";
 import { Heading } from "../../ui/heading.js";
 import { loaded, useLoad } from "../../ui/loading.js";
+import { isChain, LocationSelect, locationName, MAIN, useLocation } from "../../ui/locations.js";
 import { Action, Notice } from "../../ui/notice.js";
 import { h, useState } from "../../ui/preact.js";
 import { may } from "../../ui/session.js";
@@ -16,7 +17,7 @@ import { explainProblem, undoBatches } from "../goods/batches.js";
 import { nameCell, nameOf, salePriceOf } from "../goods/catalogue.js";
 import { CategorySelect } from "../goods/category-select.js";
 import { showPrice } from "../goods/units.js";
-import { apply, listChanges, preview } from "./changes.js";
+import { apply, listChanges, preview, previewAt } from "./changes.js";
 
 /** @import { Plan, Row } from "./changes.js" */
 /** @typedef {Awaited<ReturnType<typeof listChanges>>[number]} Change */
@@ -25,11 +26,14 @@ const t = texts("prices");
 
 export function View() {
   const form = useForm({ category: "", direction: "lower", percent: "" });
-  const [previewed, setPreviewed] = useState(/** @type {{ plan: Plan, typed: object } | null} */ (null));
+  const [previewed, setPreviewed] = useState(
+    /** @type {{ plan: Plan, typed: object, location: string } | null} */ (null),
+  );
   const [outcome, setOutcome] = useState({ good: "", warn: "" });
+  const location = useLocation();
   const changes = useLoad(listChanges, []);
   // A preview holds only for what was typed when it was made.
-  const plan = previewed?.typed === form.values ? previewed.plan : null;
+  const plan = previewed?.typed === form.values && previewed.location === location ? previewed.plan : null;
 
   /** @param {Record<string, any>} values */
   async function onSubmit({ category, direction, percent }) {
@@ -39,7 +43,11 @@ export function View() {
     const isLower = direction === "lower";
     const title = `${category} ${isLower ? "−" : "+"}${number(percent)} %`;
     setOutcome({ good: "", warn: "" });
-    setPreviewed({ plan: await preview(category, (isLower ? -1 : 1) * Number(percent), title), typed: form.values });
+    const change = (isLower ? -1 : 1) * Number(percent);
+    const made = await (location === MAIN
+      ? preview(category, change, title)
+      : previewAt(location, category, change, `${title}, ${locationName(location)}`));
+    setPreviewed({ plan: made, typed: form.values, location });
   }
 
   /** @param {Plan} chosen @param {number} count */
@@ -65,6 +73,9 @@ export function View() {
   return [
     h(Heading, { title: t("title") }),
     h("p", { class: "soft" }, t("explanation")),
+    h(LocationSelect, null),
+    isChain() &&
+      h("p", { class: "soft" }, t(location === MAIN ? "at_main" : "at_other", { location: locationName(location) })),
     h(
       "div",
       { class: "card" },

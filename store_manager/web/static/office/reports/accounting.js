@@ -26,7 +26,9 @@ const MAX_JOURNAL_LINES = 500;
 
 /** @param {ReportProps} props */
 export function Takings(props) {
-  const load = async () => (await call("GET", "/orders/reports/takings", { query: { day: props.days.to } })).methods;
+  const load = async () =>
+    (await call("GET", "/orders/reports/takings", { query: { day: props.days.to, location: props.days.location } }))
+      .methods;
   return useReport(props, load, (rows) => [
     tiles({ taken: money(total(rows, (row) => row.total)), paid_back: money(total(rows, (row) => row.refunded)) }),
     barPlot(

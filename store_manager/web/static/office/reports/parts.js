@@ -10,8 +10,9 @@ import { texts } from "../../ui/texts.js";
 
 /** @import { ComponentChildren } from "../../ui/preact.js" */
 /** @import { Column } from "../../ui/table.js" */
-/** @typedef {{ from: string, to: string }} Days */
-/** @typedef {{ days: Days, option: string }} ReportProps `option` is the report's own choice, such as its grouping. */
+/** @typedef {{ from: string, to: string, location?: string }} Days In a chain, they are those of a location or of `all`. */
+/** @typedef {{ day?: string, at?: string, location?: string }} Moment Without `day` and `at`, it is now. */
+/** @typedef {{ days: Days, moment: Moment, option: string }} ReportProps `option` is the report's own choice, such as its grouping. */
 
 const t = texts("reports");
 

@@ -178,14 +178,14 @@ export function Margins(props) {
   });
 }
 
-/** Return the value of each category. A large catalogue comes in parts, which add up. */
-async function loadStockValue() {
+/** Return the value of each category. A large catalogue comes in parts, which add up. @param {ReportProps["moment"]} moment */
+async function loadStockValue(moment) {
   /** @type {Schema<"CategoryValue">[]} */
   const parts = [];
   let cursor = /** @type {string | null} */ (null);
   do {
     /** @type {Schema<"StockValue">} */
-    const page = await call("GET", "/stocks/reports/value", { query: { cursor }, timeoutMs: 60000 });
+    const page = await call("GET", "/stocks/reports/value", { query: { ...moment, cursor }, timeoutMs: 60000 });
     parts.push(...page.categories);
     cursor = page.next;
   } while (cursor);
@@ -196,32 +196,43 @@ async function loadStockValue() {
       products: own.reduce((count, part) => count + part.products, 0),
       withoutCost: own.reduce((count, part) => count + part.without_cost, 0),
       atCost: total(own, (part) => part.at_cost),
+      inTransit: total(own, (part) => part.in_transit),
       atPrice: total(own, (part) => part.at_price),
     };
   });
 }
 
-export function StockValue() {
-  return loaded(useLoad(loadStockValue, []), (rows) => {
-    if (rows.length === 0) {
-      return h(Empty, { title: t("no_stock") });
-    }
-    const withoutCost = rows.reduce((count, row) => count + row.withoutCost, 0);
-    const points = rows.map((row) => moneyPoint(row.name, row.atCost)).sort((one, other) => other.value - one.value);
-    return [
-      tiles({ at_cost: money(total(rows, (row) => row.atCost)), at_price: money(total(rows, (row) => row.atPrice)) }),
-      withoutCost > 0 && h(Notice, { kind: "warn" }, t("without_cost", { count: withoutCost })),
-      barPlot(t("at_cost"), points),
-      table({
-        label: t("report_stock-value"),
-        rows,
-        columns: [
-          { title: t("category"), cell: (row) => row.name },
-          { title: t("products"), isNumber: true, isWide: true, cell: (row) => number(row.products) },
-          moneyColumn("at_cost", (row) => row.atCost),
-          moneyColumn("at_price", (row) => row.atPrice),
-        ],
-      }),
-    ];
-  });
+/** @param {ReportProps} props */
+export function StockValue({ moment }) {
+  return loaded(
+    useLoad(() => loadStockValue(moment), [moment.day, moment.at]),
+    (rows) => {
+      if (rows.length === 0) {
+        return h(Empty, { title: t("no_stock") });
+      }
+      const withoutCost = rows.reduce((count, row) => count + row.withoutCost, 0);
+      const points = rows.map((row) => moneyPoint(row.name, row.atCost)).sort((one, other) => other.value - one.value);
+      const inTransit = total(rows, (row) => row.inTransit);
+      return [
+        tiles({
+          at_cost: money(total(rows, (row) => row.atCost)),
+          ...(Number(inTransit) > 0 && { in_transit: money(inTransit) }),
+          at_price: money(total(rows, (row) => row.atPrice)),
+        }),
+        withoutCost > 0 && h(Notice, { kind: "warn" }, t("without_cost", { count: withoutCost })),
+        barPlot(t("at_cost"), points),
+        table({
+          label: t("report_stock-value"),
+          rows,
+          columns: [
+            { title: t("category"), cell: (row) => row.name },
+            { title: t("products"), isNumber: true, isWide: true, cell: (row) => number(row.products) },
+            moneyColumn("at_cost", (row) => row.atCost),
+            Number(inTransit) > 0 && moneyColumn("in_transit", (row) => row.inTransit, true),
+            moneyColumn("at_price", (row) => row.atPrice),
+          ],
+        }),
+      ];
+    },
+  );
 }

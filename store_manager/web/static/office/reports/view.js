@@ -2,15 +2,20 @@
 
 import { Choice, DayField, daysOf, PeriodFields, periodNamed } from "../../shared/orders/period.js";
 import { download } from "../../ui/api.js";
-import { today } from "../../ui/formats.js";
+import { fromShopClock, timezoneOf, today } from "../../ui/formats.js";
 import { Heading } from "../../ui/heading.js";
+import { isChain, locationName, MAIN, worksAt } from "../../ui/locations.js";
 import { Action } from "../../ui/notice.js";
 import { h, useState } from "../../ui/preact.js";
 import { href } from "../../ui/routes.js";
 import { may, shop } from "../../ui/session.js";
+import { tillLabel } from "../../ui/shop-names.js";
 import { texts } from "../../ui/texts.js";
+import { ALL, useScope } from "../scope.js";
 import { Closing, Closings, Journal, journalCursor, Takings, Taxes } from "./accounting.js";
 import { Balances } from "./balances.js";
+import { Comparison } from "./comparison.js";
+import { Inventory, WriteOffs } from "./goods.js";
 import { BestSellers, HighestSpenders, Margins, SalesByDay, StockValue } from "./selling.js";
 
 /** @import { ComponentType } from "../../ui/preact.js" */
@@ -23,8 +28,10 @@ import { BestSellers, HighestSpenders, Margins, SalesByDay, StockValue } from ".
  * @property {Operation} needs
  * @property {ComponentType<ReportProps>} component
  * @property {string} path Its endpoint, for the CSV.
- * @property {"period" | "day" | "now"} covers
- * @property {{ name: string, values: () => string[][] }} [option] A parameter of the endpoint that people choose.
+ * @property {"period" | "day" | "moment" | "now"} covers
+ * @property {boolean} [isChainWide] It has no choice of a location.
+ * @property {() => boolean} [isOffered]
+ * @property {{ name: string, values: (location?: string) => string[][] }} [option] A parameter of the endpoint that people choose.
  */
 
 const t = texts("reports");
@@ -34,7 +41,11 @@ const named =
   (...names) =>
   () =>
     names.map((name) => [name, t(name)]);
-const tills = () => (shop()?.tills ?? []).map(({ till, name }) => [till, name || till]);
+/** @param {string} [location] */
+const tills = (location) =>
+  (shop()?.tills ?? [])
+    .filter((one) => !location || one.location === location)
+    .map((one) => [one.till, tillLabel(one)]);
 
 /** @type {Report[]} */
 const REPORTS = [
@@ -44,6 +55,15 @@ const REPORTS = [
     component: SalesByDay,
     path: "/orders/reports/sales-by-day",
     covers: "period",
+  },
+  {
+    name: "locations",
+    needs: "report_locations",
+    component: Comparison,
+    path: "/orders/reports/locations",
+    covers: "period",
+    isChainWide: true,
+    isOffered: isChain,
   },
   { name: "takings", needs: "report_takings", component: Takings, path: "/orders/reports/takings", covers: "day" },
   {
@@ -73,7 +93,21 @@ const REPORTS = [
     needs: "report_stock_value",
     component: StockValue,
     path: "/stocks/reports/value",
-    covers: "now",
+    covers: "moment",
+  },
+  {
+    name: "inventory",
+    needs: "report_inventory",
+    component: Inventory,
+    path: "/stocks/reports/inventory",
+    covers: "moment",
+  },
+  {
+    name: "write-offs",
+    needs: "report_write_offs",
+    component: WriteOffs,
+    path: "/stocks/reports/write-offs",
+    covers: "period",
   },
   { name: "taxes", needs: "report_taxes", component: Taxes, path: "/orders/reports/taxes", covers: "period" },
   {
@@ -90,6 +124,8 @@ const REPORTS = [
     component: Balances,
     path: "/gift-cards/reports/balances",
     covers: "now",
+    isChainWide: true,
+    isOffered: () => worksAt(ALL),
   },
   {
     name: "closings",
@@ -106,7 +142,9 @@ export function View({ parts: [name, till, shift] }) {
   const [period, setPeriod] = useState(periodNamed("days30"));
   const [day, setDay] = useState(today());
   const [options, setOptions] = useState(/** @type {Record<string, string>} */ ({}));
-  const allowed = REPORTS.filter((one) => may(one.needs));
+  const [time, setTime] = useState("");
+  const { scope, location, select } = useScope();
+  const allowed = REPORTS.filter((one) => may(one.needs) && (one.isOffered?.() ?? true));
   const report = allowed.find((one) => one.name === name) ?? allowed[0];
   if (shift) {
     return [
@@ -115,25 +153,32 @@ export function View({ parts: [name, till, shift] }) {
     ];
   }
   const { covers, option } = report;
-  const values = option?.values() ?? [];
-  const chosen = options[report.name] ?? values[0]?.[0] ?? "";
-  const days =
-    covers === "period"
-      ? daysOf(period)
-      : { from: covers === "day" ? day : today(), to: covers === "day" ? day : today() };
+  const values = option?.values(location) ?? [];
+  const chosen = (values.find(([value]) => value === options[report.name]) ?? values[0])?.[0] ?? "";
+  const where = report.isChainWide ? undefined : scope;
+  const oneDay = covers === "now" ? today() : day;
+  const days = { ...(covers === "period" ? daysOf(period) : { from: oneDay, to: oneDay }), location: where };
+  const moment = {
+    ...(time ? { at: fromShopClock(`${day}T${time}`, timezoneOf(location ?? MAIN)) } : day !== today() && { day }),
+    location: where,
+  };
   const title = t(`report_${report.name}`);
-  const span = days.from === days.to ? days.to : `${days.from} ${days.to}`;
+  const span = [where && location && locationName(location), ...new Set([days.from, days.to])]
+    .filter(Boolean)
+    .join(" ");
 
   function save() {
     const query = {
       ...(covers === "period" && days),
-      ...(covers === "day" && { day }),
+      ...(covers === "day" && { day, location: where }),
+      ...(covers === "moment" && moment),
       ...(report.name === "journal" && { cursor: journalCursor(chosen) }),
       ...(option && option.name !== "till" && { [option.name]: chosen }),
     };
     return download(report.path.replace("{till}", chosen), query, `${title} ${span}.csv`);
   }
-  const saveSales = () => download("/orders", { ...days, sort: "oldest" }, `${texts("sales")("title")} ${span}.csv`);
+  const saveSales = () =>
+    download("/orders", { ...days, location, sort: "oldest" }, `${texts("sales")("title")} ${span}.csv`);
   const links = allowed.map((one) =>
     h(
       "a",
@@ -147,8 +192,16 @@ export function View({ parts: [name, till, shift] }) {
     h(
       "div",
       { class: "toolbar report-tools" },
+      !report.isChainWide && select,
       covers === "period" && h(PeriodFields, { period, onChange: setPeriod }),
-      covers === "day" && h(DayField, { label: t("day"), value: day, onChange: setDay }),
+      ["day", "moment"].includes(covers) && h(DayField, { label: t("day"), value: day, onChange: setDay }),
+      covers === "moment" &&
+        h(
+          "div",
+          { class: "field" },
+          h("label", { for: "time" }, t("time")),
+          h("input", { id: "time", type: "time", value: time, onInput: (event) => setTime(event.currentTarget.value) }),
+        ),
       option &&
         values.length > 0 &&
         h(Choice, {
@@ -162,6 +215,6 @@ export function View({ parts: [name, till, shift] }) {
     ),
     h("h2", null, title),
     h("p", { class: "soft" }, t(`about_${report.name}`)),
-    h(report.component, { key: `${report.name} ${chosen}`, days, option: chosen }),
+    h(report.component, { key: `${report.name} ${chosen} ${where}`, days, moment, option: chosen }),
   ];
 }

@@ -1,6 +1,6 @@
 // Offline sales that differ from what the store expected, and a manager's review of them.
 
-import { decimalOf, unitsOf } from "../../shared/orders/labels.js";
+import { decimalOf, locationMark, unitsOf } from "../../shared/orders/labels.js";
 import { call, callOnce } from "../../ui/api.js";
 import { confirm } from "../../ui/dialog.js";
 import { Field, Form, useForm } from "../../ui/form.js";
@@ -14,6 +14,7 @@ import { may } from "../../ui/session.js";
 import { signedBy } from "../../ui/shop-names.js";
 import { pagedTable } from "../../ui/table.js";
 import { texts } from "../../ui/texts.js";
+import { useScope } from "../scope.js";
 
 /** @import { Order } from "../../shared/orders/refunds.js" */
 /** @import { Schema } from "../../ui/api.js" */
@@ -52,19 +53,25 @@ const listFlags = (order) =>
   );
 
 export function FlaggedSales() {
-  const pages = usePages(async (cursor) => {
-    const { orders, next } = await call("GET", "/sales/flagged", { query: { cursor } });
-    return { rows: orders, next };
-  }, []);
+  const { location, select } = useScope();
+  const pages = usePages(
+    async (cursor) => {
+      const { orders, next } = await call("GET", "/sales/flagged", { query: { cursor, location } });
+      return { rows: orders, next };
+    },
+    [location],
+  );
   /** @param {Order} order */
   const describe = (order) => [
     h("a", { href: href("sales", order.order_id) }, h("strong", null, order.number)),
-    h("span", { class: "soft small" }, ` ${dateTime(order.created_at)}`),
+    h("span", { class: "soft small" }, ` ${dateTime(order.created_at)} `),
+    locationMark(order),
     listFlags(order),
   ];
   return [
     h(Heading, { title: t("flagged"), back: [href("sales"), t("title")] }),
     h("p", { class: "soft" }, t("flagged_text")),
+    select,
     pagedTable({
       label: t("flagged"),
       pages,

@@ -1,7 +1,7 @@
 // One sale. Money changes hands only at the counter, which knows its drawer.
 
 import { OrderDetails } from "../../shared/orders/details.js";
-import { CustomerName, statusMark } from "../../shared/orders/labels.js";
+import { CustomerName, locationMark, statusMark } from "../../shared/orders/labels.js";
 import { call } from "../../ui/api.js";
 import { dateTime } from "../../ui/formats.js";
 import { Heading } from "../../ui/heading.js";
@@ -33,6 +33,7 @@ export function Sale({ id }) {
         "p",
         { class: "order-facts" },
         statusMark(order),
+        locationMark(order),
         h("span", { class: "soft" }, dateTime(order.created_at)),
         order.user_id &&
           may("get_user") &&

@@ -11,6 +11,7 @@ import { h, useState } from "../../ui/preact.js";
 import { href } from "../../ui/routes.js";
 import { may } from "../../ui/session.js";
 import { texts } from "../../ui/texts.js";
+import { useScope } from "../scope.js";
 import { FlaggedSales } from "./flags.js";
 import { Sale } from "./sale.js";
 
@@ -44,12 +45,13 @@ function History({ filters: { period, status, search }, onChange }) {
   const typed = useDebounced(search.trim(), 400);
   const words = /[\p{L}\p{N}]/u.test(typed) ? typed : "";
   const days = daysOf(period);
-  // Somebody who types a number or a name does not know the day.
-  const query = /** @type {OrderQuery} */ ({ status, ...(words ? { search: words } : days) });
+  const { location, select } = useScope();
+  // Somebody who types a number or a name does not know the day or the shop.
+  const query = /** @type {OrderQuery} */ ({ status, ...(words ? { search: words } : { ...days, location }) });
   const flagged = useLoad(
     async () =>
-      may("list_flagged_sales") ? (await call("GET", "/sales/flagged", { query: { limit: 1 } })).orders : [],
-    [],
+      may("list_flagged_sales") ? (await call("GET", "/sales/flagged", { query: { limit: 1, location } })).orders : [],
+    [location],
   );
   const filename = `${t("title")} ${words || `${days.from} ${days.to}`}.csv`;
   const statuses = [["", t("any_status")], ...STATUSES.map((one) => [one, texts("orders")(`status_${one}`)])];
@@ -71,6 +73,7 @@ function History({ filters: { period, status, search }, onChange }) {
       "div",
       { class: "toolbar" },
       h(SearchField, { label: t("search"), value: search, onInput: (text) => onChange({ search: text }) }),
+      !words && select,
       !words && h(PeriodFields, { period, onChange: (chosen) => onChange({ period: chosen }) }),
       h(Choice, { label: t("status"), value: status, options: statuses, onChange: (one) => onChange({ status: one }) }),
     ),

@@ -2,6 +2,7 @@
 
 import { Field, useForm } from "../../ui/form.js";
 import { decimalInput, money } from "../../ui/formats.js";
+import { currentLocation, isChain, locationOptions } from "../../ui/locations.js";
 import { h } from "../../ui/preact.js";
 import { texts } from "../../ui/texts.js";
 import { Editor, editOfFields, makeCode, withEntry } from "./editing.js";
@@ -90,9 +91,9 @@ export function ScalesDialog({ shop, onClose }) {
   );
 }
 
-/** @param {EditorProps & { till?: Schema<"ShopTill"> }} props */
-export function TillDialog({ shop, till, onClose }) {
-  const form = useForm({ name: till ? nameOfTill(till) : "" });
+/** @param {EditorProps & { till?: Schema<"ShopTill">, location?: string }} props */
+export function TillDialog({ shop, till, location = currentLocation(), onClose }) {
+  const form = useForm({ name: till ? nameOfTill(till) : "", location });
   /** @param {string} code @returns {Edit["describe"]} */
   const describer = (code) => (settings) =>
     settings.tills
@@ -100,15 +101,16 @@ export function TillDialog({ shop, till, onClose }) {
       .map(nameOfTill)
       .join();
   /** @param {Values} values @returns {Edit | null} */
-  function edit({ name }) {
+  function edit({ name, location: chosen }) {
     if (shop.tills.some((one) => one.till !== till?.till && nameOfTill(one).toLowerCase() === name.toLowerCase())) {
       form.fail("name", t("name_taken"));
       return null;
     }
     const taken = shop.tills.map((one) => one.till);
     const code = till?.till ?? makeCode(name, taken);
+    const changed = { ...(till ?? (isChain() && { location: chosen })), till: code, name };
     return {
-      apply: ({ tills }) => ({ tills: withEntry(tills, (one) => one.till === code, { till: code, name }) }),
+      apply: ({ tills }) => ({ tills: withEntry(tills, (one) => one.till === code, changed) }),
       describe: describer(code),
     };
   }
@@ -121,6 +123,15 @@ export function TillDialog({ shop, till, onClose }) {
     Editor,
     { title: till ? nameOfTill(till) : t("add_till"), shop, form, onClose, edit, removal },
     h(Field, { name: "name", label: t("till_name"), hint: t("till_name_hint"), required: true, maxLength: 64 }),
+    !till &&
+      isChain() &&
+      h(Field, {
+        name: "location",
+        label: texts("ui")("location"),
+        hint: t("till_location_hint"),
+        kind: "select",
+        options: locationOptions(),
+      }),
   );
 }
 

@@ -31,7 +31,7 @@ export const describeRates = (tax) =>
     .join(", ");
 
 /** @param {Tax} tax */
-const describeTax = (tax) => `${nameOfTax(tax)} ${describeRates(tax)}`;
+export const describeTax = (tax) => `${nameOfTax(tax)} ${describeRates(tax)}`;
 
 /** Return the taxes of a class for people. @param {TaxClass} taxClass @param {Tax[]} taxes */
 export const describeClass = (taxClass, taxes) =>

@@ -1,14 +1,16 @@
-// The shop's settings: its name, taxes, cash rounding, scale labels and tills. Each part is edited in a dialog.
+// The shop's settings: its name, taxes, cash rounding, scale labels, tills and locations. Each part is edited in a dialog.
 
 import { dateTime } from "../../ui/formats.js";
 import { Heading } from "../../ui/heading.js";
 import { loaded, useLoad } from "../../ui/loading.js";
+import { isChain, loadLocations, useLocation } from "../../ui/locations.js";
 import { Notice } from "../../ui/notice.js";
 import { h, useState } from "../../ui/preact.js";
 import { loadShop, useSession } from "../../ui/session.js";
-import { nameOfClass, nameOfTax, signedBy } from "../../ui/shop-names.js";
+import { nameOfClass, nameOfTax, signedBy, tillLabel } from "../../ui/shop-names.js";
 import { texts } from "../../ui/texts.js";
 import { Entry, entryList, opener, Section } from "../section.js";
+import { Locations } from "./locations.js";
 import {
   DETAILS,
   DetailsDialog,
@@ -32,7 +34,8 @@ const ui = texts("ui");
 
 export function View() {
   const { shop } = useSession();
-  const isRead = useLoad(() => loadShop().then(() => true), []);
+  useLocation();
+  const isRead = useLoad(() => Promise.all([loadShop(), loadLocations()]).then(() => true), []);
   const [dialog, show] = useState(/** @type {ComponentChildren} */ (null));
   function onClose() {
     show(null);
@@ -46,13 +49,16 @@ export function View() {
       }
       /** @type {Open} */
       const open = (draw) => () => show(draw({ shop, onClose }));
+      const locations = h(Locations, { shop, open });
       return [
         details(shop, open),
+        isChain() && locations,
         taxes(shop, open),
         classes(shop, open),
         prices(shop, open),
         tills(shop, open),
         scales(shop, open),
+        !isChain() && locations,
         footer(shop),
       ];
     }),
@@ -125,7 +131,7 @@ function tills(shop, open) {
   const add = open((props) => h(TillDialog, props));
   const entries = shop.tills.map((till) => {
     const edit = open((props) => h(TillDialog, { ...props, till }));
-    return h(Entry, { name: nameOfTill(till) }, editButton(nameOfTill(till), edit));
+    return h(Entry, { name: tillLabel(till) }, editButton(nameOfTill(till), edit));
   });
   return h(
     Section,

@@ -10,6 +10,7 @@ import { Action, notify } from "../../ui/notice.js";
 import { h, useState } from "../../ui/preact.js";
 import { texts } from "../../ui/texts.js";
 import { Entry, entryList, opener, Section } from "../section.js";
+import { describeLimit, limitFields, limitValues, readLimit } from "./limit.js";
 import { SharedLink } from "./link.js";
 import { roleField } from "./people.js";
 
@@ -41,10 +42,15 @@ export function Keys() {
   }
   /** @param {Schema<"AccessKey">} key */
   function entry(key) {
-    const note = [t(`kind_${key.kind}`), roleName(key.role), t("until", { end: dateTime(key.ends_at ?? "") })];
+    const note = [
+      t(`kind_${key.kind}`),
+      roleName(key.role),
+      describeLimit(key.locations),
+      t("until", { end: dateTime(key.ends_at ?? "") }),
+    ];
     return h(
       Entry,
-      { key: key.key_id, name: key.name, note: note.join(" · ") },
+      { key: key.key_id, name: key.name, note: note.filter(Boolean).join(" · ") },
       h(Action, { run: () => revoke(key), class: "quiet", "aria-label": `${t("revoke")} ${key.name}` }, t("revoke")),
     );
   }
@@ -60,14 +66,17 @@ export function Keys() {
 
 /** @param {{ isLink: boolean, onClose: () => void }} props */
 function KeyDialog({ isLink, onClose }) {
-  const form = useForm({ name: "", role: "viewer", days: "365" });
+  const form = useForm({ name: "", role: "viewer", days: "365", ...limitValues() });
   const [made, show] = useState(/** @type {ComponentChildren} */ (null));
   /** @param {Values} values */
-  async function onSubmit({ name, role, days }) {
+  async function onSubmit({ name, role, days, ...values }) {
+    const locations = readLimit(values);
     if (isLink) {
-      return show(h(SharedLink, { link: await call("POST", "/keys/links", { body: { name, role } }), onClose }));
+      return show(
+        h(SharedLink, { link: await call("POST", "/keys/links", { body: { name, role, locations } }), onClose }),
+      );
     }
-    const { secret } = await call("POST", "/keys", { body: { name, role, days } });
+    const { secret } = await call("POST", "/keys", { body: { name, role, locations, days } });
     show(
       h(
         "div",
@@ -87,6 +96,7 @@ function KeyDialog({ isLink, onClose }) {
         { form, submit: t("create"), onSubmit, onCancel: onClose },
         h(Field, { name: "name", label: t(isLink ? "name" : "program"), required: true, maxLength: 60 }),
         roleField(form.values.role),
+        limitFields(form.values),
         !isLink && h(Field, { name: "days", label: t("days"), kind: "whole", required: true, min: 1, max: 3650 }),
       ),
   );

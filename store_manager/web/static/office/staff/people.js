@@ -12,6 +12,7 @@ import { h, useState } from "../../ui/preact.js";
 import { session } from "../../ui/session.js";
 import { hasText, texts } from "../../ui/texts.js";
 import { Entry, entryList, opener, Section } from "../section.js";
+import { describeLimit, limitFields, limitValues, readLimit } from "./limit.js";
 
 /** @import { Schema } from "../../ui/api.js" */
 /** @import { Values } from "../../ui/form.js" */
@@ -48,7 +49,7 @@ export function People() {
     const isMe = member.staff_id === session()?.staff_id;
     const problem = member.is_locked ? signing("locked") : !member.has_pin && t("no_pin");
     const note = [
-      roleName(member.role),
+      [roleName(member.role), describeLimit(member.locations)].filter(Boolean).join(" · "),
       isMe && ` · ${t("you")}`,
       " ",
       problem && h("span", { class: "mark bad" }, problem),
@@ -79,14 +80,26 @@ export function People() {
 /** @param {{ member?: Member, isFirst?: boolean, onClose: () => void }} props */
 function PersonDialog({ member, isFirst, onClose }) {
   const start = member ?? (isFirst ? { name: session()?.name, role: session()?.role } : { name: "", role: "clerk" });
-  const form = useForm({ name: start.name, role: start.role, new_pin: "", repeated: "" });
+  const form = useForm({
+    name: start.name,
+    role: start.role,
+    new_pin: "",
+    repeated: "",
+    ...limitValues(member?.locations),
+  });
   const isMe = member?.staff_id === session()?.staff_id;
   /** @param {Values} values */
   async function onSubmit(values) {
     const { name, role } = values;
+    const locations = readLimit(values);
     if (member) {
+      const isMoved = locations && [...locations].sort().join() !== [...(member.locations ?? [])].sort().join();
       // Only what was changed here is sent, so that a colleague's change of the other field stays.
-      const body = { ...(name !== member.name && { name }), ...(role !== member.role && { role }) };
+      const body = {
+        ...(name !== member.name && { name }),
+        ...(role !== member.role && { role }),
+        ...(isMoved && { locations }),
+      };
       if (Object.keys(body).length > 0) {
         await call("PATCH", "/staff/{staff_id}", { path: member, body });
       }
@@ -95,7 +108,7 @@ function PersonDialog({ member, isFirst, onClose }) {
       if (!pin) {
         return;
       }
-      await call("POST", "/staff", { body: { name, role, pin } });
+      await call("POST", "/staff", { body: { name, role, locations, pin } });
     }
     await finish(t(member ? "saved" : "added", { name }));
   }
@@ -125,6 +138,7 @@ function PersonDialog({ member, isFirst, onClose }) {
       { form, submit: ui("save"), onSubmit, onCancel: onClose },
       h(Field, { name: "name", label: t("name"), hint: t("name_hint"), required: true, maxLength: 60 }),
       roleField(form.values.role, member?.role === "monitor" ? [] : ["monitor"]),
+      limitFields(form.values),
       !member && newPinFields(t("pin")),
     ),
     member &&

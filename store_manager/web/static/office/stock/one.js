@@ -1,12 +1,13 @@
-// The stock of one product: its units, its movements, and the three ways to change it.
+// The stock of one product: its units and value, its movements, and the ways to change it.
 
 import { call, callOnce, Refused, serverNow } from "../../ui/api.js";
 import { Dialog } from "../../ui/dialog.js";
 import { Mistake } from "../../ui/errors.js";
 import { Field, Form, useForm } from "../../ui/form.js";
-import { dateTime } from "../../ui/formats.js";
+import { dateTime, money } from "../../ui/formats.js";
 import { Heading } from "../../ui/heading.js";
 import { loaded, useLoad, usePages } from "../../ui/loading.js";
+import { currentLocation, isChain, LocationSelect, locationName } from "../../ui/locations.js";
 import { Empty, notify } from "../../ui/notice.js";
 import { h, useRef, useState } from "../../ui/preact.js";
 import { href } from "../../ui/routes.js";
@@ -18,28 +19,30 @@ import { explainProblem } from "../goods/batches.js";
 import { nameOf } from "../goods/catalogue.js";
 import { isMeant } from "../goods/tally-view.js";
 import { parseUnits, showChange, showUnits, unitsField } from "../goods/units.js";
+import { named } from "../scope.js";
+import { costField, Everywhere, Revaluation, StockValue } from "./value.js";
 
 /** @import { Schema } from "../../ui/api.js" */
 /** @import { Product } from "../goods/catalogue.js" */
-/** @typedef {"receive" | "write_off" | "recount"} Kind */
+/** @typedef {"receive" | "write_off" | "recount" | "revalue"} Kind */
 
 const t = texts("stock");
 
 /** Return the stock of a product, or null if it was never counted. @param {string} product_id */
-export const readStock = (product_id) =>
-  call("GET", "/stocks/{product_id}", { path: { product_id } }).catch((error) => {
+export const readStock = (product_id, location = currentLocation()) =>
+  call("GET", "/stocks/{product_id}", { path: { product_id }, query: { location: named(location) } }).catch((error) => {
     if (error instanceof Refused && error.code === "STOCK_NOT_FOUND") {
       return null;
     }
     throw error;
   });
 
-/** @param {{ productId: string }} props */
-export function OneStock({ productId }) {
+/** @param {{ productId: string, location: string }} props */
+export function OneStock({ productId, location }) {
   const [kind, setKind] = useState(/** @type {Kind | null} */ (null));
   const load = useLoad(async () => {
     const product = await call("GET", "/products/{product_id}", { path: { product_id: productId } });
-    return { product, stock: product.tracked === false ? null : await readStock(productId) };
+    return { product, stock: product.tracked === false ? null : await readStock(productId, location) };
   }, []);
   function onClose() {
     setKind(null);
@@ -53,6 +56,7 @@ export function OneStock({ productId }) {
       { title: load.data ? nameOf(load.data.product) : t("title"), back: [href("stock"), t("title")] },
       h("a", { href: href("products", productId) }, t("to_product")),
     ),
+    h(LocationSelect, null),
     loaded(load, ({ product, stock }) =>
       product.tracked === false
         ? h(Empty, { title: texts("goods")("untracked") })
@@ -61,15 +65,20 @@ export function OneStock({ productId }) {
               "div",
               { class: "card stack" },
               h(Units, { product, stock }),
+              stock && h(StockValue, { product, stock }),
               h(
                 "div",
                 { class: "buttons" },
                 may("adjust_stock") && [button("receive"), stock && button("write_off")],
                 may("batch_counts") && button("recount"),
+                may("revalue_stock") && Boolean(stock?.quantity) && button("revalue"),
               ),
             ),
-            stock && h(Movements, { product, version: Number(stock.version) }),
-            kind && h(Booking, { kind, product, onClose }),
+            isChain() && h(Everywhere, { product, location, version: stock?.version }),
+            stock && h(Movements, { product, location, version: Number(stock.version) }),
+            kind === "revalue"
+              ? h(Revaluation, { product, location, onClose })
+              : kind && h(Booking, { kind, product, location, onClose }),
           ],
     ),
   ];
@@ -92,15 +101,15 @@ export function Units({ product, stock }) {
   );
 }
 
-/** @param {{ kind: Kind, product: Product, onClose: () => void }} props */
-function Booking({ kind, product, onClose }) {
+/** @param {{ kind: Kind, product: Product, location: string, onClose: () => void }} props */
+function Booking({ kind, product, location, onClose }) {
   const form = useForm({ units: "", reason: "DAMAGED", note: "" });
   // A count that is sent again keeps its time, so that it does not undo the sales in between.
   const count = useRef({ units: -1, at: "" });
   const { product_id } = product;
 
   /** @param {Record<string, any>} values */
-  async function onSubmit({ units: typed, reason, note }) {
+  async function onSubmit({ units: typed, reason, note, unit_cost }) {
     const units = Number(parseUnits(typed, product));
     if (units === 0 && kind !== "recount") {
       return form.fail("units", t("not_zero"));
@@ -111,15 +120,25 @@ function Booking({ kind, product, onClose }) {
     if (kind === "recount") {
       count.current =
         count.current.units === units ? count.current : { units, at: new Date(serverNow()).toISOString() };
-      const line = { product_id, quantity: units, counted_at: count.current.at, note: note ?? undefined };
+      const line = {
+        product_id,
+        quantity: units,
+        counted_at: count.current.at,
+        note: note ?? undefined,
+        location: named(location),
+      };
       const [{ problem }] = (await call("POST", "/batches/counts", { body: { lines: [line] } })).lines;
       if (problem) {
         throw new Mistake(explainProblem(problem));
       }
     } else {
-      const change = kind === "receive" ? { delta: units, reason: "RECEIVED" } : { delta: -units, reason };
+      const change =
+        kind === "receive"
+          ? { delta: units, reason: /** @type {const} */ ("RECEIVED"), unit_cost: unit_cost ?? undefined }
+          : { delta: -units, reason };
       await callOnce("POST", "/stocks/{product_id}/adjustments", {
         path: { product_id },
+        query: { location: named(location) },
         body: { ...change, note: note ?? undefined },
       });
     }
@@ -134,29 +153,31 @@ function Booking({ kind, product, onClose }) {
     h(
       Form,
       { form, submit: t("book"), onSubmit, onCancel: onClose },
+      isChain() && h("p", null, t("at_location", { location: locationName(location) })),
       h(Field, {
         name: "units",
         required: true,
         ...unitsField(t(`units_${kind}`), product),
         hint: kind === "recount" ? t("recount_hint") : undefined,
       }),
+      kind === "receive" && may("report_margins") && costField(product, { hint: t("unit_cost_hint") }),
       kind === "write_off" && h(Field, { name: "reason", label: t("reason"), kind: "radio", options: reasons }),
       h(Field, { name: "note", label: t("note"), maxLength: 500 }),
     ),
   );
 }
 
-/** @param {{ product: Product, version: number }} props */
-function Movements({ product, version }) {
+/** @param {{ product: Product, location: string, version: number }} props */
+function Movements({ product, location, version }) {
   const pages = usePages(
     async (cursor) => {
       const path = { product_id: product.product_id };
       const { movements, next } = await call("GET", "/stocks/{product_id}/movements", {
         path,
-        query: { cursor, limit: 50 },
+        query: { cursor, limit: 50, location: named(location) },
       });
       // A reservation moves no goods.
-      return { rows: movements.filter((one) => one.delta !== 0 || one.reason === "COUNTED"), next };
+      return { rows: movements.filter((one) => one.delta !== 0 || ["COUNTED", "REVALUED"].includes(one.reason)), next };
     },
     [version],
   );
@@ -179,6 +200,12 @@ function Movements({ product, version }) {
         { title: t("reason"), cell: reasonCell },
         { title: t("who"), isWide: true, cell: (one) => signedBy(one.created_by) },
         { title: t("change"), isNumber: true, cell: (one) => showChange(one.delta, product) },
+        may("report_margins") && {
+          title: t("value"),
+          isNumber: true,
+          isWide: true,
+          cell: (one) => one.value_delta !== null && money(one.value_delta),
+        },
       ],
     }),
   ];

@@ -1,8 +1,10 @@
 // The stock: what is low, all products, and one product.
 
 import { call } from "../../ui/api.js";
+import { money } from "../../ui/formats.js";
 import { Heading } from "../../ui/heading.js";
 import { loaded, useLoad, usePages } from "../../ui/loading.js";
+import { LocationSelect, useLocation } from "../../ui/locations.js";
 import { Empty } from "../../ui/notice.js";
 import { h, useState } from "../../ui/preact.js";
 import { go, href } from "../../ui/routes.js";
@@ -12,6 +14,7 @@ import { texts } from "../../ui/texts.js";
 import { nameCell } from "../goods/catalogue.js";
 import { Picker } from "../goods/picker.js";
 import { showUnits } from "../goods/units.js";
+import { named } from "../scope.js";
 import { OneStock } from "./one.js";
 import { byUrgency, minimumOf, stateOf } from "./urgency.js";
 
@@ -24,8 +27,9 @@ const MARKS = { out: "bad", low: "warn", uncounted: "", untracked: "" };
 
 /** @param {import("../../ui/routes.js").Route} route */
 export function View({ parts: [part] }) {
+  const location = useLocation();
   if (part && part !== "all") {
-    return h(OneStock, { key: part, productId: part });
+    return h(OneStock, { key: `${part} ${location}`, productId: part, location });
   }
   /** @param {string} label @param {string} address @param {boolean} isCurrent */
   const tab = (label, address, isCurrent) =>
@@ -36,6 +40,7 @@ export function View({ parts: [part] }) {
       { title: t("title") },
       may("batch_adjustments") && h("a", { class: "button", href: href("delivery") }, t("receive_delivery")),
     ),
+    h(LocationSelect, null),
     h(Picker, { onPick: (product) => go("stock", product.product_id) }),
     h(
       "nav",
@@ -43,7 +48,7 @@ export function View({ parts: [part] }) {
       tab(t("tab_low"), href("stock"), !part),
       tab(t("tab_all"), href("stock", "all"), Boolean(part)),
     ),
-    h(part ? All : Low, null),
+    h(part ? All : Low, { key: location, location }),
   ];
 }
 
@@ -65,6 +70,9 @@ const COLUMNS = [
   },
 ];
 
+/** @type {import("../../ui/table.js").Column<Line>} */
+const VALUE = { title: t("value"), isNumber: true, isWide: true, cell: ({ value }) => value !== null && money(value) };
+
 /** @param {Line} line */
 function availableCell(line) {
   const state = stateOf(line);
@@ -76,41 +84,48 @@ function availableCell(line) {
   );
 }
 
-/** The API lists low stock in no useful order, so the whole list is read and sorted here. */
-async function readLow() {
+/** The API lists low stock in no useful order, so the whole list is read and sorted here. @param {string} location */
+async function readLow(location) {
   /** @type {Line[]} */
   const lines = [];
   /** @type {string | null} */
   let cursor = null;
   do {
     /** @type {Schema<"StockLinePage">} */
-    const page = await call("GET", "/stocks/reports/low-stock", { query: { cursor, limit: 100 } });
+    const page = await call("GET", "/stocks/reports/low-stock", {
+      query: { cursor, limit: 100, location: named(location) },
+    });
     lines.push(...page.stocks);
     cursor = page.next;
   } while (cursor);
   return lines.sort(byUrgency);
 }
 
-function Low() {
+/** @param {{ location: string }} props */
+function Low({ location }) {
   const [shown, setShown] = useState(ROWS_AT_ONCE);
   const more = { class: "quiet more", onClick: () => setShown(shown * 4) };
-  return loaded(useLoad(readLow, []), (lines) =>
-    lines.length === 0
-      ? h(Empty, { title: t("nothing_low"), text: t("low_rule") })
-      : [
-          h("p", { class: "soft" }, t("low_count", { count: lines.length }), " ", t("low_rule")),
-          table({ label: t("tab_low"), rows: lines.slice(0, shown), columns: COLUMNS }),
-          lines.length > shown && h("button", { type: "button", ...more }, texts("ui")("more")),
-        ],
+  return loaded(
+    useLoad(() => readLow(location), []),
+    (lines) =>
+      lines.length === 0
+        ? h(Empty, { title: t("nothing_low"), text: t("low_rule") })
+        : [
+            h("p", { class: "soft" }, t("low_count", { count: lines.length }), " ", t("low_rule")),
+            table({ label: t("tab_low"), rows: lines.slice(0, shown), columns: COLUMNS }),
+            lines.length > shown && h("button", { type: "button", ...more }, texts("ui")("more")),
+          ],
   );
 }
 
-function All() {
+/** @param {{ location: string }} props */
+function All({ location }) {
   const pages = usePages(async (cursor) => {
     const { stocks, next } = await call("GET", "/stocks/reports/overview-stocks", {
-      query: { cursor, limit: ROWS_AT_ONCE },
+      query: { cursor, limit: ROWS_AT_ONCE, location: named(location) },
     });
     return { rows: stocks, next };
   }, []);
-  return pagedTable({ label: t("tab_all"), pages, columns: COLUMNS, empty: h(Empty, { title: t("no_products") }) });
+  const columns = [...COLUMNS, may("report_margins") && VALUE];
+  return pagedTable({ label: t("tab_all"), pages, columns, empty: h(Empty, { title: t("no_products") }) });
 }

@@ -1,6 +1,6 @@
 // An order with its lines, its money and its history, at the counter and in the back office.
 
-import { dateTime, money, number, quantity } from "../../ui/formats.js";
+import { dateTime, dateTimeAt, money, number, quantity } from "../../ui/formats.js";
 import { Action, Notice } from "../../ui/notice.js";
 import { h, useId, useState } from "../../ui/preact.js";
 import { may, shop } from "../../ui/session.js";
@@ -33,7 +33,7 @@ export function OrderDetails({ order }) {
       h(
         Notice,
         null,
-        order.pickup_at && h("p", null, t("pickup_at", { time: dateTime(order.pickup_at) })),
+        order.pickup_at && h("p", null, t("pickup_at", { time: dateTimeAt(order.pickup_at, order.location) })),
         order.note && h("p", null, order.note),
       ),
     order.lines.length > 0 && h("div", { class: "card stack" }, drawLines(order), drawTotals(order)),

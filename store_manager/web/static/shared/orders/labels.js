@@ -3,6 +3,7 @@
 import { call } from "../../ui/api.js";
 import { money, quantity } from "../../ui/formats.js";
 import { useLoad } from "../../ui/loading.js";
+import { isChain, locationName } from "../../ui/locations.js";
 import { h } from "../../ui/preact.js";
 import { may, shop } from "../../ui/session.js";
 import { hasText, texts } from "../../ui/texts.js";
@@ -42,6 +43,9 @@ export function statusMark({ status, lines, refunded }) {
   const name = hasReturn ? (lines.length ? "with_refund" : "refund_only") : `status_${status}`;
   return h("span", { class: `mark ${MARKS[status] ?? ""}` }, t(name));
 }
+
+/** A single shop gets nothing. @param {{ location: string }} order */
+export const locationMark = ({ location }) => isChain() && h("span", { class: "mark" }, locationName(location));
 
 /** @param {Pick<Schema<"OrderLineSummary">, "name" | "unit">} line @param {number} units */
 export const nameUnits = (line, units) => `${quantity(units, line.unit)}${line.unit ? "" : " ×"} ${line.name}`;

@@ -1,12 +1,12 @@
 // A list of orders, at the counter and in the back office.
 
 import { call } from "../../ui/api.js";
-import { dateTime, money } from "../../ui/formats.js";
+import { dateTime, dateTimeAt, money } from "../../ui/formats.js";
 import { usePages } from "../../ui/loading.js";
 import { h } from "../../ui/preact.js";
 import { pagedTable } from "../../ui/table.js";
 import { texts } from "../../ui/texts.js";
-import { CustomerName, nameUnits, statusMark } from "./labels.js";
+import { CustomerName, locationMark, nameUnits, statusMark } from "./labels.js";
 
 /** @import { Schema } from "../../ui/api.js" */
 /** @import { ComponentChildren } from "../../ui/preact.js" */
@@ -45,7 +45,7 @@ export function OrderList({ label, query, productIds, isByPickup, linkTo, empty 
     empty,
     keyOf: (order) => order.order_id,
     columns: [
-      { title: t("order"), cell: (order) => describe(order, linkTo(order.order_id)) },
+      { title: t("order"), cell: (order) => describe(order, linkTo(order.order_id), !query.location) },
       { title: t("placed"), isWide: true, cell: (order) => h("span", { class: "number" }, dateTime(order.created_at)) },
       { title: t("total"), isNumber: true, cell: (order) => [h("div", null, totalOf(order)), statusMark(order)] },
     ],
@@ -58,16 +58,22 @@ const byPickup = (one, other) => (one.pickup_at ?? "9").localeCompare(other.pick
 /** A return without an order has only a refund. @param {Schema<"OrderSummary">} order */
 const totalOf = (order) => money(order.lines.length ? order.total : `-${order.refunded}`, order.currency);
 
-/** @param {Schema<"OrderSummary">} order @param {string} href */
-function describe({ number, user_id, lines, pickup_at, status, created_at }, href) {
+/** @param {Schema<"OrderSummary">} order @param {string} href @param {boolean} showsLocation */
+function describe({ number, user_id, lines, pickup_at, status, created_at, location }, href, showsLocation) {
   const named = lines.slice(0, MAX_NAMED_LINES).map((line) => nameUnits(line, line.quantity));
   const isOpen = status === "CONFIRMED" || status === "PAID";
   return h(
     "div",
     { class: "order-summary" },
-    h("a", { href }, h("strong", null, number), " ", h(CustomerName, { id: user_id })),
+    h(
+      "span",
+      null,
+      h("a", { href }, h("strong", null, number), " ", h(CustomerName, { id: user_id })),
+      " ",
+      showsLocation && locationMark({ location }),
+    ),
     h("span", { class: "soft small" }, named.join(", "), lines.length > named.length && ", …"),
     h("span", { class: "soft small narrow-only" }, dateTime(created_at)),
-    isOpen && pickup_at && h("span", { class: "small" }, t("pickup_at", { time: dateTime(pickup_at) })),
+    isOpen && pickup_at && h("span", { class: "small" }, t("pickup_at", { time: dateTimeAt(pickup_at, location) })),
   );
 }

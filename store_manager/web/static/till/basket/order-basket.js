@@ -1,7 +1,6 @@
 // An open order as a basket, to change its items.
 
 import { call, versionOf } from "../../ui/api.js";
-import { shop } from "../../ui/session.js";
 import { EMPTY } from "./basket.js";
 
 /**
@@ -11,16 +10,16 @@ import { EMPTY } from "./basket.js";
 
 /**
  * @param {string} order_id
- * @param {import("../catalogue.js").Catalogue} catalogue
+ * @param {import("../till.js").Till} till
  * @returns {Promise<import("./basket.js").Basket>}
  */
-export async function readBasketOfOrder(order_id, catalogue) {
+export async function readBasketOfOrder(order_id, till) {
   const order = await call("GET", "/orders/{order_id}", { path: { order_id } });
   const lines = /** @type {OrderLine[]} */ (order.lines)
     .filter((line) => line.quantity > 0)
     .map(({ line, product_id, sku, name, quantity, unit_price, unit, price_per, taxes }) => ({
       id: line,
-      product: catalogue.get(product_id) ?? {
+      product: till.copy.catalogue.get(product_id) ?? {
         product_id,
         sku,
         name,
@@ -51,7 +50,7 @@ export async function readBasketOfOrder(order_id, catalogue) {
       rates: Object.fromEntries(order.taxes.map((tax) => [tax.code, String(tax.percent)])),
       pricesIncludeTax: order.prices_include_tax,
       exemptFrom: order.tax_exemption ? untaxed : [],
-      shop: /** @type {import("./basket.js").Shop | null} */ (shop()),
+      shop: till.shopAt(order.location),
     },
   };
 }

@@ -17,6 +17,8 @@ export class CatalogueCopy {
   retired = new Set();
   /** True if the disk has refused the last copy. */
   isUnsaved = false;
+  /** @type {string | undefined} */
+  #location;
   #asOf = "";
   #readAllAt = 0;
   #savedRevision = 0;
@@ -51,9 +53,19 @@ export class CatalogueCopy {
   async open() {
     const stored = await this.#table.get("catalogue");
     if (stored) {
-      const { products, asOf, readAllAt } = JSON.parse(stored);
+      const { products, asOf, readAllAt, hasLocalPrices } = JSON.parse(stored);
       this.catalogue.update(products);
-      [this.#asOf, this.#readAllAt, this.#savedRevision] = [asOf, readAllAt, this.catalogue.revision];
+      [this.#asOf, this.#savedRevision] = [asOf, this.catalogue.revision];
+      // Pages of earlier releases dropped the prices of locations, so their copy is read again.
+      this.#readAllAt = hasLocalPrices ? readAllAt : 0;
+    }
+  }
+
+  /** Use the prices and the stock of a location. Requests name none in a single shop. @param {string | undefined} location */
+  moveTo(location) {
+    this.#location = location;
+    if (this.catalogue.moveTo(location ?? "main")) {
+      this.available.clear();
     }
   }
 
@@ -100,7 +112,7 @@ export class CatalogueCopy {
 
   async #save() {
     const { products, revision } = this.catalogue;
-    const stored = JSON.stringify({ products, asOf: this.#asOf, readAllAt: this.#readAllAt });
+    const stored = JSON.stringify({ products, asOf: this.#asOf, readAllAt: this.#readAllAt, hasLocalPrices: true });
     try {
       await this.#table.update("catalogue", () => stored);
       [this.#savedRevision, this.isUnsaved] = [revision, false];
@@ -165,11 +177,11 @@ export class CatalogueCopy {
   /** Read the present prices and stock of these products, if the server responds. @param {string[]} ids */
   async check(ids) {
     for (let start = 0; start < ids.length && this.#connection.isOnline; start += MAX_CHECKED) {
-      const body = { product_ids: ids.slice(start, start + MAX_CHECKED) };
+      const body = { product_ids: ids.slice(start, start + MAX_CHECKED), location: this.#location };
       const { result } = await this.#connection.read((options) =>
         call("POST", "/catalogue/availability", { body, ...options }),
       );
-      for (const { product_id, available } of result?.stocks ?? []) {
+      for (const { product_id, available } of (body.location === this.#location && result?.stocks) || []) {
         this.available.set(product_id, available);
       }
       this.take(result?.products ?? [], result?.retired);

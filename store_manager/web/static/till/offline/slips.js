@@ -16,6 +16,7 @@ import { nameOf } from "../catalogue.js";
  * @property {CardLoad[]} cards
  * @property {{method: string, amount: string}[]} payments What the customer gave.
  * @property {string} total
+ * @property {string | undefined} [pickupLocation] Only in a chain.
  * @property {boolean} [pricesIncludeTax]
  * @property {string | undefined} [change]
  * @property {string | undefined} [rounding]
@@ -60,12 +61,13 @@ export function slipOf(basket, priced, paid, places) {
  * every price and the time, so the server books what was paid and flags what differs.
  * @param {Basket} basket
  * @param {Priced} priced
- * @param {{payments: Payment[], places: number, at: string, till?: string | undefined, seller?: string | undefined}} sale
+ * @param {{payments: Payment[], places: number, at: string, till?: string | undefined, location?: string | undefined, seller?: string | undefined}} sale
  */
-export function saleRequestsOf(basket, priced, { payments, places, at, till, seller }) {
+export function saleRequestsOf(basket, priced, { payments, places, at, till, location, seller }) {
   const shared = {
     payments,
     till,
+    location,
     gift_cards: basket.cards.length ? basket.cards : undefined,
     user_id: basket.customer?.user_id,
     note: basket.note || undefined,

@@ -129,6 +129,7 @@ export function Exchange({ till, order, onEnd }) {
       expected_total,
       payments,
       till: till.code,
+      location: till.namedLocation,
       method: (due < 0n && method) || undefined,
     };
     const difference =
@@ -219,7 +220,14 @@ export function UnlistedReturn({ till }) {
   async function onSubmit({ restock, method, note }) {
     requireGoods(cart);
     const { items, expected_total } = cart.request();
-    const body = { items: items.map((item) => ({ ...item, restock })), expected_total, method, note, till: till.code };
+    const body = {
+      items: items.map((item) => ({ ...item, restock })),
+      expected_total,
+      method,
+      note,
+      till: till.code,
+      location: till.namedLocation,
+    };
     const summary = [
       ...nameGoods(cart),
       t("to_pay_back", { amount: money(expected_total), method: methodName(method) }),

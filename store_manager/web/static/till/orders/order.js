@@ -1,14 +1,15 @@
 // One order at the counter, with the steps that its status allows.
 
 import { OrderDetails } from "../../shared/orders/details.js";
-import { CustomerName, places, statusMark } from "../../shared/orders/labels.js";
+import { CustomerName, locationMark, places, statusMark } from "../../shared/orders/labels.js";
 import { refundable, unitsToReturn } from "../../shared/orders/refunds.js";
 import { call, callOnce, Refused } from "../../ui/api.js";
 import { Dialog } from "../../ui/dialog.js";
 import { explain } from "../../ui/errors.js";
 import { dateTime, money } from "../../ui/formats.js";
 import { loaded, useLoad } from "../../ui/loading.js";
-import { Action } from "../../ui/notice.js";
+import { locationName, worksAt } from "../../ui/locations.js";
+import { Action, Notice } from "../../ui/notice.js";
 import { h, useState } from "../../ui/preact.js";
 import { go, href } from "../../ui/routes.js";
 import { may } from "../../ui/session.js";
@@ -42,18 +43,19 @@ const DIALOGS = {
 /** Return the steps that an order and the caller's role allow. The first is the likeliest. @param {Till} till @param {Order} order @returns {Step[]} */
 function stepsOf(till, order) {
   const { status, lines } = order;
-  const isOpen = status === "CONFIRMED" || status === "PAID";
+  const isOwn = worksAt(order.location);
+  const isOpen = isOwn && (status === "CONFIRMED" || status === "PAID");
   const isSold = status === "PAID" || status === "FULFILLED";
   const hasGoodsOut = lines.some((line) => unitsToReturn(line) > 0);
   /** @type {[Step, boolean][]} */
   const steps = [
     ["pay", status === "CONFIRMED" && may("pay_order")],
-    ["hand_over", status === "PAID" && may("fulfil_order")],
+    ["hand_over", status === "PAID" && order.location === till.location && may("fulfil_order")],
     ["return", hasGoodsOut && till.mayAsk("return_items")],
     ["exchange", hasGoodsOut && till.mayAsk("exchange_items")],
     ["notes", isOpen && may("change_order")],
     ["refund", isSold && Number(order.paid) > 0 && refundable(order, places()) > 0n && till.mayAsk("return_items")],
-    ["correct", correctableEntries(order).length > 0 && till.mayAsk("correct_payment")],
+    ["correct", isOwn && correctableEntries(order).length > 0 && till.mayAsk("correct_payment")],
     ["cancel", isOpen && till.mayAsk("give_up_items")],
   ];
   return steps.filter(([, isAllowed]) => isAllowed).map(([step]) => step);
@@ -133,6 +135,7 @@ export function OrderPage({ till, id }) {
     }
     return [
       outcome && drawOutcome(outcome),
+      order.location !== till.location && drawOtherLocation(till, order),
       h(Steps, { till, order, onStep: setStep }),
       h(OrderCards, { till, order }),
       h(OrderDetails, { order }),
@@ -143,6 +146,7 @@ export function OrderPage({ till, id }) {
           h(DIALOGS[step], {
             order,
             till: till.code,
+            location: till.namedLocation,
             finish: (request, sentence) => finish(order, request, sentence),
             onCancel,
           }),
@@ -158,12 +162,22 @@ export function OrderPage({ till, id }) {
         { class: "order-facts" },
         h("h2", null, t("order_number", { number: order.number })),
         statusMark(order),
+        locationMark(order),
         h("strong", null, h(CustomerName, { id: order.user_id })),
         h("span", { class: "soft" }, dateTime(order.created_at)),
       ),
       drawBody(order),
     ]),
   ];
+}
+
+/** @param {Till} till @param {Order} order */
+function drawOtherLocation(till, { location, status }) {
+  const names = { there: locationName(location), here: locationName(till.location) };
+  const sentence = { CONFIRMED: "waits_elsewhere", PAID: "waits_elsewhere", FULFILLED: "sold_elsewhere" }[
+    String(status)
+  ];
+  return sentence && h(Notice, null, t(sentence, names));
 }
 
 /** @param {{ till: Till, order: Order, onStep: (step: Step) => void }} props */
@@ -182,8 +196,10 @@ function Steps({ till, order, onStep }) {
       (await callOnce("POST", "/orders/{order_id}/repeat", { path: { order_id: order.order_id } })).order_id,
     );
   }
-  const mayChange = order.status === "CONFIRMED" && order.entries.length === 0 && may("change_items");
-  const mayRepeat = ["FULFILLED", "CANCELLED"].includes(order.status) && order.lines.length > 0 && may("repeat_order");
+  const isHere = order.location === till.location;
+  const mayChange = isHere && order.status === "CONFIRMED" && order.entries.length === 0 && may("change_items");
+  const mayRepeat =
+    isHere && ["FULFILLED", "CANCELLED"].includes(order.status) && order.lines.length > 0 && may("repeat_order");
   return h(
     "div",
     { class: "buttons" },

@@ -22,7 +22,7 @@ import {
 import { call, callOnce, versionOf } from "../../ui/api.js";
 import { Mistake } from "../../ui/errors.js";
 import { Field, Form, useForm } from "../../ui/form.js";
-import { fromShopClock, money, parseMoney, shopClock } from "../../ui/formats.js";
+import { fromShopClock, money, parseMoney, shopClock, timezoneOf } from "../../ui/formats.js";
 import { Notice } from "../../ui/notice.js";
 import { h } from "../../ui/preact.js";
 import { texts } from "../../ui/texts.js";
@@ -34,6 +34,7 @@ import { chosenUnits, namedLine, typedUnits, unitFields } from "./units.js";
  * @typedef {object} StepProps
  * @property {Order} order
  * @property {string | undefined} till
+ * @property {string | undefined} location Where goods come back.
  * @property {(request: Promise<Order>, outcome: string) => Promise<void>} finish Awaits the change, and shows `outcome`.
  * @property {() => void} onCancel
  */
@@ -104,7 +105,7 @@ export function HandOver({ order, finish, onCancel }) {
 }
 
 /** @param {StepProps} props */
-export function Return({ order, till, finish, onCancel }) {
+export function Return({ order, till, location, finish, onCancel }) {
   const form = useForm({ restock: true, method: "" });
   const chosen = chosenUnits(order, form.values, unitsToReturn);
   const refund = refundFor(order, chosen, places());
@@ -114,7 +115,7 @@ export function Return({ order, till, finish, onCancel }) {
     if (items.length === 0) {
       throw new Mistake(t("no_units"));
     }
-    const body = { items, note, till, method: method ?? undefined };
+    const body = { items, note, till, location, method: method ?? undefined };
     const summary = summaryOf(order, chosen, describeRefund(order, refund, method));
     return finish(callOnce("POST", "/orders/{order_id}/returns", { ...targetOf(order), body, summary }), t("returned"));
   }
@@ -130,14 +131,14 @@ export function Return({ order, till, finish, onCancel }) {
 }
 
 /** Pays money back while the customer keeps the goods. @param {StepProps} props */
-export function Refund({ order, till, finish, onCancel }) {
+export function Refund({ order, till, location, finish, onCancel }) {
   const form = useForm({ method: "" });
   const most = refundable(order, places());
   const typed = parseMoney(form.values.refund ?? "");
   const refund = typed ? unitsOf(typed) : 0n;
   /** @param {Values} values */
   function onSubmit({ refund, method, note }) {
-    const body = { refund, note, till, method: method ?? undefined };
+    const body = { refund, note, till, location, method: method ?? undefined };
     const summary = summaryOf(order, [], describeRefund(order, unitsOf(refund), method));
     return finish(callOnce("POST", "/orders/{order_id}/returns", { ...targetOf(order), body, summary }), t("refunded"));
   }
@@ -225,10 +226,11 @@ export function Correction({ order, finish, onCancel }) {
 
 /** Changes the note and the pick-up time. @param {StepProps} props */
 export function Notes({ order, finish, onCancel }) {
-  const form = useForm({ note: order.note, pickup_at: order.pickup_at && shopClock(order.pickup_at) });
+  const timezone = timezoneOf(order.location);
+  const form = useForm({ note: order.note, pickup_at: order.pickup_at && shopClock(order.pickup_at, timezone) });
   /** @param {Values} values */
   function onSubmit({ note, pickup_at }) {
-    const body = { note, pickup_at: pickup_at && fromShopClock(pickup_at) };
+    const body = { note, pickup_at: pickup_at && fromShopClock(pickup_at, timezone) };
     return finish(call("PATCH", "/orders/{order_id}", { ...targetOf(order), body }), t("saved"));
   }
   return h(

@@ -46,7 +46,7 @@ function Lists({ till, text, period, setPeriod }) {
     h("h2", null, t(`list_${status}`)),
     h(OrderList, {
       label: t(`list_${status}`),
-      query: { status, sort: "oldest" },
+      query: { status, sort: "oldest", location: till.namedLocation },
       isByPickup: true,
       linkTo,
       empty: h("p", { class: "soft" }, t(`none_${status}`)),
@@ -54,7 +54,12 @@ function Lists({ till, text, period, setPeriod }) {
   ];
   const past = () => [
     h("div", { class: "toolbar" }, h(PeriodFields, { period, onChange: setPeriod })),
-    h(OrderList, { label: t("past"), query: daysOf(period), linkTo, empty: h(Empty, { title: t("none_in_period") }) }),
+    h(OrderList, {
+      label: t("past"),
+      query: { ...daysOf(period), location: till.namedLocation },
+      linkTo,
+      empty: h(Empty, { title: t("none_in_period") }),
+    }),
   ];
   return [
     h(

@@ -10,7 +10,7 @@ import { Action, Empty, Notice } from "../../ui/notice.js";
 import { h, useEffect, useState } from "../../ui/preact.js";
 import { go, href, pageUrl } from "../../ui/routes.js";
 import { may } from "../../ui/session.js";
-import { signedBy, tillName } from "../../ui/shop-names.js";
+import { signedBy, tillLabel, tillName } from "../../ui/shop-names.js";
 import { pagedTable } from "../../ui/table.js";
 import { texts } from "../../ui/texts.js";
 import { CashDialog, ClosingDialog } from "./dialogs.js";
@@ -24,7 +24,9 @@ const t = texts("shift");
 /** Routes: the open shift, or the report of the shift with a number. @param {{ till: Till, path: string[] }} props */
 export function ShiftView({ till, path: [number] }) {
   const { code } = till;
-  const tills = till.shop.tills.map((one) => [one.till, tillName(one.till)]);
+  const tills = till.shop.tills
+    .filter((one) => one.till === code || till.choices.includes(one))
+    .map((one) => [one.till, tillLabel(one)]);
   const toSettings =
     may("change_shop") && h("a", { class: "button", href: pageUrl("/office") + href("settings") }, t("to_settings"));
   const choice = {

@@ -1,0 +1,140 @@
+// The reports on each stock: what it held at a moment, and what it has lost.
+
+import { call } from "../../ui/api.js";
+import { money } from "../../ui/formats.js";
+import { loaded, useLoad } from "../../ui/loading.js";
+import { locationName } from "../../ui/locations.js";
+import { Empty, Notice } from "../../ui/notice.js";
+import { h } from "../../ui/preact.js";
+import { table } from "../../ui/table.js";
+import { texts } from "../../ui/texts.js";
+import { showUnits } from "../goods/units.js";
+import { ALL } from "../scope.js";
+import { cutNote, tiles, total, useReport } from "./parts.js";
+
+/** @import { Schema } from "../../ui/api.js" */
+/** @import { ReportProps } from "./parts.js" */
+/** @typedef {Schema<"Holding"> | Schema<"WriteOff">} Line */
+
+const t = texts("reports");
+
+const MAX_ROWS = 400;
+const PAGE_SIZE = 100;
+const TIMEOUT_MS = 60000;
+const CAUSES = /** @type {const} */ (["damaged", "lost", "missing", "lost_in_transit"]);
+
+/**
+ * Read all pages of a report, and return its lines with the highest value first.
+ * @template {Line} Row
+ * @param {(cursor: string | null) => Promise<{ rows: Row[], next: string | null }>} readPage
+ */
+async function readAll(readPage) {
+  const all = [];
+  let cursor = /** @type {string | null} */ (null);
+  do {
+    const { rows, next } = await readPage(cursor);
+    all.push(...rows);
+    cursor = next;
+  } while (cursor);
+  return all.sort((one, other) => Number(other.value) - Number(one.value) || one.name.localeCompare(other.name));
+}
+
+/** @param {number} units @param {Line} line */
+const unitsOf = (units, line) => showUnits(units, /** @type {import("../goods/units.js").Measured} */ (line));
+
+/** @template Row @param {Row[]} rows @param {(row: Row) => string | null} amountOf */
+const knownTotal = (rows, amountOf) => money(total(rows, (row) => amountOf(row) ?? "0"));
+
+/**
+ * @template {Line} Row
+ * @param {string} label @param {Row[]} rows @param {string | undefined} scope
+ * @param {(import("../../ui/table.js").Column<Row> | false)[]} details The columns before the value.
+ */
+function drawLines(label, rows, scope, details) {
+  /** @param {Line} row */
+  const nameCell = ({ name, sku, location }) =>
+    h(
+      "div",
+      { class: "named" },
+      name,
+      h("span", { class: "soft small" }, scope === ALL ? `${sku} · ${locationName(location)}` : sku),
+    );
+  /** @param {Line} row */
+  const valueCell = ({ value, estimated }) => (value === null ? "–" : `${estimated ? "≈ " : ""}${money(value)}`);
+  return [
+    rows.some((row) => row.estimated) && h(Notice, { kind: "warn" }, t("estimated")),
+    table({
+      label,
+      rows: rows.slice(0, MAX_ROWS),
+      columns: [
+        { title: t("product"), cell: nameCell },
+        ...details,
+        { title: t("at_cost"), isNumber: true, cell: valueCell },
+      ],
+    }),
+    rows.length > MAX_ROWS && cutNote(MAX_ROWS),
+  ];
+}
+
+/** @param {ReportProps} props */
+export function Inventory({ moment }) {
+  /** @param {string | null} cursor */
+  async function readPage(cursor) {
+    const query = { ...moment, cursor, limit: PAGE_SIZE };
+    const { stocks, next } = await call("GET", "/stocks/reports/inventory", { query, timeoutMs: TIMEOUT_MS });
+    return { rows: stocks, next };
+  }
+  const load = useLoad(() => readAll(readPage), [moment.day, moment.at]);
+  return loaded(load, (rows) => {
+    const hasTransit = rows.some((row) => row.in_transit);
+    return rows.length === 0
+      ? h(Empty, { title: t("no_stock") })
+      : [
+          tiles({
+            at_cost: knownTotal(rows, (row) => row.value),
+            ...(hasTransit && { in_transit: knownTotal(rows, (row) => row.in_transit_value) }),
+          }),
+          drawLines(t("report_inventory"), rows, moment.location, [
+            { title: t("on_hand"), isNumber: true, cell: (row) => unitsOf(row.quantity, row) },
+            hasTransit && {
+              title: t("in_transit"),
+              isNumber: true,
+              isWide: true,
+              cell: (row) => row.in_transit > 0 && unitsOf(row.in_transit, row),
+            },
+          ]),
+        ];
+  });
+}
+
+/** @param {ReportProps} props */
+export function WriteOffs(props) {
+  /** @param {string | null} cursor */
+  async function readPage(cursor) {
+    const query = { ...props.days, cursor, limit: PAGE_SIZE };
+    const { write_offs, next } = await call("GET", "/stocks/reports/write-offs", { query, timeoutMs: TIMEOUT_MS });
+    return { rows: write_offs, next };
+  }
+  return useReport(
+    props,
+    () => readAll(readPage),
+    (rows) => {
+      const causes = CAUSES.filter((cause) => rows.some((row) => row[cause]));
+      return [
+        tiles({
+          all_losses: knownTotal(rows, (row) => row.value),
+          ...Object.fromEntries(causes.map((cause) => [cause, knownTotal(rows, (row) => row[`${cause}_value`])])),
+        }),
+        drawLines(t("report_write-offs"), rows, props.days.location, [
+          ...causes.map((cause) => ({
+            title: t(cause),
+            isNumber: true,
+            isWide: true,
+            cell: (/** @type {Schema<"WriteOff">} */ row) => row[cause] > 0 && unitsOf(row[cause], row),
+          })),
+          { title: t("units_lost"), isNumber: true, cell: (row) => unitsOf(row.quantity, row) },
+        ]),
+      ];
+    },
+  );
+}

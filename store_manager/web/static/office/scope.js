@@ -1,0 +1,53 @@
+// What the sales and the reports cover in a chain: one location, also a closed one, or all of them.
+
+import {
+  allLocations,
+  chooseLocation,
+  currentLocation,
+  isChain,
+  LocationSelect,
+  locationOptions,
+  ownLocations,
+  useLocation,
+  worksAt,
+} from "../ui/locations.js";
+import { h, useState } from "../ui/preact.js";
+import { texts } from "../ui/texts.js";
+
+const t = texts("reports");
+
+export const ALL = "all";
+
+/** The views share the choice. Null means the location at which the browser works. @type {string | null} */
+let chosen = ALL;
+
+/** Return a location for a request. A single shop names none. @param {string} location */
+export const named = (location) => (isChain() ? location : undefined);
+
+/**
+ * Return the scope and its select. `scope` is for a report, and may be `all`. `location` is for a list, which has all
+ * locations by default. A single shop gets neither.
+ */
+export function useScope() {
+  useLocation();
+  const [, redraw] = useState({});
+  const options = [
+    ...(worksAt(ALL) ? [[ALL, t("whole_chain")]] : []),
+    ...locationOptions(allLocations().filter((one) => worksAt(one.location))),
+  ];
+  const value = options.find(([code]) => code === chosen)?.[0] ?? currentLocation();
+  /** @param {string} code */
+  function onChange(code) {
+    const isOpen = ownLocations().some((one) => one.location === code);
+    chosen = isOpen ? null : code;
+    if (isOpen) {
+      chooseLocation(code);
+    }
+    redraw({});
+  }
+  return {
+    scope: named(value),
+    location: value === ALL ? undefined : named(value),
+    select: h(LocationSelect, { value, options, onChange }),
+  };
+}
