@@ -111,7 +111,7 @@ class ConsignmentRow(StoreModel):
 class ConsignmentListing(Listing):
     """Consignments by kind, location, supplier and number, the open and the closed ones. Serves: lists and reports.
 
-    Partition size: the consignments of one scope and day.
+    Partition size: one row for each consignment of a scope and day.
     """
 
     __table_name__ = "consignment_listing"
