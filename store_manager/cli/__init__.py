@@ -6,6 +6,7 @@ for, or break with, what another one needs. What the verbs do stands elsewhere.
 
 from __future__ import annotations
 
+import gc
 from contextlib import contextmanager
 from contextvars import copy_context
 from importlib import import_module
@@ -16,6 +17,7 @@ import click
 
 from store_manager import __version__
 from store_manager.errors import StoreError
+from store_manager.server.memory import NEW_OBJECTS
 
 if TYPE_CHECKING:
     from collections.abc import Iterator, Mapping
@@ -87,6 +89,7 @@ class Commands(click.Group):
 
     def invoke(self, ctx: click.Context) -> object:
         """Run the verb in a copy of the context, so that no context variable that it sets outlives it."""
+        gc.set_threshold(NEW_OBJECTS)  # an import, an audit and a restore go through many rows
         try:
             return copy_context().run(super().invoke, ctx)
         except StoreError as error:

@@ -52,6 +52,7 @@ class TableCopier:
         self._key = [one.db_field_name for one in declared if one.partition_key]
         self._times = {one.db_field_name: (f"written_{at}", f"ttl_{at}") for at, one in enumerate(cells)}
         self._is_owned = is_owned
+        self._has_capitals = not all(map(str.islower, self.columns))
         self._has_large_rows = issubclass(model, SalesSum | LargeSalesSum) or any(
             isinstance(one, columns.Blob) for one in cells
         )
@@ -101,9 +102,9 @@ class TableCopier:
         if self._clustering and self._clustering[0] not in values:  # a partition that has only static values
             texts = [orjson.dumps(values.get(name)).decode() for name in self._static]
             return self._insert_static, [*texts, written_us, ttl_s]
-        # Without quotes, Cassandra would change a name to lower case.
-        quoted = {name if name.islower() else f'"{name}"': value for name, value in values.items()}
-        return self._insert, [orjson.dumps(quoted).decode(), written_us, ttl_s]
+        if self._has_capitals:  # without quotes, Cassandra would change a name to lower case
+            values = {f'"{name}"': value for name, value in values.items()}
+        return self._insert, [orjson.dumps(values).decode(), written_us, ttl_s]
 
     def add_counts(self, values: dict[str, Any]) -> None:
         """Add a row's numbers to its counters, which can't be set. The values are in the form of JSON.

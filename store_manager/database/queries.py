@@ -120,7 +120,7 @@ class Query(Statement, Generic[RowT]):
 
     def partition_of(self, bound: list[Any]) -> tuple[Any, ...]:
         """Return the partition key among the values of a part."""
-        return tuple(bound[position] for position in self._key_positions)
+        return tuple(map(bound.__getitem__, self._key_positions))
 
 
 def _has_rules(column: columns.Column) -> bool:

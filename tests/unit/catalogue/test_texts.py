@@ -236,3 +236,12 @@ def test_plain_text_takes_a_shortcut_to_the_same_result(text):
     invisible = "\N{ZERO WIDTH SPACE}"
     for read in (fold, identity_of, words_of):
         assert read(text) == read(text + invisible)
+
+
+@pytest.mark.parametrize(
+    "text", ["Blue MUG 12", "mug mug ", "mug12", "12mug 3", " a  b", "2 5", "a_b", "a\n", "it`s", ""]
+)
+def test_plain_ascii_has_the_words_and_the_identity_that_the_full_rules_give(text):
+    with_invisible = f"\N{ZERO WIDTH SPACE}{text}"
+    assert words_of(text) == words_of(with_invisible)
+    assert identity_of(text) == identity_of(with_invisible)

@@ -8,6 +8,7 @@ from store_manager.server import memory
 
 
 def test_existing_objects_are_excluded_from_later_collections() -> None:
+    gc.unfreeze()  # the test run has frozen its own objects
     before, thresholds = gc.get_freeze_count(), gc.get_threshold()
     try:
         memory.tune_garbage_collector()
