@@ -180,7 +180,8 @@ def shop_among_faults(testbed: Testbed, plan: Plan, seed: str, journal: Journal)
         get_until_answered(server, "/readyz", timeout_s=COMEBACK_TIMEOUT_S)
     client = Client(testbed.servers, journal.write, random, retry_timeout_s=RETRY_TIMEOUT_S)
     shop = create_stocked_shop(testbed.servers[0], client, random, products=PRODUCTS, users=USERS)
-    shop = replace(shop, checkout=create_checkout(testbed.servers[0]))
+    checkout = create_checkout(testbed.servers[0])
+    shop = replace(shop, checkout=checkout)
     traffic = Traffic(
         *(plan.workload, shop, testbed.servers, journal.write, seed),
         retry_timeout_s=RETRY_TIMEOUT_S,
@@ -199,6 +200,7 @@ def shop_among_faults(testbed: Testbed, plan: Plan, seed: str, journal: Journal)
         finally:
             traffic.stop()
         shopping.result()
+    checkout.stockroom.finish_imports(client)
     return shop, faults.counts
 
 

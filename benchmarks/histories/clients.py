@@ -207,11 +207,13 @@ class Client:
         request = _Request(OperationKind.CLOSE, "POST", path, {"till": till, "shift": shift, **body}, body)
         return self._send(request, operation, self._retry_timeout_s)
 
-    def import_products(self, lines: list[dict[str, Any]], *, retry: bool = True, twice: bool = False) -> Attempt:
-        """Create products by a batch. Its outcome is unknown as long as that of any line is."""
+    def import_products(
+        self, lines: list[dict[str, Any]], operation: str | None = None, *, retry: bool = True, twice: bool = False
+    ) -> Attempt:
+        """Create products by a batch, or repeat that `operation`. Its outcome is unknown while that of any line is."""
         body = {"lines": lines}
         request = _Request(OperationKind.IMPORT, "POST", "/batches/products", body, body, keyed=True)
-        return self._send_once_or_twice(request, self._new_id(), retry=retry, twice=twice)
+        return self._send_once_or_twice(request, operation or self._new_id(), retry=retry, twice=twice)
 
     def make_step(
         self,

@@ -23,6 +23,7 @@ if TYPE_CHECKING:
     from random import Random
 
     from benchmarks.histories.clients import Client, Server
+    from benchmarks.histories.histories import Attempt
 
 MAIN, BRANCH = LOCATIONS = ("main", "north")
 PLENTIFUL = {"name": "Pencil", "price": "3.37", "cost": "1.13"}
@@ -55,6 +56,7 @@ class Stockroom:
     supplier_id: str
     documents: deque[Document] = field(default_factory=lambda: deque(maxlen=3))
     imported: deque[tuple[str, int]] = field(default_factory=lambda: deque(maxlen=LINES_PER_IMPORT))
+    unfinished_imports: list[Attempt] = field(default_factory=list)
 
     def move_goods(self, client: Client, random: Random) -> None:
         """Do one random action of a clerk."""
@@ -102,10 +104,18 @@ class Stockroom:
             }
             for _ in range(LINES_PER_IMPORT)
         ]
-        told = client.import_products(lines, **_choose_sending(random)).response.get("lines") or ()
+        batch = client.import_products(lines, None, **_choose_sending(random))
+        if batch.outcome is not Outcome.OK:
+            self.unfinished_imports.append(batch)
+        told = batch.response.get("lines") or ()
         for line, one in zip(lines[: LINES_PER_IMPORT // 2], told, strict=False):
             if one["outcome"] == "created":
                 self.imported.append((one["product_id"], line["initial_quantity"]))
+
+    def finish_imports(self, client: Client) -> None:
+        """Repeat the batches that were given up. Recovery does not finish their drafts, so an audit would find them."""
+        for batch in self.unfinished_imports:
+            client.import_products(batch.request["lines"], batch.operation)
 
 
 def _choose_sending(random: Random) -> dict[str, bool]:
