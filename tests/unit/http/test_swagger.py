@@ -170,9 +170,7 @@ def test_every_operation_with_a_body_documents_it_and_what_is_refused_of_it(oper
     for name, operation in operations.items():
         bodies = [one for one in operation["all_parameters"] if one["in"] == "body"]
         expected = name.split()[0] in ("POST", "PUT", "PATCH") and not name.endswith(
-            ("/repeat", "/restoration", "/gift-cards", "/code", "/dispatch", "/test", "/resumption")(
-                "/repeat", "/restoration", "/gift-cards", "/code", "/dispatch", "/retry", "/resumption"
-            )
+            ("/repeat", "/restoration", "/gift-cards", "/code", "/dispatch", "/test", "/retry", "/resumption")
         )
         assert len(bodies) == expected, name
         if bodies:

@@ -18,11 +18,13 @@ import { VIEWS } from "./views.js";
 const t = texts("ui");
 
 function Office() {
-  const { session } = useSession();
+  const { session, shop } = useSession();
   const { parts, query } = useRoute();
   useLocation();
   const locations = useLoad(loadLocations, [session?.role]);
-  const allowed = VIEWS.filter((view) => may(view.needs) && (isChain() || !view.needsChain));
+  const allowed = VIEWS.filter(
+    (view) => may(view.needs) && (isChain() || !view.needsChain) && (!view.needsMail || shop?.sends_mail),
+  );
   const entry = parts.length ? allowed.find((view) => view.name === parts[0]) : allowed[0];
   const path = parts.join("/");
   const shownPath = useRef(path);

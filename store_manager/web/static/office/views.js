@@ -8,6 +8,7 @@
  * @property {string} name The first part of its routes, and the area of texts whose `title` the menu shows.
  * @property {Operation} needs
  * @property {boolean} [needsChain] A shop with one location does not have the view.
+ * @property {boolean} [needsMail] A store without a mail server does not have the view.
  * @property {() => Promise<{ View: ComponentType<Route> }>} load
  */
 
@@ -34,6 +35,7 @@ export const VIEWS = [
   { name: "staff", needs: "list_staff", load: () => import("./staff/view.js") },
   { name: "webhooks", needs: "list_webhooks", load: () => import("./webhooks/view.js") },
   { name: "changes", needs: "list_changes", load: () => import("./changes/view.js") },
+  { name: "mails", needs: "list_mails", needsMail: true, load: () => import("./mails/view.js") },
   { name: "settings", needs: "change_shop", load: () => import("./settings/view.js") },
   { name: "state", needs: "get_health", load: () => import("./state/view.js") },
 ];

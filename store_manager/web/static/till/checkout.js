@@ -133,8 +133,8 @@ async function refresh({ cart, connection }) {
   const reading = user_id ? connection.attempt(call("GET", "/users/{user_id}", { path: { user_id } })) : undefined;
   const [customer] = await Promise.all([reading, cart.check(), loadShop(), loadLocations()]);
   if (customer?.result) {
-    const { name, tax_exemption, exempt_from } = customer.result;
-    cart.setCustomer({ user_id: customer.result.user_id, name: name ?? "", tax_exemption, exempt_from });
+    const { name, email, tax_exemption, exempt_from } = customer.result;
+    cart.setCustomer({ user_id: customer.result.user_id, name: name ?? "", email, tax_exemption, exempt_from });
   }
   cart.reprice();
 }
@@ -174,6 +174,7 @@ async function submit(till, content, body) {
     id: till.partPaymentId || key,
     key,
     basketId: till.cart.basket.id,
+    email: till.cart.basket.customer?.email,
     state: "waiting",
     isUnprinted: content.slip.cards.length > 0,
   };

@@ -8,6 +8,7 @@ import { Action } from "../ui/notice.js";
 import { Fragment, h } from "../ui/preact.js";
 import { language, texts } from "../ui/texts.js";
 import { focusField } from "./input-guards.js";
+import { MailLastReceipt } from "./mail.js";
 
 /** @import {Sale} from "./offline/outbox.js" */
 
@@ -121,6 +122,7 @@ export function LastSale({ till, sale }) {
       !hasReceipt &&
         slip.cards.length === 0 &&
         h("button", { type: "button", class: "quiet", onClick: () => print() }, t("print_slip")),
+      h(MailLastReceipt, { till, sale }),
     ),
   );
 }

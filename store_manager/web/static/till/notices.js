@@ -10,6 +10,7 @@ import { useSession } from "../ui/session.js";
 import { tillLabel, tillName } from "../ui/shop-names.js";
 import { texts } from "../ui/texts.js";
 import { SlipLines } from "./last-sale.js";
+import { RefusedMails } from "./mail.js";
 import { confirmGivingBack, listTenders } from "./payment-step.js";
 
 /** @typedef {{till: import("./till.js").Till}} Props */
@@ -129,6 +130,7 @@ export function Notices({ till }) {
     "div",
     { class: "notices" },
     h(Waiting, { till }),
+    h(RefusedMails, { till }),
     [...till.outbox.refused, ...till.outbox.differing].map((sale) => h(Unsettled, { key: sale.id, till, sale })),
     till.may("make_sale") &&
       !till.cart.isPaying && [

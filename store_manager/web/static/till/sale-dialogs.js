@@ -53,8 +53,8 @@ export function CustomerDialog({ till, onClose, onReserve, location = till.locat
       }),
     );
   /** @param {import("../ui/api.js").Schema<"User">} user */
-  function choose({ user_id, name, tax_exemption, exempt_from }) {
-    cart.setCustomer({ user_id, name: name ?? "", tax_exemption, exempt_from });
+  function choose({ user_id, name, email, tax_exemption, exempt_from }) {
+    cart.setCustomer({ user_id, name: name ?? "", email, tax_exemption, exempt_from });
     setTyped("");
     setAdding(false);
   }

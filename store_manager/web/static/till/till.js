@@ -13,6 +13,7 @@ import { texts } from "../ui/texts.js";
 import { EMPTY } from "./basket/basket.js";
 import { Cart } from "./basket/cart.js";
 import { readBasketOfOrder } from "./basket/order-basket.js";
+import { sendWaitingMails } from "./mail.js";
 import { confirmLeavingCard } from "./new-code.js";
 import { Connection } from "./offline/connection.js";
 import { CatalogueCopy } from "./offline/copy.js";
@@ -225,6 +226,7 @@ export class Till {
     const send = async () => {
       const [adoption] = await Promise.allSettled([adoptSales(localStorage, ROOT, this.outbox)]);
       await Promise.all([this.outbox.send(options), this.#readParked(), this.#followPartPayments()]);
+      await sendWaitingMails(this);
       return adoption.status === "fulfilled";
     };
     const sending = send().catch(() => false);

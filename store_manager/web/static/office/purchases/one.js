@@ -1,5 +1,6 @@
 // One purchase order: what has arrived, and the steps that it can take.
 
+import { MailPurchaseOrder } from "../../shared/mail.js";
 import { printPurchaseOrder } from "../../shared/orders/printing.js";
 import { call, callOnce, Refused } from "../../ui/api.js";
 import { confirm } from "../../ui/dialog.js";
@@ -116,6 +117,7 @@ export function OneOrder({ order, reload }) {
           may("close_purchase_order") &&
           h("button", { type: "button", class: "danger", onClick: () => setClosing(true) }, closing),
       ),
+      has("DISPATCH") && h(MailPurchaseOrder, { order }),
     ),
     table({
       label: shared("lines"),

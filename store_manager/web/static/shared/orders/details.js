@@ -7,6 +7,7 @@ import { may, shop } from "../../ui/session.js";
 import { signedBy, tillName } from "../../ui/shop-names.js";
 import { table } from "../../ui/table.js";
 import { language, texts } from "../../ui/texts.js";
+import { MailReceipt, mayMail, useMails } from "../mail.js";
 import { priceText } from "../measures.js";
 import { decimalOf, figures, methodName, nameUnits, unitsOf } from "./labels.js";
 import { PaperChoice, printReceipt } from "./printing.js";
@@ -92,7 +93,9 @@ function drawTotals(order) {
 }
 
 /** @param {{ order: Order }} props */
-function Entries({ order: { order_id, entries, currency } }) {
+function Entries({ order }) {
+  const { order_id, entries, currency } = order;
+  const mails = useMails(order_id);
   const [buyer, setBuyer] = useState("");
   const id = useId();
   /** @param {Event} event */
@@ -131,8 +134,14 @@ function Entries({ order: { order_id, entries, currency } }) {
         { title: t("entry"), cell: describe },
         { title: t("amount"), isNumber: true, cell: (entry) => money(decimalOf(collected(entry)), currency) },
         may("print_receipt") && { title: t("receipt"), isNumber: true, cell: printButton },
+        mayMail("mail_receipt") && {
+          title: texts("mails")("mail"),
+          hasHiddenTitle: true,
+          cell: ({ number }) => h(MailReceipt, { order, entry: number, onSent: mails.reload }),
+        },
       ],
     }),
+    mails.list,
     may("print_receipt") && [
       h(
         "div",
