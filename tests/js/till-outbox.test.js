@@ -4,6 +4,7 @@ import { setImmediate } from "node:timers/promises";
 import { Connection } from "../../store_manager/web/static/till/offline/connection.js";
 import { adoptSales } from "../../store_manager/web/static/till/offline/former-page.js";
 import { Outbox } from "../../store_manager/web/static/till/offline/outbox.js";
+import { sendMails } from "../../store_manager/web/static/till/offline/receipt-mails.js";
 
 const BOOKED = { order: { order_id: "o", number: "AAAA-BBBB", total: "10.00" } };
 const SILENCE = {};
@@ -111,4 +112,26 @@ test("a sale of the former page stays there until the outbox has it on disk", as
   const outbox = tab(memory());
   await adoptSales(storage, "", outbox);
   assert.deepEqual([Object.keys(storage), outbox.waiting[0].body.expected_total], [[], "8.70"]);
+});
+
+test("a request for e-mail follows its sale, and stays on disk until the server has accepted it", async () => {
+  const outbox = tab(memory(), ...Array(25).fill(BOOKED));
+  const mail = { key: "m", body: { to: "jd@example.ca" } };
+  const outcomes = [SILENCE, refused(401, "LOCKED"), refused(409, "TOO_MANY_MAILS"), { result: {} }];
+  const keys = [];
+  const send = () => sendMails(outbox, async (_, { key }) => keys.push(key) && outcomes.shift());
+  for (let id = 10; id < 35; id++) {
+    await outbox.keep(sale(String(id)));
+  }
+  await outbox.replaceMail("10", undefined, mail);
+  await send();
+  assert.deepEqual(keys, []);
+  await outbox.send();
+  for (let round = 0; round < 4; round++) {
+    await send();
+  }
+  assert.deepEqual([keys, outbox.sales[0].mail.problem], [["m", "m", "m"], "TOO_MANY_MAILS"]);
+  await outbox.replaceMail("10", "m", mail);
+  await send();
+  assert.deepEqual([outbox.sales[0].id, outbox.sales[0].mail], ["10", undefined]);
 });

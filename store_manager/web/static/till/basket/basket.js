@@ -17,7 +17,7 @@ import { price } from "./pricing.js";
  * @property {string[]} [orderTaxes] Only for a line of an order that is being changed, which keeps its price and taxes.
  *
  * @typedef {{percent?: string, amount?: string, lineId?: number, reason: string}} Discount
- * @typedef {{user_id: string, name: string, tax_exemption?: string | null, exempt_from?: string | null}} Customer
+ * @typedef {{user_id: string, name: string, email?: string | null, tax_exemption?: string | null, exempt_from?: string | null}} Customer
  * @typedef {{code: string, amount: string}} CardLoad
  *
  * @typedef {object} ChangedOrder The order that a basket changes, with the lines and terms that it has now.

@@ -26,6 +26,8 @@ import { sendFormer } from "./former-page.js";
  * @property {import("./former-page.js").FormerSale} [former]
  * @property {boolean} [isUnprinted] The slip has the code of a gift card, which the customer does not have yet.
  * @property {string} [problem]
+ * @property {string | null} [email] The address of its customer, until the sale is booked.
+ * @property {import("./receipt-mails.js").WaitingMail} [mail]
  * @property {Booked} [order]
  */
 
@@ -120,6 +122,14 @@ export class Outbox {
   }
 
   /**
+   * Set or remove the request to e-mail a sale's receipt, unless another request has replaced the one with `key`.
+   * @param {string} id @param {string | undefined} key @param {Sale["mail"]} mail
+   */
+  async replaceMail(id, key, mail) {
+    await this.#update(id, (sale) => (sale && (!sale.mail || sale.mail.key === key) ? { ...sale, mail } : sale));
+  }
+
+  /**
    * Store a sale and send it while the clerk waits. Return the refusal if nothing was sold; otherwise the sale is booked
    * or waits on disk. Throws what `keep` throws, with nothing sent.
    * @param {Sale} sale
@@ -166,7 +176,7 @@ export class Outbox {
       }
     }
     const done = this.sales.filter(
-      (sale) => sale.state === "booked" && !sale.isUnprinted && !this.differing.includes(sale),
+      (sale) => sale.state === "booked" && !sale.isUnprinted && !sale.mail && !this.differing.includes(sale),
     );
     for (const { id } of done.slice(0, -BOOKED_KEPT)) {
       await this.#update(id, () => undefined);
@@ -220,4 +230,9 @@ export class Outbox {
  * @param {Booked} order
  * @returns {Partial<Sale>}
  */
-const booked = ({ order_id, number, total }) => ({ state: "booked", body: {}, order: { order_id, number, total } });
+const booked = ({ order_id, number, total }) => ({
+  state: "booked",
+  body: {},
+  email: null,
+  order: { order_id, number, total },
+});
