@@ -177,7 +177,9 @@ def test_every_operation_with_a_body_documents_it_and_what_is_refused_of_it(oper
             assert {"413", "415"} <= set(operation["responses"]), name
             if not name.endswith(("/spreadsheets", "/photo")):  # they take a file
                 assert bodies[0]["schema"]["$ref"].startswith("#/definitions/"), name
-            is_optional = re.fullmatch("POST .*/(payment|fulfilment|cancellations|review|voids|.*_id./closing)", name)
+            is_optional = re.fullmatch(
+                "POST .*/(mails|payment|fulfilment|cancellations|review|voids|.*_id./closing)", name
+            )
             assert bodies[0]["required"] == (not is_optional), name
 
 
