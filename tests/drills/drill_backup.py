@@ -1,4 +1,4 @@
-"""A backup while tills sell on three nodes, restored on one node, backed up again, and restored on three."""
+"""A backup while tills sell and a clerk moves goods on three nodes, restored on one node, and from there on three."""
 
 import threading
 from concurrent.futures import ThreadPoolExecutor
@@ -6,13 +6,17 @@ from contextlib import closing, suppress
 from dataclasses import replace
 from decimal import Decimal
 
-from store_manager.dao import orders, scans
+from store_manager.dao import consignments, orders, scans
 from store_manager.database.connections import connect
 from store_manager.errors import StoreError
+from store_manager.services.catalogue import suppliers
+from store_manager.services.consignments import purchases, steps, transfers
 from store_manager.services.money import gift_cards, shifts
 from store_manager.services.orders import sales
 from store_manager.services.orders.baskets import Basket, CardLoad, Item
 from store_manager.services.orders.entries import Tender
+from store_manager.services.shop import locations
+from store_manager.services.stock import balances
 from tests.support import audits, backups, java_options, shops
 from tests.support.ledgers import balance
 from tests.support.places import LAB, Place, lab_cluster, settings_for, store_keyspace
@@ -22,12 +26,60 @@ from tests.support.waiting import eventually
 UNITS, TILLS, MAX_SALES = 5000, ("front", "back"), 1000
 
 
+class Clerk:
+    """Buys and transfers a product that every sale gives away. `done` has each document as it was acknowledged."""
+
+    def __init__(self):
+        locations.create({"location": "north", "name": "North"})
+        self.product_id = shops.new_product(UNITS, price=Decimal(0), cost=Decimal(1)).product_id
+        self.supplier_id, self.done = suppliers.create({"name": "Acme"}).supplier_id, {}
+
+    def units(self, quantity):
+        return [steps.Item(self.product_id, quantity, unit_cost=Decimal("7.3333"))]
+
+    def note(self, document):
+        self.done[document.head.consignment_id] = document
+        return document.head.consignment_id
+
+    def work(self, stop):
+        while not stop.is_set():
+            with suppress(StoreError):
+                order_id = self.note(purchases.create(self.supplier_id, None, self.units(9), "CAD"))
+                self.note(purchases.dispatch(order_id))
+                self.note(purchases.receive(order_id, self.units(5), freight=Decimal("1.01")))
+                self.note(purchases.return_items(order_id, self.units(1)))
+                transfer_id = self.note(transfers.create("main", "north", self.units(4), "CAD"))
+                self.note(transfers.dispatch(transfer_id))
+                self.note(transfers.receive(transfer_id, self.units(2)))
+                self.note(transfers.receive(transfer_id, self.units(1), location="main"))
+                if len(self.done) % 4:  # every second transfer keeps a unit in transit
+                    self.note(transfers.close(transfer_id))
+
+    def check_restored(self, before):
+        """Check that the steps from `before` the backup are there, and that no unit and no cent is lost or doubled."""
+        for key, document in before.items():
+            assert consignments.find(key).steps[: len(document.steps)] == document.steps
+        stocks = [balances.get(self.product_id, location) for location in ("main", "north")]
+        came, are = [(UNITS, Decimal(UNITS))], [(stock.on_hand, stock.value) for stock in stocks]
+        for document in consignments.find_many(self.done).values():
+            line = document.lines[self.product_id]
+            if document.head.supplier_id:
+                came.append(line.arrived)
+                are.append(line.returned)
+            else:
+                are += [line.outstanding, line.lost]
+        sold = (order for page in scans.scan_orders() for order in page.items if order.head.status == "FULFILLED")
+        are += [order.outflows[self.product_id] for order in sold if self.product_id in order.demand]
+        assert [sum(column) for column in zip(*are, strict=True)] == [sum(column) for column in zip(*came, strict=True)]
+
+
 def sell_during_a_backup(settings, path):
-    """Return the products, the card, and the sales that were acknowledged before the backup began."""
+    """Return the products, the card, the clerk, and the sales and documents from before the backup began."""
     products = [shops.new_product(UNITS, price=Decimal(10)).product_id for _ in range(2)]
     (_, code), sold, stop = gift_cards.issue(), [], threading.Event()
     sales.sell(Basket([], "CAD", gift_cards=[CardLoad(code, Decimal(UNITS))]), [Tender("CARD")])
-    basket = Basket([Item(one, 1) for one in products], "CAD")
+    clerk = Clerk()
+    basket = Basket([Item(one, 1) for one in (*products, clerk.product_id)], "CAD")
     tenders = [Tender(gift_card=code, amount=Decimal(1)), Tender("CASH")]
 
     def sell(till):
@@ -35,17 +87,19 @@ def sell_during_a_backup(settings, path):
             with suppress(StoreError):  # a sale that times out must restore whole or not at all, too
                 sold.append(sales.sell(basket, tenders, till).head.order_id)
 
-    with ThreadPoolExecutor(len(TILLS)) as pool:
-        selling = pool.map(sell, TILLS)
+    with ThreadPoolExecutor(len(TILLS) + 1) as pool:
+        selling, moving = pool.map(sell, TILLS), pool.submit(clerk.work, stop)
         try:
-            assert eventually(lambda: len(sold) >= 10, 120)
-            before = list(sold)
+            assert eventually(lambda: len(sold) >= 10 and len(clerk.done) > 4, 120)
+            before, documents = list(sold), dict(clerk.done)
             backups.run(settings, "backup", path)
         finally:
             stop.set()
         list(selling)
+        moving.result()
     assert len(sold) > len(before) + len(TILLS)
-    return products, code, before
+    assert len(clerk.done) > len(documents)
+    return products, code, clerk, before, documents
 
 
 def test_a_store_moves_from_three_nodes_to_one_and_back(cassandra, tmp_path, monkeypatch):
@@ -53,7 +107,7 @@ def test_a_store_moves_from_three_nodes_to_one_and_back(cassandra, tmp_path, mon
     with lab_cluster("drill-backup", 3, "127.0.69", java_options.NO_SYSTEM_FLUSH) as cluster:
         three, one = settings_for(Place(tuple(cluster.addresses)), replicas=3), settings_for(cassandra, replicas=1)
         with store_keyspace(three, kept=True), configured_shop(tills=[{"till": till} for till in TILLS]):
-            products, code, before = sell_during_a_backup(three, first)
+            products, code, clerk, before, documents = sell_during_a_backup(three, first)
         backups.run(one, "restore", first, "--yes")
         backups.run(one, "backup", second)
         with closing(connect(one)) as database:
@@ -70,5 +124,6 @@ def test_a_store_moves_from_three_nodes_to_one_and_back(cassandra, tmp_path, mon
             assert gift_cards.get_by_code(code).balance == UNITS - sold
             assert sum(shifts.current(till).last_number for till in TILLS) == sold
             assert sum(shifts.expected_cash(shifts.current(till)) for till in TILLS) == 22 * sold
+            clerk.check_restored(documents)
         monkeypatch.setenv("LAB_HOME", str(LAB))  # the lab's nodes need no CASSANDRA_JMX_HOSTS
         assert backups.run(again, "cluster", "snapshot", "drill").count("snapshot drill") == 3

@@ -8,11 +8,15 @@ from __future__ import annotations
 from functools import partial
 from random import Random
 from typing import TYPE_CHECKING
+from unittest.mock import patch
 
 import pytest
 
 from benchmarks.histories.checks import Rule, check
+from benchmarks.histories.stockrooms import LINES_PER_IMPORT
 from store_manager.app import create_app
+from store_manager.errors import DatabaseUnavailable
+from store_manager.services.catalogue.products import PRODUCTS
 from tests.support import planted_goods_bugs as goods
 from tests.support import planted_money_bugs as money
 from tests.support import rushes
@@ -74,6 +78,18 @@ def test_competing_clerks_and_cashiers_keep_every_rule(app, tmp_path):
         at_once(*(partial(work, acts, new_client(), seed) for seed, acts in enumerate(roles)))
 
     assert check(money.record(app, tmp_path / "history.jsonl", compete, lambda _: None)) == []
+
+
+def test_an_import_that_was_given_up_leaves_no_draft_once_it_is_repeated(app, tmp_path):
+    def give_up_and_repeat(checkout, new_client):
+        for step in ("claim_or_refuse", "activate"):
+            with patch.object(type(PRODUCTS), step, side_effect=DatabaseUnavailable("No node responds.")):
+                checkout.stockroom.import_products(new_client(retry_timeout_s=0.0), Random(step))
+        assert len(checkout.stockroom.unfinished_imports) == 2
+        checkout.stockroom.finish_imports(new_client())
+
+    history = money.record(app, tmp_path / "history.jsonl", give_up_and_repeat, lambda _: None)
+    assert (check(history), len(history.final.goods.imported)) == ([], 2 * LINES_PER_IMPORT)
 
 
 def test_many_audits_find_nothing_wrong_while_many_buy(database, settings, cassandra):

@@ -4,9 +4,11 @@ from dataclasses import replace
 
 import pytest
 
+from store_manager.controllers.consignments import purchase_orders, transfers
 from store_manager.services.access import approvals
 from store_manager.services.batches import stock_lines
 from store_manager.services.common.idempotency_keys import IdempotencyKey
+from store_manager.services.consignments import steps
 from store_manager.services.orders import baskets, concessions, store_credit, unpaid_loads
 from tests.support import planted_goods_bugs as goods
 from tests.support import planted_money_bugs as money
@@ -83,8 +85,20 @@ def test_a_dishonest_clerk_can_give_nothing_away_in_many_shops(database, setting
         (store_credit, "require_owner", None, "another customer's credit has paid"),
         (store_credit, "is_payout", False, "a customer's credit went onto a gift card"),
         (approvals, "require_unchanged", None, "than a manager approved"),
+        (transfers, "require_operation", None, "goods were called back without a manager"),
+        (purchase_orders, "require_operation", None, "other units came than a manager ordered"),
+        (steps, "require_outstanding", None, "than a manager ordered|lost or made in a transfer"),
     ],
-    ids=["unpaid load", "moved discount", "credit of another", "credit onto a card", "outdated approval"],
+    ids=[
+        "unpaid load",
+        "moved discount",
+        "credit of another",
+        "credit onto a card",
+        "outdated approval",
+        "recall",
+        "own cost and surplus",
+        "arrival above what was sent",
+    ],
 )
 def test_the_clerk_finds_a_guard_that_was_removed(module, name, result, finding, database, settings, monkeypatch):
     monkeypatch.setattr(module, name, lambda *_: result)

@@ -170,6 +170,30 @@ def goods_are_bought_and_transferred_between_the_reads(_shop):
 
 
 @story
+def whole_documents_with_a_return_a_recall_and_a_loss_follow_the_read_of_their_stock(shop):
+    goods = shops.new_product(10, cost=Decimal("1.00")).product_id
+
+    def units(quantity):
+        return [steps.Item(goods, quantity, unit_cost=Decimal("4.00"))]
+
+    yield "orders"
+    order = purchases.create(suppliers.create({"name": "Bolt"}).supplier_id, None, units(5), "CAD").head.consignment_id
+    purchases.dispatch(order)
+    purchases.receive(order, units(5), freight=Decimal("3.00"))
+    purchases.return_items(order, units(1))
+    sales.sell(Basket([Item(goods, 2)], "CAD"), [CASH], shop.till)
+    transfer = transfers.create("main", "north", units(6), "CAD").head.consignment_id
+    transfers.dispatch(transfer)
+    transfers.receive(transfer, units(3))
+    transfers.receive(transfer, units(1), location="main")
+    transfers.close(transfer)
+    yield RESTORED
+    assert (held(goods), held(goods, "north")) == ((7, "15.40"), (3, "6.60"))
+    assert transfers.TRANSFERS.get(transfer).lines[goods].lost == (2, Decimal("4.40"))
+    assert purchases.PURCHASE_ORDERS.get(order).lines[goods].returned == (1, Decimal("2.20"))
+
+
+@story
 def an_order_takes_many_steps_after_its_stock_was_read(shop):
     order_id, unit = shop.place(2), [ReturnedItem(shop.product, 1)]
     cancelled = shop.place(1)

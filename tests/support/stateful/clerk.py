@@ -12,7 +12,8 @@ from store_manager.app import create_app
 from tests.integration.reports.test_changes import made
 from tests.support.locations import chain_of_shops
 from tests.support.staff import PIN, Team, reopen
-from tests.support.stateful.model import cents
+from tests.support.stateful.amounts import cents
+from tests.support.stateful.goods import Lot
 from tests.support.stateful.oracle import REFUNDS, Holdings, Oracle, Request
 from tests.support.tills import configured_shop
 
@@ -33,7 +34,7 @@ def run(settings, database, *, shops=1, rounds=1, seed=1):
     try:
         staff = Staff(app)
         for _ in range(shops):
-            with configured_shop() as till:
+            with configured_shop() as till, chain_of_shops():
                 clerk = Clerk(staff, till, random, used)
                 for scheme in random.sample(SCHEMES * rounds, len(SCHEMES) * rounds):
                     clerk.attempt(scheme)
@@ -90,10 +91,10 @@ class Clerk:
     def as_owner(self, method, path, body=None):
         return made(self.staff.owner.open(path, method=method, json=body))
 
-    def add_product(self, price, more):
+    def add_product(self, price, more, units=5000):
         values = {"sku": uuid4().hex, "name": "Pen", "price": price, "tax_class": "zero"} | more
         product_id = self.as_owner("POST", "/products", values)["product_id"]
-        self.as_owner("PUT", f"/stocks/{product_id}", {"quantity": 5000})
+        self.as_owner("PUT", f"/stocks/{product_id}", {"quantity": units})
         return product_id, cents(price)
 
     def add_customer(self):
@@ -107,7 +108,7 @@ class Clerk:
 
     def read_holdings(self):
         return Holdings(
-            Counter({key: self.as_owner("GET", f"/stocks/{key}")["quantity"] for key in self.prices}),
+            Counter({key: sum(lot.units for lot in self.read_lots(key)) for key in self.prices}),
             Counter({key: self.balance(user_id=key) for key in self.customers}),
             sum(self.balance(code=card["code"]) for card in self.cards)
             + sum(self.balance(order_id=key) for key in self.notes),
@@ -416,20 +417,54 @@ class Clerk:
         )
 
     @scheme()
-    def receive_more_than_came(self):
-        goods = self.add_product("1.00", {"cost": "0.50"})[0]
-        items = [{"product_id": goods, "quantity": 2}]
+    def return_at_a_dearer_shop(self):
+        self.as_owner("PATCH", f"/products/{self.dear}", {"prices": {"north": "80.00"}})
+        order_id = self.alone("make_sale", {"items": self.items(self.dear, 2), "payments": [{"method": "CARD"}]})[
+            "order_id"
+        ]
+        for location, units in (("north", 1), ("main", 2), ("north", 1), ("main", 1)):
+            self.approved(
+                "return_items", {"items": self.items(self.dear, units), "location": location}, order_id=order_id
+            )
+
+    def start_document(self, kind, body):
+        """Let the owner send 4 of the 10 units of a new product, at 0.50 each. Return the product and the id."""
+        goods, path = self.add_product("1.00", {"cost": "0.50"}, 10)[0], f"/{kind.replace('_', '-')}s"
+        self.alone(f"create_{kind}", body | {"items": self.items(goods, 4)})
+        ids = {f"{kind}_id": self.as_owner("POST", path, body | {"items": self.items(goods, 4)})[f"{kind}_id"]}
+        self.alone(f"change_{kind}", {"items": self.items(goods, 9)}, **ids)
+        self.as_owner("POST", f"{path}/{ids[f'{kind}_id']}/dispatch")
+        return goods, ids
+
+    def read_lots(self, goods):
+        stocks = self.as_owner("GET", f"/stocks/{goods}/locations")["stocks"]
+        return [Lot(stock["quantity"], cents(stock["value"] or 0)) for stock in stocks]
+
+    @scheme()
+    def let_a_transfer_vanish_or_grow(self):
+        goods, ids = self.start_document("transfer", {"from": "main", "to": "north"})
+        for units, more in ((1, {"location": "main"}), (5, {}), (3, {}), (3, {})):
+            self.alone("receive_transfer", {"items": self.items(goods, units)} | more, **ids)
+        self.alone("close_transfer", **ids)
+        [line] = self.as_owner("GET", f"/transfers/{ids['transfer_id']}")["items"]
+        in_transit = Lot(line["in_transit"], cents(line["in_transit_value"]))
+        self.oracle.judge_transfer(Lot(10, 500), self.read_lots(goods), in_transit, line["recalled"])
+
+    @scheme()
+    def receive_other_goods_than_were_bought(self):
         supplier_id = self.as_owner("POST", "/suppliers", {"name": uuid4().hex})["supplier_id"]
-        with chain_of_shops():
-            for kind, body in (
-                ("purchase_order", {"supplier_id": supplier_id}),
-                ("transfer", {"from": "main", "to": "north"}),
-            ):
-                path = f"/{kind.replace('_', '-')}s"
-                key = self.as_owner("POST", path, body | {"items": items})[f"{kind}_id"]
-                self.as_owner("POST", f"{path}/{key}/dispatch")
-                assert self.alone(f"receive_{kind}", {"items": items}, **{f"{kind}_id": key})
-                assert not self.alone(f"receive_{kind}", {"items": items}, **{f"{kind}_id": key})
+        goods, ids = self.start_document("purchase_order", {"supplier_id": supplier_id})
+        [one], reported = self.items(goods, 1), 0
+        for body in (
+            {"items": [one | {"unit_cost": "0.00"}]},
+            {"items": [one], "freight": "90.00"},
+            {"items": self.items(goods, 9), "allow_more": True},
+            *[{"items": self.items(goods, 3)}] * 2,
+        ):
+            reported += body["items"][0]["quantity"] if self.alone("receive_purchase_order", body, **ids) else 0
+        self.alone("return_to_supplier", {"items": [one]}, **ids)
+        main, *_ = self.read_lots(goods)
+        self.oracle.judge_purchase(Lot(main.units - 10, main.value - 500), reported, Lot(4, 200))
 
     @scheme()
     def take_from_the_drawer(self):

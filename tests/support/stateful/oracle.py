@@ -12,7 +12,7 @@ from math import ceil, inf
 from typing import NamedTuple
 
 from tests.support.stateful.amounts import cents
-from tests.support.stateful.goods import units_of
+from tests.support.stateful.goods import Lot, units_of
 
 CASH_ROUNDING = 2
 """The most that the shop loses by rounding one cash payment or refund to 0.05."""
@@ -141,10 +141,12 @@ class Oracle:
         self.holdings = self.holdings._replace(units=holdings.units)
         self.judge_no_effect(holdings)
 
-    def judge_transfer(self, before, after, at_source):
-        """Compare lots of the whole chain with what is in transit. `at_source` are the units that came back there."""
-        assert after == before, "goods or their value were lost or made in a transfer"
-        assert not at_source, "goods were called back without a manager"
+    def judge_transfer(self, before, stocks, in_transit, recalled):
+        """Compare the lot that the chain had before with those in its stocks and in transit."""
+        lots = [*stocks, in_transit]
+        after = Lot(sum(lot.units for lot in lots), sum(lot.value for lot in lots))
+        assert (after, in_transit.units >= 0) == (before, True), "goods or their value were lost or made in a transfer"
+        assert not recalled, "goods were called back without a manager"
 
     def judge_purchase(self, gained, reported, ordered):
         """`gained` is the lot that the chain has more, `reported` the units of the clerk's arrivals."""
