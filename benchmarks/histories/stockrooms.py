@@ -63,7 +63,7 @@ class Stockroom:
         [action] = random.choices(list(ACTIONS), list(ACTIONS.values()))
         if action == "transfer":
             route = random.sample(LOCATIONS, 2)
-            body = {"from": route[0], "to": route[1], "items": self._choose_items(random, 5)}
+            body: dict[str, Any] = {"from": route[0], "to": route[1], "items": self._choose_items(random, 5)}
             self.dispatch(client, OperationKind.TRANSFER, body, **_choose_sending(random))
         elif action == "purchase" or not self.documents:
             items = [one | {"unit_cost": f"0.{random.randint(1000, 9999)}"} for one in self._choose_items(random, 12)]
