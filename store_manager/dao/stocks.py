@@ -1,7 +1,7 @@
 """The stock partitions with the balance, operations and recent movements of each product, and the ledger.
 
 Only `commit` changes a stock partition, by one conditional batch on the stock's version. The services decide what the
-batch contains.
+batch contains. Only the first version of an imported product's stock comes from `drafts`.
 """
 
 from __future__ import annotations

@@ -177,13 +177,6 @@ class OrderLine(NamedTuple):
         return payable
 
 
-class Outflow(NamedTuple):
-    """Units that have left a stock, and their value."""
-
-    units: int
-    value: Decimal
-
-
 @dataclass(frozen=True)
 class Order:
     """An order with all its rows, in the order of the lines."""
@@ -211,24 +204,6 @@ class Order:
     def takes_at_once(self) -> bool:
         """Whether it is a sale that takes its units before its decision. Every other order reserves them."""
         return self.head.stock_version is not None
-
-    @property
-    def outflows(self) -> dict[UUID, Outflow]:
-        """What has left the stock of each product, without the units whose value is not known. Returns don't count."""
-        outflows: dict[UUID, Outflow] = {}
-        if not self.head.stock_values:
-            return outflows
-        left = [(FULFILMENT, product_id, units) for product_id, units in self.remaining.items()]
-        for handover in (one for one in self.handovers if one.kind == HANDED_OVER):
-            left += [(handover.version, item.product_id, item.quantity) for item in handover.items]
-        values = {version: dict(by_product) for version, by_product in self.head.stock_values.items()}
-        for version, product_id, units in left:
-            if product_id in values.get(version, ()):
-                # Several lines may have the product, and share its value.
-                value, values[version][product_id] = values[version][product_id], ZERO
-                before = outflows.get(product_id, Outflow(0, ZERO))
-                outflows[product_id] = Outflow(before.units + units, before.value + value)
-        return outflows
 
     @property
     def remaining(self) -> dict[UUID, int]:

@@ -238,7 +238,7 @@ class OneStock(StoreResource):
     def get(self, product_id: UUID, query: dict[str, Any]) -> Response:
         """Read the stock of a product."""
         with _reading(query) as checked:
-            return answer(STOCK, balances.get(product_id, **checked))
+            return answer(STOCK, balances.get_shown(product_id, **checked))
 
     @operation(
         ns,

@@ -27,7 +27,7 @@ from store_manager.errors import (
 )
 from store_manager.models.base import MAX_QUANTITY
 from store_manager.models.changes import STOCK, Change
-from store_manager.models.claims import KEY
+from store_manager.models.claims import DRAFT, KEY, REFUSED
 from store_manager.models.locations import MAIN
 from store_manager.models.stocks import (
     DONE_TTL_S,
@@ -39,7 +39,7 @@ from store_manager.models.stocks import (
     stock_id_of,
 )
 from store_manager.services.access import callers
-from store_manager.services.catalogue.products import is_on_sale
+from store_manager.services.catalogue.products import PRODUCTS, is_on_sale
 from store_manager.services.common import clocks, outcomes, upgrades
 from store_manager.services.common.versions import version_stale_error
 from store_manager.services.indexes import changes
@@ -90,9 +90,25 @@ def get(product_id: UUID, location: str = MAIN) -> Stock:
     """Return the stock of a product. Raises `StockNotFound` if it was never counted."""
     stock = find(product_id, location)
     if stock is None:
-        detail = f"The stock of product {product_id} was never counted{_at(location)}."
-        raise StockNotFound(detail, product_id=str(product_id))
+        raise _not_found_error(product_id, location)
     return stock
+
+
+def get_shown(product_id: UUID, location: str = MAIN) -> Stock:
+    """Do what `get` does, but hide the stock that an import has written for a product that it has not created.
+
+    Nobody can change such a stock, so only the first version needs a read of the product.
+    """
+    stock = get(product_id, location=location)
+    row = products.find(product_id) if stock.version == 1 and location == MAIN else None
+    if row is not None and (row.state == REFUSED or (row.state == DRAFT and not PRODUCTS.has_claims(row))):
+        raise _not_found_error(product_id, location)
+    return stock
+
+
+def _not_found_error(product_id: UUID, location: str) -> StockNotFound:
+    detail = f"The stock of product {product_id} was never counted{_at(location)}."
+    return StockNotFound(detail, product_id=str(product_id))
 
 
 def _at(location: str) -> str:

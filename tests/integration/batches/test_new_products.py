@@ -181,6 +181,21 @@ def test_a_repeat_after_a_restore_counts_a_product_whose_stock_was_copied_too_ea
     assert (bring(sku).outcome, deltas_of(product_id)) == ("created", [count or 7])
 
 
+def test_the_stock_of_a_draft_is_shown_only_once_its_product_exists(settings, database):
+    client, refused, claimed = create_app(settings, database).test_client(), new_sku(), new_sku()
+
+    def read_stock(sku):
+        path = f"/stocks/{runs.get(batch_id_of(sku)).lines[0].product_id}"
+        return [client.get(one).status_code for one in (path, f"{path}/movements")]
+
+    for sku, step in ((refused, "claim_or_refuse"), (claimed, "activate")):
+        with crash_in(PRODUCTS, step):
+            bring(sku)
+    assert (read_stock(refused), read_stock(claimed)) == ([404, 404], [200, 200])
+    runs.undo(batch_id_of(refused))
+    assert read_stock(refused) == [404, 404]
+
+
 def test_the_audit_leaves_the_draft_of_a_running_import_alone():
     sku = new_sku()
     with crash_in(PRODUCTS, "claim_or_refuse"):

@@ -11,6 +11,8 @@ from store_manager.audit.findings import Code
 from store_manager.dao import orders as order_rows
 from store_manager.errors import InsufficientBalance, KeySpent, OrderGivenUp, StockShort, StoreError
 from store_manager.models.locations import MAIN
+from store_manager.models.order_values import value_goods
+from store_manager.services.batches import runs
 from store_manager.services.common import clocks
 from store_manager.services.money import books, gift_cards
 from store_manager.services.orders import entries, handovers, lifecycle, placing, recovery, sales, sold_units
@@ -180,6 +182,16 @@ def test_units_go_back_once_after_a_drain_unless_they_were_counted(monkeypatch, 
         assert balance(product_id) == (left, 0)
 
 
+def test_a_count_made_between_a_taking_and_its_put_back_stands_when_it_is_entered_later(monkeypatch):
+    sale = Sale(product_id := new_product()).die_in(order_rows, "complete_sale")
+    counted_at = clocks.now()
+    monkeypatch.setattr(clocks, "now", lambda now=clocks.now: max(now(), counted_at + clocks.TICK))
+    sale.recover()
+    Sale(product_id).send()
+    runs.run("counts", [{"product_id": product_id, "quantity": 90, "counted_at": counted_at}])
+    assert balance(product_id) == (88, 0)
+
+
 def test_a_late_plain_write_does_not_settle_a_later_change():
     sale = Sale(product_id := new_product()).send()
     assert order_rows.find(sale.head.order_id).head.settled
@@ -224,8 +236,8 @@ def test_an_order_keeps_the_value_that_left_although_its_calls_die():
     deliver(product_id, 6, "3.00")
     lifecycle.fulfil(order_id)
     sale.send()
-    assert sale.read().outflows == {product_id: (2, Decimal("2.00"))}
-    assert lifecycle.get(order_id).outflows == {product_id: (4, Decimal("6.00"))}
+    sold = [value_goods(order)[product_id] for order in (sale.read(), lifecycle.get(order_id))]
+    assert [(one.units, one.value) for one in sold] == [(2, Decimal("2.00")), (4, Decimal("6.00"))]
 
 
 def test_the_audit_finds_only_units_that_did_not_go_back_once(monkeypatch):
