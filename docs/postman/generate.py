@@ -265,6 +265,10 @@ FOLDERS: dict[str, tuple[Step, ...]] = {
             },
             checks=("answer.lines[0].outcome === 'created'",),
         ),
+        *(
+            Step(f"batch_{kind}", 200, query={"preview": "true"}, checks=("answer.lines.length === 1",))
+            for kind in ("suppliers", "purchases", "arrivals")
+        ),
         Step("list_batches", 200, query={"reference": "delivery 4711"}, checks=("answer.batches.length > 0",)),
         Step("get_batch", 200, path={"batch_id": "{{batch_id}}"}, checks=("answer.lines.length === 1",)),
         Step(
