@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Any
 
 from rich.console import Console
 
-from store_manager.spreadsheets.layout.kinds import HISTORY
+from store_manager.spreadsheets.layout.kinds import HISTORY, PURCHASES
 from store_manager.spreadsheets.sheets import Line, Sheet, name_rows
 
 if TYPE_CHECKING:
@@ -17,16 +17,17 @@ if TYPE_CHECKING:
 
 out = Console(highlight=False, soft_wrap=True, markup=False, emoji=False)
 
-_NAMING = ("sku", "barcode", "email", "phone", "number", "name", "code")
-_OF_NEW = ("name", "price", "category", "phone", "balance", "store_credit")
+_NAMING = ("sku", "barcode", "email", "phone", "number", "name", "code", "supplier")
+_OF_NEW = ("name", "price", "category", "phone", "balance", "store_credit", "status")
+_DOCUMENTS = {HISTORY: "sales and returns", PURCHASES: "orders"}
 _MAX_VALUE = 60
 
 
 def describe_file(sheet: Sheet, name: str, shown: int, surprises: list[Surprise]) -> None:
     """Say what surprises in a file, how it was read, which rows are skipped, and which cells are wrong."""
     details = [f"{count_rows(sheet.cells.count)} of {sheet.kind.name}"]
-    if sheet.kind.name == HISTORY:
-        details.append(f"{sheet.lines.count:,} sales and returns; below, each counts as its first row")
+    if documents := _DOCUMENTS.get(sheet.kind.name):
+        details.append(f"{sheet.lines.count:,} {documents}; below, each counts as its first row")
     if sheet.layout.program.name:
         details.append(f"exported by {sheet.layout.program.name}")
     if sheet.encoding and not sheet.encoding.startswith("utf"):
@@ -39,6 +40,12 @@ def describe_file(sheet: Sheet, name: str, shown: int, surprises: list[Surprise]
         out.print(f"Columns that are not read: {', '.join(unread)}")
     for note in sheet.notes():
         out.print(f"Note: {note}")
+    if sheet.new_locations:
+        out.print("To create the missing locations, add --create-locations")
+    _list_left_out(sheet, shown)
+
+
+def _list_left_out(sheet: Sheet, shown: int) -> None:
     skipped: dict[str, list[int]] = {}
     for one in sheet.skipped:
         skipped.setdefault(one.message, []).append(one.row)
@@ -75,6 +82,8 @@ def describe_outcome(sheet: Sheet, line: Line, done: runs.Line) -> str:
     """Return what becomes of a row, in one line."""
     key = next(key for key in _NAMING if key in line.values)
     name = "gift card" if key == "code" else line.values[key]  # a code is a secret
+    if "location" in line.values:
+        name = f"{name} at {line.values['location']}"
     if done.problem is not None:
         details = done.problem.details
         param = (details.get("errors") or [details])[0].get("param", key)
@@ -84,11 +93,13 @@ def describe_outcome(sheet: Sheet, line: Line, done: runs.Line) -> str:
         if after.get("open_price") and not after.get("price"):
             after = after | {"price": "open price"}
         values = [_show(after[field]) for field in _OF_NEW if field in after]
-        if "items" in line.values:
+        if "sold_at" in line.values:
             values = [line.values["sold_at"], count_rows(len(line.values["items"]))]
         stock = [f"{after['quantity']} in stock"] if "quantity" in after else []
+        stock += [f"{units} at {location}" for location, units in after.get("other_stocks", {}).items()]
+        stock += [f"{after['received']} received"] if after.get("received") else []
         return f"row {line.row} {name}: {', '.join(['new', *values, *stock])}"
-    changes = (f"{field} {_show(done.before[field])} -> {_show(value)}" for field, value in after.items())
+    changes = (f"{field} {_show(value)} -> {_show(after.get(field))}" for field, value in done.before.items())
     return f"row {line.row} {name}: {', '.join(changes)}"
 
 
@@ -98,4 +109,6 @@ def count_rows(rows: int) -> str:
 
 
 def _show(value: Any) -> str:
+    if isinstance(value, dict):
+        value = "; ".join(f"{key}: {one}" for key, one in value.items())
     return "(none)" if value is None else shorten(str(value), _MAX_VALUE, placeholder=" …")

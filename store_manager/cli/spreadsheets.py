@@ -6,8 +6,9 @@ import codecs
 import sys
 import time
 from collections import Counter
-from contextlib import closing, contextmanager
+from contextlib import ExitStack, closing, contextmanager
 from datetime import UTC
+from functools import partial
 from pathlib import Path
 from shlex import quote
 from typing import TYPE_CHECKING, Any
@@ -23,6 +24,7 @@ from store_manager.database import connections
 from store_manager.errors import Contended, DatabaseUnavailable, KeyInUse, SpreadsheetUnreadable
 from store_manager.http.fields import DECIMAL_PLACES
 from store_manager.models.batches import CHANGED, CREATED, REFUSED, UNCHANGED, UNKNOWN
+from store_manager.models.locations import MAIN
 from store_manager.money import decimal_places
 from store_manager.services.batches import runs
 from store_manager.services.batches.previews import COMPARED_KINDS, EXPECTED
@@ -30,6 +32,7 @@ from store_manager.services.catalogue import products
 from store_manager.services.common import texts
 from store_manager.services.customers import users
 from store_manager.services.indexes import former_words
+from store_manager.services.shop import locations, shop
 from store_manager.services.stock import stock_lists
 from store_manager.settings import load
 from store_manager.spreadsheets import corrections, imports, reading, surprises, writing
@@ -128,11 +131,21 @@ def _read_named(_context: click.Context, _option: click.Parameter, given: tuple[
     help="When the stock was counted, in the store's time: later sales stay. Implies --replace-stock.",
 )
 @click.option("--negative-as-zero", is_flag=True, help="Read negative counts as 0.")
+@click.option("--location", help="The location of the stock or goods, if the file names none; by default, main.")
+@click.option("--create-locations", is_flag=True, help="Create the locations that the file names and the store lacks.")
+@click.option("--supplier", help="The supplier of offers or of a purchase order, if the file names none.")
+@click.option(
+    "--orders",
+    type=click.Path(exists=True, dir_okay=False, path_type=Path),
+    help="A second file with a row for each purchase order, if FILE has only their lines.",
+)
+@click.option("--purchase-order", metavar="NUMBER", help="Book a delivery against this purchase order.")
+@click.option("--allow-more", is_flag=True, help="Accept more than that purchase order expects.")
 @click.option(
     "--refused", type=click.Path(dir_okay=False, path_type=Path), help="Write the rows to correct to this CSV file."
 )
 def import_(file: Path | None, *, preview: bool, undo: bool, yes: bool, show_all: bool, **options: Any) -> None:
-    """Import FILE (CSV, .xlsx, .xls or .ods): products, prices, costs, stock, deliveries, customers, sales, balances.
+    """Import FILE (CSV, .xlsx, .xls or .ods): products, prices, stock, suppliers, purchases, customers and more.
 
     First it shows what will change. The same file can be imported again after an interruption: nothing is done twice.
     It exits with 1 if a row is wrong or refused.
@@ -151,7 +164,8 @@ def import_(file: Path | None, *, preview: bool, undo: bool, yes: bool, show_all
         raise click.UsageError("--refused would overwrite FILE")
     if options["refused"] and options["refused"].suffix.lower() in (".xlsx", ".xls", ".ods"):
         raise click.UsageError("--refused writes CSV: name a .csv file")
-    with _connected(settings), _read(file, settings, options, may_ask=not yes) as sheet:
+    options["create_locations"] &= not undo
+    with _connected(settings), _read_with_locations(file, settings, options, preview=preview, yes=yes) as sheet:
         reference = options["reference"] or imports.reference_of(sheet, file.name)
         if undo:
             _undo(reference)
@@ -175,6 +189,28 @@ def import_(file: Path | None, *, preview: bool, undo: bool, yes: bool, show_all
         raise SystemExit(importer.is_incomplete)
 
 
+def _read_with_locations(file: Path, settings: Settings, options: dict[str, Any], *, preview: bool, yes: bool) -> Sheet:
+    """Read a file, after creating its locations if the user asks for that."""
+    sheet = _read(file, settings, options, may_ask=not yes)
+    if not (options["create_locations"] and sheet.new_locations):
+        return sheet
+    with sheet:
+        _create_locations(sheet.new_locations, preview=preview, yes=yes)
+    return _read(file, settings, options, may_ask=not yes)
+
+
+def _create_locations(names: dict[str, str], *, preview: bool, yes: bool) -> None:
+    """Create these locations. A preview ends here, because rows can't be compared with a location that is missing."""
+    out.print(f"New locations: {', '.join(f'{name} ({code})' for code, name in names.items())}")
+    if preview:
+        out.print("Nothing was created. The rows can be previewed once these locations exist.")
+        raise SystemExit(0)
+    if not yes:
+        click.confirm("Create them? A location can be closed later, but not deleted.", abort=True)
+    for code, name in names.items():
+        locations.create({"location": code, "name": name})
+
+
 def _name_again(file: Path, options: dict[str, Any]) -> str:
     """Return a file with the options that say how it is read."""
     words = [f"--{name}={options[name]}" for name in ("decimal", "encoding", "sheet") if options[name]]
@@ -187,8 +223,9 @@ def _read(file: Path, settings: Settings, options: dict[str, Any], *, may_ask: b
     target = imports.target_of(settings, check_line)
     while True:
         try:
-            with file.open("rb") as source, _progress("Reading the file", None):
-                return reading.read(source, target, hints=_hints_of(options, settings))
+            with file.open("rb") as source, ExitStack() as stack, _progress("Reading the file", None):
+                orders = options["orders"] and stack.enter_context(options["orders"].open("rb"))
+                return reading.read(source, target, hints=_hints_of(options, settings), orders=orders)
         except SpreadsheetUnreadable as error:
             if "columns" not in error.details:
                 raise
@@ -202,6 +239,7 @@ def _hints_of(options: dict[str, Any], settings: Settings) -> Hints:
         dates=options["dates"],
         counted_at=local and local.replace(tzinfo=settings.timezone).astimezone(UTC).replace(tzinfo=None),
         **{name: options[name] for name in ("kind", "encoding", "sheet", "named", "replace_stock", "negative_as_zero")},
+        **{name: options[name] for name in ("location", "supplier", "reference", "purchase_order", "allow_more")},
     )
 
 
@@ -238,7 +276,7 @@ class _Importer:
     @property
     def is_incomplete(self) -> bool:
         """Whether some rows are left, which is exit status 1."""
-        return bool(self._sheet.refused or self._sheet.incomplete or self._counts[REFUSED] or self._counts[UNKNOWN])
+        return bool(self._sheet.refused or self._sheet.incomplete or self._refusals or self._counts[UNKNOWN])
 
     def preview(self) -> None:
         """Show what would become of each row. What was sent before is not looked at again."""
@@ -298,9 +336,9 @@ class _Importer:
         return given
 
     def _send(self, piece: int, given: list[dict[str, Any]], *, preview: bool = False) -> Batch:
-        """Send a piece until each of its rows has an outcome, or `PATIENCE_S` are over."""
+        """Send a piece until each of its rows has an outcome, or none has got one for `PATIENCE_S`."""
         kind = self._sheet.kind.batch_kind
-        end = time.monotonic() + PATIENCE_S
+        end, left = time.monotonic() + PATIENCE_S, len(given)
         while True:
             try:
                 batch = runs.run(
@@ -311,7 +349,10 @@ class _Importer:
                     preview=preview,
                     currency=self._currency,
                 )
-                if time.monotonic() > end or all(line.outcome != UNKNOWN for line in batch.lines):
+                unknown = sum(line.outcome == UNKNOWN for line in batch.lines)
+                if unknown < left:
+                    end, left = time.monotonic() + PATIENCE_S, unknown
+                if time.monotonic() > end or not unknown:
                     return batch
             except (DatabaseUnavailable, KeyInUse):
                 if time.monotonic() > end:
@@ -323,7 +364,8 @@ class _Importer:
         self._counts[done.outcome] += 1
         if done.problem is not None:
             self._refusals[line.row] = done.problem.message
-        if done.outcome in outcomes and self._counts[done.outcome] <= self._shown:
+        is_partial = done.problem is not None and done.outcome in (CREATED, CHANGED)
+        if is_partial or (done.outcome in outcomes and self._counts[done.outcome] <= self._shown):
             out.print(f"  {describe_outcome(self._sheet, line, done)}")
 
 
@@ -353,7 +395,8 @@ def _undo(reference: str) -> None:
 def _name_of(line: runs.Line) -> str:
     """Return the SKU of the product of a line; without a product that is on sale, the id."""
     found = products.find_named([{"product_id": line.product_id}])[0] if line.product_id else []
-    return found[0].sku if found else str(line.planned_id)
+    after = line.after or {}
+    return found[0].sku if found else str(after.get("number") or after.get("name") or line.planned_id)
 
 
 def _undo_one(batch_id: Any) -> Batch:
@@ -377,9 +420,11 @@ def export(what: str, file: BinaryIO) -> None:
     """
     is_workbook = str(getattr(file, "name", "")).lower().endswith(".xlsx")
     read_rows, key = _SOURCES[what]
-    with _connected(load()), writing.open_writer(file, what, is_workbook=is_workbook) as writer:
-        for row in writing.sort_rows(read_rows(), key):
-            writer.write(row)
+    with _connected(load()):
+        by_location = what == "stock" and shop.read().is_chain
+        with writing.open_writer(file, what, is_workbook=is_workbook, by_location=by_location) as writer:
+            for row in writing.sort_rows(_read_stock_by_location() if by_location else read_rows(), key):
+                writer.write(row)
 
 
 def _read_all(find_page: Callable[..., Page[Any]]) -> Iterator[Any]:
@@ -401,6 +446,15 @@ def _read_stock() -> Iterator[list[Value]]:
     for one in _read_all(stock_lists.overview):
         units = one.stock.on_hand if one.counted else None
         yield [one.product.sku, one.product.barcode, one.product.name, units]
+
+
+def _read_stock_by_location() -> Iterator[list[Value]]:
+    """Yield a row for each product at the main location, and for each counted stock at another open one."""
+    for place in shop.current().all_locations:
+        for one in () if place.closed else _read_all(partial(stock_lists.overview, location=place.location)):
+            if one.counted or place.location == MAIN:
+                units = one.stock.on_hand if one.counted else None
+                yield [one.product.sku, one.product.barcode, one.product.name, units, place.name]
 
 
 def _read_prices() -> Iterator[list[Value]]:

@@ -10,7 +10,8 @@ from store_manager.models.exposure import hidden, shown, staff_name, writable
 
 PRODUCTS, PRICES, ADJUSTMENTS, COUNTS, CUSTOMERS = "products", "prices", "adjustments", "counts", "customers"
 HISTORY, BALANCES = "history", "balances"
-KINDS = (PRODUCTS, PRICES, ADJUSTMENTS, COUNTS, CUSTOMERS, HISTORY, BALANCES)
+SUPPLIERS, PURCHASES, ARRIVALS = "suppliers", "purchases", "arrivals"
+KINDS = (PRODUCTS, PRICES, ADJUSTMENTS, COUNTS, CUSTOMERS, HISTORY, BALANCES, SUPPLIERS, PURCHASES, ARRIVALS)
 """What the lines of a batch can be."""
 
 CREATED, CHANGED, UNCHANGED, REFUSED, UNKNOWN = "created", "changed", "unchanged", "refused", "unknown"

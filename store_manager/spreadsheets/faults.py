@@ -60,13 +60,13 @@ class Question(Fault):
 
     def __init__(self, reason: str, choices: Sequence[Choice], *, sentence: str = "", **values: str) -> None:
         super().__init__(reason, sentence=sentence, **values)
-        self._choices = choices
+        self.choices = list(choices)
 
     def as_error(self, language: str) -> SpreadsheetUnreadable:
         """Return the error, with the answers as `choices`."""
         self.details["choices"] = [
             {"label": sentences(language)[one.sentence].format(**one.values), "kind": one.kind, "columns": one.columns}
-            for one in self._choices
+            for one in self.choices
         ]
         return super().as_error(language)
 

@@ -1,8 +1,8 @@
 """Sends the lines of a file in batches of a hundred, so that it is safe to stop, to send again and to take back.
 
 A delivery, a count or store credit must be booked once. Each of its pieces has a key that follows from the lines and
-the reference, so the same file finds its earlier batches, until they are undone. Products, prices and customers
-describe a state: each import has new keys, is compared with the store, and changes only what differs.
+the reference, so the same file finds its earlier batches, until they are undone. Products, prices, customers,
+suppliers and purchase orders describe a state: each import has new keys, and changes only what differs in the store.
 """
 
 from __future__ import annotations
@@ -13,15 +13,15 @@ from itertools import islice
 from typing import TYPE_CHECKING
 
 from store_manager.errors import ReferenceTaken, RequestInvalid
-from store_manager.models.batches import MAX_LINES
-from store_manager.services.batches import column_choices, runs
+from store_manager.models.batches import ADJUSTMENTS, ARRIVALS, MAX_LINES
+from store_manager.services.batches import column_choices, purchase_lines, runs
 from store_manager.services.catalogue import products
 from store_manager.services.common import clocks, upgrades
 from store_manager.services.common.texts import identity_of
 from store_manager.services.shop import shop
 from store_manager.spreadsheets.faults import Fault
 from store_manager.spreadsheets.layout.headers import original_headers
-from store_manager.spreadsheets.layout.kinds import COSTS, DELIVERY, STOCK
+from store_manager.spreadsheets.layout.kinds import COSTS, DELIVERY, FROM_SUPPLIERS, STOCK
 from store_manager.spreadsheets.layout.names import read_header
 from store_manager.spreadsheets.options import Check, Target
 
@@ -63,7 +63,9 @@ def target_of(settings: Settings, check: Check) -> Target:
         untaxed_class=next((one.name for one in current.tax_classes if not one.taxes), None),
         tax_rates={name: list(current.rates(name, today).values()) for name in classes},
         recall=lambda headers: column_choices.recall(original_headers(headers)),
-        takes_balances=upgrades.is_finished(),
+        locations=current.all_locations,
+        has_purchase_order=lambda number: purchase_lines.find_order(number) is not None,
+        is_upgraded=upgrades.is_finished(),
         check=check,
         find_products=_find_products,
         find_by_name=_find_by_name,
@@ -92,7 +94,7 @@ def remember_columns(sheet: Sheet) -> None:
     assigned = {
         column: field
         for column, field in sheet.layout.assigned.items()
-        if field != "price" or not (sheet.kind.name in (COSTS, DELIVERY) or _is_advised(sheet, column))
+        if field != "price" or not (sheet.kind.name in FROM_SUPPLIERS or _is_advised(sheet, column))
     }
     if names[0] != "@A":  # nothing tells one file without a header from another
         column_choices.remember(original_headers(names), assigned)
@@ -121,7 +123,8 @@ def plan(sheet: Sheet, reference: str) -> Plan:
     """
     if not sheet.lines.count:
         raise Fault("no_rows", sentence="no_costs" if sheet.kind.name == COSTS else "").as_error(sheet.language)
-    heads = [head for head in find_batches(reference) if head.kind == sheet.kind.batch_kind]
+    same = (ADJUSTMENTS, ARRIVALS) if sheet.kind.name == DELIVERY else (sheet.kind.batch_kind,)
+    heads = [head for head in find_batches(reference) if head.kind in same]
     standing = {head.batch_id for head in heads if head.taken_back_at is None}
     ended = len(heads) - len(standing) if sheet.kind.name in (DELIVERY, STOCK) or sheet.has_credit else len(heads)
     key = hashlib.sha256(f"{sheet.digest}\n{identity_of(reference)}\n{ended}".encode()).hexdigest()[:40]

@@ -7,6 +7,9 @@ from dataclasses import dataclass, field
 from datetime import UTC, datetime, tzinfo
 from typing import TYPE_CHECKING, Any
 
+from store_manager.models.locations import MAIN
+from store_manager.services.shop.shop import Location
+
 if TYPE_CHECKING:
     from decimal import Decimal
 
@@ -48,6 +51,15 @@ class Hints:
     replace_stock: bool = False
     negative_as_zero: bool = False
     counted_at: datetime | None = None
+    location: str | None = None
+    """The code or the name of the location, for the rows that name none."""
+    supplier: str | None = None
+    """The supplier of the rows that name none."""
+    reference: str | None = None
+    """The number of a purchase order whose file has none."""
+    purchase_order: str | None = None
+    """The number of the order that a delivery is for."""
+    allow_more: bool = False
 
 
 @dataclass(frozen=True)
@@ -66,12 +78,19 @@ class Target:
     """Returns the fields that a user has assigned to these headers before, by column."""
     may: Callable[[str], bool] = lambda _operation: True
     """Tells whether the person who imports has this permission."""
-    takes_balances: bool = True
+    locations: Sequence[Location] = (Location(MAIN, "Main"),)
+    has_purchase_order: Callable[[str], bool] = lambda _number: False
+    is_upgraded: bool = True
     """False until the upgrade is finished."""
     check: Check = lambda _batch, _values: ()
     find_products: Callable[[list[dict[str, str]]], list[Product | None]] = lambda codes: [None] * len(codes)
     """Returns the product with each `sku` or `barcode`, or None."""
     find_by_name: Callable[[str], list[Product]] = lambda _name: []
+
+    @property
+    def is_chain(self) -> bool:
+        """Whether the store has several locations."""
+        return len(self.locations) > 1
 
     @property
     def shows_costs(self) -> bool:

@@ -10,15 +10,17 @@ from __future__ import annotations
 
 import re
 from contextlib import ExitStack
+from dataclasses import replace
 from typing import TYPE_CHECKING, BinaryIO
 
 from store_manager.spreadsheets.faults import Fault
 from store_manager.spreadsheets.formats import csv_tables, workbooks
 from store_manager.spreadsheets.formats.cells import is_empty
 from store_manager.spreadsheets.formats.encodings import find_encoding
+from store_manager.spreadsheets.joined_tables import JoinedTable
 from store_manager.spreadsheets.layout import kinds
 from store_manager.spreadsheets.layout.columns import Layout
-from store_manager.spreadsheets.layout.headers import Table, find_header
+from store_manager.spreadsheets.layout.headers import HeaderRow, Table, find_header
 from store_manager.spreadsheets.options import COMMAND_LIMITS, Hints, Limits, Target
 from store_manager.spreadsheets.readers import lines as line_readers
 from store_manager.spreadsheets.readers.costs import CostReader, DeliveryReader
@@ -26,7 +28,9 @@ from store_manager.spreadsheets.readers.customers import CustomerReader
 from store_manager.spreadsheets.readers.gift_cards import GiftCardReader
 from store_manager.spreadsheets.readers.history import HistoryReader
 from store_manager.spreadsheets.readers.products import ProductReader
+from store_manager.spreadsheets.readers.purchases import ArrivalReader, PurchaseReader
 from store_manager.spreadsheets.readers.rows import Row, Skip
+from store_manager.spreadsheets.readers.suppliers import OfferReader
 from store_manager.spreadsheets.readers.values import ValueReader
 from store_manager.spreadsheets.sheets import Sheet, SkippedRow
 
@@ -48,39 +52,66 @@ _READERS: dict[str, type[line_readers.LineReader]] = {
     kinds.DELIVERY: DeliveryReader,
     kinds.CUSTOMERS: CustomerReader,
     kinds.GIFT_CARDS: GiftCardReader,
+    kinds.SUPPLIERS: OfferReader,
+    kinds.PURCHASES: PurchaseReader,
 }
 
 _TOGETHER = {
     "family": ("options",),
     "options": ("family",),
-    "quantity": ("counted_at",),
+    "quantity": ("counted_at", "location", "other_stocks"),
+    "initial_quantity": ("location", "other_stocks"),
+    "reorder_points": ("reorder_targets",),
+    "reorder_targets": ("reorder_points",),
     "sale_price": ("sale_from", "sale_until"),
 }
 """The values that mean nothing without another one."""
 
 
 def read(
-    file: BinaryIO, target: Target, *, hints: Hints | None = None, limits: Limits = COMMAND_LIMITS, language: str = "en"
+    file: BinaryIO,
+    target: Target,
+    *,
+    hints: Hints | None = None,
+    limits: Limits = COMMAND_LIMITS,
+    language: str = "en",
+    orders: BinaryIO | None = None,
 ) -> Sheet:
-    """Read a file for a store; messages are in this language.
+    """Read a file for a store; messages are in this language. `orders` has the heads of a file's purchase orders.
 
     Raises `SpreadsheetUnreadable` if it can't be read as a whole. Its lines say what is wrong in single cells.
     """
     hints = hints or Hints()
     try:
         encoding, tables = _open(file, hints, limits)
-        layout = Layout(find_header(tables, hints), hints, target)
+        header, notes = find_header(tables, hints), list[Fault]()
+        if orders is not None:
+            hints = replace(hints, kind=hints.kind or kinds.PURCHASES)
+            header, notes = _join(header, orders, hints, limits)
+        layout = Layout(header, hints, target)
         with ExitStack() as on_failure:
             sheet = on_failure.enter_context(Sheet(layout, encoding, language))
             values = ValueReader(layout, target, hints)
             _copy_rows(sheet, values, limits)
-            reader = _READERS[layout.kind.name](layout, hints, target)
+            reader = (ArrivalReader if layout.kind == kinds.ARRIVAL else _READERS[layout.kind.name])(
+                layout, hints, target
+            )
             for line in reader.combine(_read_rows(sheet, values, reader), sheet):
                 sheet.add(line)
+            layout.notes += [*notes, *reader.places.list_notes()]
+            sheet.new_locations = reader.places.list_missing()
             on_failure.pop_all()
     except Fault as fault:
         raise fault.as_error(language) from fault
     return sheet
+
+
+def _join(lines: HeaderRow, orders: BinaryIO, hints: Hints, limits: Limits) -> tuple[HeaderRow, list[Fault]]:
+    if hints.kind != kinds.PURCHASES:
+        raise Fault("unused_option", sentence="unused_orders")
+    heads = find_header(_open(orders, hints, limits)[1], replace(hints, sheet=None))
+    joined = JoinedTable(lines, heads, limits.rows)
+    return find_header([joined], replace(hints, sheet=None)), joined.list_notes()
 
 
 def _open(file: BinaryIO, hints: Hints, limits: Limits) -> tuple[str | None, Sequence[Table]]:
@@ -115,7 +146,12 @@ def _copy_rows(sheet: Sheet, values: ValueReader, limits: Limits) -> None:
 
 def _read_rows(sheet: Sheet, values: ValueReader, reader: line_readers.LineReader) -> Iterator[Row]:
     may_repeat = sheet.kind.name == kinds.PRODUCTS and not sheet.layout.has_own_columns
-    if may_repeat or sheet.layout.fields.keys() & {"parent", "location", "option", "category", "cost", "case_cost"}:
+    is_bought = sheet.kind.name in (kinds.SUPPLIERS, kinds.PURCHASES) or sheet.kind == kinds.ARRIVAL
+    if (
+        may_repeat
+        or is_bought
+        or sheet.layout.fields.keys() & {"parent", "location", "option", "category", "cost", "case_cost"}
+    ):
         for number, cells in sheet.cells:
             reader.survey(Row(sheet, values, number, cells))
     for number, cells in sheet.cells:
@@ -142,7 +178,9 @@ def _skip_if_no_data(row: Row, layout: Layout) -> None:
     if not row.filled:
         raise Skip("no_value")
     first = next((field for field in ("sku", "barcode", "id", "name") if field in row.filled), next(iter(row.filled)))
-    labels = (first, "first_name", "email", "card_code", "order", "sold_at")
+    labels: tuple[str, ...] = (first, "first_name", "email", "card_code", "order", "sold_at")
+    if layout.kind.name == kinds.SUPPLIERS:
+        labels += ("supplier",)
     if any("tot" in row.raw(field).lower() and row.word(field) in TOTALS for field in labels):
         raise Skip("total")
     if all(row.raw(field).split() == layout.header.names[columns[0]].split() for field, columns in row.filled.items()):

@@ -33,6 +33,9 @@ SOURCES = {
     "store_credit": "opening_balance",
     "unit_price": "price",
     "delta": "received",
+    "other_stocks": "on_hand",
+    "unit_cost": "cost",
+    "status": "order_status",
     "options": "option",
     "family": "option",
 }
@@ -115,7 +118,9 @@ class Sheet:
         self.refused = self.incomplete = 0
         """How many lines are refused, and how many others have a wrong cell."""
         self.has_new_costs = False
-        """Whether a delivery has other costs than the store. Its lines leave them out."""
+        """Whether a delivery has other costs than its products."""
+        self.new_locations: dict[str, str] = {}
+        """The names of the file's locations that the store lacks, by a code for each."""
         self.has_credit = False
         """Whether a customer brings store credit."""
         self._digest = hashlib.sha256(self.kind.name.encode())

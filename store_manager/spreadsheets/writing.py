@@ -15,10 +15,11 @@ from typing import TYPE_CHECKING, Any, cast
 
 from store_manager.spreadsheets.formats.cells import needs_apostrophe, trim
 from store_manager.spreadsheets.formats.escapes import escape
+from store_manager.spreadsheets.layout.kinds import BUYING_FIELDS
 from store_manager.spreadsheets.sheets import SPOOLED
 
 if TYPE_CHECKING:
-    from collections.abc import Callable, Iterable, Iterator
+    from collections.abc import Callable, Iterable, Iterator, Sequence
     from typing import BinaryIO
 
 Value = str | int | Decimal | None
@@ -38,7 +39,7 @@ COLUMNS: dict[str, tuple[str, ...]] = {
             "supplier",
         ),
         *("sale_price", "sale_from", "sale_until", "family", "options", "unit", "price_per", "tracked", "open_price"),
-        *("barcodes", "scale_code"),
+        *("barcodes", "scale_code", *BUYING_FIELDS),
     ),
     "stock": ("sku", "barcode", "name", "stock"),
     "prices": ("sku", "barcode", "price"),
@@ -75,10 +76,10 @@ class Writer(ABC):
 class CsvWriter(Writer):
     """CSV in UTF-8, with the byte-order mark without which Excel does not read that."""
 
-    def __init__(self, file: BinaryIO, what: str) -> None:
+    def __init__(self, file: BinaryIO, columns: Sequence[str]) -> None:
         self._text = io.TextIOWrapper(file, "utf-8-sig", newline="", write_through=True)
         self._rows = csv.writer(self._text)
-        self._rows.writerow(COLUMNS[what])
+        self._rows.writerow(columns)
 
     def write(self, row: Iterable[Value]) -> None:
         """Add a row."""
@@ -92,7 +93,7 @@ class CsvWriter(Writer):
 class WorkbookWriter(Writer):
     """`.xlsx`, in which text stays text, and prices and units are numbers."""
 
-    def __init__(self, file: BinaryIO, what: str) -> None:
+    def __init__(self, file: BinaryIO, what: str, columns: Sequence[str]) -> None:
         from openpyxl import Workbook  # noqa: PLC0415 - only these files need it, and it takes a while
         from openpyxl.cell import WriteOnlyCell  # noqa: PLC0415
         from openpyxl.styles import Font  # noqa: PLC0415
@@ -103,7 +104,7 @@ class WorkbookWriter(Writer):
         self._sheet = self._book.create_sheet(what)
         self._sheet.freeze_panes = "A2"
         headers = []
-        for number, name in enumerate(COLUMNS[what], 1):
+        for number, name in enumerate(columns, 1):
             self._sheet.column_dimensions[get_column_letter(number)].width = _WIDTHS.get(name, _USUAL_WIDTH)
             header = self._make_text(name)
             header.font = Font(bold=True)
@@ -142,6 +143,8 @@ def cell_of(value: Any) -> Value:
             return "yes" if value else "no"
         case datetime():
             return f"{value.isoformat()}Z"
+        case dict() if not any(isinstance(one, str) for one in value.values()):
+            return "; ".join(f"{location}: {one}" for location, one in value.items())
         case dict():
             return json.dumps(value, ensure_ascii=False)
         case list() | tuple():
@@ -149,9 +152,10 @@ def cell_of(value: Any) -> Value:
     return cast("Value", value)
 
 
-def open_writer(file: BinaryIO, what: str, *, is_workbook: bool) -> Writer:
-    """Return a writer for one of `COLUMNS`, which writes to this file."""
-    return WorkbookWriter(file, what) if is_workbook else CsvWriter(file, what)
+def open_writer(file: BinaryIO, what: str, *, is_workbook: bool, by_location: bool = False) -> Writer:
+    """Return a writer for one of `COLUMNS`, which writes to this file. `by_location` adds a last column."""
+    columns = (*COLUMNS[what], "location") if by_location else COLUMNS[what]
+    return WorkbookWriter(file, what, columns) if is_workbook else CsvWriter(file, columns)
 
 
 @dataclass(frozen=True)

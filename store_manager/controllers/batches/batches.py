@@ -180,7 +180,7 @@ PREVIEW_QUERY = Query(
     {"preview": FlagField(description="Change nothing, and return the expected outcome of each line", default=False)},
 )
 
-_PRODUCT_NAMES: Fields = {
+PRODUCT_NAMES: Fields = {
     "product_id": given_field(Product.column("product_id"), required=False),
     "sku": given_field(Product.column("sku"), required=False, format=None, maxLength=100),
     "barcode": given_field(Product.column("barcode"), required=False),
@@ -193,7 +193,7 @@ _QUANTITY = WholeField(
 _COUNTED_AT = TimeField(description="When `quantity` was counted: the movements since then are added. By default, now")
 _LOCATION: Fields = {"location": LocationField("Where the stock is; by default `main`")}
 _PRICE = given_field(Product.column("price"))
-_EXPECTED: Fields = {
+EXPECTED_FIELD: Fields = {
     EXPECTED: ExpectedField(
         description="The `from` of this line in a preview, also if that is null. The line is then refused with "
         "`VERSION_STALE` if it would replace another value, or create what was removed since. Stock is not compared",
@@ -203,7 +203,7 @@ _EXPECTED: Fields = {
 }
 
 
-def _input_of(name: str, line: Fields, *, example: dict[str, Any] | None = None, others: Fields | None = None) -> Input:
+def input_of(name: str, line: Fields, *, example: dict[str, Any] | None = None, others: Fields | None = None) -> Input:
     """Return the body of a batch, with `reference`, `note`, and lines that have these fields, such as the example."""
     return Input(
         f"{name}Batch",
@@ -223,7 +223,7 @@ def _input_of(name: str, line: Fields, *, example: dict[str, Any] | None = None,
     )
 
 
-PRODUCT_BATCH = _input_of(
+PRODUCT_BATCH = input_of(
     "Product",
     {
         "sku": given_field(Product.column("sku")),
@@ -244,13 +244,13 @@ PRODUCT_BATCH = _input_of(
             example={"north": 12},
         ),
         "counted_at": _COUNTED_AT,
-        **_EXPECTED,
+        **EXPECTED_FIELD,
     },
     example={"sku": "MOUSE-7", "name": "Gamer mouse", "price": "29.99", "initial_quantity": 42},
 )
-PRICE_BATCH = _input_of(
+PRICE_BATCH = input_of(
     "Price",
-    {**_PRODUCT_NAMES, "price": _PRICE, **_EXPECTED},
+    {**PRODUCT_NAMES, "price": _PRICE, **EXPECTED_FIELD},
     example={"sku": "MOUSE-7", "price": "24.99"},
     others={
         "category": given_field(Product.column("category"), required=False),
@@ -265,15 +265,15 @@ PRICE_BATCH = _input_of(
         ),
     },
 )
-ADJUSTMENT_BATCH = _input_of(
+ADJUSTMENT_BATCH = input_of(
     "Adjustment",
-    {**_PRODUCT_NAMES, **fields_on_create(LedgerMovement), **UNIT_COST, **_LOCATION},
+    {**PRODUCT_NAMES, **fields_on_create(LedgerMovement), **UNIT_COST, **_LOCATION},
     example={"sku": "MOUSE-7", "delta": 30, "reason": "RECEIVED"},
 )
-COUNT_BATCH = _input_of(
+COUNT_BATCH = input_of(
     "Count",
     {
-        **_PRODUCT_NAMES,
+        **PRODUCT_NAMES,
         "quantity": _QUANTITY,
         **_LOCATION,
         "counted_at": _COUNTED_AT,
@@ -281,7 +281,7 @@ COUNT_BATCH = _input_of(
     },
     example={"sku": "MOUSE-7", "quantity": 42},
 )
-CUSTOMER_BATCH = _input_of(
+CUSTOMER_BATCH = input_of(
     "Customer",
     {
         **fields_on_change(User),
@@ -291,11 +291,11 @@ CUSTOMER_BATCH = _input_of(
             limits=_PRICE.limits,
             example="20.00",
         ),
-        **_EXPECTED,
+        **EXPECTED_FIELD,
     },
     example={"name": "Jane Doe", "email": "jd@example.ca"},
 )
-BALANCE_BATCH = _input_of(
+BALANCE_BATCH = input_of(
     "Balance",
     {
         "code": TextField(
@@ -326,7 +326,7 @@ PAST_ITEM = Input(
         ),
     },
 )
-HISTORY_BATCH = _input_of(
+HISTORY_BATCH = input_of(
     "History",
     {
         "number": TextField(
@@ -341,7 +341,8 @@ HISTORY_BATCH = _input_of(
 )
 
 
-def _contract(name: str, body: Input, needs: str, *refuses: type[StoreError]) -> Contract:
+def contract_of(name: str, body: Input, needs: str, *refuses: type[StoreError]) -> Contract:
+    """Return the contract of an endpoint that takes a batch."""
     return Contract(
         name,
         {200: Answer("A preview", BATCH), 207: Answer("The outcome of each line", BATCH, located=True)},
@@ -354,9 +355,10 @@ def _contract(name: str, body: Input, needs: str, *refuses: type[StoreError]) ->
     )
 
 
-def _run(
+def run_batch(
     kind: str, body: dict[str, Any], query: dict[str, Any], key: IdempotencyKey | None, currency: str = ""
 ) -> Response:
+    """Do or preview the lines of a request, and answer with the batch."""
     batch = runs.run(
         kind,
         body["lines"],
@@ -397,7 +399,7 @@ def _check_stock_fields(lines: list[dict[str, Any]]) -> None:
 class ProductBatches(StoreResource):
     """Batches of products."""
 
-    @operation(ns, _contract("batch_products", PRODUCT_BATCH, MANAGER, UpgradeUnfinished))
+    @operation(ns, contract_of("batch_products", PRODUCT_BATCH, MANAGER, UpgradeUnfinished))
     def post(self, body: dict[str, Any], query: dict[str, Any], key: IdempotencyKey | None) -> Response:
         """Create or change up to 100 products.
 
@@ -405,14 +407,14 @@ class ProductBatches(StoreResource):
         a name and a price. To set the stock too, the caller's role needs `batch_counts`.
         """
         _check_stock_fields(body["lines"])
-        return _run(PRODUCTS, body, query, key, store().settings.store_currency)
+        return run_batch(PRODUCTS, body, query, key, store().settings.store_currency)
 
 
 @ns.route("/prices")
 class PriceBatches(StoreResource):
     """Batches of prices."""
 
-    @operation(ns, _contract("batch_prices", PRICE_BATCH, MANAGER))
+    @operation(ns, contract_of("batch_prices", PRICE_BATCH, MANAGER))
     def post(self, body: dict[str, Any], query: dict[str, Any], key: IdempotencyKey | None) -> Response:
         """Set up to 100 prices, or change those of a category by a percentage.
 
@@ -428,7 +430,7 @@ class PriceBatches(StoreResource):
         if wrong:
             raise RequestInvalid("Give either lines, or a category.", [FieldError(name, message) for name in wrong])
         if "lines" in body:
-            return _run(PRICES, body, query, key)
+            return run_batch(PRICES, body, query, key)
         return _answer(runs.reprice(**{"key": key, **query, **body}))
 
 
@@ -436,34 +438,34 @@ class PriceBatches(StoreResource):
 class AdjustmentBatches(StoreResource):
     """Batches of adjustments."""
 
-    @operation(ns, _contract("batch_adjustments", ADJUSTMENT_BATCH, CLERK))
+    @operation(ns, contract_of("batch_adjustments", ADJUSTMENT_BATCH, CLERK))
     def post(self, body: dict[str, Any], query: dict[str, Any], key: IdempotencyKey | None) -> Response:
         """Adjust up to 100 stocks, such as by a delivery.
 
         Each line names its product by `product_id`, `sku` or `barcode`. The movements have the `reference` and `note`
         of the batch, unless the line has a note of its own.
         """
-        return _run(ADJUSTMENTS, body, query, key)
+        return run_batch(ADJUSTMENTS, body, query, key)
 
 
 @ns.route("/counts")
 class CountBatches(StoreResource):
     """Batches of counts."""
 
-    @operation(ns, _contract("batch_counts", COUNT_BATCH, MANAGER))
+    @operation(ns, contract_of("batch_counts", COUNT_BATCH, MANAGER))
     def post(self, body: dict[str, Any], query: dict[str, Any], key: IdempotencyKey | None) -> Response:
         """Set the units on hand of up to 100 products.
 
         Each line names its product by `product_id`, `sku` or `barcode`.
         """
-        return _run(COUNTS, body, query, key)
+        return run_batch(COUNTS, body, query, key)
 
 
 @ns.route("/customers")
 class CustomerBatches(StoreResource):
     """Batches of customers."""
 
-    @operation(ns, _contract("batch_customers", CUSTOMER_BATCH, CLERK, UpgradeUnfinished))
+    @operation(ns, contract_of("batch_customers", CUSTOMER_BATCH, CLERK, UpgradeUnfinished))
     def post(self, body: dict[str, Any], query: dict[str, Any], key: IdempotencyKey | None) -> Response:
         """Create or change up to 100 customers.
 
@@ -474,34 +476,34 @@ class CustomerBatches(StoreResource):
             require_exemption_allowed(line)
             if line.get(CREDIT) is not None:
                 require_operation("batch_balances")
-        return _run(CUSTOMERS, body, query, key)
+        return run_batch(CUSTOMERS, body, query, key)
 
 
 @ns.route("/balances")
 class BalanceBatches(StoreResource):
     """Batches of gift cards from another program."""
 
-    @operation(ns, _contract("batch_balances", BALANCE_BATCH, OWNER, UpgradeUnfinished))
+    @operation(ns, contract_of("batch_balances", BALANCE_BATCH, OWNER, UpgradeUnfinished))
     def post(self, body: dict[str, Any], query: dict[str, Any], key: IdempotencyKey | None) -> Response:
         """Import up to 100 gift cards from another program, with their codes and balances.
 
         Each balance comes in once, and gets an opening entry in the journal. A code that collides with another card's
         is refused. The first use of a code that is short enough to guess needs a manager, who replaces it.
         """
-        return _run(BALANCES, body, query, key)
+        return run_batch(BALANCES, body, query, key)
 
 
 @ns.route("/history")
 class HistoryBatches(StoreResource):
     """Batches of past sales."""
 
-    @operation(ns, _contract("batch_history", HISTORY_BATCH, MANAGER))
+    @operation(ns, contract_of("batch_history", HISTORY_BATCH, MANAGER))
     def post(self, body: dict[str, Any], query: dict[str, Any], key: IdempotencyKey | None) -> Response:
         """Import up to 100 sales from another program, with their own times and numbers.
 
         They count in the sales reports, but not in stock, tills, takings or taxes. Each number is stored once.
         """
-        return _run(HISTORY, body, query, key, store().settings.store_currency)
+        return run_batch(HISTORY, body, query, key, store().settings.store_currency)
 
 
 @ns.route("")
@@ -559,8 +561,8 @@ class OneBatch(StoreResource):
 
         Stock gets the opposite movement, unless it was counted later. A price or another value is restored if nobody
         has changed it since. A new product is retired and a new customer deleted, unless others have changed or used
-        them. A balance is taken off unless it was used, which needs `batch_balances`. A repeated request finishes the
-        rest.
+        them. A balance is taken off unless it was used, which needs `batch_balances`. Purchased goods go back to their
+        supplier, and a new purchase order is closed. A repeated request finishes the rest.
         """
         if has_balances(runs.get(batch_id)):
             require_operation("batch_balances")

@@ -18,7 +18,19 @@ from store_manager.controllers.batches.batches import (
     PRICE_BATCH,
     PRODUCT_BATCH,
 )
-from store_manager.models.batches import ADJUSTMENTS, BALANCES, COUNTS, CUSTOMERS, HISTORY, PRICES, PRODUCTS
+from store_manager.controllers.batches.purchasing import ARRIVAL_BATCH, PURCHASE_BATCH, SUPPLIER_BATCH
+from store_manager.models.batches import (
+    ADJUSTMENTS,
+    ARRIVALS,
+    BALANCES,
+    COUNTS,
+    CUSTOMERS,
+    HISTORY,
+    PRICES,
+    PRODUCTS,
+    PURCHASES,
+    SUPPLIERS,
+)
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
@@ -34,6 +46,9 @@ BODIES: dict[str, Input] = {
     COUNTS: COUNT_BATCH,
     CUSTOMERS: CUSTOMER_BATCH,
     BALANCES: BALANCE_BATCH,
+    SUPPLIERS: SUPPLIER_BATCH,
+    PURCHASES: PURCHASE_BATCH,
+    ARRIVALS: ARRIVAL_BATCH,
 }
 """What each call of `/batches` takes."""
 

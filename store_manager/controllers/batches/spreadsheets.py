@@ -44,7 +44,7 @@ if TYPE_CHECKING:
     from store_manager.spreadsheets.imports import Plan
     from store_manager.spreadsheets.sheets import Sheet
 
-ns = Namespace("spreadsheets", description="Files of products, prices, costs, stock, customers or past sales")
+ns = Namespace("spreadsheets", description="Files of products, stock, suppliers, purchases, customers or sales")
 
 LIMITS = Limits(
     rows=100_000, file_bytes=20_000_000, unpacked_bytes=120_000_000, elements=4_000_000, in_child_process=True
@@ -117,6 +117,9 @@ _SURPRISE = Representation(
         "message": _named("The same as a sentence", "The price of “Mug” falls from 9.00 to 3.20"),
     },
 )
+_NEW_LOCATION = Representation(
+    "SpreadsheetLocation", {"location": _named("A free code for it", "north"), "name": _named("Its name", "North")}
+)
 SPREADSHEET = Representation(
     "Spreadsheet",
     {
@@ -145,6 +148,11 @@ SPREADSHEET = Representation(
         ),
         "has_new_costs": FlagField(
             required=True, description="Whether a delivery has other costs than the store; `kind=costs` reads them"
+        ),
+        "new_locations": restx.List(
+            restx.Nested(_NEW_LOCATION.model),
+            required=True,
+            description="The locations of the file that the store lacks, as `POST /locations` takes them",
         ),
         "notes": restx.List(
             TextField(example="A negative count is read as 0."),
@@ -190,6 +198,23 @@ _QUERY = Query(
         ),
         "counted_at": TimeField(description="When the stock was counted: later sales stay. Implies `replace_stock`"),
         "negative_as_zero": FlagField(description="Read negative counts as 0", default=False),
+        "location": TextField(
+            description="The location of the stock or goods, if the file names none", limits={"maxLength": 64}
+        ),
+        "supplier": TextField(
+            description="The supplier of offers or of a purchase order, if the file names none",
+            limits={"maxLength": 200, "format": "code"},
+        ),
+        "orders_bytes": WholeField(
+            description="If purchase orders come as two files: the size of the one with a row for each order. The body "
+            "has that file first, then the one with their lines",
+            limits={"minimum": 1, "maximum": LIMITS.file_bytes},
+        ),
+        "purchase_order": TextField(
+            description="The number of the purchase order that a delivery is for",
+            limits={"maxLength": 100, "format": "code"},
+        ),
+        "allow_more": FlagField(description="Accept more than that purchase order expects", default=False),
         "corrections": FlagField(description="Compare with the store, and return the rows to correct", default=False),
         "language": TextField(
             description="The language of the messages", limits={"enum": list(LANGUAGES)}, default=LANGUAGES[0]
@@ -221,6 +246,7 @@ def _show(sheet: Sheet, plan: Plan) -> dict[str, Any]:
         ),
         "skipped": (SimpleNamespace(**one._asdict()) for one in sheet.skipped),
         "notes": sheet.notes(),
+        "new_locations": [SimpleNamespace(location=code, name=name) for code, name in sheet.new_locations.items()],
         "has_new_costs": sheet.has_new_costs,
     }
 
@@ -294,15 +320,18 @@ class Spreadsheets(StoreResource):
             decimal_sign=query["decimal"],
             dates=query["dates"],
             named=_read_columns(query),
+            **{name: query[name] for name in ("location", "supplier", "reference", "purchase_order", "allow_more")},
             **{
                 name: query[name]
                 for name in ("kind", "encoding", "sheet", "replace_stock", "counted_at", "negative_as_zero")
             },
         )
         target = replace(imports.target_of(store().settings, check_line), may=may)
+        start = query["orders_bytes"] or 0
+        lines, orders = io.BytesIO(file[start:]), io.BytesIO(file[:start]) if start else None
         with (
             _turn_to_read(file),
-            reading.read(io.BytesIO(file), target, hints=hints, limits=LIMITS, language=query["language"]) as sheet,
+            reading.read(lines, target, hints=hints, limits=LIMITS, language=query["language"], orders=orders) as sheet,
         ):
             reference = query["reference"] or imports.reference_of(sheet, query["name"] or "", query["language"])
             plan = imports.plan(sheet, reference)

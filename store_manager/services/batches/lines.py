@@ -27,6 +27,8 @@ MAX_NOTE = 500
 NAMES = ("product_id", "sku", "barcode")
 """By which of its fields a line can name its product."""
 
+_OTHER_IDS = ("order_id", "card_id", "supplier_id", "purchase_order_id")
+
 
 class Problem(NamedTuple):
     """Why a line was not done: the code and message of a `StoreError`, and its details."""
@@ -62,9 +64,9 @@ class Line:
 
     @property
     def planned_id(self) -> UUID:
-        """The id of the product, customer, order or gift card that a planned line is about."""
+        """The id of the product, customer, order, gift card or supplier that a planned line is about."""
         after = self.after or {}
-        if text := after.get("order_id") or after.get("card_id"):
+        if text := next(filter(None, map(after.get, _OTHER_IDS)), None):
             return UUID(text)
         key = self.product_id or self.user_id
         if key is None:

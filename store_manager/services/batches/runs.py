@@ -26,6 +26,7 @@ from store_manager.database import context
 from store_manager.errors import BatchNotFound, Contended, KeyInUse
 from store_manager.models.batches import (
     ADJUSTMENTS,
+    ARRIVALS,
     BALANCES,
     CHANGED,
     COUNTS,
@@ -35,7 +36,9 @@ from store_manager.models.batches import (
     MAX_LINES,
     PRICES,
     PRODUCTS,
+    PURCHASES,
     REFUSED,
+    SUPPLIERS,
     UNKNOWN,
     BatchLine,
 )
@@ -49,8 +52,10 @@ from store_manager.services.batches.history_lines import HistoryKind
 from store_manager.services.batches.lines import Batch, Kind, Line, Problem
 from store_manager.services.batches.previews import EXPECTED
 from store_manager.services.batches.product_lines import PriceKind, ProductKind
+from store_manager.services.batches.purchase_lines import ArrivalKind, PurchaseKind
 from store_manager.services.batches.records import scopes_of
 from store_manager.services.batches.stock_lines import StockKind
+from store_manager.services.batches.supplier_lines import SupplierKind
 from store_manager.services.common import clocks, upgrades
 from store_manager.services.common.idempotency_keys import IdempotencyKey, derive_id
 from store_manager.services.common.pages import Page, decode_cursor, encode_cursor
@@ -96,8 +101,8 @@ def run(
     """
     if not 1 <= len(lines) <= MAX_LINES:
         raise ValueError(f"a batch of {len(lines)} lines")
-    if kind in (PRODUCTS, HISTORY) and not (preview or currency):
-        raise ValueError("new products and sales need a currency")
+    if kind in (PRODUCTS, HISTORY, PURCHASES) and not (preview or currency):
+        raise ValueError("new products, sales and purchase orders need a currency")
     read = _lines_of(lines)
     digest = _digest_of(reference, note, [line.given for line in read])  # a repeated call may have had no preview
     batch = Batch(BatchLine(kind=kind, reference=reference, note=note, request_digest=digest), read, currency)
@@ -282,5 +287,8 @@ KINDS: dict[str, Kind] = {
     CUSTOMERS: CustomerWithCreditKind(),
     HISTORY: HistoryKind(),
     BALANCES: GiftCardKind(),
+    SUPPLIERS: SupplierKind(),
+    PURCHASES: PurchaseKind(),
+    ARRIVALS: ArrivalKind(),
 }
 """How the lines of each kind are done."""

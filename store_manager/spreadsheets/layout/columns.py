@@ -12,12 +12,22 @@ from itertools import filterfalse
 from typing import TYPE_CHECKING
 
 from store_manager.services.common.texts import identity_of
+from store_manager.spreadsheets import purchase_columns
 from store_manager.spreadsheets.balance_columns import recognise as recognise_balances
-from store_manager.spreadsheets.faults import Fault
+from store_manager.spreadsheets.faults import Choice, Fault, Question
 from store_manager.spreadsheets.layout import guesses, kinds, programs
 from store_manager.spreadsheets.layout.doubts import Doubts, column_question
 from store_manager.spreadsheets.layout.headers import original_headers
-from store_manager.spreadsheets.layout.names import NAMES, PRICES, fold_name, letter_of, rate_in, read_header, words_of
+from store_manager.spreadsheets.layout.names import (
+    NAMES,
+    PRICES,
+    PURCHASING_FIELDS,
+    fold_name,
+    letter_of,
+    rate_in,
+    read_header,
+    words_of,
+)
 from store_manager.spreadsheets.options import COMMAND_LIMITS
 from store_manager.spreadsheets.sales.columns import recognise as recognise_sales
 
@@ -28,7 +38,7 @@ if TYPE_CHECKING:
 _SEVERAL = ("barcode", "option", "phone", "location", "has_tax")
 """The fields of which every column is read."""
 
-_OF_KNOWN_PRODUCTS = (kinds.PRICES, kinds.COSTS, kinds.STOCK, kinds.DELIVERY)
+_OF_KNOWN_PRODUCTS = (kinds.PRICES, kinds.COSTS, kinds.STOCK, kinds.DELIVERY, kinds.PURCHASES)
 """The kinds of files that create no product."""
 
 _OWN_NAMES = frozenset(
@@ -39,9 +49,20 @@ _OWN_NAMES = frozenset(
     | {"fournisseur", "special price", "prix promo", "en promo", "sale start", "sale end", "debut promo", "fin promo"}
     | {"classe de taxe", "unite", "sold by weight", "vendu au poids", "track stock", "suivi du stock", "status"}
     | {"discontinued", "actif", "archive", "emplacement", "date du comptage", ""}
-) - {"id", "handle", "pack", "cases", "case size", "case cost", "supplier sku", "for sale"}
+) - {
+    "id",
+    "handle",
+    "pack",
+    "cases",
+    "case size",
+    "case cost",
+    "supplier sku",
+    "for sale",
+    *map(fold_name, PURCHASING_FIELDS),
+}
 """The names that the store writes, and those that the guide gives for a plain list of products."""
 
+_PLAIN_DELIVERY = kinds.KINDS[kinds.DELIVERY]
 _MODEL = re.compile("model(e|l|l?o)?")
 _OF_PRODUCTS = re.compile(r"\b(variant|metafields|google|seo|price|incoming|committed|(un)?available)\b")
 """Words that are not in the name of a location."""
@@ -52,6 +73,7 @@ _MAY_MATTER = {
     kinds.HISTORY: re.compile(r"\b(discount|remise|refund|rembours|return|retour|cancel|annul|void)"),
     kinds.COSTS: re.compile(r"\b(discount|remise|rabatt|rebate)|^(price per|price unit|per|prix pour)$"),
     kinds.DELIVERY: re.compile(r"\b(reject|refus|damaged|return|back ?order|reliquat|cancel|annul)"),
+    kinds.PURCHASES: re.compile(r"\b(discount|remise|rabatt|rebate|return|back ?order|reliquat|cancel|annul)"),
     kinds.CUSTOMERS: re.compile(r"\b(balance|solde|gift card)\b|\bcredits?$"),
 }
 """By kind of file: the names of columns that may change its amounts or quantities."""
@@ -71,14 +93,19 @@ class Layout:
         self.notes: list[Fault] = []
         self.packed_names: set[str] | None = None
         """If the only option is a pack: the names that have several. Any other pack only describes its product."""
+        self.location_columns: list[int] = []
+        """The counts whose header is only the name of a location."""
+        self.purchase_order: str | None = None
+        """The number of the order that a delivery is for."""
         try:
             self.assigned = self._read_choices(hints)
-            for recognise in (recognise_balances, recognise_sales):
+            for recognise in (purchase_columns.recognise, recognise_balances, recognise_sales):
                 if program := recognise(header, self.assigned, hints.kind):
                     self.program = program
                     break
             self._match_declared()
             self._find_locations()
+            self._find_own_fields()
             self._declared = set(self.fields)
             self._find_taxes()
             self._match_names()
@@ -86,14 +113,19 @@ class Layout:
             self._guess_from_values()
             self._doubts = Doubts(header, self.fields, self._declared, target)
             self.kind = self._doubts.find_kind(hints.kind or self.program.kind, is_export=bool(self.program.name))
+            self._find_purchase_order(hints)
             self._fit_to_kind()
             self._choose_among_rivals()
             self._require_fields()
         except Fault as fault:
+            if isinstance(fault, Question) and fault.reason in ("unclear_kind", "unclear_price"):
+                others = purchase_columns.find_other_kinds(header, self.assigned, {one.kind for one in fault.choices})
+                fault.choices += [Choice(f"as_{name}", name) for name in others]
             fault.details["columns"] = self.describe()
             raise
         if (hints.replace_stock or hints.counted_at or hints.negative_as_zero) and "on_hand" not in self.fields:
             raise Fault("no_counts")
+        self._require_use_of(hints)
         self._note_unread()
 
     @cached_property
@@ -119,6 +151,17 @@ class Layout:
             for column, name in enumerate(self.header.names)
             if name or column in fields
         ]
+
+    def _require_use_of(self, hints: Hints) -> None:
+        """Raise Fault for an option that would do nothing in this kind of file."""
+        uses = {
+            "location": self.kind.name == kinds.PURCHASES or "on_hand" in self.fields or self.kind == _PLAIN_DELIVERY,
+            "supplier": self.kind.name in (kinds.SUPPLIERS, kinds.PURCHASES),
+            "purchase_order": self.kind == kinds.ARRIVAL,
+            "allow_more": self.kind == kinds.ARRIVAL,
+        }
+        if unused := [name for name, is_used in uses.items() if getattr(hints, name) and not is_used]:
+            raise Fault("unused_option", sentence=f"unused_{unused[0]}")
 
     def _unread(self) -> list[int]:
         taken = {*self.assigned, *(column for columns in self.fields.values() for column in columns)}
@@ -183,7 +226,26 @@ class Layout:
             and not (_NOT_KEPT.search(self._folded[one]) or _OF_PRODUCTS.search(self._folded[one]))
             for one in columns
         ):
-            self.fields["on_hand"] = counts
+            self.fields["on_hand"] = self.location_columns = counts
+
+    def _find_own_fields(self) -> None:
+        """Find the columns of the store's own export whose names mean something else in other files."""
+        for column in self._unread() if "low_stock_at" in self.header.names else ():
+            if self.header.names[column] in kinds.BUYING_FIELDS:
+                self.fields[self.header.names[column]] = [column]
+
+    def _find_purchase_order(self, hints: Hints) -> None:
+        """Book a delivery against the order that the user names, or that all its rows name and the store has."""
+        if self.kind.name != kinds.DELIVERY:
+            return
+        number = hints.purchase_order or purchase_columns.find_purchase_number(self.header, self.assigned)
+        is_known = bool(number and self._target.has_purchase_order(number))
+        if hints.purchase_order or (is_known and self._target.may("batch_arrivals")):
+            self.kind, self.purchase_order = kinds.ARRIVAL, number
+            self.fields = purchase_columns.find_arrival_columns(self.header, self.assigned) | self.fields
+            self.notes.append(Fault("against_order", number=number))
+        elif is_known:
+            raise Fault("order_not_allowed", number=number)
 
     def _find_taxes(self) -> None:
         """Find the columns that say whether a tax applies, such as `Tax - GST (5%)`."""
@@ -246,23 +308,30 @@ class Layout:
                 fields.pop("first_name", None)
             if name := fields.get("full_name") or fields.get("last_name"):
                 fields["name"] = name
-        elif "name" not in fields and {"description", "price"} <= fields.keys() and "description" not in self._declared:
+        elif (
+            kind.name not in (kinds.SUPPLIERS, kinds.PURCHASES)
+            and "name" not in fields
+            and {"description", "price"} <= fields.keys()
+            and "description" not in self._declared
+        ):
             fields["name"] = fields.pop("description")
         if "quantity" in fields:
             fields.setdefault("received" if kind.name == kinds.DELIVERY else "on_hand", fields["quantity"])
-        if kind.name in (kinds.COSTS, kinds.DELIVERY):
+        if kind.name in kinds.FROM_SUPPLIERS:
             self._fit_to_supplier()
         if kind.name in _OF_KNOWN_PRODUCTS:
             self._try_supplier_skus()
         self._drop_misleading()
         if kind.name == kinds.PRODUCTS:
+            if "supplier_sku" not in self._declared:
+                fields.pop("supplier_sku", None)
             self._find_packs()
         self.fields = {field: columns for field, columns in fields.items() if field in kind.fields}
 
     def _fit_to_supplier(self) -> None:
         """Read the price in a supplier's file as the cost."""
         if costs := self._doubts.find_costs():
-            if self.kind.name == kinds.COSTS and "cost" not in self.fields:
+            if self.kind.name != kinds.DELIVERY and "cost" not in self.fields:
                 self._require_one("cost", costs)
             self.fields["cost"] = costs
         packs = [
@@ -276,8 +345,15 @@ class Layout:
             self._doubts.require_clear_cases("received", "cases")
         else:
             self._doubts.require_clear_cases("cost", "case_cost")
+            if self.kind.name == kinds.PURCHASES:
+                self._require_ordered_pieces()
             if self.fields.keys() & {"sku", "barcode", "id", "handle"}:
                 self.fields.pop("name", None)
+
+    def _require_ordered_pieces(self) -> None:
+        """Say that the quantities of an order are pieces, unless a column of units makes them cases."""
+        if self.fields.keys() >= {"case_size", "quantity"} and "unit" not in self.fields:
+            self.notes.append(Fault("ordered_pieces", columns=self.header.describe(*self.fields["quantity"])))
 
     def _try_supplier_skus(self) -> None:
         """Take the supplier's codes for SKUs if the store knows them, and the file has no better codes."""
@@ -314,9 +390,12 @@ class Layout:
         ):
             fields.pop("family", None)
             fields.pop("options", None)
-        for field, needed in (("location", "on_hand"), ("on_sale", "sale_price")):
-            if needed not in fields:
-                fields.pop(field, None)
+        if self.kind.name in kinds.FROM_SUPPLIERS and not self._target.is_chain:
+            fields.pop("location", None)
+        if self.kind.name not in kinds.FROM_SUPPLIERS and "on_hand" not in fields:
+            fields.pop("location", None)
+        if "sale_price" not in fields:
+            fields.pop("on_sale", None)
 
     def _needs_options(self) -> bool:
         """Tell whether only columns such as size and colour can tell products apart."""
@@ -335,7 +414,7 @@ class Layout:
                 if field in ("sku", "name", "on_hand", "received", "email"):
                     self._require_one(field, best)
                 self.fields[field] = best[:1]
-        if len(self.fields.get("on_hand", ())) > 1:
+        if len(self.fields.get("on_hand", ())) > 1 and not self._target.is_chain:
             self.notes.append(Fault("columns_added", columns=self.header.describe(*self.fields["on_hand"])))
 
     def _choose_codes(self, columns: list[int], by_name: list[int]) -> list[int]:

@@ -13,6 +13,13 @@ if TYPE_CHECKING:
 PRODUCTS, PRICES, STOCK, DELIVERY, CUSTOMERS = "products", "prices", "stock", "delivery", "customers"
 COSTS = "costs"
 HISTORY, GIFT_CARDS = "history", "gift_cards"
+SUPPLIERS, PURCHASES = "suppliers", "purchases"
+
+FROM_SUPPLIERS = (COSTS, DELIVERY, SUPPLIERS, PURCHASES)
+"""The kinds of files whose price is what the shop pays."""
+
+BUYING_FIELDS = ("supplier_sku", "pack_size", "purchase_cost", "prices", "reorder_points", "reorder_targets")
+"""The fields of a product that only the store's own export gives."""
 
 
 @dataclass(frozen=True)
@@ -39,11 +46,16 @@ _PRODUCT_FIELDS = (
     *("price", "currency", "cost", "sale_price", "sale_from", "sale_until", "open_price", "tax_class", "taxable"),
     *("on_hand", "counted_at", "location", "low_stock_at", "tracked", "by_weight", "unit", "price_per"),
     *("goods_type", "active", "archived", "family", "options", "scale_code", "surcharge", "on_sale"),
-    *("new_count", "for_sale", "has_tax"),
+    *("new_count", "for_sale", "has_tax", *BUYING_FIELDS),
 )
 _COUNT_FIELDS = (*_CODES, "option", "on_hand", "new_count", "unit", "case_size", "location", "counted_at")
 _SUPPLIER_FIELDS = (*_CODES, "option", "cost", "case_cost", "currency", "unit", "case_size")
 _CUSTOMER_FIELDS = ("name", "first_name", "email", "phone", "tax_exemption", "exempt_from", "tax_exempt", "taxable")
+_OFFER_FIELDS = ("name", "supplier", "supplier_sku", "lead_days", "contact", "email", "phone", "address")
+_PURCHASE_FIELDS = (
+    *("name", "variant_id", "order", "supplier", "order_status", "location", "expected_on"),
+    *("quantity", "received", "rejected", "discount_rate", "freight"),
+)
 _CARD_FIELDS = ("card_code", "opening_balance", "currency", "card_status", "cancelled_at", "expires_at")
 KINDS = {
     kind.name: kind
@@ -52,7 +64,12 @@ KINDS = {
         Kind(PRICES, "prices", (*_CODES, "option", "price", "currency"), (_CODES, ("price",))),
         Kind(COSTS, "products", (*_SUPPLIER_FIELDS, "name"), ((*_CODES, "name"), ("cost", "case_cost"))),
         Kind(STOCK, "counts", _COUNT_FIELDS, (_CODES, ("on_hand",))),
-        Kind(DELIVERY, "adjustments", (*_SUPPLIER_FIELDS, "received", "cases"), (_CODES, ("received", "cases"))),
+        Kind(
+            DELIVERY,
+            "adjustments",
+            (*_SUPPLIER_FIELDS, "received", "cases", "location"),
+            (_CODES, ("received", "cases")),
+        ),
         Kind(HISTORY, "history", _SALE_FIELDS, (("sold_at",), ("price", "row_total"))),
         Kind(
             CUSTOMERS,
@@ -61,8 +78,17 @@ KINDS = {
             (("email", "phone", "opening_balance"), ("name", "first_name", "email", "phone")),
         ),
         Kind(GIFT_CARDS, "balances", _CARD_FIELDS, (("card_code",), ("opening_balance",))),
+        Kind(SUPPLIERS, "suppliers", (*_SUPPLIER_FIELDS, *_OFFER_FIELDS), ()),
+        Kind(PURCHASES, "purchases", (*_SUPPLIER_FIELDS, *_PURCHASE_FIELDS), ((*_CODES, "name"), ("quantity",))),
     )
 }
+ARRIVAL = Kind(
+    DELIVERY,
+    "arrivals",
+    (*_SUPPLIER_FIELDS, "received", "cases", "rejected", "discount_rate", "freight"),
+    KINDS[DELIVERY].needs,
+)
+"""A delivery against a purchase order."""
 
 
 def find_kind(fields: KeysView[str], *, orders: int, has_pictures: bool) -> Kind:

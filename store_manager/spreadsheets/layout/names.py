@@ -10,6 +10,12 @@ from functools import lru_cache
 from store_manager.services.common.texts import fold
 from store_manager.spreadsheets.formats.encodings import mend
 
+PURCHASING_FIELDS = (
+    *("order_status", "expected_on", "variant_id", "rejected", "discount_rate", "freight"),
+    *("lead_days", "contact", "address", "pack_size", "purchase_cost", "prices", "reorder_points", "reorder_targets"),
+)
+"""Only some kinds of files know these by their names."""
+
 NAMES = {
     "sku": (
         "sku, ugs, reference, ref, item number, item no, item code, product code, article number, article no, "
@@ -190,6 +196,7 @@ NAMES = {
     "family": "family",
     "options": "options",
     "scale_code": "scale code, code balance",
+    **dict.fromkeys(PURCHASING_FIELDS, ""),
 }
 """By field: the names of its column, without accents and signs. An earlier name wins over a later one."""
 

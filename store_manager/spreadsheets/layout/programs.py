@@ -31,6 +31,8 @@ class Program:
     """The columns that are empty for a product whose stock is not tracked."""
     before_locations: str | None = None
     """The first columns of an export of stock. Each further column is named after a location, and has its counts."""
+    location_in: str | None = None
+    """Captures the location in the unfolded header of a count, a price or a level."""
     general_price: str | None = None
     """The column whose price holds at a location that has none of its own."""
     variant_type: str | None = None
@@ -76,6 +78,7 @@ PROGRAMS = (
         },
         category_list=",",
         general_price="price",
+        location_in="(?:current quantity|new quantity|stock alert count|price) (.+)",
         tracker="(current|new) quantity.*",
     ),
     Program(
@@ -110,6 +113,7 @@ PROGRAMS = (
             "on_hand": "inventory .+",
             "low_stock_at": "reorder point.*",
         },
+        location_in="(?:inventory|reorder[ _]point)[ _](.+)",
         continues_rows=True,
     ),
     Program(
@@ -126,6 +130,7 @@ PROGRAMS = (
             "for_sale": "(available for sale|disponible para la venta|disponible a la vente).*",
         },
         continues_rows=True,
+        location_in=r"[^[]+\[(.+)\]",
         general_price="default price|precio por defecto|prix par defaut",
     ),
     Program(

@@ -7,17 +7,23 @@ from collections import deque
 from decimal import Decimal
 from typing import TYPE_CHECKING
 
+from store_manager.models.locations import MAIN
+from store_manager.money import round_to_step
+from store_manager.services.batches.purchase_lines import COST_STEP
 from store_manager.services.common.texts import identity_of
 from store_manager.spreadsheets.faults import Fault
 from store_manager.spreadsheets.layout.doubts import names_pieces
 from store_manager.spreadsheets.readers import units
-from store_manager.spreadsheets.readers.lines import GoodsReader
+from store_manager.spreadsheets.readers.lines import GoodsReader, make_sku
 from store_manager.spreadsheets.readers.rows import Row, Skip
 
 if TYPE_CHECKING:
     from store_manager.models.products import Product
     from store_manager.spreadsheets.layout.columns import Layout
     from store_manager.spreadsheets.options import Hints, Target
+
+PRODUCT_FIELDS = ("sku", "barcode", "handle", "id", "name")
+"""By which fields a row can name its product."""
 
 ROWS_AT_ONCE = 100
 """The products of so many rows are read together."""
@@ -40,6 +46,9 @@ class SupplierReader(GoodsReader):
         codes = [{key: code} for key in ("sku", "barcode") if (code := row.get(key))]
         if in_name := _CODE_IN_NAME.match(row.raw("name")):
             codes.append({"sku": in_name[1]})
+        if not codes and (key := row.get("id")):
+            key = "-".join(filter(None, (key, _variant_in(row))))
+            codes = [{"sku": key}, {"sku": make_sku([key])}]
         self._waiting.append((row.number, codes))
 
     def find_products(self, row: Row) -> list[Product]:
@@ -49,6 +58,34 @@ class SupplierReader(GoodsReader):
             found = iter(self.target.find_products([code for _, codes in rows for code in codes]))
             self._found = {number: {one.sku: one for _ in codes if (one := next(found))} for number, codes in rows}
         return list(self._found[row.number].values())
+
+    def find_product(self, row: Row) -> Product | None:
+        """Return the product of a row; None for a wrong code. Raises Skip if the shop does not sell it."""
+        row.require(*PRODUCT_FIELDS)
+        found = self.find_products(row)
+        if not found and not any([row.get("sku"), row.get("barcode"), _variant_in(row), row.line.refused]):
+            made = self.target.find_product(self.read_sku(row.copy_aside(), name=row.raw("name")) or "")
+            found = [made] if made else self.target.find_by_name(row.raw("name"))
+        if len(found) > 1:
+            row.report("sku", Fault("several_products", names=", ".join(one.sku for one in found)))
+        if not (found or row.line.refused):
+            raise Skip("not_sold")
+        return None if row.line.refused else found[0]
+
+    def require_product(self, row: Row) -> Product | None:
+        """Return the product of a row, or report that the store has none."""
+        try:
+            return self.find_product(row)
+        except Skip:
+            field = next(field for field in PRODUCT_FIELDS if field in row.filled)
+            name = "-".join(filter(None, (row.raw(field), _variant_in(row))))
+            row.report(field, Fault("no_such_product", text=name))
+            return None
+
+    def round(self, amount: Decimal) -> str:
+        """Return a computed unit cost, with four decimal places only if it needs them."""
+        exact = round_to_step(amount, COST_STEP)
+        return self.round_money(exact) if exact == Decimal(self.round_money(exact)) else f"{exact:f}"
 
     def read_cost(self, row: Row, product: Product) -> str | None:
         """Return the cost of what the product's price is for; None if the row has none, or a wrong one."""
@@ -69,6 +106,12 @@ class SupplierReader(GoodsReader):
         return self.round(Decimal(cost) / size)
 
 
+def _variant_in(row: Row) -> str:
+    """Return PrestaShop's id of a variant, which is 0 for a product without variants."""
+    variant: str = row.get("variant_id") or ""
+    return "" if variant == "0" else variant
+
+
 class CostReader(SupplierReader):
     """A supplier's list. It changes the costs of the products that the shop sells, and nothing else."""
 
@@ -76,11 +119,15 @@ class CostReader(SupplierReader):
         super().__init__(layout, hints, target)
         self._costs: dict[str, Decimal] = {}
 
+    def round(self, amount: Decimal) -> str:
+        """Return a computed cost of a product."""
+        return self.round_money(amount)
+
     def read(self, row: Row) -> None:
         """Read a product and its cost."""
         if row.filled.keys().isdisjoint(("cost", "case_cost")):
             raise Skip("no_value")
-        if (product := self._find_product(row)) is None:
+        if (product := self.find_product(row)) is None:
             return
         cost = self.read_cost(row, product)
         if row.line.refused:
@@ -93,22 +140,9 @@ class CostReader(SupplierReader):
         row.values |= {"sku": product.sku, "cost": cost}
         self.report_repeat(row, "sku")
 
-    def _find_product(self, row: Row) -> Product | None:
-        """Return the product of a row; None for a wrong code. Raises Skip if the shop does not sell it."""
-        row.require("sku", "barcode", "handle", "id", "name")
-        found = self.find_products(row)
-        if not found and not any([row.get("sku"), row.get("barcode"), row.line.refused]):
-            made = self.target.find_product(self.read_sku(row.copy_aside(), name=row.raw("name")) or "")
-            found = [made] if made else self.target.find_by_name(row.raw("name"))
-        if len(found) > 1:
-            row.report("sku", Fault("several_products", names=", ".join(one.sku for one in found)))
-        if not (found or row.line.refused):
-            raise Skip("not_sold")
-        return None if row.line.refused else found[0]
-
 
 class DeliveryReader(SupplierReader):
-    """A delivery, in which a product may have several rows. Its costs are only offered."""
+    """A delivery, in which a product may have several rows. Its costs value the units that arrive."""
 
     def read(self, row: Row) -> None:
         """Read a product and the units that arrived."""
@@ -116,8 +150,23 @@ class DeliveryReader(SupplierReader):
         self.name_product(row, field)
         self.put_units(row, "delta", row.get(field), are_cases=field == "cases")
         row.put("reason", "RECEIVED")
-        if self.target.shows_costs and row.filled.keys() & {"cost", "case_cost"}:
+        if (location := self.places.locate(row)) != MAIN:
+            row.put("location", location)
+        if row.filled.keys() & {"cost", "case_cost"}:
             for product in self.find_products(row)[:1]:
-                cost = self.read_cost(row.copy_aside(), product)
-                if cost is not None and Decimal(cost) != product.cost:
-                    row.notes.append(Fault("new_cost"))
+                self._read_unit_cost(row, product)
+
+    def _read_unit_cost(self, row: Row, product: Product) -> None:
+        """Give the line its cost. A wrong one does not keep the goods out of the stock."""
+        aside = row.copy_aside()
+        cost = self.read_cost(aside, product)
+        if cost is None or aside.line.wrong or Decimal(cost) < 0:
+            row.notes.append(Fault("at_average_cost"))
+            return
+        if not self.target.is_upgraded:
+            row.notes.append(Fault("cost_waits"))
+        elif row.values.get("delta", 0) > 0:
+            row.put("unit_cost", cost)
+            row.notes += aside.notes
+        if self.target.shows_costs and Decimal(self.round_money(Decimal(cost))) != product.cost:
+            row.notes.append(Fault("new_cost"))

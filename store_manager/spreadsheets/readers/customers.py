@@ -33,7 +33,7 @@ class CustomerReader(LineReader):
         """The reason why no balance of this file comes in."""
         if not target.may(_BRINGS_BALANCES):
             self._obstacle = "credit_not_allowed"
-        elif not target.takes_balances:
+        elif not target.is_upgraded:
             self._obstacle = "credit_waits"
         elif not is_credit and headers.find(balance_columns.OF_DEBTORS):
             self._obstacle = "may_be_debt"

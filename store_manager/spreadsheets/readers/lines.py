@@ -4,10 +4,13 @@ from __future__ import annotations
 
 import hashlib
 from abc import ABC, abstractmethod
+from dataclasses import replace
 from decimal import Decimal
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Any
 
+from store_manager.models.batches import COUNTS
 from store_manager.models.exposure import exposure_of
+from store_manager.models.locations import MAIN
 from store_manager.models.products import Product
 from store_manager.money import round_amount
 from store_manager.services.common import texts
@@ -18,10 +21,11 @@ from store_manager.spreadsheets.layout.guesses import NO_STOCK
 from store_manager.spreadsheets.layout.names import fold_name
 from store_manager.spreadsheets.measures import MEASURES, OTHER_MEASURES
 from store_manager.spreadsheets.readers import units
+from store_manager.spreadsheets.readers.places import Places
 from store_manager.spreadsheets.readers.rows import Row, Skip
 
 if TYPE_CHECKING:
-    from collections.abc import Iterator
+    from collections.abc import Iterable, Iterator
 
     from store_manager.spreadsheets.layout.columns import Layout
     from store_manager.spreadsheets.options import Hints, Target
@@ -33,6 +37,9 @@ NO_OPTION = frozenset({"default title", "default"})
 MAX_SKU = exposure_of(Product.column("sku")).limits["maxLength"]
 MAX_SKU_STEM = 24
 
+Counts = dict[str, Decimal]
+"""Units by the code of their location."""
+
 _IDENTITIES = {"barcode": texts.identity_of_barcode, "email": texts.identity_of_email}
 
 
@@ -41,6 +48,7 @@ class LineReader(ABC):
 
     def __init__(self, layout: Layout, hints: Hints, target: Target) -> None:
         self.layout, self.hints, self.target = layout, hints, target
+        self.places = Places(layout, hints, target)
         self._first_rows: dict[str, int] = {}
 
     def survey(self, row: Row) -> None:  # noqa: B027 - most rows stand alone
@@ -62,9 +70,10 @@ class LineReader(ABC):
             except Fault:
                 row.report(field, Fault("other_currency", text=code, currency=self.target.currency))
 
-    def first_row_of(self, row: Row, name: str, text: str) -> int:
-        """Return the first row that has this value, which may be this row."""
-        return self._first_rows.setdefault(f"{name} {_IDENTITIES.get(name, texts.identity_of)(text)}", row.number)
+    def first_row_of(self, row: Row, name: str, text: str, location: str = "") -> int:
+        """Return the first row that has this value, at a location if one is given. It may be this row."""
+        identity = _IDENTITIES.get(name, texts.identity_of)(text)
+        return self._first_rows.setdefault(f"{name}{location} {identity}", row.number)
 
     def report_repeat(self, row: Row, name: str) -> None:
         """Report a value that an earlier row has."""
@@ -77,8 +86,8 @@ class GoodsReader(LineReader):
 
     def __init__(self, layout: Layout, hints: Hints, target: Target) -> None:
         super().__init__(layout, hints, target)
-        self._locations: dict[str, dict[str, tuple[int, Decimal | None]]] = {}
-        """By product and location: the row and its count, which is None if it is wrong."""
+        self._locations: dict[str, dict[str, tuple[int, Counts | None]]] = {}
+        """By `_stock_key_of` and the file's location: the row and its counts, which are None if they are wrong."""
         self._variants: dict[str, tuple[int, str]] = {}
         """By SKU: its first row, and the options of that row."""
         self._shared_skus: dict[str, tuple[int, int]] = {}
@@ -167,7 +176,11 @@ class GoodsReader(LineReader):
         return amount
 
     def round(self, amount: Decimal) -> str:
-        """Return a computed amount in the store's currency."""
+        """Return a computed price or cost."""
+        return self.round_money(amount)
+
+    def round_money(self, amount: Decimal) -> str:
+        """Return an amount in the store's currency."""
         return f"{round_amount(amount, self.target.currency):f}"
 
     def read_price(self, row: Row) -> None:
@@ -199,34 +212,49 @@ class GoodsReader(LineReader):
             first_row, first_options = self._variants.setdefault(sku, (row.number, options))
             if options != first_options:
                 self._shared_skus.setdefault(sku, (first_row, row.number))
+        self.places.note(self.places.name_in(row))
         if {"location", "on_hand"} <= row.filled.keys():
             place = "\n".join(fold_name(str(row.cells[column])[:MAX_WORD]) for column in row.filled["location"])
-            self._locations.setdefault(self._key_of(row), {}).setdefault(place, (row.number, _count_in(row)))
+            self._locations.setdefault(self._stock_key_of(row), {}).setdefault(
+                place, (row.number, self._counts_in(row))
+            )
 
     def _key_of(self, row: Row) -> str:
         code = next(filter(None, map(row.raw, ("sku", "id", "handle", "barcode", "name"))), "")
         return texts.identity_of(" ".join([code, row.raw("handle"), *options_in(row)]))
 
-    def read_count(self, row: Row, *, negative_as_zero: bool) -> Decimal | None:
-        """Return the units at all locations. Raises Skip for a row whose units are added to an earlier row."""
-        count = _count_in(row)
+    def _stock_key_of(self, row: Row) -> str:
+        """Return what the rows have in common whose counts make one line."""
+        return self._key_of(row)
+
+    def _counts_in(self, row: Row) -> Counts | None:
+        counts = []
+        for column in row.filled.get("on_hand", ()):
+            count = Decimal(0) if str(row.cells[column]).strip() in NO_STOCK else row.get("on_hand", column)
+            location = self.places.locate(row, column)
+            counts.append(None if count is None or location is None else {location: count})
+        return _add_up(counts) if counts and None not in counts else None
+
+    def read_counts(self, row: Row, *, negative_as_zero: bool) -> Counts | None:
+        """Return the units at each location. Raises Skip for a row whose units are added to an earlier row."""
+        counts = self._counts_in(row)
         if {"location", "on_hand"} <= row.filled.keys():
-            counts = dict(self._locations[self._key_of(row)].values())
-            row.line.depends_on += tuple(counts)
-            if count is None:
+            of_rows = dict(self._locations[self._stock_key_of(row)].values())
+            row.line.depends_on += tuple(of_rows)
+            if counts is None:
                 return None
-            if row.number != min(counts) and row.number in counts:
+            if row.number != min(of_rows) and row.number in of_rows:
                 raise Skip("other_location")
-            if None in counts.values():
+            if None in of_rows.values():
                 row.report("on_hand", Fault("location_wrong"))
                 return None
-            count = sum(filter(None, counts.values()), Decimal(0))
-        if count is None or count >= 0:
-            return count
+            counts = _add_up(of_rows.values())
+        if counts is None or min(counts.values()) >= 0:
+            return counts
         if negative_as_zero:
             row.notes.append(Fault("negative_as_zero"))
-            return Decimal(0)
-        row.report("on_hand", Fault("invalid", sentence="negative", text=count))
+            return {location: max(count, Decimal(0)) for location, count in counts.items()}
+        row.report("on_hand", Fault("invalid", sentence="negative", text=min(counts.values())))
         return None
 
     def read_count_time(self, row: Row) -> None:
@@ -248,12 +276,12 @@ def options_in(row: Row) -> list[str]:
     return [one for one in row.get_all("option") if one and fold_name(one) not in NO_OPTION]
 
 
-def _count_in(row: Row) -> Decimal | None:
-    counts = [
-        Decimal(0) if str(row.cells[column]).strip() in NO_STOCK else row.get("on_hand", column)
-        for column in row.filled.get("on_hand", ())
-    ]
-    return sum(counts, Decimal(0)) if counts and None not in counts else None
+def _add_up(parts: Iterable[Counts | None]) -> Counts:
+    total: Counts = {}
+    for part in parts:
+        for location, count in (part or {}).items():
+            total[location] = total.get(location, 0) + count
+    return total
 
 
 class PriceReader(GoodsReader):
@@ -270,11 +298,39 @@ class PriceReader(GoodsReader):
 
 
 class CountReader(GoodsReader):
-    """Counted stock."""
+    """Counted stock. A row becomes a line for each of its locations."""
+
+    def __init__(self, layout: Layout, hints: Hints, target: Target) -> None:
+        super().__init__(layout, hints, target)
+        self._stocks: list[dict[str, Any]] = []
+        """The units and locations of the last row."""
+
+    def _stock_key_of(self, row: Row) -> str:
+        if not self.places.is_chain:
+            return self._key_of(row)
+        return f"{self._key_of(row)}\n{self.places.locate(row.copy_aside()) or row.raw('location')}"
 
     def read(self, row: Row) -> None:
         """Read a product and its units on hand."""
-        key = self.name_product(row, "on_hand")
-        self.put_units(row, "quantity", self.read_count(row, negative_as_zero=self.hints.negative_as_zero))
+        key, self._stocks = self.name_product(row, "on_hand"), []
+        counts = self.read_counts(row, negative_as_zero=self.hints.negative_as_zero) or {}
+        for location, count in counts.items():
+            self.put_units(row, "quantity", count)
+            for name, message in [] if row.line.refused else list(self.target.check(COUNTS, row.values)):
+                row.report(name, Fault("invalid", message=message))
+            place = {} if location == MAIN else {"location": location}
+            self._stocks.append({"quantity": row.values.get("quantity"), **place})
         self.read_count_time(row)
-        self.report_repeat(row, key)
+        for location in counts if key in row.values else ():
+            if (first := self.first_row_of(row, key, row.values[key], location)) != row.number:
+                row.report(key, Fault("repeated", text=row.values[key], row=first))
+                break
+
+    def combine(self, rows: Iterator[Row], _sheet: Sheet, /) -> Iterator[Line]:
+        """Yield a line for each location of a row."""
+        for row in rows:
+            if row.line.refused or not self._stocks:
+                yield row.line
+            else:
+                yield from (replace(row.line, values=row.values | stock) for stock in self._stocks)
+            self._stocks = []

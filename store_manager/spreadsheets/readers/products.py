@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, Any
 
 import orjson
 
+from store_manager.models.locations import MAIN
 from store_manager.services.common import texts
 from store_manager.spreadsheets.faults import Fault
 from store_manager.spreadsheets.formats.cells import is_empty, read_code
@@ -16,6 +17,7 @@ from store_manager.spreadsheets.layout.guesses import PARENT_TYPES, UNTRACKED_TY
 from store_manager.spreadsheets.layout.names import fold_name, rate_in
 from store_manager.spreadsheets.measures import MEASURES, OTHER_MEASURES
 from store_manager.spreadsheets.readers import units
+from store_manager.spreadsheets.readers.by_location import ValuesByLocation
 from store_manager.spreadsheets.readers.lines import NO_OPTION, GoodsReader
 from store_manager.spreadsheets.readers.markup import plain_text
 from store_manager.spreadsheets.readers.repeats import Repeats
@@ -56,6 +58,7 @@ class ProductReader(GoodsReader):
         self._repeats = None if layout.has_own_columns else Repeats(layout, target)
         tracker, names = layout.program.tracker, enumerate(layout.header.names)
         self._trackers = [column for column, name in names if tracker and re.fullmatch(tracker, fold_name(name))]
+        self._by_location = ValuesByLocation(self.places, layout, target)
         self._above: Shared = {}
         self._handles_with_variants: set[str] = set()
         self._has_variations = "parent" in layout.fields
@@ -96,10 +99,13 @@ class ProductReader(GoodsReader):
             row.require("sku", "name", "handle")
         self._read_name(row, shared, inherited)
         self._read_family(row)
+        located = self._by_location.set_aside(row)
         self._read_prices(row, inherited)
         self._read_texts(row, shared)
         self._read_tax_class(row, shared.get("tax_class"))
-        self._read_stock(row, self._read_unit(row, shared))
+        scale = self._read_unit(row, shared)
+        self._read_stock(row, scale)
+        row.copy("supplier_sku", "pack_size", "purchase_cost")
         if self._repeats is None:
             self._skip_if_copy(row)
         elif "sku" in row.values:
@@ -107,6 +113,7 @@ class ProductReader(GoodsReader):
             self._open_missing_price(row)
         if has_lost_code and "sku" in row.values:
             self._refuse_if_known(row)
+        self._by_location.read(row, located, scale)
         self._report_repeated_product(row)
         self._read_barcodes(row)
 
@@ -366,16 +373,16 @@ class ProductReader(GoodsReader):
         if row.values.get("tracked") is False:
             row.notes.append(Fault("untracked"))
             return
-        count = self.read_count(row, negative_as_zero=True)
-        if count is None:
+        counts = self.read_counts(row, negative_as_zero=True)
+        if counts is None:
             if "name" in row.values and "price" in row.values and not self._is_own:
                 row.notes.append(Fault("no_stock"))
         elif self.hints.replace_stock or self.hints.counted_at:
-            row.put("quantity", count * scale)
+            _put_stocks(row, "quantity", counts, scale)
             if "quantity" in row.values:
                 self.read_count_time(row)
         else:
-            row.put("initial_quantity", count * scale)
+            _put_stocks(row, "initial_quantity", counts, scale)
             row.notes.append(Fault("initial_stock"))
 
     def _read_barcodes(self, row: Row) -> None:
@@ -392,6 +399,20 @@ class ProductReader(GoodsReader):
         if others and "barcode" in row.filled:
             row.put("barcode", others.pop(0))
         row.put("barcodes", others or None)
+
+
+def _put_stocks(row: Row, name: str, counts: dict[str, Decimal], scale: int) -> None:
+    """Give a line the units at one location as this field, and the others as `other_stocks`."""
+    units = {}
+    for location in sorted(counts, key=lambda code: (code != MAIN, code)):
+        row.put(name, counts[location] * scale)
+        if name not in row.values:
+            return
+        units[location] = row.values[name]
+    first = next(iter(units))
+    row.put(name, units.pop(first))
+    row.put("location", None if first == MAIN else first)
+    row.put("other_stocks", units or None)
 
 
 def _lacks_price(row: Row) -> bool:

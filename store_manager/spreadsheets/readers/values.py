@@ -8,7 +8,8 @@ from datetime import UTC, date, datetime, time, timedelta
 from decimal import Decimal
 from typing import TYPE_CHECKING, Any
 
-from store_manager.money import decimal_places, round_amount
+from store_manager.money import decimal_places, minor_unit, round_to_step
+from store_manager.services.batches.purchase_lines import COST_STEP
 from store_manager.spreadsheets import numbers
 from store_manager.spreadsheets.faults import Fault
 from store_manager.spreadsheets.formats import cells, encodings
@@ -26,15 +27,18 @@ if TYPE_CHECKING:
 AMOUNTS = (
     *("price", "cost", "case_cost", "sale_price", "surcharge", "row_total", "row_discount", "row_tax"),
     *("order_subtotal", "order_discount", "order_shipping", "order_tax", "order_total", "order_refund"),
-    "opening_balance",
+    *("opening_balance", "freight", "purchase_cost"),
 )
-COUNTS = ("on_hand", "received", "quantity", "low_stock_at", "price_per", "new_count", "cases", "case_size")
-TIMES = ("sale_from", "sale_until", "counted_at", "sold_at", "expires_at")
+COUNTS = (
+    *("on_hand", "received", "quantity", "low_stock_at", "price_per", "new_count", "cases", "case_size"),
+    *("rejected", "lead_days", "pack_size", "discount_rate"),
+)
+TIMES = ("sale_from", "sale_until", "counted_at", "sold_at", "expires_at", "expected_on")
 FLAGS = (
     *("active", "archived", "tracked", "by_weight", "open_price", "on_sale", "for_sale"),
     *("taxable", "has_tax", "tax_exempt"),
 )
-CODES = ("sku", "barcode", "id", "parent", "order", "card_code")
+CODES = ("sku", "barcode", "id", "parent", "order", "card_code", "supplier_sku", "variant_id")
 _MENDED = ("name", "description", "category", "supplier", "option", "option_name")
 """The texts of a product that are better taken with a damaged letter than lost."""
 
@@ -61,6 +65,7 @@ class ValueReader:
         self._numbers = [column for field in AMOUNTS + COUNTS for column in layout.fields.get(field, ())]
         self._times = [column for field in TIMES for column in layout.fields.get(field, ())]
         self._mends = layout.kind.name == kinds.PRODUCTS and not layout.has_own_columns
+        self._has_unit_costs = layout.kind.name in (kinds.DELIVERY, kinds.SUPPLIERS, kinds.PURCHASES)
         self._signs: set[str] = set()
         self._day_first: set[bool] = set()
         self._given_day_first = {hints.dates == DAY_FIRST} if hints.dates else None
@@ -81,7 +86,9 @@ class ValueReader:
     def read(self, field: str, column: int, cell: Cell, notes: list[Fault]) -> Any:
         """Return the value of a filled cell, and add to `notes` how it was converted. Raises Fault."""
         if field in AMOUNTS:
-            return self._read_amount(column, cell, notes)
+            return self._read_amount(field, column, cell, notes)
+        if field == "discount_rate" and isinstance(cell, str):
+            cell = cell.strip().removesuffix("%")
         if field in COUNTS:
             return self._read_count(cell)
         if field in TIMES:
@@ -116,7 +123,7 @@ class ValueReader:
             return Decimal(sum(map(int, _BY_LOCATION.findall(cell))))
         return self._settle(cells.read_number(cell))
 
-    def _read_amount(self, column: int, cell: Cell, notes: list[Fault]) -> str:
+    def _read_amount(self, field: str, column: int, cell: Cell, notes: list[Fault]) -> str:
         currency, header = self._target.currency, read_header(self._layout.header.names[column])
         number = cells.read_number(self._without_tax_remark(column, split_amount(cell)[0], notes), currency)
         is_unclear = isinstance(number, numbers.UnclearNumber)
@@ -125,12 +132,19 @@ class ValueReader:
             numbers.check_unit(header.currency, f"{amount:f} {header.currency}", currency)
         if header.is_cents:
             amount = amount.scaleb(-decimal_places(currency))
-        rounded = round_amount(amount, currency)
+        is_unit_cost = field == "purchase_cost" or (field in ("cost", "case_cost") and self._has_unit_costs)
+        rounded = round_to_step(amount, COST_STEP if is_unit_cost else minor_unit(currency))
         # `1.299` may be a mistyped thousand and 0.001 is not free, so both stay as they are and are refused.
         # A program's `19.995` is rounded if the decimal sign is known.
-        is_sign_known = self._layout.program.name and (self._signs or self._given_sign)
+        is_sign_known = (self._layout.program.name or field == "freight") and (self._signs or self._given_sign)
         if rounded and rounded != amount and (not is_unclear or is_sign_known):
-            notes.append(Fault("rounded", columns=self._layout.header.describe(column)))
+            notes.append(
+                Fault(
+                    "rounded",
+                    sentence="cost_rounded" if is_unit_cost else "",
+                    columns=self._layout.header.describe(column),
+                )
+            )
             amount = rounded
         return f"{amount:f}"
 

@@ -4,9 +4,15 @@ from uuid import uuid4
 
 import pytest
 
+from store_manager.app import create_app
 from tests.support.locations import limit_caller
 
 pytestmark = pytest.mark.usefixtures("chain")
+
+
+@pytest.fixture(scope="module")
+def client(settings, database):
+    return create_app(settings, database).test_client()
 
 
 def send(client, kind, *lines, query="", status=207):

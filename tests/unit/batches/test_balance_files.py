@@ -91,7 +91,7 @@ def test_the_balance_of_a_customer_is_store_credit(header):
     [
         ("Credit limit", Target("CAD"), "may be what the customer owes"),
         ("Town", Target("CAD", may=lambda name: name != "batch_balances"), "Only an owner"),
-        ("Town", Target("CAD", takes_balances=False), "upgrade"),
+        ("Town", Target("CAD", is_upgraded=False), "upgrade"),
     ],
 )
 def test_a_customer_comes_without_a_balance_that_can_not_come_in_and_a_note_says_so(more, target, note):

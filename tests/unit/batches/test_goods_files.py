@@ -53,8 +53,9 @@ def test_beside_an_advised_price_each_meaning_of_the_price_can_be_chosen():
 
 def test_a_supplier_s_minimum_order_is_no_stock():
     content = "Vendor,SKU,Name,Price,RRP,Quantity,Lead time¶Atelier,N,Cup,3.00,8.00,24,5¶Atelier,A1,Mug,3.00,8.00,24,5"
-    costs, _, products = answers_to(content)
+    costs, _, products, offers = answers_to(content)
     assert costs == [{"sku": "A1", "cost": "3.00"}]
+    assert offers[1] == {"supplier": "Atelier", "sku": "A1", "purchase_cost": "3.00"}
     assert products[0] == {"sku": "N", "name": "Cup", "price": "8.00", "cost": "3.00", "supplier": "Atelier"}
 
 
@@ -169,7 +170,8 @@ def test_a_quantity_beside_the_size_of_a_case_is_asked_about():
 @pytest.mark.parametrize(("cost", "is_offered"), [("3.40", True), ("3.00", False), ("ask", False)])
 def test_a_delivery_offers_its_new_costs(cost, is_offered):
     content = f"SKU,Received,Unit cost¶A1,2,{cost}"
-    assert values_of(content, target=STORE) == [{"sku": "A1", "delta": 2, "reason": "RECEIVED"}]
+    valued = {} if cost == "ask" else {"unit_cost": cost}
+    assert values_of(content, target=STORE) == [{"sku": "A1", "delta": 2, "reason": "RECEIVED", **valued}]
     with read(content, STORE) as sheet:
         assert sheet.has_new_costs == is_offered
 

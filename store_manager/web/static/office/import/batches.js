@@ -21,7 +21,7 @@ export const BATCH_LINES = 100;
 export const MAX_SHOWN_ROWS = 200;
 
 /** The batches whose lines take `expected`. */
-const COMPARED_BATCHES = ["products", "prices", "customers"];
+const COMPARED_BATCHES = ["products", "prices", "customers", "suppliers"];
 
 const PAUSE_MS = 2000;
 const MAX_ATTEMPTS = 30;
@@ -82,6 +82,9 @@ export async function sendLines(sheet, { preview, onProgress }) {
 function noteRow({ counts, changed, refused }, row) {
   counts[row.outcome] = (counts[row.outcome] ?? 0) + 1;
   const shown = row.outcome === "refused" ? refused : changed;
+  if (row.problem && row.outcome !== "refused" && refused.length < MAX_SHOWN_ROWS) {
+    refused.push(row); // its stock was not counted at one of several locations
+  }
   if (row.outcome !== "unchanged" && shown.length < MAX_SHOWN_ROWS) {
     shown.push(row);
   }

@@ -1,9 +1,11 @@
 // One file on its way in: its options, the preview, and the import.
 
 import { call, Refused } from "../../ui/api.js";
+import { confirm } from "../../ui/dialog.js";
 import { Mistake } from "../../ui/errors.js";
 import { Field, Form, useForm } from "../../ui/form.js";
 import { dateTime, fromShopClock } from "../../ui/formats.js";
+import { loadLocations } from "../../ui/locations.js";
 import { Action, Notice } from "../../ui/notice.js";
 import { h, useEffect, useId, useRef, useState } from "../../ui/preact.js";
 import { may } from "../../ui/session.js";
@@ -20,6 +22,7 @@ import { Rows, Summary, Surprises } from "./rows.js";
 /**
  * @typedef {object} Preview
  * @property {File} file
+ * @property {File} [orders] The second file of purchase orders.
  * @property {FileQuery} query
  * @property {Sheet} sheet
  * @property {Outcomes} outcomes
@@ -29,18 +32,27 @@ import { Rows, Summary, Surprises } from "./rows.js";
 
 const t = texts("import");
 
+const FILE_TYPES = ".csv,.tsv,.txt,.xlsx,.xls,.ods";
 const MAX_BYTES = 20_000_000;
 const READING_TIMEOUT_MS = 300_000;
 
-/** @param {File} file @param {FileQuery} query */
-async function readFile(file, query) {
+/** @param {{ file: File, orders?: File }} files @param {FileQuery} query */
+async function readFile({ file, orders }, query) {
   // A browser refuses to read a file that was saved again after it was chosen.
-  const content = await file.arrayBuffer().catch(() => Promise.reject(new Mistake(t("file_changed"))));
+  const parts = (orders ? [orders, file] : [file]).map((one) => one.arrayBuffer());
+  const content = await Promise.all(parts).catch(() => Promise.reject(new Mistake(t("file_changed"))));
   return call("POST", "/spreadsheets", {
-    query: { ...query, name: file.name },
-    file: new Blob([content]),
+    query: { ...query, name: file.name, orders_bytes: orders?.size },
+    file: new Blob(content),
     timeoutMs: READING_TIMEOUT_MS,
   });
+}
+
+/** An interrupted attempt may have created a location already. @param {unknown} error */
+function ignoreExisting(error) {
+  if (!(error instanceof Refused && error.code === "CONFLICT")) {
+    throw error;
+  }
 }
 
 /** @param {{ undos: number, onImported: () => void }} props A preview no longer holds when `undos` changes. */
@@ -49,6 +61,7 @@ export function FileImport({ undos, onImported }) {
   const form = useForm(NO_OPTIONS);
   const progress = useProgress();
   const [file, setFile] = useState(/** @type {File | undefined} */ (undefined));
+  const [second, setSecond] = useState(/** @type {File | undefined} */ (undefined));
   const [found, setFound] = useState({ columns: /** @type {Column[]} */ ([]), isAsked: false });
   const [assigned, setAssigned] = useState(/** @type {Record<string, string>} */ ({}));
   const [result, setResult] = useState(/** @type {{ inputs: string, preview: Preview } | null} */ (null));
@@ -56,7 +69,11 @@ export function FileImport({ undos, onImported }) {
   const [answers, setAnswers] = useState(0);
   const top = useRef(/** @type {HTMLFieldSetElement | null} */ (null));
   const inputs = JSON.stringify([form.values, assigned, undos]);
-  const preview = result?.inputs === inputs && result.preview.file === file ? result.preview : null;
+  const orders = form.values.kind === "purchases" ? second : undefined;
+  const preview =
+    result?.inputs === inputs && result.preview.file === file && result.preview.orders === orders
+      ? result.preview
+      : null;
   // An answer fills in the form, so it is sent as if people had entered it there.
   useEffect(() => {
     if (answers > 0) {
@@ -67,12 +84,12 @@ export function FileImport({ undos, onImported }) {
   /** @param {File} chosen @param {FileQuery} query */
   async function look(chosen, query, isDated = false) {
     await progress.run("comparing", async (onProgress) => {
-      const sheet = await readFile(chosen, query).catch(explainRefusal);
+      const sheet = await readFile({ file: chosen, orders }, query).catch(explainRefusal);
       if (sheet) {
         setFound({ columns: sheet.columns, isAsked: false });
         const outcomes = await sendLines(sheet, { onProgress });
         const needsTime = !isDated && outcomes.seen.length > 0 && hasUndatedCounts(sheet);
-        setResult({ inputs, preview: { file: chosen, query, sheet, outcomes, needsTime } });
+        setResult({ inputs, preview: { file: chosen, orders, query, sheet, outcomes, needsTime } });
       }
     });
   }
@@ -87,6 +104,9 @@ export function FileImport({ undos, onImported }) {
     if (choices) {
       setQuestion({ text: error.message, choices });
       return null;
+    }
+    if (reason === "supplier_missing" && !form.values.kind) {
+      form.set({ kind: "purchases" }); // which shows the field that is missing
     }
     if (error.code === "CONTENDED") {
       throw new Mistake(t("busy"));
@@ -112,7 +132,7 @@ export function FileImport({ undos, onImported }) {
   function onSubmit(values) {
     setResult(null);
     setQuestion(null);
-    if (!file || file.size > MAX_BYTES) {
+    if (!file || file.size + (orders?.size ?? 0) > MAX_BYTES) {
       throw new Mistake(t(file ? "too_large" : "no_file"));
     }
     return look(file, queryOf(values, assigned));
@@ -123,12 +143,25 @@ export function FileImport({ undos, onImported }) {
     const outcomes = await progress
       .run("importing", async (onProgress) => {
         if (shown.query.columns && may("batch_products")) {
-          await readFile(shown.file, { ...shown.query, remember: true });
+          await readFile(shown, { ...shown.query, remember: true });
         }
         return sendLines(shown.sheet, { preview: shown.outcomes, onProgress });
       })
       .finally(onImported);
     setResult({ inputs, preview: { ...shown, outcomes, isDone: true } });
+  }
+
+  /** @param {Preview} shown */
+  async function createLocations(shown) {
+    const { new_locations } = shown.sheet;
+    const text = t("locations_text", { names: new_locations.map((one) => one.name).join(", ") });
+    if (await confirm({ title: t("create_locations"), text, action: t("create_locations_now") })) {
+      for (const body of new_locations) {
+        await call("POST", "/locations", { body }).catch(ignoreExisting);
+      }
+      await loadLocations();
+      await look(shown.file, shown.query);
+    }
   }
 
   /** A browser reports no change when the same file is chosen again, as after a correction. @param {Event} event */
@@ -165,14 +198,15 @@ export function FileImport({ undos, onImported }) {
           h("input", {
             id,
             type: "file",
-            accept: ".csv,.tsv,.txt,.xlsx,.xls,.ods",
+            accept: FILE_TYPES,
             "aria-describedby": `${id}-hint`,
             onClick: forget,
             onChange: choose,
           }),
           h("span", { id: `${id}-hint`, class: "hint" }, t("file_hint")),
         ),
-        kindFields(),
+        kindFields(form.values.kind),
+        form.values.kind === "purchases" && h(OrdersFile, { onChoose: setSecond }),
         found.columns.length > 0 &&
           h(ColumnChoices, {
             ...found,
@@ -190,13 +224,33 @@ export function FileImport({ undos, onImported }) {
         bar: progress.bar,
         onStart: () => start(preview),
         onCosts: seeCosts,
+        onLocations: () => createLocations(preview),
         onDated: (counted_at) => look(preview.file, { ...preview.query, counted_at }, true),
       }),
   ];
 }
 
-/** @param {{ preview: Preview, bar: ComponentChildren, onStart: () => Promise<void>, onCosts: () => void, onDated: (time: string | null) => Promise<void> }} props */
-function Result({ preview, bar, onStart, onCosts, onDated }) {
+/** @param {{ onChoose: (file: File | undefined) => void }} props */
+function OrdersFile({ onChoose }) {
+  const id = useId();
+  useEffect(() => () => onChoose(undefined), [onChoose]);
+  return h(
+    "div",
+    { class: "field" },
+    h("label", { for: id }, t("orders_file")),
+    h("input", {
+      id,
+      type: "file",
+      accept: FILE_TYPES,
+      "aria-describedby": `${id}-hint`,
+      onChange: (/** @type {Event} */ event) => onChoose(/** @type {HTMLInputElement} */ (event.target).files?.[0]),
+    }),
+    h("span", { id: `${id}-hint`, class: "hint" }, t("orders_file_hint")),
+  );
+}
+
+/** @param {{ preview: Preview, bar: ComponentChildren, onStart: () => Promise<void>, onCosts: () => void, onLocations: () => Promise<void>, onDated: (time: string | null) => Promise<void> }} props */
+function Result({ preview, bar, onStart, onCosts, onLocations, onDated }) {
   const { file, query, sheet, outcomes, needsTime, isDone = false } = preview;
   const title = useRef(/** @type {HTMLHeadingElement | null} */ (null));
   useEffect(() => {
@@ -208,7 +262,7 @@ function Result({ preview, bar, onStart, onCosts, onDated }) {
   const hasWork = created + changed + before > 0;
 
   async function saveCorrections() {
-    const { corrections } = await readFile(file, { ...query, corrections: true });
+    const { corrections } = await readFile(preview, { ...query, corrections: true });
     const href = URL.createObjectURL(new Blob([corrections ?? ""], { type: "text/csv" }));
     Object.assign(document.createElement("a"), { href, download: `${t("rows_wrong")}.csv` }).click();
     URL.revokeObjectURL(href);
@@ -230,6 +284,10 @@ function Result({ preview, bar, onStart, onCosts, onDated }) {
       "div",
       { class: "buttons" },
       hasWork && !isDone && !isPartOfDelivery && !needsTime && h(Action, { run: onStart }, t("start")),
+      !isDone &&
+        sheet.new_locations.length > 0 &&
+        may("create_location") &&
+        h(Action, { class: "quiet", run: onLocations }, t("create_locations")),
       isDone && sheet.has_new_costs && may("batch_products") && h(Action, { run: onCosts }, t("see_costs")),
       (refused > 0 || sheet.wrong.length > 0) && h(Action, { class: "quiet", run: saveCorrections }, t("corrections")),
     ),

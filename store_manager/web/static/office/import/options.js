@@ -2,6 +2,7 @@
 
 import { Choice } from "../../shared/orders/period.js";
 import { Field } from "../../ui/form.js";
+import { isChain, locationOptions } from "../../ui/locations.js";
 import { Action } from "../../ui/notice.js";
 import { h, useEffect, useRef } from "../../ui/preact.js";
 import { may } from "../../ui/session.js";
@@ -24,6 +25,8 @@ const KINDS = [
   ["costs", "batch_products"],
   ["stock", "batch_counts"],
   ["delivery", "batch_adjustments"],
+  ["suppliers", "batch_suppliers"],
+  ["purchases", "batch_purchases"],
   ["customers", "batch_customers"],
   ["history", "batch_history"],
   ["gift_cards", "batch_balances"],
@@ -38,6 +41,8 @@ const FIELDS = `
   sold_time time_zone sale_status cancelled_at row_total row_discount row_tax order_subtotal order_discount
   order_shipping order_tax order_total order_refund tax_exempt
   card_code opening_balance card_status expires_at
+  order_status expected_on variant_id rejected discount_rate freight lead_days contact address pack_size purchase_cost
+  prices reorder_points reorder_targets
 `
   .trim()
   .split(/\s+/);
@@ -58,6 +63,10 @@ export const NO_OPTIONS = {
   dates: "",
   encoding: "",
   sheet: "",
+  location: "",
+  supplier: "",
+  purchase_order: "",
+  allow_more: false,
 };
 
 /** @param {Values} values @param {Record<string, string>} assigned Fields by `@` and a column's letter. @returns {FileQuery} */
@@ -74,11 +83,18 @@ export function queryOf(values, assigned) {
     encoding,
     sheet,
     columns,
+    location: values.location,
+    ...(namesSupplier(kind) && { supplier: values.supplier }),
+    ...(kind === "delivery" && { purchase_order: values.purchase_order, allow_more: values.allow_more }),
     language: language === "fr" ? "fr" : "en",
   };
 }
 
-export const kindFields = () => [
+/** @param {string} kind */
+const namesSupplier = (kind) => ["suppliers", "purchases"].includes(kind);
+
+/** @param {string} chosen The kind of file. */
+export const kindFields = (chosen) => [
   h(Field, {
     name: "kind",
     label: t("kind"),
@@ -89,6 +105,21 @@ export const kindFields = () => [
     ],
   }),
   h(Field, { name: "reference", label: t("reference"), hint: t("reference_hint"), maxLength: 100 }),
+  isChain() &&
+    h(Field, {
+      name: "location",
+      label: t("field_location"),
+      hint: t("location_hint"),
+      kind: "select",
+      options: [["", t("location_auto")], ...locationOptions()],
+    }),
+  namesSupplier(chosen) &&
+    h(Field, { name: "supplier", label: t("field_supplier"), hint: t("supplier_hint"), maxLength: 200 }),
+  chosen === "delivery" &&
+    may("batch_arrivals") && [
+      h(Field, { name: "purchase_order", label: t("purchase_order"), hint: t("purchase_order_hint"), maxLength: 100 }),
+      h(Field, { name: "allow_more", label: t("allow_more"), kind: "checkbox" }),
+    ],
 ];
 
 /**

@@ -3,6 +3,7 @@
 import { Refused } from "../../ui/api.js";
 import { explain } from "../../ui/errors.js";
 import { decimalInput, number } from "../../ui/formats.js";
+import { locationName } from "../../ui/locations.js";
 import { Notice } from "../../ui/notice.js";
 import { h } from "../../ui/preact.js";
 import { table } from "../../ui/table.js";
@@ -15,25 +16,52 @@ import { countRows, MAX_SHOWN_ROWS } from "./batches.js";
 const t = texts("import");
 
 const MAX_VALUE_LENGTH = 60;
-const AMOUNTS = ["price", "sale_price", "cost", "store_credit"];
+const AMOUNTS = ["price", "sale_price", "cost", "purchase_cost", "store_credit"];
+const BY_LOCATION = ["other_stocks", "prices", "reorder_points", "reorder_targets"];
 
 /** @type {Record<string, string>} */
 const MARKS = { created: "good", changed: "good", refused: "bad" };
 
-/** The refusals that an import explains in its own words. @type {Record<string, string>} */
-const REFUSALS = { REFERENCE_INVALID: "no_such_product", VERSION_STALE: "changed_since" };
+/**
+ * The refusals that an import explains in its own words, by code, and perhaps by field or batch.
+ * @type {Record<string, string>}
+ */
+const REFUSALS = {
+  REFERENCE_INVALID: "no_such_product",
+  "REFERENCE_INVALID supplier": "no_such_supplier",
+  "REFERENCE_INVALID number": "no_such_order",
+  "CONFLICT purchases": "other_order",
+  "CONFLICT arrivals": "not_ordered",
+  "TOO_MANY_UNITS arrivals": "too_many_units",
+  VERSION_STALE: "changed_since",
+};
 
 /** @param {Schema<"SpreadsheetColumn">} column */
 export const nameColumn = ({ letter, header }) => t("column", { letter, header });
 
 /** @param {Row} row */
-const nameRow = ({ values }) =>
-  values.sku ?? values.barcode ?? values.email ?? values.phone ?? values.number ?? values.name ?? t("gift_card");
+function nameRow({ values }) {
+  const { sku, barcode, email, phone, number: document, name, supplier, location } = values;
+  const own = sku ?? barcode ?? document ?? supplier ?? email ?? phone ?? name ?? t("gift_card");
+  return location ? `${own} (${locationName(location)})` : own;
+}
+
+/** @param {Record<string, string | number>} values */
+const listByLocation = (values) =>
+  Object.entries(values)
+    .map(([code, value]) => `${locationName(code)} ${typeof value === "string" ? decimalInput(value) : number(value)}`)
+    .join(" / ");
 
 /** @param {string} field @param {unknown} value */
 function brief(field, value) {
   if (AMOUNTS.includes(field) && typeof value === "string") {
     return decimalInput(value);
+  }
+  if (BY_LOCATION.includes(field) && value) {
+    return listByLocation(/** @type {Record<string, string | number>} */ (value));
+  }
+  if (field === "status") {
+    return t(`status_${String(value).toLowerCase()}`);
   }
   const text = value instanceof Object ? Object.values(value).join(" / ") : String(value ?? t("nothing_there"));
   return text.length > MAX_VALUE_LENGTH ? `${text.slice(0, MAX_VALUE_LENGTH)}…` : text;
@@ -46,10 +74,14 @@ function describeChange(sheet, row) {
   if (from === null) {
     const stock = "quantity" in to && t("in_stock", { units: number(to.quantity) });
     const amount = decimalInput(to.price ?? to.balance ?? to.store_credit);
-    const shown = [to.name, amount, to.category, to.phone, values.sold_at, stock].filter(Boolean);
+    const elsewhere = to.other_stocks && listByLocation(to.other_stocks);
+    const order = to.status ? [values.supplier, brief("status", to.status)] : [];
+    const received = to.received > 0 && t("received", { units: number(to.received) });
+    const details = [to.name, amount, to.category, to.phone, values.sold_at, stock, elsewhere, ...order, received];
+    const shown = details.filter(Boolean);
     return `${nameRow(row)} · ${t("new_row", { values: shown.join(", ") })}`;
   }
-  const changes = Object.keys(to).map((name) => {
+  const changes = Object.keys(from).map((name) => {
     const own = name === "quantity" ? t("field_on_hand") : sheet.columns.find((one) => one.field === name)?.header;
     const field = own ?? (hasText("import", `field_${name}`) ? t(`field_${name}`) : name);
     return t("change", { field, before: brief(name, from[name]), after: brief(name, to[name]) });
@@ -60,7 +92,9 @@ function describeChange(sheet, row) {
 /** @param {Sheet} sheet @param {Row} row @param {Schema<"Problem">} problem */
 function describeRefusal(sheet, row, problem) {
   const letter = sheet.columns.find((one) => one.field === problem.errors?.[0]?.param)?.letter ?? "";
-  const own = REFUSALS[problem.code];
+  const param = problem.errors?.[0]?.param ?? "";
+  const own =
+    REFUSALS[`${problem.code} ${param}`] ?? REFUSALS[`${problem.code} ${sheet.batch}`] ?? REFUSALS[problem.code];
   const reason = own ? t(own) : explain(new Refused(problem.status, problem));
   return [`${letter}${row.row}`, `${nameRow(row)} · ${reason}`];
 }

@@ -5,6 +5,7 @@ import { confirm } from "../../ui/dialog.js";
 import { dateTime } from "../../ui/formats.js";
 import { Heading } from "../../ui/heading.js";
 import { usePages } from "../../ui/loading.js";
+import { isChain, locationName, ownLocations, useLocation } from "../../ui/locations.js";
 import { Action, Notice } from "../../ui/notice.js";
 import { h, useState } from "../../ui/preact.js";
 import { may } from "../../ui/session.js";
@@ -29,9 +30,14 @@ const EXPORTS = [
 
 export function View() {
   const [changes, setChanges] = useState({ imports: 0, undos: 0 });
-  const exports = EXPORTS.filter(([, , needs]) => may(needs)).map(([name, path]) =>
-    h(Action, { class: "quiet", run: () => download(path, {}, `${t(name)}.csv`) }, t(name)),
-  );
+  useLocation();
+  const exports = EXPORTS.filter(([, , needs]) => may(needs)).flatMap(([name, path]) => {
+    const places = name === "export_stock" && isChain() ? ownLocations().map((one) => one.location) : [undefined];
+    return places.map((location) => {
+      const label = location ? `${t(name)} (${locationName(location)})` : t(name);
+      return h(Action, { class: "quiet", run: () => download(path, { location }, `${label}.csv`) }, label);
+    });
+  });
   /** @param {"imports" | "undos"} name */
   const count = (name) => () => setChanges((old) => ({ ...old, [name]: old[name] + 1 }));
   return h(

@@ -1,0 +1,154 @@
+"""`/batches/suppliers`, `/batches/purchases` and `/batches/arrivals`."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Any
+
+from store_manager.controllers.batches.batches import (
+    EXPECTED_FIELD,
+    PRODUCT_NAMES,
+    contract_of,
+    input_of,
+    ns,
+    run_batch,
+)
+from store_manager.controllers.catalogue.product_fields import DETAILS as PRODUCT_DETAILS
+from store_manager.controllers.consignments import consignment_fields as shared
+from store_manager.controllers.shop.location_fields import LocationField
+from store_manager.errors import FieldError, RequestInvalid, UpgradeUnfinished
+from store_manager.http.contexts import store
+from store_manager.http.fields import CostField, FlagField, TextField, UnitCostField, WholeField
+from store_manager.http.operations import StoreResource, operation
+from store_manager.http.representations import Fields, Input, given_field
+from store_manager.models import Supplier
+from store_manager.models.base import MAX_QUANTITY
+from store_manager.models.batches import ARRIVALS, PURCHASES, SUPPLIERS
+from store_manager.models.consignments import STATUSES
+from store_manager.services.access.roles import MANAGER
+from store_manager.services.batches.supplier_lines import DETAILS, OFFER, is_offer
+
+if TYPE_CHECKING:
+    from flask import Response
+
+    from store_manager.services.common.idempotency_keys import IdempotencyKey
+
+
+def _supplier_field() -> TextField:
+    limits = {"minLength": 1, "maxLength": 200, "format": "code"}
+    return TextField(description="The supplier's name", limits=limits, required=True, example="Acme")
+
+
+def _number_field(description: str) -> TextField:
+    limits = {"minLength": 1, "maxLength": 100, "format": "code"}
+    return TextField(description=description, limits=limits, required=True, example="PO-17")
+
+
+def _item_of(name: str, units: str, others: Fields) -> Input:
+    return Input(
+        name,
+        {
+            **PRODUCT_NAMES,
+            "quantity": WholeField(description=units, limits=shared.UNITS, required=True, example=24),
+            "unit_cost": UnitCostField(description="What `price_per` units cost; by default the order's or product's"),
+            **others,
+        },
+        example={"sku": "MOUSE-7", "quantity": 24, "unit_cost": "12.4875"},
+    )
+
+
+_FREIGHT: Fields = {
+    "freight": CostField(description="Freight and duties, which the received items share", limits={"minimum": 0})
+}
+_RECEIVED = WholeField(
+    description="Units that have arrived so far; they are added to the stock",
+    limits={"minimum": 0, "maximum": MAX_QUANTITY},
+    example=24,
+)
+
+SUPPLIER_BATCH = input_of(
+    "Supplier",
+    {
+        "supplier": _supplier_field(),
+        **{name: given_field(Supplier.column(name), required=False, nullable=name != "lead_days") for name in DETAILS},
+        **PRODUCT_NAMES,
+        **{name: PRODUCT_DETAILS[name] for name in OFFER},
+        **EXPECTED_FIELD,
+    },
+    example={"supplier": "Acme", "lead_days": 5},
+)
+PURCHASE_BATCH = input_of(
+    "Purchase",
+    {
+        "number": _number_field("Its number in the former program"),
+        "supplier": _supplier_field(),
+        "location": LocationField("Where the goods go; by default `main`"),
+        "status": TextField(
+            description="How far it is; by default DRAFT, or SENT if goods were received",
+            limits={"enum": list(STATUSES)},
+        ),
+        **shared.DRAFT_FIELDS,
+        **_FREIGHT,
+        **shared.items_field(_item_of("ImportedPurchaseItem", "Ordered units", {"received": _RECEIVED}), "The order"),
+    },
+    example={
+        "number": "PO-17",
+        "supplier": "Acme",
+        "items": [{"sku": "MOUSE-7", "quantity": 24, "unit_cost": "12.50"}],
+    },
+)
+ARRIVAL_BATCH = input_of(
+    "Arrival",
+    {
+        "number": _number_field("The purchase order's `number`, or the one under which it was imported"),
+        **_FREIGHT,
+        "allow_more": FlagField(description="True to accept more units than were ordered", example=False),
+        **shared.items_field(_item_of("DeliveredItem", "Units that have arrived", {}), "The delivery"),
+    },
+    example={"number": "7KQ4-M2XD", "items": [{"sku": "MOUSE-7", "quantity": 24}]},
+)
+
+
+@ns.route("/suppliers")
+class SupplierBatches(StoreResource):
+    """Batches of suppliers and their offers."""
+
+    @operation(ns, contract_of("batch_suppliers", SUPPLIER_BATCH, MANAGER, UpgradeUnfinished))
+    def post(self, body: dict[str, Any], query: dict[str, Any], key: IdempotencyKey | None) -> Response:
+        """Create or change up to 100 suppliers and offers.
+
+        A line that names a product is an offer: the product gets this `supplier`, with its code, cost and pack size.
+        Any other line creates the supplier, or changes its details.
+        """
+        errors = [
+            FieldError(f"lines[{number}].{name}", "needs a line without a product" if offers else "needs a product")
+            for number, line in enumerate(body["lines"])
+            for offers in [is_offer(line)]
+            for name in (DETAILS if offers else OFFER)
+            if name in line
+        ]
+        if errors:
+            raise RequestInvalid("A line is either about a supplier or about one of its products.", errors)
+        return run_batch(SUPPLIERS, body, query, key)
+
+
+@ns.route("/purchases")
+class PurchaseBatches(StoreResource):
+    """Batches of purchase orders."""
+
+    @operation(ns, contract_of("batch_purchases", PURCHASE_BATCH, MANAGER, UpgradeUnfinished))
+    def post(self, body: dict[str, Any], query: dict[str, Any], key: IdempotencyKey | None) -> Response:
+        """Import up to 100 purchase orders from another program.
+
+        Each number is stored once. A later line with that number adds only the steps and units that its order lacks.
+        """
+        return run_batch(PURCHASES, body, query, key, store().settings.store_currency)
+
+
+@ns.route("/arrivals")
+class ArrivalBatches(StoreResource):
+    """Batches of deliveries against purchase orders."""
+
+    @operation(ns, contract_of("batch_arrivals", ARRIVAL_BATCH, MANAGER))
+    def post(self, body: dict[str, Any], query: dict[str, Any], key: IdempotencyKey | None) -> Response:
+        """Book up to 100 deliveries, each against a purchase order that was sent."""
+        return run_batch(ARRIVALS, body, query, key)

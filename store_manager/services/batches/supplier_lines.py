@@ -1,0 +1,118 @@
+"""The lines of a batch that create or change suppliers, or say from whom and how a product is bought."""
+
+from __future__ import annotations
+
+from datetime import timedelta
+from typing import TYPE_CHECKING
+
+from store_manager.dao import suppliers as supplier_rows
+from store_manager.errors import Conflict
+from store_manager.models.batches import CHANGED, CREATED, UNCHANGED
+from store_manager.models.consignments import PURCHASE_ORDER
+from store_manager.services.batches.lines import NAMES, Batch, Line, find_products, refuse_repeated
+from store_manager.services.batches.product_lines import ProductKind
+from store_manager.services.batches.resources import changed_since_error, has_values, refuse_overtaken
+from store_manager.services.catalogue import suppliers
+from store_manager.services.common import upgrades
+from store_manager.services.common.idempotency_keys import IdempotencyKey
+from store_manager.services.consignments import finding
+
+if TYPE_CHECKING:
+    from typing import Any
+
+    from store_manager.models.suppliers import Supplier
+
+DETAILS = ("contact", "email", "phone", "address", "lead_days")
+"""What a line can say of a supplier."""
+
+OFFER = ("supplier_sku", "purchase_cost", "pack_size")
+"""What a line can say of how its product is bought."""
+
+
+def is_offer(given: dict[str, Any]) -> bool:
+    """Tell whether a line names a product."""
+    return any(given.get(name) is not None for name in NAMES)
+
+
+class SupplierKind(ProductKind):
+    """Suppliers, and their offers. An offer makes its supplier that of a product."""
+
+    changeable = ("supplier", *OFFER)
+
+    def plan(self, lines: list[Line]) -> None:
+        """Compare each line with its product, or else with its supplier."""
+        upgrades.require_finished("A supplier")
+        offers = [line for line in lines if is_offer(line.given)]
+        for line, product in zip(offers, find_products(offers), strict=True):
+            if product is not None:
+                if product.supplier and suppliers.id_of(product.supplier) != suppliers.id_of(line.given["supplier"]):
+                    line.given = dict.fromkeys(OFFER) | line.given  # those were the former supplier's
+                self._compare(line, product)
+        others = [line for line in lines if not is_offer(line.given)]
+        found = supplier_rows.find_many({suppliers.id_of(line.given["supplier"]) for line in others})
+        for line in others:
+            _plan_supplier(line, found.get(suppliers.id_of(line.given["supplier"])))
+        refuse_overtaken(lines)
+        refuse_repeated(lines, lambda line: [line.planned_id])
+
+    def preview(self, lines: list[Line]) -> None:
+        """Tell what each line would do."""
+        for line in lines:
+            line.outcome = CREATED if line.before is None else CHANGED if line.before else UNCHANGED
+
+    def do_all(self, batch: Batch, lines: list[Line]) -> None:
+        """Do the lines one by one: none creates a product."""
+        super(ProductKind, self).do_all(batch, lines)
+
+    def do(self, batch: Batch, line: Line) -> str:
+        """Change a product, or create or change a supplier."""
+        if line.product_id:
+            return super().do(batch, line)
+        if line.before is None:
+            key = IdempotencyKey(batch.operation_id_of(line), batch.head.request_digest, timedelta(0))
+            suppliers.create(_new_values(line), key)
+            return CREATED
+        has_changed = bool(line.before) and (_replace(line, line.before, _new_values(line)) or line.was_tried)
+        return CHANGED if has_changed else UNCHANGED
+
+    def undo(self, batch: Batch, line: Line) -> str:
+        """Restore the former values. Retire a new supplier that nobody has changed or ordered from."""
+        if line.product_id:
+            return super().undo(batch, line)
+        if line.before is not None:
+            return CHANGED if _replace(line, _new_values(line), line.before) else UNCHANGED
+        supplier = supplier_rows.find(line.planned_id, serial=True)
+        if supplier is None or supplier.retired_at or supplier.request_id != batch.operation_id_of(line):
+            return UNCHANGED
+        if not has_values(supplier, dict.fromkeys(("contact", "email", "phone", "address")) | _new_values(line)):
+            raise changed_since_error()
+        if finding.find_page(PURCHASE_ORDER, limit=1, supplier_id=supplier.supplier_id).items:
+            raise Conflict("The shop has ordered from this supplier; nothing was changed.")
+        suppliers.retire(supplier.supplier_id, supplier.version)
+        return CHANGED
+
+
+def _plan_supplier(line: Line, supplier: Supplier | None) -> None:
+    name = line.given["supplier"]
+    values = {field: line.given[field] for field in DETAILS if field in line.given}
+    if supplier is None or supplier.retired_at:
+        line.before, values = None, {"name": name, **values}
+    else:
+        values = {field: value for field, value in values.items() if getattr(supplier, field) != value}
+        line.before = {field: getattr(supplier, field) for field in values}
+    line.after = {"supplier_id": str(suppliers.id_of(name)), **values}
+
+
+def _new_values(line: Line) -> dict[str, Any]:
+    return {name: value for name, value in (line.after or {}).items() if name != "supplier_id"}
+
+
+def _replace(line: Line, before: dict[str, Any], after: dict[str, Any]) -> bool:
+    """Change a supplier's values; return False if it has the new ones. Raises `VersionStale` if it has others."""
+    supplier = suppliers.get(line.planned_id)
+    if has_values(supplier, after):
+        return False
+    if not has_values(supplier, before):
+        raise changed_since_error()
+    suppliers.change(supplier.supplier_id, after, supplier.version)
+    return True

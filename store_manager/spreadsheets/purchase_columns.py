@@ -1,0 +1,86 @@
+"""Recognises a file of purchase orders, or of suppliers. The patterns are those of `header_patterns`."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from store_manager.spreadsheets.header_patterns import Headers
+from store_manager.spreadsheets.layout.kinds import DELIVERY, PURCHASES, SUPPLIERS
+from store_manager.spreadsheets.layout.programs import Program
+
+if TYPE_CHECKING:
+    from collections.abc import Mapping
+
+    from store_manager.spreadsheets.layout.headers import HeaderRow
+
+PURCHASE_NUMBER = (
+    "(po|purchaseorder|supplyorder)(no|number|id|ref|reference|name)?|(no|numero)?(de|du)?bondecommande|ordendecompra"
+)
+ORDER_NUMBER = f"{PURCHASE_NUMBER}, order(no|number|id|ref|reference)?|(no|numero)?(de)?commande|pedido"
+ORDERED = "(qty|quantity|units)?(ordered|expected)|(order|ordered)(qty|quantity)|(qte|quantite)(commandee|attendue)"
+
+_OF_ARRIVALS = {
+    "rejected": "(qty|quantity|units)?(rejected|refused|damaged)(qty|quantity)?|(qte|quantite)?refusee?s?",
+    "freight": "freight|shipping(cost)?|carriage|(fraisde)?(port|transport)|flete",
+    "discount_rate": "(discount|remise)(rate|percent|pct)|tauxderemise",
+}
+_OF_PURCHASES = {
+    **_OF_ARRIVALS,
+    "order": ORDER_NUMBER,
+    "quantity": f"{ORDERED}, qty|quantity|quantite|qte|cantidad",
+    "order_status": "(order|po)?(status|state)|statut|etat|estado",
+    "expected_on": "(due|expected|delivery)(on|date|at)?|datedelivraison|livraisonprevue",
+    "variant_id": "productattributeid",
+}
+_OF_SUPPLIERS = {
+    "lead_days": "(delivery)?lead(time|days)(days)?|delai(delivraison)?(jours)?|plazodeentrega|lieferzeit",
+    "contact": "contact(name|person)?|interlocuteur",
+    "address": "address|adresse|direccion",
+}
+_PROGRAMS = {
+    "PrestaShop": "supplyorderreference, quantityexpected",
+    "Loyverse": "ref, nombredelarticulo, cantidad, purchasecost|costodecompra|costedecompra",
+    "Bookkeep": "sku, barcode, suppliersku, quantity, cost, tax",
+}
+"""By program: the headers of its purchase orders."""
+
+
+def recognise(header: HeaderRow, assigned: Mapping[int, str], kind: str | None) -> Program | None:
+    """Return how to read a file of purchase orders or suppliers, or None. `kind` is what the user says that it is."""
+    headers = Headers(header, assigned)
+    program = next((name for name, marks in _PROGRAMS.items() if all(map(headers.find, marks.split(", ")))), "")
+    if kind == SUPPLIERS:
+        found = _find(headers, _OF_SUPPLIERS)
+        if "supplier" not in headers.usual and not headers.usual.keys() & {"sku", "barcode", "supplier_sku", "cost"}:
+            found["supplier"] = headers.declare(headers.find("company(name)?|societe|raisonsociale, name|nom"))
+        return Program("", (), found, kind=SUPPLIERS)
+    if kind == PURCHASES or (program and kind is None):
+        return Program(program, (), _find(headers, _OF_PURCHASES), kind=PURCHASES)
+    return None
+
+
+def find_arrival_columns(header: HeaderRow, assigned: Mapping[int, str]) -> dict[str, list[int]]:
+    """Return the further columns that a delivery against a purchase order has."""
+    headers = Headers(header, assigned)
+    return {field: found[:1] for field, patterns in _OF_ARRIVALS.items() if (found := headers.find(patterns))}
+
+
+def find_purchase_number(header: HeaderRow, assigned: Mapping[int, str]) -> str | None:
+    """Return the number of a purchase order, if all rows of a delivery have the same."""
+    columns = Headers(header, assigned).find(PURCHASE_NUMBER)[:1]
+    numbers = {str(cell).strip() for column in columns for cell in header.values_of(column)}
+    return numbers.pop() if len(numbers) == 1 else None
+
+
+def find_other_kinds(header: HeaderRow, assigned: Mapping[int, str], offered: set[str | None]) -> list[str]:
+    """Return which of these two kinds a file may also be, if it is unclear."""
+    headers = Headers(header, assigned)
+    usual = headers.usual.keys()
+    is_order = headers.find(PURCHASE_NUMBER) or ("supplier" in usual and headers.find(ORDER_NUMBER))
+    if is_order and DELIVERY in offered:
+        return [PURCHASES]
+    return [SUPPLIERS] if "supplier" in usual and not is_order else []
+
+
+def _find(headers: Headers, patterns: Mapping[str, str]) -> dict[str, str]:
+    return {field: headers.declare(found[:1]) for field, forms in patterns.items() if (found := headers.find(forms))}

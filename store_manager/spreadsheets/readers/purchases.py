@@ -1,0 +1,213 @@
+"""Reads purchase orders, and deliveries against them. The rows of one order become one line."""
+
+from __future__ import annotations
+
+import re
+from datetime import datetime
+from decimal import Decimal
+from typing import TYPE_CHECKING, Any
+
+from store_manager.models.consignments import CLOSED, DRAFT, MAX_LINES, SENT
+from store_manager.models.locations import MAIN
+from store_manager.services.common.texts import identity_of
+from store_manager.spreadsheets.faults import Fault
+from store_manager.spreadsheets.readers.costs import SupplierReader
+from store_manager.spreadsheets.readers.rows import Row, Skip
+from store_manager.spreadsheets.sheets import Line, Sheet, WrongCell
+
+if TYPE_CHECKING:
+    from collections.abc import Iterator
+
+    from store_manager.models.products import Product
+    from store_manager.spreadsheets.layout.columns import Layout
+    from store_manager.spreadsheets.options import Hints, Target
+
+_PARTLY, _CANCELLED = "partly", "cancelled"
+_STATUSES = {
+    _PARTLY: "parti?(al|ally|ly|el|elle|ellement)( .+)?|.+ (partiel|parcial).*|parcial.*",
+    CLOSED: "complete[de]?|closed|done|(fully )?received|terminee?|recue?|(clotur|ferm|livr)ee?|cerrad[oa]|recibid[oa]",
+    SENT: "sent|approved|ordered|open|confirmed|submitted|(envoy|approuv|confirm|valid|command)ee?|enviad[oa]",
+    DRAFT: "draft|pending|new|rfq|brouillon|en attente|borrador|pendiente",
+    _CANCELLED: "cancell?ed|rejected|void|voided|(annul|refus|rejet)ee?|(cancel|anul|rechaz)ad[oa]",
+}
+_OF_THE_ORDER = ("supplier", "order_status", "freight", "location")
+"""The fields that an order has once. One of its rows is enough to give them."""
+
+ALL_PERCENT = 100
+
+
+class _OrderReader(SupplierReader):
+    """What orders and deliveries share. Each row first becomes a line with one item."""
+
+    def read_item(self, row: Row) -> dict[str, Any] | None:
+        """Return the product and the cost of a row; None if it names no product of the store."""
+        if (product := self.require_product(row)) is None:
+            return None
+        if not product.tracked:
+            row.report("sku", Fault("no_stock_kept", name=product.name))
+        row.values["sku"] = product.sku
+        cost = self._read_net_cost(row, product)
+        return {"sku": product.sku} if cost is None else {"sku": product.sku, "unit_cost": cost}
+
+    def _read_net_cost(self, row: Row, product: Product) -> str | None:
+        cost, rate = self.read_cost(row, product), row.get("discount_rate")
+        if cost is None and (given := row.get("cost")) is not None and not Decimal(given):
+            row.notes.append(Fault("no_cost", sentence="free_goods"))
+            return "0"
+        if rate and not 0 < rate <= ALL_PERCENT:
+            row.report("discount_rate", Fault("not_a_percent", text=row.raw("discount_rate")))
+        elif rate and cost:
+            row.notes.append(Fault("discounted"))
+            return self.round(Decimal(cost) * (ALL_PERCENT - rate) / ALL_PERCENT)
+        return cost
+
+    def count(self, row: Row, field: str, *, are_cases: bool = False) -> int:
+        """Return a quantity of a row in the units of its product; 0 if it is empty or wrong."""
+        self.put_units(row, field, row.get(field), are_cases=are_cases)
+        units: int = row.values.pop(field, 0)
+        if units < 0:
+            row.report(field, Fault("negative_units", text=units))
+        return max(units, 0)
+
+    def less_rejected(self, row: Row, received: int) -> int:
+        """Return the received units that the shop has kept."""
+        if rejected := self.count(row, "rejected"):
+            row.notes.append(Fault("less_rejected"))
+        if rejected > received:
+            row.report("rejected", Fault("too_many_rejected"))
+        return max(received - rejected, 0)
+
+    def combine(self, rows: Iterator[Row], sheet: Sheet) -> Iterator[Line]:
+        """Yield a line for each order. A wrong cell in one of its rows refuses it as a whole."""
+        orders: dict[str, Line] = {}
+        for row in rows:
+            line = orders.setdefault(identity_of(row.values.get("number", f"\n{row.number}")), row.line)
+            line.depends_on += (row.number,)
+            if line is not row.line:
+                self._add_row(line, row)
+        for line in orders.values():
+            if len(line.values.get("items", ())) > MAX_LINES:
+                fault = Fault("too_many_items", limit=MAX_LINES)
+                line.wrong.append(WrongCell(str(line.row), fault.reason, fault.say(sheet.language)))
+                line.refused = True
+            self.finish(line, sheet)
+            yield line
+
+    def _add_row(self, line: Line, row: Row) -> None:
+        for name, value in list(row.values.items()):
+            if name == "items":
+                line.values.setdefault(name, []).extend(value)
+            elif name == "expected_on":
+                line.values[name] = max(value, line.values.get(name, value))
+            elif name != "number" and _differs(line.values.setdefault(name, value), value):
+                row.report(name, Fault("other_order", row=line.row))
+        line.wrong += row.line.wrong
+        line.refused |= row.line.refused
+
+    def finish(self, line: Line, sheet: Sheet) -> None:
+        """Change a line once it has all its rows."""
+
+
+def _differs(one: Any, other: Any) -> bool:
+    return identity_of(str(one)) != identity_of(str(other))
+
+
+class PurchaseReader(_OrderReader):
+    """Purchase orders. Only an order that is complete or partly received adds to the stock."""
+
+    def __init__(self, layout: Layout, hints: Hints, target: Target) -> None:
+        super().__init__(layout, hints, target)
+        self._heads: dict[tuple[str, str], Row] = {}
+        """By order and field: the first row that gives it."""
+        if "order" not in layout.fields and not hints.reference:
+            raise Fault("reference_missing", sentence="order_number_missing")
+        if "supplier" not in layout.fields and not hints.supplier:
+            raise Fault("supplier_missing")
+
+    def survey(self, row: Row) -> None:
+        """Note what a row says of its whole order."""
+        super().survey(row)
+        for field in row.filled.keys() & _OF_THE_ORDER:
+            self._heads.setdefault((identity_of(row.raw("order")), field), row)
+
+    def _row_with(self, row: Row, field: str) -> Row:
+        return row if field in row.filled else self._heads.get((identity_of(row.raw("order")), field), row)
+
+    def read(self, row: Row) -> None:
+        """Read an item with its order."""
+        status = self._read_status(row)
+        if "order" in self.layout.fields:
+            row.require("order")
+        row.require("quantity")
+        item, units = self.read_item(row), self.count(row, "quantity")
+        if item and not units and not row.line.refused:
+            raise Skip("no_value")
+        received = self._read_received(row, status, units)
+        row.values.clear()
+        row.put("number", row.get("order") if "order" in self.layout.fields else self.hints.reference)
+        row.put("items", item and [item | {"quantity": units} | ({"received": received} if received else {})])
+        row.put("status", SENT if status == _PARTLY else status)
+        row.put("supplier", self._row_with(row, "supplier").get("supplier") or self.hints.supplier)
+        if "supplier" not in row.values:
+            row.require("supplier")
+        if (location := self.places.locate(self._row_with(row, "location"))) != MAIN:
+            row.put("location", location)
+        if (freight := self._row_with(row, "freight").get("freight")) and Decimal(freight):
+            row.put("freight", self.round_money(Decimal(freight)))
+        if moment := row.get("expected_on"):
+            row.put("expected_on", datetime.fromisoformat(moment).astimezone(self.target.timezone).date().isoformat())
+
+    def _read_status(self, row: Row) -> str | None:
+        head = self._row_with(row, "order_status")
+        if not (word := head.word("order_status")):
+            return None
+        status = next((status for status, words in _STATUSES.items() if re.fullmatch(words, word)), None)
+        if status == _CANCELLED:
+            raise Skip("cancelled", sentence="order_cancelled")
+        if status is None:
+            row.report("order_status", Fault("unknown_order_status", text=head.raw("order_status")))
+        elif status == DRAFT:
+            row.notes.append(Fault("draft_status", text=head.raw("order_status").lower()))
+        return status
+
+    def _read_received(self, row: Row, status: str | None, ordered: int) -> int:
+        received = self.count(row, "received")
+        if status in (DRAFT, SENT):
+            if received:
+                row.notes.append(Fault("receipt_ignored"))
+            return 0
+        if status == CLOSED and "received" not in self.layout.fields:
+            row.notes.append(Fault("received_in_full"))
+            received = ordered
+        if kept := self.less_rejected(row, received):
+            row.notes.append(Fault("adds_stock"))
+        if kept > ordered:
+            row.notes.append(Fault("more_than_ordered"))
+        return kept
+
+    def finish(self, line: Line, sheet: Sheet) -> None:
+        """Leave out the freight of an order of which nothing has arrived."""
+        if not any("received" in item for item in line.values.get("items", ())):
+            notes = [Fault("freight_left_out")] if line.values.pop("freight", None) else []
+            notes += [] if "status" in line.values or line.refused else [Fault("becomes_draft")]
+            sheet.add_notes(line.row, notes)
+
+
+class ArrivalReader(_OrderReader):
+    """A delivery against one purchase order."""
+
+    def read(self, row: Row) -> None:
+        """Read the units that arrived. Without a cost, they have that of the order."""
+        field = "cases" if "cases" in row.filled and "received" not in row.filled else "received"
+        if field not in row.filled:
+            raise Skip("no_value")
+        item = self.read_item(row)
+        units = self.less_rejected(row, self.count(row, field, are_cases=field == "cases"))
+        if not (units or row.line.refused):
+            raise Skip("no_value")
+        row.values.clear()
+        row.put("number", self.layout.purchase_order)
+        row.put("items", item and [item | {"quantity": units}])
+        row.put("allow_more", self.hints.allow_more or None)
+        if (freight := row.get("freight")) and Decimal(freight):
+            row.put("freight", self.round_money(Decimal(freight)))
