@@ -16,7 +16,7 @@ from store_manager.controllers.consignments import purchase_orders, transfers
 from store_manager.controllers.customers import users
 from store_manager.controllers.events import events, webhooks
 from store_manager.controllers.mail import mails
-from store_manager.controllers.money import gift_cards, receipts, tills
+from store_manager.controllers.money import gift_cards, receipts, till_records, tills
 from store_manager.controllers.orders import order_changes, sales
 from store_manager.controllers.reports import changes, journal_files, margins, reordering, reports, stock_reports
 from store_manager.controllers.shop import counter, locations, office, shop
@@ -33,6 +33,7 @@ from store_manager.services.access import roles
 from store_manager.services.access.callers import AccessKeys
 from store_manager.services.common import upgrades
 from store_manager.services.indexes import former_words
+from store_manager.services.till_records import seals
 from store_manager.services.upkeep import backup_records, currency_check, jobs
 
 if TYPE_CHECKING:
@@ -73,6 +74,7 @@ NAMESPACES = (
     webhooks.ns,
     cluster_api.ns,
     backups.ns,
+    till_records.ns,
     health.ns,
     explanations.ns,
 )
@@ -127,6 +129,7 @@ def _check_data(settings: Settings, keys: AccessKeys) -> None:
     currency_check.require_unchanged(settings.store_currency)
     former_words.read_state()
     upgrades.read()
+    seals.read_key()
     keys.read()
 
 

@@ -573,6 +573,11 @@ FOLDERS: dict[str, tuple[Step, ...]] = {
         Step("retire_product", 204, name="Retire the restored product", path=THE_PRODUCT),
         Step("get_product", 404, name="Look for the retired product", path=THE_PRODUCT),
         Step("explain_problem", 200, path={"code": "PRODUCT_NOT_FOUND"}, checks=("answer.status === 404",)),
+        Step("get_restore", 200, checks=("answer.restored_at === null",)),
+        Step("report_restore", 409),
+        Step("upload_till_records", 409, body={"records": []}),
+        Step("waive_till", 409),
+        Step("apply_till_records", 409),
     ),
 }
 

@@ -45,6 +45,7 @@ from store_manager.models.shop import ShopVersion
 from store_manager.models.staff import Approval, StaffMember
 from store_manager.models.stocks import LedgerMovement, Stock, StockMovement, StockOperation
 from store_manager.models.suppliers import Supplier, SupplierListing
+from store_manager.models.till_records import RestoredTill, UploadedRecord
 from store_manager.models.tills import Posting, Shift
 from store_manager.models.users import User, UserListing, UserListingDirectory
 from store_manager.models.words import Word
@@ -104,6 +105,8 @@ MODELS: tuple[type[StoreModel], ...] = (
     JournalSum,
     Mail,
     MailListing,
+    UploadedRecord,
+    RestoredTill,
 )
 """Every Model, in the order in which the tables are created. A table that Models share has the columns of all."""
 
@@ -147,6 +150,7 @@ __all__ = [
     "ProductPhoto",
     "RecoveryCheckpoint",
     "Repair",
+    "RestoredTill",
     "SalesSum",
     "SearchTerm",
     "Shift",
@@ -159,6 +163,7 @@ __all__ = [
     "StoreModel",
     "Supplier",
     "SupplierListing",
+    "UploadedRecord",
     "User",
     "UserListing",
     "UserListingDirectory",

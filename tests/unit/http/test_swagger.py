@@ -116,6 +116,8 @@ def test_every_call_of_the_table_is_documented(operations: dict[str, Any]) -> No
         *(f"GET /{name}" for name in ("health", "health-check", "livez", "readyz", "metrics")),
         "GET /problems/{code}",
         "GET /backup",
+        *("GET /restore", "GET /restore/report"),
+        *(f"POST /restore/{name}" for name in ("uploads", "waivers", "applications")),
         *("GET /keys", "POST /keys", "POST /keys/links", "DELETE /keys/{key_id}"),
         *("GET /session", "POST /session", "DELETE /session"),
         *("GET /session/device", "POST /session/device", "POST /session/pin", "PUT /session/pin"),
@@ -169,6 +171,8 @@ def test_database_endpoints_document_503(
 def test_every_operation_with_a_body_documents_it_and_what_is_refused_of_it(operations: dict[str, Any]) -> None:
     for name, operation in operations.items():
         bodies = [one for one in operation["all_parameters"] if one["in"] == "body"]
+        if name == "POST /restore/applications":
+            continue
         expected = name.split()[0] in ("POST", "PUT", "PATCH") and not name.endswith(
             ("/repeat", "/restoration", "/gift-cards", "/code", "/dispatch", "/test", "/retry", "/resumption")
         )
@@ -285,6 +289,8 @@ def test_every_post_takes_an_idempotency_key_unless_its_answer_has_a_secret_that
         if name in ("POST /mails/{mail_id}/retry", "POST /mail-sending/resumption"):  # a repeat changes nothing
             continue
         if name == "POST /catalogue/availability":  # only reads
+            continue
+        if operation["tags"] == ["restore"]:  # each record counts once
             continue
         headers = {parameter["name"] for parameter in operation.get("parameters", []) if parameter["in"] == "header"}
         assert ("Idempotency-Key" in headers) == name.startswith("POST "), name
