@@ -71,7 +71,12 @@ def _judge_sums(shift: Shift, where: str) -> Iterator[Finding]:
     if shift.opening_cash != cash:
         yield Finding(Code.SHIFT_SUM_WRONG, f"The previous shift left {cash}, not {shift.opening_cash}", where)
     numbers = sorted(one.number for one in receipts)
-    if shift.receipts_before != before or numbers != list(range(before + 1, shift.last_number + 1)):
+    if shift.skipped_numbers is None:
+        are_right = numbers == list(range(before + 1, shift.last_number + 1))
+    else:  # receipts came back after a restore, or did not
+        count = shift.last_number - before - shift.skipped_numbers
+        are_right = len(numbers) == count and max([before, *numbers]) == shift.last_number
+    if shift.receipts_before != before or not are_right:
         yield Finding(Code.RECEIPT_NUMBER_WRONG, f"Its receipts are not {before + 1} to {shift.last_number}", where)
 
 

@@ -29,6 +29,7 @@ from store_manager.schema.runner import SyncOptions
 from store_manager.services.access import callers, keys, staff
 from store_manager.services.common import clocks, restores, upgrades
 from store_manager.services.indexes import former_words
+from store_manager.services.till_records import uploads
 from store_manager.services.upkeep import backup_records
 from store_manager.services.upkeep.backup_records import RESTORING
 
@@ -98,6 +99,7 @@ class Restore:
         wrong = _repair(on_progress) and _repair(on_progress)  # a repair may have needed a later one
         backup_records.record_backup(datetime.fromisoformat(self.manifest.began_at), str(self.backup))
         restores.record()
+        uploads.await_tills()
         facts.record(RESTORING, "")
         return Restored(valid, members, wrong)
 

@@ -15,6 +15,7 @@ from store_manager.errors import SettingError
 from store_manager.schema import own_tables
 from store_manager.schema.tables import declared_tables
 from store_manager.services.common import clocks
+from store_manager.services.till_records import seals
 from store_manager.services.upkeep import backup_records
 
 if TYPE_CHECKING:
@@ -101,6 +102,7 @@ def save(database: Database, target: Target | Path, *, on_progress: Callable[[st
     if "store_facts" not in present:
         raise BackupFailed(f"Keyspace {keyspace} is too old for a backup: take a snapshot, or run `schema sync` first")
     backup_records.require_finished_restore()
+    seals.read_key()  # it must be in the backup, to open the records that tills get later
     place = target.place
     name = target.name or generations.name_of(keyspace, began_at) + (encryption.SUFFIX if target.recipients else "")
     existing = _list_existing(target, keyspace)

@@ -126,8 +126,9 @@ def carry_out(
         click.echo(f"These people have their PINs and recovery codes of {began}, even if they have left: {people}")
     elif people:
         click.echo(f"These people have no PIN now: {people}. Sign in by `store-manager keys link`, and set new ones")
-    click.echo(f"Enter the sales since {began} again, and delete the customers who were deleted since")
     click.echo("E-mail is paused. Unless this is a trial, an owner resumes it in the back office, under E-mail")
+    click.echo("Sign in at each till, then apply the tills' records in the back office, under After a restore")
+    click.echo(f"Enter all other changes since {began} again, and delete the customers who were deleted since")
     for finding in restored.wrong[:MAX_SHOWN]:
         click.echo(f"{finding.code} {finding.where}: {finding.what}", err=True)
     if restored.wrong:

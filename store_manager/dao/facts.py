@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from cassandra.cqlengine.connection import get_session
 
+from store_manager.dao import conditional
 from store_manager.database.queries import param, prepare
 from store_manager.database.statements import Statement
 from store_manager.models.facts import StoreFact
@@ -13,6 +14,7 @@ UPGRADE_BEGUN, UPGRADE_FINISHED = "words_copied_until", "words_finished"
 
 _FIND = prepare(StoreFact.objects.filter(name=param()))
 _RECORD = prepare(StoreFact.objects.insert("name", "value"))
+_RECORD_ONCE = prepare(StoreFact.objects.if_not_exists().insert("name", "value"))
 _FIND_MIGRATION = Statement("SELECT outcome FROM {keyspace}.schema_migrations WHERE book = 'store' AND name = ?")
 
 
@@ -31,6 +33,16 @@ def record(name: str, value: str) -> None:
     Consistency: the write level. Idempotent. Partition: (name).
     """
     _RECORD.run(name=name, value=value)
+
+
+def record_once(name: str, value: str) -> str:
+    """Record a fact unless it has a value, and return its value. Nothing else may write this fact.
+
+    Consistency: LWT. Safe to send again. Partition: (name).
+    """
+    conditional.apply(lambda: _RECORD_ONCE.run(name=name, value=value), lambda: False)
+    fact = _FIND.one(name=name, level=conditional.SERIAL)
+    return record_once(name, value) if fact is None else str(fact.value)
 
 
 def was_created_after(migration: str) -> bool:

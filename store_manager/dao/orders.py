@@ -5,6 +5,7 @@ from __future__ import annotations
 from itertools import groupby, zip_longest
 from operator import attrgetter
 from typing import TYPE_CHECKING, Any
+from uuid import uuid4
 
 from cassandra.query import UNSET_VALUE
 
@@ -52,6 +53,10 @@ _CHANGE_STATUS = ROWS.prepare_change(
 _FENCE = ROWS.prepare_change()
 _CHANGE_MONEY = ROWS.prepare_change(
     "status", "order_total", "terms", "payment_method", "payment_reference", "updated_at", "settled"
+)
+_OVERWRITE = ROWS.prepare_change(
+    *("status", "order_total", "terms", "payment_method", "payment_reference", "updated_at", "settled"),
+    *("note", "pickup_at"),
 )
 _PUT = {
     name: prepare(
@@ -229,6 +234,27 @@ def change_lines(order: Order, lines: Sequence[OrderRow], *, at: datetime) -> Or
     first = order.head.replace(**{name: getattr(lines[0], name) for name in LINE_COLUMNS})
     changed = {"order_total": lines[0].order_total, "terms": lines[0].terms, "updated_at": at}
     return _advance(Order((first, *lines[1:])), changed, {}, others=others)
+
+
+def overwrite(stored: Order, later: Order) -> bool:
+    """Replace an order by a later state of it, if it still has the version that was read. Return whether it had.
+
+    `later` has a higher version, and at least as many lines.
+
+    Consistency: LWT, one batch on `version`. Safe to send again. Partition: (order_id).
+    """
+    head = later.head.replace(change_id=uuid4())
+    parts = [
+        _OVERWRITE.part(head, if_version=stored.head.version),
+        *_put(later, {name: getattr(head, name) for name in _PUT}),
+        *(_INSERT_LINE.part(line, pricing=line.pricing) for line in later.lines),
+    ]
+
+    def was_written() -> bool:
+        found = ROWS.find(head.order_id, serial=True)
+        return found is not None and found.change_id == head.change_id
+
+    return conditional.apply(lambda: run_batch(parts), was_written)
 
 
 def _reach(statuses: Sequence[str], at: datetime, by: str | None) -> dict[str, dict[Any, Any]]:

@@ -21,6 +21,8 @@ _CHANGEABLE = (
     "counted",
     "left_in_drawer",
     "note",
+    "reserved_until",
+    "skipped_numbers",
 )
 
 _HEADS = Shift.objects.filter(till=param(), section=HEAD, position="")

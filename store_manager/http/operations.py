@@ -39,7 +39,7 @@ from store_manager.errors import (
     TooManyRequests,
     VersionStale,
 )
-from store_manager.http import access, approvals, csv, masks, requests
+from store_manager.http import access, approvals, csv, masks, requests, till_records
 from store_manager.http.contexts import store
 from store_manager.http.fields import ColumnField, IdField
 from store_manager.http.pagination import NEXT
@@ -54,7 +54,9 @@ from store_manager.http.problems import (
 )
 from store_manager.http.proxies import locate
 from store_manager.http.representations import MAX_ERRORS, Input, Query, Representation
+from store_manager.models.orders import Order
 from store_manager.services.access.roles import EVERY_ROLE, NO_KEY, OWNER, names_with
+from store_manager.services.common import till_notes
 
 if TYPE_CHECKING:
     from werkzeug.datastructures import Headers
@@ -241,6 +243,8 @@ def operation(namespace: Namespace, contract: Contract) -> Callable[[Handler], H
                     access.admit(context, contract.name, contract.needs, is_keyed=contract.keyed, is_final=True)
             if contract.keyed:
                 environ[KEY] = arguments["key"]
+            if contract.writes and till_records.ENVIRON_KEY in environ:
+                till_records.add_to_response()
             if contract.reads is None:
                 return handler(self, **arguments)
             with statements(**contract.reads.terms(context.settings, level)):
@@ -276,6 +280,8 @@ class _CompleteResponse(Response):
 
 def answer(representation: Representation, thing: Any, *, status: int = 200, location: str | None = None) -> Response:
     """Return the answer that shows this thing, with its ETag if it has versions; a list or report also as CSV."""
+    if isinstance(thing, Order):
+        till_notes.add(thing)
     shown, mask = _negotiate(representation), request.environ.get(masks.ENVIRON_KEY)
     if mask is not None:
         shown = masks.apply(mask, shown)

@@ -42,6 +42,10 @@ class Shift(StoreModel):
     note = shown(columns.Text(), "A remark on the closing", example="One roll of coins is unopened")
     location = hidden(columns.Text())
     """The location of the till; null for the main one."""
+    reserved_until = hidden(columns.BigInt())
+    """The highest number of a receipt that a restore has lost. New receipts continue above it."""
+    skipped_numbers = hidden(columns.BigInt())
+    """How many more numbers than receipts the shift has. Null while each receipt has taken the next number."""
 
 
 class Posting(StoreModel):

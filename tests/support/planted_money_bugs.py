@@ -78,12 +78,12 @@ def refund_a_cent_less(planted):
 
 
 def skip_a_number_after_a_closing(planted):
-    open_shift = shifts._open
+    open_shift = shifts.open_shift
 
     def open_after_a_gap(till, number, at, cash, last, *rest):
         return open_shift(till, number, at, cash, last and last + 1, *rest)
 
-    planted.setattr(shifts, "_open", open_after_a_gap)
+    planted.setattr(shifts, "open_shift", open_after_a_gap)
 
 
 def forget_cash_rounding(planted):

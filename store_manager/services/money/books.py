@@ -8,7 +8,7 @@ from __future__ import annotations
 from functools import partial
 from typing import TYPE_CHECKING
 
-from store_manager.services.common import parallel
+from store_manager.services.common import parallel, till_notes
 from store_manager.services.money import bookings, journal, shifts
 
 if TYPE_CHECKING:
@@ -23,6 +23,7 @@ def record_booking(booking: bookings.Booking) -> Posting | None:
         return None
     posting: Posting
     posting, _ = parallel.run(partial(shifts.post, booking), partial(journal.add, booking.position, booking.figures))
+    till_notes.add(posting)
     return posting
 
 

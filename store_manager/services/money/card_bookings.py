@@ -17,7 +17,7 @@ from store_manager.models.gift_cards import OPENING, VOID
 from store_manager.models.journal import Figure, Figures
 from store_manager.models.order_money import PAYMENT, Entry
 from store_manager.money import ZERO
-from store_manager.services.common import clocks, outcomes
+from store_manager.services.common import clocks, outcomes, till_notes
 from store_manager.services.indexes import changes
 from store_manager.services.money import bookings, books, gift_cards
 
@@ -71,16 +71,18 @@ def apply_and_book(card: GiftCard, key: str, build: Callable[[GiftCard], CardOpe
     with outcomes.nothing_follows():
         intent_rows.note_intent(PAYING_OUT, card.card_id, clocks.now(), uuid4())
     operation = gift_cards.apply_once(card.card_id, key, build)
+    till_notes.add(till_notes.CardNote(card, operation))
     booking = booking_of(card, operation)
     if booking is None:
         return Booked(operation, None)
     with outcomes.unknown_at(f"/gift-cards/{card.card_id}"):
         posting = books.record_booking(booking)
-    changes.add_card_operation(card, operation, _action_of(operation), operation.owed)
+    changes.add_card_operation(card, operation, action_of(operation), operation.owed)
     return Booked(operation, posting)
 
 
-def _action_of(operation: CardOperation) -> str:
+def action_of(operation: CardOperation) -> str:
+    """Return what the list of changes calls an operation."""
     if operation.kind == OPENING:
         return IMPORTED if operation.amount > 0 else IMPORT_UNDONE
     return PAID_OUT if operation.payout else VOIDED

@@ -23,7 +23,7 @@ from store_manager.models.gift_cards import HEAD, NEW_CODE, VOID, CardOperation,
 from store_manager.models.orders import NUMBER_DIGITS
 from store_manager.money import ZERO
 from store_manager.services.access import approvals, callers
-from store_manager.services.common import clocks, outcomes, texts, upgrades
+from store_manager.services.common import clocks, outcomes, texts, till_notes, upgrades
 from store_manager.services.indexes import changes
 
 if TYPE_CHECKING:
@@ -44,6 +44,7 @@ def issue() -> tuple[GiftCard, str]:
     code = _make_code()
     card = empty_card(id_of(code), code[-4:])
     gift_cards.create(card)
+    till_notes.add(till_notes.CardNote(card))
     return card, code
 
 
@@ -65,6 +66,7 @@ def replace_code(card_id: UUID) -> tuple[GiftCard, str]:
 
     done = apply_once(card_id, f"code {uuid4()}", build, code_id=id_of(code), last4=code[-4:])
     card = get(card_id)
+    till_notes.add(till_notes.CardNote(card.replace(code_id=id_of(code), last4=code[-4:]), done))
     changes.add_card_operation(card, done, CODE_REPLACED, done.balance_after)
     return card, code
 
@@ -230,7 +232,9 @@ def apply_once(card_id: UUID, key: str, build: Callable[[GiftCard], CardOperatio
         new = build(card)
         if card.balance + new.amount < 0:
             raise InsufficientBalance(f"The card has only {card.balance} left.", balance=str(card.balance))
-        new.card_id, new.operation, new.at, new.made_by = card_id, key, clocks.now(), callers.caller_name()
+        new = new.replace(card_id=card_id, operation=key)
+        if new.at is None:  # one that comes back after a restore keeps its time and its name
+            new.at, new.made_by = clocks.now(), callers.caller_name()
         held = (card.held or ZERO) + new.held if new.held else card.held
         new.balance_after = card.balance + new.amount
         if gift_cards.commit(card.replace(held=held, **values), new.balance_after, new):

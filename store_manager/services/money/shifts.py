@@ -1,6 +1,7 @@
 """The shifts of tills: postings, receipt numbers, cash movements and closings.
 
-Invariant: each booking of a till is in exactly one shift, and the till's receipt numbers have no gap.
+Invariant: each booking of a till is in exactly one shift, and the till's receipt numbers have no gap, except for
+receipts that a restore has lost.
 
 - One conditional batch on the shift's version inserts a posting, takes the next number and raises the sums.
 - A booking is posted after its order has decided, so a failed sale uses no number.
@@ -65,7 +66,7 @@ def current(till: str) -> Shift:
     shift = (seen and shifts.find(till, seen.shift)) or _find_last(till)
     with outcomes.nothing_follows():
         if shift is None:
-            shift = _open(till, 1, clocks.now(), ZERO, 0, shop.current(till=till).location_of_till(till))
+            shift = open_shift(till, 1, clocks.now(), ZERO, 0, shop.current(till=till).location_of_till(till))
         while shift.closed_at:
             shift = open_next(shift)
     return _remember(shift)
@@ -116,7 +117,16 @@ def _remember(shift: Shift) -> Shift:
     return shift
 
 
-def _open(till: str, number: int, at: datetime, cash: Decimal, last_number: int, location: str | None) -> Shift:
+def open_shift(
+    till: str,
+    number: int,
+    at: datetime,
+    cash: Decimal,
+    last_number: int,
+    location: str | None,
+    reserved_until: int | None = None,
+) -> Shift:
+    """Create a shift unless it exists, and return it."""
     shift = Shift(
         till=till,
         shift=number,
@@ -129,6 +139,7 @@ def _open(till: str, number: int, at: datetime, cash: Decimal, last_number: int,
         receipts_before=last_number,
         last_number=last_number,
         location=None if location == MAIN else location,
+        reserved_until=reserved_until,
     )
     return shift if shifts.create(shift) else get(till, number, serial=True)
 
@@ -139,8 +150,14 @@ def open_next(closed: Shift) -> Shift:
     if following is not None:
         return following
     journal.add(*closing_document(closed))
-    return _open(
-        closed.till, closed.shift + 1, closed.closed_at, closed.left_in_drawer, closed.last_number, closed.location
+    return open_shift(
+        closed.till,
+        closed.shift + 1,
+        closed.closed_at,
+        closed.left_in_drawer,
+        closed.last_number,
+        closed.location,
+        closed.reserved_until,
     )
 
 
@@ -191,14 +208,17 @@ def closing_document(closed: Shift) -> tuple[Position, Figures]:
     return Position(closed.closed_at, TILL, closed.till, str(closed.shift)), figures.mark(closed.location)
 
 
-def post(booking: Booking) -> Posting | None:
-    """Post a booking once and return its posting, usually by one statement. Returns None if it names no till."""
+def post(booking: Booking, printed: int | None = None) -> Posting | None:
+    """Post a booking once and return its posting, usually by one statement. Returns None if it names no till.
+
+    `printed` is the number of a receipt that comes back after a restore.
+    """
     if booking.first_shift is None:
         return None
     till, number = booking.first_shift
     with _turn(till):
         seen = _last_seen.get((current_keyspace(), till))
-        if seen and seen.shift == number and not seen.closed_at and (posting := _add_receipt(seen, booking)):
+        if seen and seen.shift == number and not seen.closed_at and (posting := _add_receipt(seen, booking, printed)):
             return posting
         for pause_s in conditional.attempts():
             shift = get(till, number, serial=True)
@@ -206,7 +226,7 @@ def post(booking: Booking) -> Posting | None:
                 return posting
             if shift.closed_at:
                 number = open_next(shift).shift
-            elif posting := _add_receipt(shift, booking):
+            elif posting := _add_receipt(shift, booking, printed):
                 return posting
             else:
                 time.sleep(pause_s)
@@ -237,7 +257,7 @@ def _turn(till: str) -> Iterator[None]:
         lock.release()
 
 
-def _add_receipt(shift: Shift, booking: Booking) -> Posting | None:
+def _add_receipt(shift: Shift, booking: Booking, printed: int | None = None) -> Posting | None:
     first, figures = booking.entries[0], Figures(booking.figures)
     moved_at = first.moved_at or first.at
     if shift.shift > 1 and moved_at < shift.opened_at and not first.was_counted:
@@ -245,7 +265,7 @@ def _add_receipt(shift: Shift, booking: Booking) -> Posting | None:
     posting = Posting(
         section=RECEIPT,
         position=str(booking.position),
-        number=shift.last_number + 1,
+        number=printed or max(shift.last_number, shift.reserved_until or 0) + 1,
         kind=booking.kind,
         amount=sum(entry.collected for entry in booking.entries),
         at=first.at,
@@ -253,7 +273,7 @@ def _add_receipt(shift: Shift, booking: Booking) -> Posting | None:
         entry=first.number if booking.order_id else None,
         made_by=first.by,
     )
-    return posting if _add(shift, posting, figures) else None
+    return posting if add_posting(shift, posting, figures) else None
 
 
 def _describe_late_cash(shift: Shift, moved_at: datetime, cash: Decimal) -> Figures:
@@ -265,10 +285,12 @@ def _describe_late_cash(shift: Shift, moved_at: datetime, cash: Decimal) -> Figu
     return figures
 
 
-def _add(shift: Shift, posting: Posting, figures: Figures) -> bool:
+def add_posting(shift: Shift, posting: Posting, figures: Figures) -> bool:
     """Add a posting if the shift is unchanged and lacks it. The posting that fills a shift also closes it."""
     sums = Figures.decode(shift.figures).add_all(figures)
-    after = _next_version(shift, figures=sums.encode(), last_number=posting.number or shift.last_number)
+    after = next_version(shift, figures=sums.encode(), last_number=max(posting.number or 0, shift.last_number))
+    if posting.number not in (None, shift.last_number + 1):
+        after.skipped_numbers = (shift.skipped_numbers or 0) + after.last_number - shift.last_number - 1
     if shift.version >= MAX_POSTINGS:
         after.closed_at, after.left_in_drawer = clocks.now(), expected_cash(after)
     posting.till, posting.shift = shift.till, shift.shift
@@ -278,7 +300,8 @@ def _add(shift: Shift, posting: Posting, figures: Figures) -> bool:
     return is_added
 
 
-def _next_version(shift: Shift, **changes: Any) -> Shift:
+def next_version(shift: Shift, **changes: Any) -> Shift:
+    """Return the next version of a shift. Nothing is written."""
     return shift.replace(**changes, version=shift.version + 1, change_id=uuid4())
 
 
@@ -303,7 +326,7 @@ def move_cash(
             raise InsufficientBalance(f"The drawer should hold only {cash}. Is its float recorded?", balance=str(cash))
         posting = Posting(section=CASH_MOVEMENT, position=position, kind=kind, amount=signed, note=note)
         posting.at, posting.made_by, posting.request_digest = clocks.now(), callers.caller_name(), key and key.digest
-        if _add(shift, posting, Figures().add(MOVEMENTS[kind], amount)):
+        if add_posting(shift, posting, Figures().add(MOVEMENTS[kind], amount)):
             drawer_changes.add_movement(posting)
             return posting
     raise _contended_error(till)
@@ -330,7 +353,7 @@ def close(
         shift = get(till, number, serial=True)
         if not shift.closed_at:
             versions.check_version(shift.version, version)
-            shift = _next_version(shift, closed_at=clocks.now(), closed_by=callers.caller_name(), **count)
+            shift = next_version(shift, closed_at=clocks.now(), closed_by=callers.caller_name(), **count)
             if not shifts.commit(shift):
                 continue
         elif any(getattr(shift, name) != value for name, value in count.items()):

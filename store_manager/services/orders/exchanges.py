@@ -10,6 +10,7 @@ from store_manager.errors import ReferenceInvalid, RequestInvalid, StockShort, S
 from store_manager.models.handovers import RETURNED, Handover, HandoverItem
 from store_manager.models.orders import FULFILLED, PENDING, Order
 from store_manager.money import ZERO
+from store_manager.services.common import till_notes
 from store_manager.services.money import methods, pricing
 from store_manager.services.orders import (
     baskets,
@@ -86,10 +87,12 @@ def exchange(
     try:
         if sale_key:
             sales.skip_failed_attempts(sale_key)
-        return Exchange(order, sales.sell(basket, [*from_credit, *tenders], till, sale_key))
+        sale = sales.sell(basket, [*from_credit, *tenders], till, sale_key)
     except StoreError as error:
         error.message += f" The return was booked, with {credit} as store credit of {owner}."
         raise
+    till_notes.add(sale)
+    return Exchange(order, sale)
 
 
 def _choose_returned(order: Order, returned: Sequence[ReturnedItem]) -> list[HandoverItem]:

@@ -21,7 +21,7 @@ from store_manager.models.orders import (
     REJECTED,
     Order,
 )
-from store_manager.services.common import outcomes, parallel
+from store_manager.services.common import outcomes, parallel, till_notes
 from store_manager.services.indexes import order_listings, sales_sums
 from store_manager.services.orders import effects
 from store_manager.services.orders.baskets import FIRST_VERSION
@@ -43,6 +43,7 @@ class Applied(NamedTuple):
 
 def ensure_settled(order: Order) -> Order:
     """Settle the order unless it is settled, and return it. Raises `OutcomeUnknown`."""
+    till_notes.add(order)
     if not order.head.settled:
         with outcomes.unknown_at(f"/orders/{order.head.order_id}"):
             apply_effects(order, order.demand)

@@ -43,6 +43,9 @@ class ShiftReport(summaries.Summary):
         self.receipts = shift.last_number - shift.receipts_before
         self.first_receipt = shift.receipts_before + 1 if self.receipts else None
         self.last_receipt = shift.last_number if self.receipts else None
+        if shift.skipped_numbers is not None:  # after a restore, the numbers may not be consecutive
+            numbers = sorted(one.number for one in shift_rows.list_postings(shift.till, shift.shift, RECEIPT))
+            self.receipts, self.first_receipt, self.last_receipt = len(numbers), numbers[0], numbers[-1]
         self.float_added = figures.of(Figure.FLOAT)
         self.cash_taken = summaries.cash_taken(figures)
         self.cash_in = figures.of(Figure.CASH_IN)

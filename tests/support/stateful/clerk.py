@@ -17,7 +17,14 @@ from tests.support.stateful.goods import Lot
 from tests.support.stateful.oracle import REFUNDS, Holdings, Oracle, Request
 from tests.support.tills import configured_shop
 
-MOVES_NOTHING = {"check_availability", "read_spreadsheet", "change_pin", "sign_out", "mail_receipt"}
+MOVES_NOTHING = {
+    "check_availability",
+    "read_spreadsheet",
+    "change_pin",
+    "sign_out",
+    "mail_receipt",
+    "upload_till_records",
+}
 """The calls of the role that can't move goods or money, besides those with GET. The clerk uses all others."""
 
 ON_ORDERS = {

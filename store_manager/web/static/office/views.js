@@ -37,5 +37,6 @@ export const VIEWS = [
   { name: "changes", needs: "list_changes", load: () => import("./changes/view.js") },
   { name: "mails", needs: "list_mails", needsMail: true, load: () => import("./mails/view.js") },
   { name: "settings", needs: "change_shop", load: () => import("./settings/view.js") },
+  { name: "restore", needs: "report_restore", load: () => import("./restore/view.js") },
   { name: "state", needs: "get_health", load: () => import("./state/view.js") },
 ];

@@ -20,6 +20,7 @@ import { CatalogueCopy } from "./offline/copy.js";
 import { adoptBasket, adoptSales } from "./offline/former-page.js";
 import { Outbox } from "./offline/outbox.js";
 import { PartPayments } from "./offline/part-payments.js";
+import { keepRecords } from "./offline/record-keeping.js";
 import { Database } from "./offline/storage.js";
 import { isOrderNumber } from "./scan/codes.js";
 
@@ -54,6 +55,7 @@ export class Till {
   connection = new Connection(this.changed);
   copy = new CatalogueCopy(this.#database.table("copies"), this.connection, () => this.#reprice());
   outbox = new Outbox(this.#database.table("sales"), this.connection.post, this.changed);
+  #uploadRecords = keepRecords(`${NAME}/records`, () => this.#noteDiskFailure());
   /** @type {BroadcastChannel | undefined} */
   #otherTabs;
   partPayments = new PartPayments(new Database(`${NAME}/payments`, ["parts"]).table("parts"), this.outbox, () => {
@@ -224,6 +226,7 @@ export class Till {
   async sync(options) {
     this.#syncedAt = Number.POSITIVE_INFINITY;
     const send = async () => {
+      await this.#uploadRecords(() => this.code); // first, so that waiting sales get higher receipt numbers
       const [adoption] = await Promise.allSettled([adoptSales(localStorage, ROOT, this.outbox)]);
       await Promise.all([this.outbox.send(options), this.#readParked(), this.#followPartPayments()]);
       await sendWaitingMails(this);

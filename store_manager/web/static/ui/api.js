@@ -51,6 +51,8 @@ export const hooks = {
   approve: async () => null,
   /** Asked when an identical, abandoned call was booked. True books this one too. @type {() => Promise<boolean>} */
   bookAgain: async () => false,
+  /** Set by a till. It gets the records of what a call has booked. @type {((texts: string[]) => Promise<void>) | null} */
+  keepRecords: null,
 };
 
 /** @type {WeakMap<object, string>} */
@@ -100,6 +102,7 @@ export async function call(method, path, options = {}) {
   if (!result) {
     throw new Unanswered();
   }
+  await takeRecords(result);
   const version = response.headers.get("ETag");
   if (version) {
     versions.set(result, version);
@@ -108,6 +111,14 @@ export async function call(method, path, options = {}) {
     replays.add(result);
   }
   return result;
+}
+
+/** Move the records of a response to the till's disk. @param {{ till_records?: string[] } | undefined} content */
+async function takeRecords(content) {
+  if (content?.till_records) {
+    await hooks.keepRecords?.(content.till_records);
+    content.till_records = undefined;
+  }
 }
 
 /** The calls without a response, by their content. @type {Map<string, {key: string, sentAt: number, isAbandoned: boolean}>} */
@@ -197,7 +208,7 @@ export function newKey() {
  * @param {string} method @param {string} path @param {string} address @param {AnyOptions} options
  */
 async function send(method, path, address, options) {
-  let headers = headersOf(options);
+  let headers = { ...headersOf(options), ...(hooks.keepRecords && method !== "GET" && { "Till-Records": "true" }) };
   for (let attempt = 0; ; attempt++) {
     const body = options.file ?? JSON.stringify(options.body);
     const signal = AbortSignal.timeout(options.timeoutMs ?? TIMEOUT_MS);
@@ -208,6 +219,7 @@ async function send(method, path, address, options) {
       return response;
     }
     const problem = await response?.json().catch(() => undefined);
+    await takeRecords(problem);
     if (!response || !problem?.code || response.status >= 500 || PASSING.has(problem.code)) {
       throw new Unanswered(problem?.code ? problem : undefined);
     }

@@ -20,9 +20,18 @@ import { FirstSteps } from "./first-steps.js";
 
 const t = texts("home");
 const state = texts("state");
+const restore = texts("restore");
 
 /** What may need attention, each with the operation that finds it. @type {[Operation, (location?: string) => Promise<Task[]>][]} */
 const CHECKS = [
+  [
+    "report_restore",
+    async () => {
+      const report = (await call("GET", "/restore")).restored_at && (await call("GET", "/restore/report"));
+      const isOpen = report && (report.waiting > 0 || report.tills.some((till) => till.is_awaited));
+      return isOpen ? [{ text: restore("task"), link: restore("title"), address: href("restore") }] : [];
+    },
+  ],
   [
     "list_flagged_sales",
     async (location) => {

@@ -1,0 +1,36 @@
+"""Adds the sealed records of a request's bookings to its response, for a till that asks for them."""
+
+from __future__ import annotations
+
+from contextlib import suppress
+from functools import partial
+from typing import TYPE_CHECKING
+
+import orjson
+from flask import after_this_request
+
+from store_manager.errors import DatabaseUnavailable, OutcomeUnknown
+from store_manager.services.common import till_notes
+from store_manager.services.till_records import records
+
+if TYPE_CHECKING:
+    from flask import Response
+
+ENVIRON_KEY = "HTTP_TILL_RECORDS"
+"""The header `Till-Records`, with any value."""
+
+
+def add_to_response() -> None:
+    """Give the response the member `till_records`. A refusal gets it too: half of an exchange may be booked."""
+    after_this_request(partial(_add, till_notes.collect()))
+
+
+def _add(notes: list[till_notes.Note], response: Response) -> Response:
+    # In the body, because a large order would exceed what proxies allow for headers.
+    if notes and response.is_json:
+        with suppress(DatabaseUnavailable, OutcomeUnknown):  # the key can't be read, but the booking stands
+            if sealed := [record.seal() for record in records.make_all(notes)]:
+                response.direct_passthrough = False
+                members = response.get_data().rstrip()[1:-1]
+                response.set_data(b'{%b%b"till_records":%b}' % (members, b"," * bool(members), orjson.dumps(sealed)))
+    return response

@@ -1,0 +1,36 @@
+"""What the present request has booked. It is collected only if the caller is a till that keeps records."""
+
+from __future__ import annotations
+
+from contextvars import ContextVar
+from typing import TYPE_CHECKING, NamedTuple, TypeAlias
+
+if TYPE_CHECKING:
+    from store_manager.models.gift_cards import CardOperation, GiftCard
+    from store_manager.models.orders import Order
+    from store_manager.models.tills import Posting, Shift
+
+
+class CardNote(NamedTuple):
+    """A card that was issued, or an operation that no order has made."""
+
+    card: GiftCard
+    operation: CardOperation | None = None
+
+
+Note: TypeAlias = "Order | Posting | Shift | CardNote"
+
+_notes: ContextVar[list[Note] | None] = ContextVar("till_notes", default=None)
+
+
+def collect() -> list[Note]:
+    """Return the list to which the rest of this request adds its notes."""
+    notes: list[Note] = []
+    _notes.set(notes)
+    return notes
+
+
+def add(note: Note | None) -> None:
+    """Note something that is decided: an order, a posting, a closed shift, or a card."""
+    if note is not None and (notes := _notes.get()) is not None:
+        notes.append(note)

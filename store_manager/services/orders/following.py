@@ -1,0 +1,96 @@
+"""Lets a restored stock follow decided orders, of which it may lack several changes or all. Idempotent."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, field, replace
+from datetime import timedelta
+from typing import TYPE_CHECKING
+from uuid import uuid5
+
+from store_manager.dao import stocks
+from store_manager.models.orders import PENDING, REJECTED, SALE_STATUSES
+from store_manager.models.stocks import HELD
+from store_manager.services.orders import effects, sold_units
+from store_manager.services.stock import balances, reservations
+from store_manager.services.stock.rules import Action, Operation
+
+if TYPE_CHECKING:
+    from decimal import Decimal
+    from uuid import UUID
+
+    from store_manager.models.orders import Order
+    from store_manager.models.stocks import StockPlace
+
+MAX_CLOCK_SKEW = timedelta(hours=1)
+
+
+@dataclass
+class Followed:
+    """The moves that took a known value from the stock, and whether missing units were booked as found."""
+
+    values: list[tuple[effects.Move, dict[UUID, Decimal]]] = field(default_factory=list)
+    has_found: bool = False
+
+
+def follow_orders(place: StockPlace, oldest_first: list[Order], *, finds_missing: bool = False) -> Followed:
+    """Apply the moves of these orders to a stock, except returns. With `finds_missing`, the stock is never short."""
+    product_id, followed = place.product_id, Followed()
+    wanted = {reservations.operation_id_of(order.head.order_id, product_id): order for order in oldest_first}
+    found = stocks.find_operations(place.stock_id, wanted)
+    # A reservation has no row if it was not made yet, or if it ended long ago. Only the movements tell which.
+    unmade = wanted.keys() - found.keys()
+    if unmade:
+        since = min(wanted[key].head.created_at for key in unmade) - MAX_CLOCK_SKEW
+        movements = balances.read_back(stocks.find(place.stock_id), since=since)
+        unmade.difference_update(one.operation_id for one in movements)
+    for key, order in wanted.items():
+        if order.takes_at_once and order.head.status == REJECTED:
+            if key not in unmade:
+                sold_units.put_back(order, [product_id])
+        elif key in found and found[key].operation_state == HELD:
+            _follow_reservation(order, product_id, found[key].held, followed, finds_missing=finds_missing)
+        elif key in unmade and order.head.status in SALE_STATUSES:
+            # A sale that took its units at once does it in two writes here, with the same movements.
+            _follow_reservation(order, product_id, None, followed, finds_missing=finds_missing)
+    return followed
+
+
+def _follow_reservation(
+    order: Order, product_id: UUID, held: int | None, followed: Followed, *, finds_missing: bool
+) -> None:
+    """Take a reservation through the moves of its order. It ignores the moves of versions that it has seen."""
+    for move in (one.only({product_id}) for one in effects.moves_of(order)):
+        units = move.units.get(product_id)
+        if units is None or move.action is Action.RETURN:
+            continue
+        is_placing = move.action is Action.CHANGE and move.handover is None
+        if is_placing and held is None and units:
+            followed.has_found |= _reserve(order, move.units, finds_missing=finds_missing)
+        elif not is_placing or held != units:
+            if finds_missing and is_placing and not order.handovers:
+                followed.has_found |= _find_missing(order, product_id, units - (held or 0))
+            if left := replace(move, is_known=False).apply():
+                followed.values.append((move, left))
+
+
+def _reserve(order: Order, units: dict[UUID, int], *, finds_missing: bool) -> bool:
+    """Reserve units, and tell whether some had to be found."""
+    head, by, received_at = order.head, order.name_for(PENDING), order.terms.received_at
+    if not (received_at or finds_missing):
+        reservations.reserve(head.order_id, units, by, order.location)
+        return False
+    # A later count already lacks the units that have left the shop.
+    counted = reservations.find_counted(units, head.created_at, order.location) if order.terms.is_sale else ()
+    since = received_at or head.created_at
+    return bool(reservations.reserve_sold(head.order_id, units, by, since, counted, order.location))
+
+
+def _find_missing(order: Order, product_id: UUID, wanted: int) -> bool:
+    """Make this many units available, and tell whether some had to be found."""
+    stock = balances.find(product_id, order.location, serial=True)
+    missing = wanted - (stock.available if stock else 0)
+    if missing > 0:
+        operation_id = uuid5(order.head.order_id, f"found {product_id} {order.head.version}")
+        finding = Operation(Action.ADJUST, operation_id, missing, reason="FOUND", digest="")
+        balances.run_together(balances.locate({product_id: finding}, order.location))
+    return missing > 0

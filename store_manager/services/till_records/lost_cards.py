@@ -1,0 +1,85 @@
+"""Brings back cards and their operations, each under its own key and at its own time.
+
+A debit that has happened can't be refused. If the card lacks the money, an OPENING adds it first. The next credit that
+comes back repays that, because it may be the load that was missing.
+"""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from typing import TYPE_CHECKING
+
+from store_manager.dao import gift_cards as card_rows
+from store_manager.models.changes import CODE_REPLACED
+from store_manager.models.gift_cards import NEW_CODE, OPENING, CardOperation
+from store_manager.models.till_records import CARD_SHORT
+from store_manager.money import ZERO
+from store_manager.services.indexes import changes
+from store_manager.services.money import card_bookings, gift_cards, payouts
+from store_manager.services.shop import shop
+from store_manager.services.till_records import lost_postings
+
+if TYPE_CHECKING:
+    from decimal import Decimal
+    from uuid import UUID
+
+    from store_manager.models.gift_cards import GiftCard
+    from store_manager.services.till_records.records import Record
+
+ADVANCE = "advance for "
+"""Begins the key of an operation that adds what a card lacked, or repays it."""
+
+
+def is_present(card: GiftCard, operation: CardOperation | None) -> bool:
+    """Tell whether the store has a card, or this operation of it."""
+    found = card_rows.find_operation(card.card_id, operation.operation) if operation else card_rows.find(card.card_id)
+    return found is not None
+
+
+def bring_back(card: GiftCard, operation: CardOperation | None, record: Record) -> set[str]:
+    """Create a card, and apply and book its operation. Idempotent. Return the remarks."""
+    card_rows.create(gift_cards.empty_card(card.card_id, card.last4).replace(imported_code_id=card.imported_code_id))
+    if operation is None:
+        return set()
+    if operation.kind == NEW_CODE:
+        _replace_code(card, operation)
+        return set()
+    if operation.payout:  # its receipt needs settings that the store has
+        refund = payouts.PayoutEntry.decode(operation.payout)
+        refund = replace(refund, shop_version=min(refund.shop_version, shop.current().version))
+        operation = operation.replace(payout=refund.encode())
+    remarks = apply(card.card_id, operation)
+    done = card_rows.find_operation(card.card_id, operation.operation) or operation
+    if booking := card_bookings.booking_of(card, done):
+        lost_postings.book(booking, next(iter(record.postings), None), record)
+        changes.add_card_operation(card, done, card_bookings.action_of(done), done.owed)
+    return remarks
+
+
+def _replace_code(card: GiftCard, operation: CardOperation) -> None:
+    is_outdated = any(one.kind == NEW_CODE and one.at > operation.at for one in gift_cards.history(card.card_id))
+    card_rows.create(gift_cards.empty_card(card.code_id).replace(leads_to=card.card_id))
+    code = {} if is_outdated else {"code_id": card.code_id, "last4": card.last4}
+    done = gift_cards.apply_once(card.card_id, operation.operation, lambda _: operation.replace(), **code)
+    changes.add_card_operation(card, done, CODE_REPLACED, done.balance_after)
+
+
+def apply(card_id: UUID, operation: CardOperation) -> set[str]:
+    """Apply an operation once, whatever the balance is. Return the remarks."""
+    key, amount = operation.operation, operation.amount
+    advances = {one.operation: one.amount for one in gift_cards.history(card_id) if one.operation.startswith(ADVANCE)}
+
+    def advance(added: Decimal) -> None:
+        new = CardOperation(kind=OPENING, amount=added, at=operation.at)
+        card_bookings.apply_and_book(gift_cards.get(card_id), ADVANCE + key, lambda _: new)
+
+    if amount < 0 and card_rows.find_operation(card_id, key) is None:
+        lacking = -amount - gift_cards.balance(card_id)
+        if lacking > 0 or ADVANCE + key in advances:
+            advance(lacking)
+            advances.setdefault(ADVANCE + key, lacking)
+    gift_cards.apply_once(card_id, key, lambda _: operation.replace())
+    owed = sum(advances.values(), ZERO)
+    if amount > 0 and owed > 0 and (repaid := min(owed, amount, gift_cards.balance(card_id))):
+        advance(-repaid)
+    return {CARD_SHORT} if amount < 0 and ADVANCE + key in advances else set()

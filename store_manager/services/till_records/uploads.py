@@ -1,0 +1,121 @@
+"""After a restore, the tills upload their records. An upload books nothing; it only keeps receipt numbers free."""
+
+from __future__ import annotations
+
+import hashlib
+from functools import partial
+from typing import TYPE_CHECKING, Any, NamedTuple
+
+from store_manager.dao import scans, till_records
+from store_manager.dao import shifts as shift_rows
+from store_manager.errors import Conflict
+from store_manager.models.till_records import UNREADABLE
+from store_manager.models.tills import Shift
+from store_manager.services.access import callers
+from store_manager.services.common import clocks, parallel, restores, upgrades
+from store_manager.services.money import bookings
+from store_manager.services.shop import shop
+from store_manager.services.till_records import lost_postings
+from store_manager.services.till_records.records import Record
+
+if TYPE_CHECKING:
+    from collections.abc import Sequence
+    from datetime import datetime
+
+PARALLEL_WRITES = 8
+
+
+class Upload(NamedTuple):
+    """How many records of an upload the store has sealed, and how many not."""
+
+    accepted: int
+    unreadable: int
+
+
+def require_restored() -> datetime:
+    """Return the time of the last restore. Raises `Conflict` if there was none."""
+    restored_at = restores.find_time()
+    if restored_at is None:
+        raise Conflict("This store was never restored from a backup, so it lacks nothing that a till has.")
+    return restored_at
+
+
+def await_tills() -> None:
+    """Note the last receipt number of each till in a store that was just restored. No server may run yet."""
+    restored_at, last = require_restored(), dict[str, int]()
+    for page in scans.scan_keys(Shift):
+        for key in page.items:
+            last[key.till] = max(key.shift, last.get(key.till, 0))
+    for till, number in last.items():
+        if shift := shift_rows.find(till, number):
+            till_records.write_till(restored_at, till, last_number=shift.last_number)
+
+
+def upload(texts: Sequence[str], till: str | None = None) -> Upload:
+    """Keep these records until an owner applies them. With `till`, that till has no more. Idempotent.
+
+    Raises `Conflict`, and `RequestInvalid` for a till that the shop does not have.
+    """
+    restored_at = require_restored()
+    shop.current(till=till)
+    opened = {text: Record.unseal(text) for text in texts}
+    # What was booked after the restore is not lost.
+    lost = {text: record for text, record in opened.items() if record and record.at < restored_at}
+    unreadable = [text for text, record in opened.items() if record is None]
+    rows = [{"position": one.position, "sealed": text, **_describe(one)} for text, one in lost.items()]
+    rows += [{"position": hashlib.sha256(text.encode()).hexdigest(), "outcome": UNREADABLE} for text in unreadable]
+    write = partial(till_records.write, restored_at)
+    parallel.run_each(lambda row: write(**row), rows, at_once=PARALLEL_WRITES, pool="till records")
+    if upgrades.is_finished():  # a server of version 1.0.0 would not skip the numbers
+        _reserve_numbers(restored_at, list(lost.values()))
+    known = till_records.find_tills(restored_at).get(till or "")
+    if till and not (known and known.uploaded_at):
+        till_records.write_till(restored_at, till, uploaded_at=clocks.now(), uploaded_by=callers.caller_name())
+    return Upload(len(opened) - len(unreadable), len(unreadable))
+
+
+def waive(till: str) -> None:
+    """Stop waiting for a till. It may still upload. Raises as `upload`."""
+    restored_at = require_restored()
+    shop.current(till=till)
+    till_records.write_till(restored_at, till, waived_at=clocks.now())
+
+
+def _describe(record: Record) -> dict[str, Any]:
+    """Return what the report shows of a record."""
+    values: dict[str, Any] = {"at": record.at}
+    values["receipts"] = {f"{one.till}/{one.number}" for one in record.postings if one.number}
+    if closed := record.closed:
+        values |= {"till": closed.till, "reference": str(closed.shift), "last_number": closed.last_number}
+        return values | {"kind": "CLOSING", "amount": closed.counted}
+    own = list(record.postings)
+    if order := record.order:
+        values |= {"kind": "ORDER", "reference": order.number}
+        latest = bookings.of_order(order)[-1] if order.latest_entries else None
+        own = [one for one in own if latest and one.position == str(latest.position)]
+        if latest:
+            values |= {"kind": latest.kind, "amount": sum(entry.collected for entry in latest.entries)}
+    elif record.card:
+        values |= {"kind": "NEW_CARD", "reference": record.card.last4}
+        if operation := record.operation:
+            values |= {"kind": operation.kind or bookings.PAYOUT, "amount": operation.owed or None}
+    for one in own:
+        values |= {"kind": one.kind, "amount": one.amount, "till": one.till, "receipt_number": one.number}
+    return values
+
+
+def _reserve_numbers(restored_at: datetime, lost: Sequence[Record]) -> None:
+    """Let the new receipts of each till continue above those of these records."""
+    highest: dict[str, tuple[int, Record]] = {}
+    for record in lost:
+        used = [(one.till, one.number or 0) for one in record.postings]
+        for till, number in [(record.closed.till, record.closed.last_number)] if record.closed else used:
+            if till not in highest or number > highest[till][0]:
+                highest[till] = number, record
+    tills = till_records.find_tills(restored_at)
+    for till, (number, record) in highest.items():
+        in_backup = (tills[till].last_number if till in tills else None) or 0
+        if number > in_backup:
+            before = lost_postings.reserve_numbers(till, number, record)
+            if (before.reserved_until or 0) <= in_backup < before.last_number:
+                till_records.write_till(restored_at, till, reused_until=before.last_number)

@@ -1,0 +1,134 @@
+// After a restore: which tills have uploaded their records, applying them, and what came back.
+
+import { call, download } from "../../ui/api.js";
+import { confirm } from "../../ui/dialog.js";
+import { dateTime, money } from "../../ui/formats.js";
+import { Heading } from "../../ui/heading.js";
+import { loaded, useLoad } from "../../ui/loading.js";
+import { Action, Empty, Notice } from "../../ui/notice.js";
+import { h, useState } from "../../ui/preact.js";
+import { table } from "../../ui/table.js";
+import { hasText, texts } from "../../ui/texts.js";
+import { Entry, entryList, Section } from "../section.js";
+
+/** @import { Schema } from "../../ui/api.js" */
+/** @typedef {{ report: Schema<"RestoreReport">, reload: () => Promise<void> }} Props */
+
+const t = texts("restore");
+
+const MAX_ROWS = 200;
+
+const readReport = async () => ((await call("GET", "/restore")).restored_at ? call("GET", "/restore/report") : null);
+
+export function View() {
+  const load = useLoad(readReport, []);
+  const { reload } = load;
+  return [
+    h(Heading, { title: t("title") }, h(Action, { run: reload, class: "quiet" }, t("check"))),
+    loaded(load, (report) =>
+      report
+        ? [
+            h("p", null, t("restored", { time: dateTime(report.restored_at) })),
+            report.tills.length > 0 && h(Tills, { report, reload }),
+            h(Applying, { report, reload }),
+            report.records.length > 0 && h(Records, { report, reload }),
+          ]
+        : h(Empty, { title: t("never"), text: t("never_text") }),
+    ),
+  ];
+}
+
+/** @param {Schema<"ReceiptNumbers">[]} ranges */
+const listNumbers = (ranges) =>
+  ranges.map(({ first, last }) => (first === last ? first : `${first}–${last}`)).join(", ");
+
+/** @param {Props} props */
+function Tills({ report, reload }) {
+  /** @param {Schema<"RestoredTill">} till */
+  async function waive({ till, name }) {
+    if (await confirm({ title: t("waive_question", { name }), text: t("waive_text"), action: t("waive") })) {
+      await call("POST", "/restore/waivers", { body: { till } });
+      await reload();
+    }
+  }
+  const entries = report.tills.map((till) => {
+    const state = till.uploaded_at
+      ? t("uploaded", { time: dateTime(till.uploaded_at) })
+      : t(till.is_awaited ? "awaited" : till.waived_at ? "waived" : "unknown_till");
+    return h(
+      Entry,
+      { name: till.name, note: [state, till.uploaded_by && ` (${till.uploaded_by})`] },
+      till.is_awaited && h(Action, { run: () => waive(till), class: "quiet" }, t("waive")),
+    );
+  });
+  const warnings = report.tills.flatMap(({ name, missing_receipts: missing, reused_receipts: reused }) => [
+    missing.length > 0 && h(Notice, { kind: "bad" }, t("missing", { name, numbers: listNumbers(missing) })),
+    reused.length > 0 && h(Notice, { kind: "warn" }, t("reused", { name, numbers: listNumbers(reused) })),
+  ]);
+  return h(Section, { title: t("tills") }, entryList(entries), warnings);
+}
+
+/** @param {Props} props */
+function Applying({ report, reload }) {
+  const [left, setLeft] = useState(0);
+  async function apply() {
+    try {
+      for (let waiting = report.waiting; waiting > 0; ) {
+        setLeft(waiting);
+        ({ waiting } = await call("POST", "/restore/applications", { timeoutMs: 60_000 }));
+      }
+    } finally {
+      await reload();
+      setLeft(0);
+    }
+  }
+  const isAwaited = report.tills.some((till) => till.is_awaited);
+  const { waiting, booked, present, failed } = report;
+  return h(
+    Section,
+    { title: t("applying") },
+    isAwaited && h(Notice, { kind: "warn" }, t("wait_for_tills")),
+    waiting > 0
+      ? h("p", { role: "status" }, t("waiting", { count: left || waiting }))
+      : !isAwaited && h(Notice, { kind: failed ? "warn" : "good" }, t("done")),
+    waiting > 0 && !isAwaited && h("div", { class: "buttons" }, h(Action, { run: apply }, t("apply"))),
+    booked + present + failed > 0 && h("p", null, t("counts", { booked, present, failed })),
+    h("p", { class: "soft" }, t("limits")),
+  );
+}
+
+/** @param {Schema<"TillRecord">} record */
+const needsAttention = ({ outcome, remarks }) => remarks.length > 0 || !["BOOKED", "WAITING"].includes(outcome);
+
+/** @param {Props} props */
+function Records({ report: { records, tills } }) {
+  const rows = [...records.filter(needsAttention), ...records.filter((one) => !needsAttention(one))];
+  /** @param {Schema<"TillRecord">} record */
+  const nameTill = ({ till }) => tills.find((one) => one.till === till)?.name ?? till;
+  const save = () => download("/restore/report", {}, "restore.csv");
+  return h(
+    Section,
+    { title: t("records"), buttons: h(Action, { run: save, class: "quiet" }, t("download")) },
+    table({
+      label: t("records_table"),
+      rows: rows.slice(0, MAX_ROWS),
+      columns: [
+        { title: t("time"), cell: ({ at }) => at && dateTime(at), isWide: true },
+        {
+          title: t("booking"),
+          cell: ({ kind, reference }) => [kind && hasText("restore", kind) ? t(kind) : kind, " ", reference],
+        },
+        { title: t("receipt"), cell: (one) => [nameTill(one), " ", one.receipt_number], isWide: true },
+        { title: t("amount"), cell: ({ amount }) => amount && money(amount), isNumber: true },
+        {
+          title: t("outcome"),
+          cell: ({ outcome, remarks, reason }) => [
+            [outcome, ...remarks].map((name) => t(name)).join(" "),
+            reason && h("span", { lang: "en" }, " ", reason),
+          ],
+        },
+      ],
+    }),
+    rows.length > MAX_ROWS && h("p", { class: "soft" }, t("more", { count: MAX_ROWS })),
+  );
+}

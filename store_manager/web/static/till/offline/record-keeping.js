@@ -1,0 +1,30 @@
+// Connects the till's records to the API and to the disk.
+
+import { call, hooks, serverNow } from "../../ui/api.js";
+import { may, shop } from "../../ui/session.js";
+import { Records } from "./records.js";
+import { Database } from "./storage.js";
+
+/** Waiting sales are sent after this read, so it must not take long. */
+const CHECK_TIMEOUT_MS = 4000;
+
+/**
+ * Keep the records of all later calls. Return the function that uploads them if the store was restored.
+ * It never throws, because the next call tries again.
+ * @param {string} name Of the database. @param {() => void} onDiskFailure
+ * @returns {(findTill: () => string | undefined) => Promise<void>}
+ */
+export function keepRecords(name, onDiskFailure) {
+  const store = {
+    findRestore: async () => (await call("GET", "/restore", { quiet: true, timeoutMs: CHECK_TIMEOUT_MS })).restored_at,
+    /** @param {string[]} records @param {string} [till] */
+    upload: (records, till) => call("POST", "/restore/uploads", { body: { records, till }, quiet: true }),
+  };
+  const records = new Records(new Database(name, ["records"]).table("records"), store, serverNow);
+  hooks.keepRecords = (texts) => records.keep(texts).catch(onDiskFailure);
+  return async (findTill) => {
+    if (shop() && may("upload_till_records")) {
+      await records.sync(findTill()).catch(() => {});
+    }
+  };
+}

@@ -1,0 +1,240 @@
+"""Tills bring back what was booked after the backup. All tests share one backup, one loss and one restore."""
+
+from dataclasses import replace
+from decimal import Decimal
+from types import SimpleNamespace
+from uuid import uuid4
+
+import pytest
+from structlog.testing import capture_logs
+
+from store_manager.app import create_app
+from store_manager.backups import saving
+from store_manager.dao import orders
+from store_manager.errors import DatabaseUnavailable
+from store_manager.services.money import journal, shifts
+from store_manager.services.shop import presets, shop
+from store_manager.services.till_records import lost_cards, seals
+from tests.support import audits, backups, shops
+from tests.support.keyspaces import own_keyspace, used
+from tests.support.tills import Counter, pick
+from tests.support.upgrades import unfinished_upgrade
+
+TILLS = ("front", "side", "busy", "sly", "idle")
+
+
+class Till(Counter):
+    """Keeps the records of its responses, as the page does."""
+
+    def __init__(self, app, till):
+        self.app, self.till, self.records = app, till, []
+        self.product_id = str(shops.new_product(20, price=Decimal("10.00"), cost=Decimal("4.00")).product_id)
+
+    def call(self, method, path, body=None, **options):
+        response = super().call(method, path, body, Till_Records="true", **options)
+        self.records += (response.json or {}).get("till_records", [])
+        return response
+
+    def move_cash(self, kind, amount, shift=1):
+        self.post(f"{self.shift(shift)}/cash-movements", {"kind": kind, "amount": amount})
+
+    def upload(self):
+        return self.post("/restore/uploads", {"records": self.records, "till": self.till})
+
+    def balance(self, code):
+        return self.post("/gift-cards/lookup", {"code": code})["balance"]
+
+    def stock(self):
+        return pick(self.get(f"/stocks/{self.product_id}"), "quantity reserved value")
+
+    def numbers(self, shift):
+        return sorted(one["number"] for one in self.get(f"{self.shift(shift)}/receipts")["receipts"])
+
+    def books(self):
+        found = self.get(f"/tills/{self.till}/shifts")["shifts"]
+        receipts = [self.get(f"{self.shift(one['shift'])}/receipts") for one in found]
+        sold = {one["order_id"] for page in receipts for one in page["receipts"] if one["order_id"]}
+        return found, receipts, {key: self.get(f"/orders/{key}") for key in sold}, self.stock()
+
+
+def work_a_day(front, side, early):
+    """Book one of each kind, and return the codes of the cards."""
+    card = front.sell_card("50.00")
+    side.sell(2, {"gift_card": card["code"]})
+    side.sell(1, {"gift_card": early.card["code"]})
+    front.take_back(early.sale)
+    front.take_back(front.sell(3), 2)
+    new = {"items": side.items(3), "payments": [{"method": "CARD"}], "till": "side"}
+    side.post(f"/orders/{side.sell()['order_id']}/exchanges", {"returned": side.items(), **new})
+    side.post("/returns", {"items": side.items(), "method": "CASH", "till": "side"})
+    front.move_cash("OUT", "5.00")
+    front.post(f"{front.shift()}/closing", {"counted": "150.00", "left_in_drawer": "100.00"})
+    front.post(
+        f"/gift-cards/{card['card_id']}/payouts",
+        {"amount": "7.00", "method": "CASH", "till": "front"},
+        Idempotency_Key="payout",
+    )
+    code = front.post(f"/gift-cards/{card['card_id']}/code")["code"]
+    front.post(f"/orders/{early.order['order_id']}/payment", {"method": "CASH", "till": "front"})
+    front.post(f"/orders/{early.order['order_id']}/fulfilment")
+    front.post("/orders", {"items": front.items(2)})
+    sold_at = front.sell()["created_at"]
+    offline = {"items": front.items(), "payments": [{"method": "CASH"}], "till": "front", "sold_at": sold_at}
+    front.post("/sales", offline, Idempotency_Key=str(uuid4()))
+    return code, early.card["code"]
+
+
+def quiet(*_):
+    """Ignore the progress."""
+
+
+@pytest.fixture(scope="module")
+def story(database, settings, cassandra, tmp_path_factory):
+    """Lose a store, restore it, let the tills upload, sell again, and apply with interruptions."""
+    path, seen = tmp_path_factory.mktemp("records") / "shop.backup", SimpleNamespace()
+    with own_keyspace(database, settings, kept=cassandra.temporary) as own, used(own):
+        app = create_app(
+            replace(own, request_timeout_s=50, order_pending_limit_s=120), database
+        )  # one sale spans the backup
+        shop.change(presets.expand({"preset": "quebec", "tills": [{"till": till} for till in TILLS]}, "CAD"))
+        front, side, busy, sly = tills = [Till(app, till) for till in TILLS[:4]]
+        seen.never_restored = front.get("/restore"), front.post("/restore/uploads", {}, status=409)
+        front.move_cash("FLOAT", "100.00")
+        early = SimpleNamespace(sale=front.sell(2), card=front.sell_card("30.00"))
+        early.order = front.post("/orders", {"items": front.items()})
+        side.sell()
+        seen.spent_twice, changed = busy.sell_card("20.00")["code"], sly.sell(2)
+        half_done = {"items": side.items(), "payments": [{"method": "CASH"}], "till": "side"}
+        with pytest.MonkeyPatch.context() as patch:
+            decide = orders.complete_sale
+
+            def back_up_first(*arguments, **options):
+                saving.save(database, path, on_progress=quiet)
+                return decide(*arguments, **options)
+
+            patch.setattr(orders, "complete_sale", back_up_first)
+            seen.half_done = side.post("/sales", half_done)
+        seen.codes = work_a_day(front, side, early)
+        seen.before = front.books(), side.books(), [front.balance(code) for code in seen.codes]
+        busy.sell(1, {"gift_card": seen.spent_twice})
+        busy.post(f"{busy.shift()}/closing", {"counted": "19.00", "left_in_drawer": "10.00"})
+        newcomer = Till(app, "busy")
+        user = newcomer.post("/users", {"name": "Ada", "email": "ada@example.ca"})
+        seen.of_newcomer = newcomer.sell(user_id=user["user_id"])
+        busy.records += newcomer.records
+        sly.take_back(changed)
+        sly.sell(), sly.sell()
+        sly.records[-2] = sly.records[-2][:40] + sly.records[-2][41:] + "A"
+    with own_keyspace(database, settings, kept=cassandra.temporary) as own, used(own):
+        backups.run(own, "restore", path, "--yes")
+        for till in tills:
+            till.app = app
+        sly.take_back(changed, 2)
+        seen.uploads = [till.upload() for till in (*tills, front)]
+        seen.meanwhile = busy.sell(1, {"gift_card": seen.spent_twice}), busy.sell()
+        seen.too_early = front.post("/restore/applications", status=409)
+        front.post("/restore/waivers", {"till": "idle"})
+        yield SimpleNamespace(**vars(seen), report=apply_with_crashes(front), **{till.till: till for till in tills})
+
+
+def apply_with_crashes(till):
+    """Let the first three calls of some steps fail just after their write."""
+    with pytest.MonkeyPatch.context() as patch:
+        steps = (orders, "insert"), (orders, "overwrite"), (lost_cards, "apply"), (shifts, "add_posting")
+        for module, name in (*steps, (shifts, "open_next"), (journal, "add")):
+            patch.setattr(module, name, failing(getattr(module, name), [True, False, True]))
+        for _ in range(40):
+            response = till.app.test_client().post("/restore/applications")
+            assert response.status_code in (200, 503), response.text
+            if response.json.get("waiting") == 0:
+                break
+    return till.get("/restore/report")
+
+
+def failing(function, fails):
+    def call(*arguments, **options):
+        result = function(*arguments, **options)
+        if fails and fails.pop():
+            raise DatabaseUnavailable("The process dies here.")
+        return result
+
+    return call
+
+
+def with_outcome(story, outcome):
+    return [one for one in story.report["records"] if one["outcome"] == outcome]
+
+
+def test_shifts_receipts_orders_stock_and_cards_are_as_before_the_loss(story):
+    assert story.front.books() == story.before[0]
+    assert [story.front.balance(code) for code in story.codes] == story.before[2]
+    shifts_before, _, orders_before, stock = story.before[1]
+    found, _, sold, stock_now = story.side.books()
+    assert (found, stock_now) == (shifts_before, stock)
+    # The backup saw one sale half done. It keeps its number under another id.
+    assert {one["number"] for one in sold.values()} == {one["number"] for one in orders_before.values()}
+    assert story.half_done["order_id"] not in sold
+
+
+def test_the_audit_is_clean(story):
+    assert (story.report["waiting"], audits.find_wrong()) == (0, [])
+
+
+def test_uploading_and_applying_again_changes_nothing(story):
+    story.front.upload()
+    assert pick(story.front.post("/restore/applications"), "waiting booked") == [0, story.report["booked"]]
+    assert story.front.books() == story.before[0]
+    assert story.report["present"] == 9
+
+
+def test_the_owner_waits_for_every_till_of_a_store_that_was_restored(story):
+    assert "idle" in story.too_early["detail"]
+    assert (story.never_restored[0], story.never_restored[1]["code"]) == ({"restored_at": None}, "CONFLICT")
+
+
+def test_sales_after_the_restore_get_higher_numbers_and_leave_a_closing_its_difference(story):
+    busy = story.busy
+    assert [sale["receipt_number"] for sale in story.meanwhile] == [4, 5]
+    assert (busy.numbers(1), busy.numbers(2)) == ([1, 2, 4, 5], [3])
+    assert pick(busy.get(busy.shift(1)), "difference receipts") == ["-1.00", 4]
+    assert pick(busy.get(busy.shift(2)), "expected first_receipt") == ["33.00", 3]
+    assert busy.sell()["receipt_number"] == 6
+
+
+def test_a_card_that_was_spent_twice_is_empty_and_reported(story):
+    assert story.busy.balance(story.spent_twice) == "0.00"
+    assert [one["receipt_number"] for one in with_outcome(story, "BOOKED") if "CARD_SHORT" in one["remarks"]] == [2]
+
+
+def test_a_sale_comes_back_without_its_product_and_its_customer(story):
+    (record,) = (one for one in story.report["records"] if one["reference"] == story.of_newcomer["number"])
+    assert (record["outcome"], set(record["remarks"])) == (
+        "BOOKED",
+        {"PRODUCT_UNKNOWN", "CUSTOMER_UNKNOWN", "STOCK_FOUND"},
+    )
+    assert story.busy.get(f"/orders/{story.of_newcomer['order_id']}/receipt")["total"] == "11.50"
+
+
+def test_the_report_shows_what_is_altered_missing_or_contradicted(story):
+    (sly,) = (one for one in story.report["tills"] if one["till"] == "sly")
+    assert story.uploads[3]["unreadable"] == len(with_outcome(story, "UNREADABLE")) == 1
+    assert pick(sly, "missing_receipts reused_receipts") == [[{"first": 3, "last": 3}], [{"first": 2, "last": 2}]]
+    assert [pick(one, "kind amount") for one in with_outcome(story, "ORDER_CHANGED")] == [["REFUND", "-11.50"]]
+    assert story.report["failed"] == 2
+
+
+def test_a_record_costs_a_sale_no_statement_and_has_no_code(story):
+    till, body = story.sly, {"items": story.sly.items(), "payments": [{"method": "CASH"}], "till": "sly"}
+    with capture_logs() as logged:
+        for _ in range(6):  # the count varies with what the process remembers
+            plain, recorded = Counter.call(till, "POST", "/sales", body), till.call("POST", "/sales", body)
+    counts = [one["statements"] for one in logged if one["event"] == "request"]
+    assert min(counts[1::2]) == min(counts[::2])
+    assert recorded.json.keys() - plain.json.keys() == {"till_records"}
+    contents = b"".join(map(seals.unseal, story.front.records))
+    assert not any(code.encode() in contents for code in story.codes)
+
+
+def test_applying_waits_for_the_end_of_an_upgrade(story):
+    with unfinished_upgrade():
+        assert story.front.post("/restore/applications", status=409)["code"] == "UPGRADE_UNFINISHED"

@@ -1,0 +1,55 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { KEPT_MS, Records } from "../../store_manager/web/static/till/offline/records.js";
+
+function makeTill() {
+  const disk = new Map();
+  const state = { now: 0, restoredAt: null, uploads: [], failsAt: -1, isAway: false };
+  const table = {
+    all: async () => [...disk.values()],
+    update: async (key, change) => {
+      const value = change(disk.get(key));
+      return value === undefined ? void disk.delete(key) : disk.set(key, value);
+    },
+  };
+  const store = {
+    findRestore: async () => (state.isAway ? Promise.reject(new Error("away")) : state.restoredAt),
+    upload: async (texts, till) => {
+      if (state.failsAt-- === 0) {
+        throw new Error("cut");
+      }
+      state.uploads.push([texts.length, till]);
+    },
+  };
+  return { disk, state, records: new Records(table, store, () => state.now) };
+}
+
+test("a record is kept for three days, and for as long as the store is away", async () => {
+  const { disk, state, records } = makeTill();
+  await records.keep(["old"]);
+  state.now = 1;
+  await records.keep(["new"]);
+  Object.assign(state, { now: KEPT_MS + 1, isAway: true });
+  await assert.rejects(records.sync("front"));
+  assert.equal(disk.size, 2);
+  state.isAway = false;
+  await records.sync("front");
+  assert.deepEqual([[...disk.keys()], state.uploads], [["new"], []]);
+});
+
+test("a cut upload goes on, names the till last, and is repeated only for another restore", async () => {
+  const { state, records } = makeTill();
+  await records.keep(Array.from({ length: 150 }, (_, index) => `record ${index}`));
+  Object.assign(state, { restoredAt: "first", failsAt: 1 });
+  await assert.rejects(records.sync("front"));
+  await records.sync("front");
+  await records.sync("front");
+  const whole = [
+    [100, undefined],
+    [50, "front"],
+  ];
+  assert.deepEqual(state.uploads, whole);
+  Object.assign(state, { restoredAt: "second", now: 2 * KEPT_MS });
+  await records.sync("front");
+  assert.deepEqual(state.uploads, [...whole, ...whole]);
+});

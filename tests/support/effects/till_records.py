@@ -1,0 +1,25 @@
+"""The uploads and waivers of tills after a restore."""
+
+from store_manager.dao import facts
+from store_manager.services.common import restores
+from tests.support.effects import Call, Refused, case
+from tests.support.tills import configured_shop
+
+
+def restored_till(shop):
+    restores.record()
+    shop.callback(lambda: facts.record(restores.RESTORED, ""))
+    return shop.enter_context(configured_shop())
+
+
+@case("upload_till_records")
+def upload_till_records(shop):
+    restored_till(shop)
+    vary = {"records": ["altered"], "till": Refused("unknown", "REQUEST_INVALID")}
+    return Call("/restore/uploads", {"records": []}, vary)
+
+
+@case("waive_till")
+def waive_till(shop):
+    vary = {"till": Refused("unknown", "REQUEST_INVALID")}
+    return Call("/restore/waivers", {"till": restored_till(shop)}, vary, only=("waiting",))
