@@ -118,8 +118,7 @@ def mark_settled(
     parts = [_SETTLE.part(head, if_version=before.version), *map(_SET_MOVEMENT.part, moved)]
     if not conditional.apply(lambda: run_batch(parts), lambda: False):
         return None
-    new = {(row.step, row.line): row for row in (head, *moved)}
-    return Consignment(tuple(new.get((row.step, row.line), row) for row in consignment.rows))
+    return consignment.with_rows((head, *moved))
 
 
 def record_movements(consignment: Consignment, moved: Sequence[ConsignmentRow]) -> bool:

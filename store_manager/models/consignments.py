@@ -230,6 +230,11 @@ class Consignment:
         """The value of the lines, which only those of a purchase order have."""
         return sum_goods(line.row for line in self.lines.values()).value
 
+    def with_rows(self, changed: Iterable[ConsignmentRow]) -> Consignment:
+        """Return the consignment with these rows in the place of those with the same step and line."""
+        new = {(row.step, row.line): row for row in changed}
+        return Consignment(tuple(new.get((row.step, row.line), row) for row in self.rows))
+
     def _sum_line(self, row: ConsignmentRow, items: dict[tuple[UUID, str], list[ConsignmentRow]]) -> Line:
         def total(*actions: str) -> Goods:
             return sum_goods(item for action in actions for item in items.get((row.product_id, action), ()))

@@ -27,9 +27,11 @@ from store_manager.http.fields import SEES_COST, FlagField, IdField, TextField, 
 from store_manager.http.operations import READS_OTHER, Answer, Contract, StoreResource, answer, operation, path_id
 from store_manager.http.pagination import page_of, page_query
 from store_manager.http.representations import Input, Representation, shown_fields
+from store_manager.models.locations import ALL
 from store_manager.models.mails import STATUSES, Mail
 from store_manager.services.access.roles import CLERK, MANAGER
 from store_manager.services.mail import outbox
+from store_manager.services.shop import locations
 
 if TYPE_CHECKING:
     from uuid import UUID
@@ -205,5 +207,6 @@ class MailResumption(StoreResource):
 
         The waiting mail is sent, also if the store had sent it after its backup was made.
         """
+        locations.require_allowed(ALL)
         outbox.resume()
         return _answer_sending()

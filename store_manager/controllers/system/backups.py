@@ -11,7 +11,9 @@ from werkzeug.wsgi import FileWrapper
 from store_manager.errors import BackupFailed
 from store_manager.http.contexts import store
 from store_manager.http.operations import Answer, Contract, StoreResource, operation
+from store_manager.models.locations import ALL
 from store_manager.server.buffering import IS_STREAMED
+from store_manager.services.shop import locations
 from store_manager.services.upkeep import backup_downloads
 
 MEDIA_TYPE = "application/octet-stream"
@@ -34,6 +36,7 @@ class Backup(StoreResource):
         It is encrypted if the store has `BACKUP_PUBLIC_KEYS`. The response begins when the backup is verified, which
         takes minutes in a large store.
         """
+        locations.require_allowed(ALL)
         name, file = backup_downloads.make(store().settings)
         request.environ[IS_STREAMED] = True
         headers = {

@@ -39,12 +39,13 @@ def check(product: Product, before: Product | None = None) -> None:
     """Raise `RequestInvalid` if the values of a new or changed product contradict each other.
 
     Raises `UpgradeUnfinished` for a detail that servers of version 1.0.0 do not know, and `OperationNotAllowed`
-    for the price at a location where the caller may not work.
+    for a price or a reorder level at a location where the caller may not work.
     """
     _check_later_details(product, before)
-    own, former = product.prices or {}, (before and before.prices) or {}
-    for location in {code for code, _ in own.items() ^ former.items()}:
-        locations.require_allowed(location)
+    for name in BY_LOCATION:
+        own, former = getattr(product, name) or {}, getattr(before, name, None) or {}
+        for location in {code for code, _ in own.items() ^ former.items()}:
+            locations.require_allowed(location)
     fixed = [name for name in FIXED if before and getattr(before, name) != getattr(product, name)]
     errors = [FieldError(name, "can't change: retire the product and create another") for name in fixed]
     if errors := errors or [*_find_wrong_prices(product, before), *_find_errors(product), *_find_wrong_levels(product)]:

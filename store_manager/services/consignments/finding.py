@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING
 
 from store_manager.dao import consignments, indexes, listings
 from store_manager.dao.consignments import LISTING
-from store_manager.models.consignments import CLOSED, DRAFT, SENT, VOID, Consignment, ConsignmentRow
+from store_manager.models.consignments import CLOSED, DRAFT, SENT, TRANSFER, VOID, Consignment, ConsignmentRow
 from store_manager.services.common import pages
 from store_manager.services.indexes.sources import Source
 from store_manager.services.shop import locations
@@ -29,9 +29,16 @@ def _rows_of(consignment: Consignment) -> Iterator[IndexRow]:
     scopes += [f"supplier {head.supplier_id}"] if head.supplier_id else []
     yield from (LISTING.row(scope, head.consignment_id, head.created_at) for scope in scopes)
     if head.status == CLOSED:
-        yield LISTING.row(f"{head.kind} {CLOSED}", head.consignment_id, head.closed_at)
+        yield LISTING.row(f"{head.kind} {CLOSED}", head.consignment_id, _ended_at(consignment))
     else:
         yield _open_row(head)
+
+
+def _ended_at(consignment: Consignment) -> datetime:
+    """Return when it was closed. A transfer ends only once its last arrival is in the stock, which a crash delays."""
+    items = consignment.steps[-1].items if consignment.head.kind == TRANSFER and consignment.steps else ()
+    ended_at: datetime = max([consignment.head.closed_at, *(item.moved_at for item in items if item.moved_at)])
+    return ended_at
 
 
 def _open_row(head: ConsignmentRow) -> IndexRow:
@@ -99,7 +106,7 @@ def list_open(kind: str) -> Iterator[Consignment]:
 
 
 def list_closed(kind: str, since: datetime, before: datetime | None = None) -> Iterator[Consignment]:
-    """Yield the consignments of all locations that were closed from one time on and before another (naive UTC)."""
+    """Yield the consignments of all locations that ended from one time on and before another (naive UTC)."""
     return _walk(
         f"{kind} {CLOSED}", listings.time_of(since), listings.time_of(before) if before else listings.AFTER_ALL
     )

@@ -28,7 +28,7 @@ def settle(consignment: Consignment) -> Consignment:
             return consignment
         last = consignment.steps[-1] if consignment.steps else None
         moved = move_stock(last) if last else []
-        finding.update_lists(consignment)
+        finding.update_lists(consignment.with_rows(moved))
         # Only the stock knows what has left it, so callers then see other numbers, and get another ETag.
         if settled := consignments.mark_settled(
             consignment, moved, is_visible=bool(moved and last and last.is_outflow)

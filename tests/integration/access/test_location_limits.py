@@ -58,3 +58,20 @@ def test_a_limit_waits_for_the_end_of_the_upgrade(team):
     body = {"name": "Bo", "role": "clerk"}
     assert team.owner.post("/keys", json=body | {"locations": ["main"]}).json["code"] == "UPGRADE_UNFINISHED"
     assert team.owner.post("/keys", json=body).status_code == 201
+
+
+@pytest.mark.usefixtures("chain")
+def test_a_limited_owner_can_not_reach_the_data_and_settings_of_other_locations(team):
+    ada = team.add("Ada", "owner")
+    team.owner.patch(f"/staff/{ada}", json={"locations": [NORTH]})
+    north, levels = team.till_of(ada), {"reorder_points": {SOUTH: 2}, "reorder_targets": {SOUTH: 5}}
+    url = f"/products/{team.product(**levels)}"
+    for refused in (
+        north.patch(url, json={"reorder_points": None}),
+        north.patch(url, json={"reorder_targets": {SOUTH: 500}}),
+        north.post("/mail-sending/resumption"),
+        north.get("/backup"),
+    ):
+        assert refused.status_code == 403
+    own = {name: values | {NORTH: 3} for name, values in levels.items()}
+    assert north.patch(url, json=own).json["reorder_points"] == {SOUTH: 2, NORTH: 3}

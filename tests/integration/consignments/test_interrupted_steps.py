@@ -10,8 +10,9 @@ import pytest
 from store_manager.audit.findings import Code
 from store_manager.dao import consignments
 from store_manager.errors import KeyReused, KeySpent
+from store_manager.services.common import clocks
 from store_manager.services.common.idempotency_keys import IdempotencyKey
-from store_manager.services.consignments import finding, purchases, settling, transfers
+from store_manager.services.consignments import finding, purchases, settling, transfers, transit
 from store_manager.services.consignments.steps import Item
 from store_manager.services.orders import recovery
 from store_manager.services.stock import shipments
@@ -70,6 +71,20 @@ def test_a_colleague_finishes_an_interrupted_arrival_and_its_repeat_adds_nothing
         moving.post("arrivals", item(product, 1))
         assert repeat().head.status == "CLOSED"
         assert (held(product, "north"), moving.audit(AT_ONCE)) == ((3, "3.00"), [])
+
+
+def test_goods_are_in_transit_until_the_stock_has_followed_a_last_arrival(api, monkeypatch):
+    now = clocks.now
+    with monkeypatch.context() as outage:
+        outage.setattr(clocks, "now", lambda: now() - timedelta(hours=1))
+        product = new_goods(5)
+        moving = transfer(api, item(product, 3)).sent()
+        outage.setattr(settling, "settle", lambda decided: decided)
+        transfers.receive(moving.id, [Item(UUID(product), 3)])
+    assert settling.finish(moving.id)
+    for minutes, expected in ((30, [3]), (0, [])):
+        on_the_way = transit.in_transit_at(now() - timedelta(minutes=minutes))
+        assert [one.quantity for one in on_the_way if one.product_id == UUID(product)] == expected
 
 
 def test_a_repeat_finishes_an_interrupted_return_to_the_supplier(api, database):
