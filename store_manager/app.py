@@ -34,7 +34,7 @@ from store_manager.services.access.callers import AccessKeys
 from store_manager.services.common import upgrades
 from store_manager.services.indexes import former_words
 from store_manager.services.till_records import seals
-from store_manager.services.upkeep import backup_records, currency_check, jobs
+from store_manager.services.upkeep import backup_records, currency_changes, jobs
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -126,7 +126,7 @@ def create_app(settings: Settings, database: Database | None = None) -> Flask:
 def _check_data(settings: Settings, keys: AccessKeys) -> None:
     """Read what every request relies on, before the first one is answered from the database."""
     backup_records.require_finished_restore()
-    currency_check.require_unchanged(settings.store_currency)
+    currency_changes.prepare(settings)
     former_words.read_state()
     upgrades.read()
     seals.read_key()

@@ -32,8 +32,9 @@ from store_manager.services.catalogue import products
 from store_manager.services.common import texts
 from store_manager.services.customers import users
 from store_manager.services.indexes import former_words
-from store_manager.services.shop import locations, shop
+from store_manager.services.shop import locations, regions, shop
 from store_manager.services.stock import stock_lists
+from store_manager.services.upkeep import currency_changes
 from store_manager.settings import load
 from store_manager.spreadsheets import corrections, imports, reading, surprises, writing
 from store_manager.spreadsheets.formats.encodings import ENCODINGS
@@ -77,6 +78,8 @@ def _connected(settings: Settings) -> Iterator[None]:
     with closing(connections.connect(settings)) as database:
         database.prepare()
         former_words.read_state()
+        currency_changes.prepare(settings)
+        DECIMAL_PLACES.set(decimal_places(regions.currency_of(settings)))
         yield
 
 
@@ -151,7 +154,6 @@ def import_(file: Path | None, *, preview: bool, undo: bool, yes: bool, show_all
     It exits with 1 if a row is wrong or refused.
     """
     settings, reference = load(), options["reference"]
-    DECIMAL_PLACES.set(decimal_places(settings.store_currency))
     if undo and (preview or options["refused"]):
         raise click.UsageError("--undo changes the store at once: it takes neither --preview nor --refused")
     if file is None:
@@ -174,7 +176,7 @@ def import_(file: Path | None, *, preview: bool, undo: bool, yes: bool, show_all
         with _progress("Checking prices and names", None):
             unexpected = surprises.find(sheet, imports.target_of(settings, check_line))
         describe_file(sheet, file.name, shown, unexpected)
-        importer = _Importer(sheet, imports.plan(sheet, reference), settings.store_currency, shown)
+        importer = _Importer(sheet, imports.plan(sheet, reference), regions.currency_of(settings), shown)
         click.get_current_context().call_on_close(importer.close)
         importer.preview()
         if unexpected:
@@ -237,7 +239,7 @@ def _hints_of(options: dict[str, Any], settings: Settings) -> Hints:
     return Hints(
         decimal_sign=options["decimal"],
         dates=options["dates"],
-        counted_at=local and local.replace(tzinfo=settings.timezone).astimezone(UTC).replace(tzinfo=None),
+        counted_at=local and local.replace(tzinfo=regions.timezone_of(settings)).astimezone(UTC).replace(tzinfo=None),
         **{name: options[name] for name in ("kind", "encoding", "sheet", "named", "replace_stock", "negative_as_zero")},
         **{name: options[name] for name in ("location", "supplier", "reference", "purchase_order", "allow_more")},
     )

@@ -6,7 +6,6 @@ import dataclasses
 import ipaddress
 from dataclasses import dataclass, field
 from typing import Any
-from zoneinfo import ZoneInfo
 
 from store_manager.errors import SettingError
 from store_manager.settings.certificates import load_certificate, require_accepted_by_clients, require_served
@@ -340,11 +339,13 @@ class Settings:
         TEXT,
     )
     store_currency: str = _declare(
-        "CAD",
-        "Currency of all prices (ISO 4217); fixed once a price is stored",
+        "",
+        "Currency of all prices (ISO 4217), fixed once a price is stored; empty: the owner's choice, at first CAD",
         matching(r"[A-Z]{3}", "three capital letters, as in ISO 4217"),
     )
-    store_timezone: str = _declare("UTC", "Time zone of the store's days, such as America/Toronto", TIMEZONE)
+    store_timezone: str = _declare(
+        "", "Time zone of the store's days, such as America/Toronto; empty: the owner's choice, at first UTC", TIMEZONE
+    )
     store_session_hours: int = _declare(
         12, "How long a browser stays signed in (by PIN, at most 12 hours)", between(1, 720, int), unit="h"
     )
@@ -457,11 +458,6 @@ class Settings:
     def is_local(self) -> bool:
         """Whether only this machine reaches the API, so that nobody needs a key before there is one."""
         return (self.http_published_on_loopback or is_loopback(self.http_host)) and not self.http_trusted_proxies
-
-    @property
-    def timezone(self) -> ZoneInfo:
-        """The time zone of the store's days."""
-        return ZoneInfo(self.store_timezone)
 
     @property
     def http_url(self) -> str:

@@ -18,7 +18,7 @@ from store_manager.services.batches import column_choices, purchase_lines, runs
 from store_manager.services.catalogue import products
 from store_manager.services.common import clocks, upgrades
 from store_manager.services.common.texts import identity_of
-from store_manager.services.shop import shop
+from store_manager.services.shop import regions, shop
 from store_manager.spreadsheets.faults import Fault
 from store_manager.spreadsheets.layout.headers import original_headers
 from store_manager.spreadsheets.layout.kinds import COSTS, DELIVERY, FROM_SUPPLIERS, STOCK
@@ -53,11 +53,11 @@ class Plan:
 
 def target_of(settings: Settings, check: Check) -> Target:
     """Return what the reader has to know of this store."""
-    current, today = shop.read(), clocks.day_of(clocks.now(), settings.timezone)
+    current, today = shop.read(), clocks.day_of(clocks.now(), regions.timezone_of(settings))
     classes = sorted((one.name for one in current.tax_classes), key=lambda name: name != current.default_tax_class)
     return Target(
-        settings.store_currency,
-        settings.timezone,
+        regions.currency_of(settings),
+        regions.timezone_of(settings),
         prices_include_tax=current.prices_include_tax if current.taxes else None,
         tax_classes=[one.name for one in current.tax_classes],
         untaxed_class=next((one.name for one in current.tax_classes if not one.taxes), None),

@@ -407,7 +407,7 @@ class ProductBatches(StoreResource):
         a name and a price. To set the stock too, the caller's role needs `batch_counts`.
         """
         _check_stock_fields(body["lines"])
-        return run_batch(PRODUCTS, body, query, key, store().settings.store_currency)
+        return run_batch(PRODUCTS, body, query, key, store().currency)
 
 
 @ns.route("/prices")
@@ -503,7 +503,7 @@ class HistoryBatches(StoreResource):
 
         They count in the sales reports, but not in stock, tills, takings or taxes. Each number is stored once.
         """
-        return run_batch(HISTORY, body, query, key, store().settings.store_currency)
+        return run_batch(HISTORY, body, query, key, store().currency)
 
 
 @ns.route("")

@@ -141,7 +141,7 @@ class PurchaseBatches(StoreResource):
 
         Each number is stored once. A later line with that number adds only the steps and units that its order lacks.
         """
-        return run_batch(PURCHASES, body, query, key, store().settings.store_currency)
+        return run_batch(PURCHASES, body, query, key, store().currency)
 
 
 @ns.route("/arrivals")

@@ -20,6 +20,7 @@ from store_manager.services.mail.sending import Sender
 from store_manager.services.money import journal
 from store_manager.services.orders import recovery
 from store_manager.services.shop import shop
+from store_manager.services.upkeep import currency_changes
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -62,6 +63,14 @@ def list_jobs(settings: Settings, keys: callers.AccessKeys) -> list[Job]:
         ),
         Job("mail", mail.send_due, mail.interval_s, "mail_put_off", "mail_failed"),
         Job("shop-settings", shop.read, shop.REFRESH_S, "shop_settings_not_read", "shop_settings_not_read", jitter=0),
+        Job(
+            "currency",
+            currency_changes.catch_up,
+            shop.REFRESH_S,
+            "shop_settings_not_read",
+            "shop_settings_not_read",
+            jitter=0,
+        ),
         Job("upgrade", upgrades.read, upgrades.REFRESH_S, "upgrade_not_read", "upgrade_not_read", jitter=0),
     ]
 
