@@ -18,6 +18,7 @@ import pytest
 import structlog
 from xdist.scheduler import LoadScopeScheduling
 
+from store_manager.services.shop import currencies
 from tests.support import containers, java_options
 from tests.support.folders import SHARE_NODES
 from tests.support.places import Place, lab_cluster, settings_for, store_keyspace
@@ -136,4 +137,5 @@ def settings(request: pytest.FixtureRequest, cassandra: Place) -> Settings:
 def database(settings: Settings, cassandra: Place) -> Iterator[Database]:
     """The connection of this process, in a keyspace with all tables and every statement prepared."""
     with store_keyspace(settings, kept=cassandra.temporary) as database:
+        currencies.fix(currencies.DEFAULT)  # else the first price of a run would send statements that no other does
         yield database

@@ -16,8 +16,10 @@ from store_manager.machines import first_start, folders, repairs, shop_roots
 from store_manager.machines.addresses import Addresses, parse_host
 from store_manager.machines.errors import DeploymentInvalid
 from store_manager.money import CURRENCIES
+from store_manager.services.shop import regions
+from store_manager.services.shop import shop as shop_settings
 from store_manager.services.upkeep.repair_alarms import FULL
-from store_manager.settings import Settings, load
+from store_manager.settings import load
 from store_manager.settings.declarations import SETTINGS
 
 REPAIR_CHECK_S = 300
@@ -34,8 +36,8 @@ def machines() -> None:
 @click.option("--shop-address", required=True, help="What clients use: a free IP address of the network, or a name.")
 @click.option("--floating-address", help="The free IP address to which that name points.")
 @click.option("--load-balancer", is_flag=True, help="A load balancer has the shop's address: run no keepalived.")
-@click.option("--currency", default=Settings.store_currency, show_default=True, help="The shop's currency (ISO 4217).")
-@click.option("--timezone", default=Settings.store_timezone, show_default=True, help="The shop's time zone.")
+@click.option("--currency", default="", help="The shop's currency (ISO 4217). By default the owner chooses it.")
+@click.option("--timezone", default="", help="The shop's time zone. By default the owner chooses it.")
 @click.option("--root", type=FOLDER, help="Folder with the root.crt and root.key that the devices trust already.")
 @click.option("--output", type=FOLDER, default="machines", show_default=True, help="The folder to create.")
 def create(
@@ -52,8 +54,8 @@ def create(
     """Write a folder for each of three machines, with its settings, passwords and certificates."""
     addresses = Addresses.parse(own, shop_address, floating_address, load_balancer=load_balancer)
     given = {"STORE_CURRENCY": currency.strip().upper(), "STORE_TIMEZONE": timezone.strip()}
-    settings = {one.name: str(one.parse(given[one.name])) for one in SETTINGS if one.name in given}
-    if settings["STORE_CURRENCY"] not in CURRENCIES:
+    settings = {one.name: str(one.parse(given[one.name])) for one in SETTINGS if given.get(one.name)}
+    if "STORE_CURRENCY" in settings and settings["STORE_CURRENCY"] not in CURRENCIES:
         raise DeploymentInvalid(
             f"{settings['STORE_CURRENCY']} is not a currency of ISO 4217, such as EUR or USD. If you mean it, "
             "omit --currency, and set STORE_CURRENCY in the .env of each machine."
@@ -125,7 +127,8 @@ def schedule_repairs() -> None:
     while True:
         try:
             with closing(connections.connect(settings)) as database:
-                if kind := repairs.find_due(settings.timezone):
+                shop_settings.read()
+                if kind := repairs.find_due(regions.timezone_of(settings)):
                     repairs.repair(database, kind)
                     click.echo(f"The {kind} repair is complete.")
         except StoreError as error:

@@ -26,7 +26,8 @@ from store_manager.schema.syncs import describe_progress, sync
 from store_manager.server import main as server
 from store_manager.services.common import upgrades
 from store_manager.services.indexes import former_words
-from store_manager.services.upkeep import finishing_upgrades, samples
+from store_manager.services.shop import regions
+from store_manager.services.upkeep import currency_changes, finishing_upgrades, samples
 from store_manager.settings import Settings, load
 
 if TYPE_CHECKING:
@@ -172,8 +173,9 @@ def _prepare(settings: Settings) -> None:
             return
         _replicate_system_keyspaces(database, settings)
         database.prepare()
+        currency_changes.prepare(settings)
         with showing_steps("Sample") as report:
-            for line in samples.load(settings.store_currency):
+            for line in samples.load(regions.currency_of(settings)):
                 report(f"Sample: {line}")
 
 

@@ -9,7 +9,8 @@ import click
 from store_manager import logs
 from store_manager.database import connections
 from store_manager.services.indexes import former_words
-from store_manager.services.upkeep import sample_shop, samples
+from store_manager.services.shop import regions
+from store_manager.services.upkeep import currency_changes, sample_shop, samples
 from store_manager.settings import load
 
 
@@ -28,9 +29,12 @@ def sample(*, full: bool, chain: bool) -> None:
     with closing(connections.connect(settings)) as database:
         database.prepare()
         former_words.read_state()
-        currency = settings.store_currency
+        currency_changes.prepare(settings)
+        currency = regions.currency_of(settings)
         is_whole = full or chain
         for line in (
-            sample_shop.load(currency, settings.timezone, is_chain=chain) if is_whole else samples.load(currency)
+            sample_shop.load(currency, regions.timezone_of(settings), is_chain=chain)
+            if is_whole
+            else samples.load(currency)
         ):
             click.echo(line)

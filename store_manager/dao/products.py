@@ -23,7 +23,7 @@ ROWS = VersionedRows(
     also_changes=(
         *FIXED,
         *("photo_id", "option_names", "requested_claims", "details_json", "copied_json"),
-        *("pending_barcode", "state", "updated_at", "updated_by"),
+        *("pending_barcode", "state", "currency", "updated_at", "updated_by"),
     ),
     unlisted=("change_id", "request_digest"),
 )

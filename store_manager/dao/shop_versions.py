@@ -1,4 +1,4 @@
-"""The versions of the shop's settings."""
+"""The versions of the shop's settings, and those of the state of its currency."""
 
 from __future__ import annotations
 
@@ -8,36 +8,38 @@ from store_manager.dao import conditional
 from store_manager.database.queries import param, prepare
 from store_manager.models.shop import ShopVersion
 
-SCOPE = "shop"
+SCOPE, CURRENCY = "shop", "currency"
 
-_NEWEST = prepare(ShopVersion.objects.filter(scope=SCOPE).limit(1))
-_FIND = prepare(ShopVersion.objects.filter(scope=SCOPE, version=param()))
+_NEWEST = prepare(ShopVersion.objects.filter(scope=param()).limit(1))
+_FIND = prepare(ShopVersion.objects.filter(scope=param(), version=param()))
 _INSERT = prepare(ShopVersion.objects.if_not_exists().insert())
 
 
-def find_newest(*, serial: bool = False) -> ShopVersion | None:
+def find_newest(*, serial: bool = False, scope: str = SCOPE) -> ShopVersion | None:
     """Return the newest version, or None.
 
-    Consistency: the read level, or SERIAL when asked. Idempotent. Partition: the only one.
+    Consistency: the read level, or SERIAL when asked. Idempotent. Partition: (scope).
     """
-    return _NEWEST.one(level=conditional.SERIAL if serial else None)
+    return _NEWEST.one(scope=scope, level=conditional.SERIAL if serial else None)
 
 
 def find(version: int) -> ShopVersion | None:
     """Return a version, or None.
 
-    Consistency: the read level. Idempotent. Partition: the only one.
+    Consistency: the read level. Idempotent. Partition: (scope).
     """
-    return _FIND.one(version=version)
+    return _FIND.one(scope=SCOPE, version=version)
 
 
-def insert(version: int, document: str) -> bool:
+def insert(version: int, document: str, scope: str = SCOPE) -> bool:
     """Write a version unless it exists, and return whether it was written.
 
-    Consistency: LWT. Safe to send again. Partition: the only one.
+    Consistency: LWT. Safe to send again. Partition: (scope).
     """
-    row = ShopVersion(scope=SCOPE, version=version, document=document, change_id=uuid4())
+    row = ShopVersion(scope=scope, version=version, document=document, change_id=uuid4())
     return conditional.apply(
         lambda: _INSERT.run(row),
-        lambda: conditional.has_written(_FIND.one(version=version, level=conditional.SERIAL), row.change_id, version),
+        lambda: conditional.has_written(
+            _FIND.one(scope=scope, version=version, level=conditional.SERIAL), row.change_id, version
+        ),
     )

@@ -7,8 +7,11 @@ from typing import TYPE_CHECKING, cast
 
 from flask import current_app
 
+from store_manager.services.shop import regions
+
 if TYPE_CHECKING:
     from collections.abc import Mapping
+    from zoneinfo import ZoneInfo
 
     from store_manager.database.connectors import DatabaseConnector
     from store_manager.services.access.callers import AccessKeys
@@ -25,6 +28,16 @@ class StoreContext:
     connector: DatabaseConnector
     keys: AccessKeys
     roles: Mapping[str, frozenset[str]]
+
+    @property
+    def currency(self) -> str:
+        """The currency of all prices."""
+        return regions.currency_of(self.settings)
+
+    @property
+    def timezone(self) -> ZoneInfo:
+        """The time zone of the store's days."""
+        return regions.timezone_of(self.settings)
 
 
 def store() -> StoreContext:

@@ -26,6 +26,7 @@ from store_manager.http.origins import REQUEST_ID
 from store_manager.http.requests import LEVEL_HEADER
 from store_manager.metrics import UNKNOWN
 from store_manager.money import decimal_places
+from store_manager.services.shop import regions
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterable
@@ -61,7 +62,7 @@ def install(app: Flask, settings: Settings) -> None:
     app.register_error_handler(Exception, problems.handle)
     surroundings = _Surroundings(
         timeout_s=settings.request_timeout_s,
-        decimal_places=decimal_places(settings.store_currency),
+        find_currency=partial(regions.currency_of, settings),
         allowed_origins=frozenset(settings.http_allowed_origins),
     )
     answer: WSGIApplication = partial(_isolate, app.wsgi_app, surroundings)
@@ -75,7 +76,7 @@ class _Surroundings:
     """What is the same for all requests of an application."""
 
     timeout_s: float
-    decimal_places: int
+    find_currency: Callable[[], str]
     allowed_origins: frozenset[str]
 
 
@@ -96,7 +97,7 @@ def _surround(
     request_id = given_id if _REQUEST_ID_FORM.fullmatch(given_id) else random.randbytes(16).hex()  # noqa: S311
     environ[problems.REQUEST_ID] = request_id
     stats = StatementStats()
-    DECIMAL_PLACES.set(same.decimal_places)
+    DECIMAL_PLACES.set(decimal_places(same.find_currency()))
 
     def start(status: str, headers: Headers, *failed: Any) -> Any:
         """Begin the answer: Flask's context is still there, and every statement has ended."""

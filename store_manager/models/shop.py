@@ -19,6 +19,6 @@ class ShopVersion(StoreModel):
     scope = columns.Text(partition_key=True)
     version = columns.Integer(primary_key=True, clustering_order="DESC")
     document = columns.Text()
-    """All settings, as JSON."""
+    """All settings, as JSON. In the scope `currency`: the currency and its stage, as in `EUR FIXED`."""
     change_id = columns.UUID()
     """The write that made this version. After a lost response, it tells whose write was applied."""

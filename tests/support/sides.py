@@ -43,7 +43,7 @@ own = Settings(**{name: tuple(one) if isinstance(one, list) else one for name, o
 product_id, user_id, wanted = UUID(sys.argv[2]), UUID(sys.argv[3]), int(sys.argv[4])
 database = connections.connect(own)
 database.prepare()
-buy = lambda: placing.place(user_id, [Item(product_id, 1)], own.store_currency).head.status
+buy = lambda: placing.place(user_id, [Item(product_id, 1)], "CAD").head.status
 sold = [attempt(buy) for _ in range(wanted)]
 available = attempt(lambda: balances.get(product_id).available)
 with statements(read_level=ConsistencyLevel.ONE):

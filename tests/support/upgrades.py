@@ -9,6 +9,7 @@ from store_manager.dao import facts
 from store_manager.database.statements import Statement
 from store_manager.schema.own_tables import APPLIED, BOOK, NOT_NEEDED
 from store_manager.services.common import upgrades
+from store_manager.services.shop import currencies
 
 _SET_OUTCOME = Statement("UPDATE {keyspace}.schema_migrations SET outcome = ? WHERE book = ? AND name = ?")
 
@@ -42,3 +43,5 @@ def _open_without_database(request, monkeypatch):
     if request.path.is_relative_to(request.config.rootpath / "tests" / "unit"):
         monkeypatch.setattr(upgrades, "current_keyspace", lambda: "no database")
         monkeypatch.setattr(upgrades, "read", lambda: True)
+        monkeypatch.setattr(currencies, "fix", lambda _: None)
+        monkeypatch.setattr(currencies, "read", lambda **_: None)

@@ -102,7 +102,7 @@ class Products(StoreResource):
         No other product may have the SKU or the barcode; letter case and spaces make no difference. The price is a JSON
         string or number.
         """
-        product = products.create(body, store().settings.store_currency, key)
+        product = products.create(body, store().currency, key)
         return answer(PRODUCT, product, status=201, location=f"/products/{product.product_id}")
 
     @operation(

@@ -147,7 +147,7 @@ class PurchaseOrders(StoreResource):
     def post(self, body: dict[str, Any], key: IdempotencyKey | None) -> Response:
         """Create the draft of a purchase order."""
         supplier_id, location, items = body.pop("supplier_id"), body.pop("location", None), shared.read_items(body)
-        draft = purchases.create(supplier_id, location, items, store().settings.store_currency, key=key, **body)
+        draft = purchases.create(supplier_id, location, items, store().currency, key=key, **body)
         return answer(PURCHASE_ORDER, draft, status=201, location=PURCHASE_ORDERS.url_of(draft))
 
     @operation(
@@ -197,7 +197,7 @@ class PrintedPurchaseOrder(StoreResource):
         """Show a purchase order as a page for the supplier. It has costs, so it also needs `report_margins`."""
         require_operation(SEES_COST)
         language = query["lang"] or shop.current().language
-        page = printed_orders.render(PURCHASE_ORDERS.get(purchase_order_id), language, store().settings.timezone)
+        page = printed_orders.render(PURCHASE_ORDERS.get(purchase_order_id), language, store().timezone)
         headers = {"Content-Language": language, "Content-Security-Policy": POLICY, "X-Frame-Options": "SAMEORIGIN"}
         return Response(page, headers=headers, mimetype="text/html")
 

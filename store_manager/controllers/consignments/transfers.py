@@ -108,7 +108,7 @@ class Transfers(StoreResource):
     def post(self, body: dict[str, Any], key: IdempotencyKey | None) -> Response:
         """Create the draft of a transfer. It reserves nothing."""
         route, items = (body.pop("from"), body.pop("to")), shared.read_items(body)
-        draft = transfers.create(*route, items, store().settings.store_currency, key=key, **body)
+        draft = transfers.create(*route, items, store().currency, key=key, **body)
         return answer(TRANSFER, draft, status=201, location=TRANSFERS.url_of(draft))
 
     @operation(

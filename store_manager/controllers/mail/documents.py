@@ -49,7 +49,7 @@ def compose_purchase_order(purchase_order_id: UUID, to: str | None = None, lang:
     order, settings = PURCHASE_ORDERS.get(purchase_order_id), shop.current()
     supplier, language = suppliers.get(order.head.supplier_id), lang or settings.language
     address = _choose_address(to, supplier.email, "the supplier has no address")
-    return _describe(printed_orders.render(order, language, store().settings.timezone), language, settings.name) | {
+    return _describe(printed_orders.render(order, language, store().timezone), language, settings.name) | {
         "kind": PURCHASE_ORDER,
         "document_id": purchase_order_id,
         "address": address,

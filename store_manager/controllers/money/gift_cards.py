@@ -252,7 +252,7 @@ class BalanceReport(StoreResource):
         It reads every card. Sales that are made meanwhile can make the totals differ.
         """
         locations.require_allowed(ALL)
-        return answer(BALANCES, card_balances.read(store().settings.store_currency, query.get("cursor")))
+        return answer(BALANCES, card_balances.read(store().currency, query.get("cursor")))
 
 
 @ns.route("/<card_id>")
@@ -366,7 +366,7 @@ class PayoutReceipt(StoreResource):
     @operation(ns, _receipt_contract("get_payout_receipt", {200: Answer("The receipt", PAYOUT_RECEIPT)}))
     def get(self, card_id: UUID, payout_id: UUID) -> Response:
         """Read the receipt of a payout."""
-        return answer(PAYOUT_RECEIPT, receipts.build_for_payout(card_id, payout_id, store().settings.store_currency))
+        return answer(PAYOUT_RECEIPT, receipts.build_for_payout(card_id, payout_id, store().currency))
 
 
 @ns.route("/<card_id>/payouts/<payout_id>/receipt.html")
@@ -380,4 +380,4 @@ class PrintedPayoutReceipt(StoreResource):
     )
     def get(self, card_id: UUID, payout_id: UUID, query: dict[str, Any]) -> Response:
         """Show the receipt of a payout as a page to print."""
-        return answer_page(receipts.build_for_payout(card_id, payout_id, store().settings.store_currency), query)
+        return answer_page(receipts.build_for_payout(card_id, payout_id, store().currency), query)

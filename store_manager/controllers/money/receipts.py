@@ -200,7 +200,7 @@ def _draw_code(number: str) -> _Code:
 
 def _render(receipt: receipts.Receipt, language: str, paper: str, buyer: str | None) -> str:
     texts, places = TEXTS[language], money.decimal_places(receipt.currency)
-    timezone = ZoneInfo(receipt.shop.timezone) if receipt.shop.timezone else store().settings.timezone
+    timezone = ZoneInfo(receipt.shop.timezone) if receipt.shop.timezone else store().timezone
     separators = FRENCH_NUMBERS if language == "fr" else {}
 
     def write_amount(value: Decimal) -> str:

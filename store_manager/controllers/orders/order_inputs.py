@@ -219,11 +219,10 @@ def read_basket(body: dict[str, Any], *, is_offline: bool = False) -> Basket:
     priced = [item for item in items if item.price is not None]
     if not is_offline and (given or (priced and not may_choose_prices() and not have_open_prices(priced))):
         require_price_change()
-    settings = store().settings
     return Basket(
         items,
-        settings.store_currency,
-        settings.timezone,
+        store().currency,
+        store().timezone,
         discounts=[Discount(**discount, by=callers.caller_name()) for discount in given],
         gift_cards=loads,
         location=MAIN if is_offline else read_location(body) or MAIN,

@@ -31,4 +31,4 @@ def page_of_orders(order: Representation) -> Representation:
 
 
 def _day_of(order: Order) -> date:
-    return clocks.day_of(order.head.created_at, locations.timezone_of(order.location, store().settings.timezone))
+    return clocks.day_of(order.head.created_at, locations.timezone_of(order.location, store().timezone))

@@ -156,7 +156,7 @@ def _read_period(
     if day and (start or end):
         raise field_error("day", "can't be combined with `from` or `to`")
     first, last = day or start or date.min, day or end or date.max
-    timezone = locations.timezone_of(location, store().settings.timezone)
+    timezone = locations.timezone_of(location, store().timezone)
     if last < first:
         raise field_error("to", f"is before `from` ({first.isoformat()})")
     return bounds_of_day(first, timezone)[0], bounds_of_day(last, timezone)[1]
@@ -307,7 +307,7 @@ class Repetition(StoreResource):
 
         It gets the same location and the present prices, and neither the note nor the pick-up time.
         """
-        order = placing.repeat(order_id, store().settings.store_currency, key, store().settings.timezone)
+        order = placing.repeat(order_id, store().currency, key, store().timezone)
         return answer(ORDER, order, status=201, location=f"/orders/{order.head.order_id}")
 
 

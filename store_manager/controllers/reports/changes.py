@@ -84,7 +84,7 @@ class Changes(StoreResource):
         if query["by"] is not None and not STAFF_IS_SHOWN.get():
             raise OperationNotAllowed(f"Your role lacks {SEES_PEOPLE}, so it can't filter by a name.")
         day = query.pop("since")
-        since = bounds_of_day(day, store().settings.timezone)[0] if day else None
+        since = bounds_of_day(day, store().timezone)[0] if day else None
         page = changes.find_page(since=since, **query)
         for change in page.items:
             if change.kind in (ACCESS_KEY, STAFF) and not STAFF_IS_SHOWN.get():

@@ -70,7 +70,7 @@ class JournalExport(StoreResource):
         would find too large is refused, and the error names the last day that fits.
         """
         choices = journal_files.Choices(query["layout"], query["date_order"], query["tax_rate"])
-        currency = store().settings.store_currency
+        currency = store().currency
         file = journal_files.export(days_of(query), choices, currency, per_day=query["per"] == "day")
         headers = {"Content-Disposition": f'attachment; filename="{file.name}"'}
         return Response(file.text, content_type="text/plain; charset=utf-8", headers=headers)

@@ -61,4 +61,4 @@ class MarginReport(StoreResource):
         Sales without a cost count as revenue only. A product counts in the category that it has now.
         """
         days = days_of(query)
-        return answer_report(MARGINS, days, margins.sum_margins(days, query["by"], store().settings.store_currency))
+        return answer_report(MARGINS, days, margins.sum_margins(days, query["by"], store().currency))

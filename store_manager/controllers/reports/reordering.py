@@ -95,7 +95,7 @@ DRAFT = Input(
 
 def _recent_days(given: dict[str, Any]) -> DayRange:
     location = locations.resolve_allowed(given.get("location"), allows_closed=True)
-    timezone = locations.timezone_of(location, store().settings.timezone)
+    timezone = locations.timezone_of(location, store().timezone)
     today = clocks.day_of(clocks.now(), timezone)
     return DayRange(today - timedelta(days=given.get("days", DEFAULT_DAYS) - 1), today, timezone, location)
 
@@ -143,6 +143,6 @@ class Draft(StoreResource):
 
         Its units count as incoming once it is dispatched.
         """
-        currency, product_ids = store().settings.store_currency, body.get("product_ids", ())
+        currency, product_ids = store().currency, body.get("product_ids", ())
         draft = reordering.create_draft(_recent_days(body), body["supplier_id"], product_ids, currency, key)
         return answer(PURCHASE_ORDER, draft, status=201, location=PURCHASE_ORDERS.url_of(draft))

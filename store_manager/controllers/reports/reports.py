@@ -199,7 +199,7 @@ def days_of(query: dict[str, Any]) -> DayRange:
 
 def days_at(location: str, query: dict[str, Any]) -> DayRange:
     """Return the days that a query names, or the default ones, in a location's time zone."""
-    timezone = locations.timezone_of(MAIN if location == ALL else location, store().settings.timezone)
+    timezone = locations.timezone_of(MAIN if location == ALL else location, store().timezone)
     last: date = query["end"] or clocks.day_of(clocks.now(), timezone)
     first = query["start"] or last - min(timedelta(days=DEFAULT_DAYS - 1), last - date.min)
     return DayRange(first, last, timezone, location)
@@ -207,7 +207,7 @@ def days_at(location: str, query: dict[str, Any]) -> DayRange:
 
 def answer_report(representation: Representation, days: DayRange, entries: Any, cursor: str | None = None) -> Response:
     """Return the response with the entries of a report."""
-    return answer(representation, Report(days.start, days.end, store().settings.store_currency, entries, cursor))
+    return answer(representation, Report(days.start, days.end, store().currency, entries, cursor))
 
 
 @ns.route("/sales-by-day")
@@ -255,8 +255,8 @@ class LocationsReport(StoreResource):
         Each location counts the days of its own time zone. The last entry is the total of the others. A caller who is
         limited to locations gets only those.
         """
-        days, settings = days_at(ALL, query), store().settings
-        return answer_report(COMPARISON, days, comparisons.compare(days, settings.timezone, settings.store_currency))
+        days = days_at(ALL, query)
+        return answer_report(COMPARISON, days, comparisons.compare(days, store().timezone, store().currency))
 
 
 @ns.route("/best-sellers")

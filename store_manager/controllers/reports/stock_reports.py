@@ -39,7 +39,7 @@ _WHEN = {
 _ONE_PRODUCT = {"product_id": IdField(description="Only this product")}
 _CURRENCY = {
     "currency": TextField(
-        attribute=lambda _: store().settings.store_currency,
+        attribute=lambda _: store().currency,
         description="ISO 4217 code of all amounts",
         example="CAD",
         required=True,
@@ -160,7 +160,7 @@ def _moment_of(query: dict[str, Any], scope: Scope) -> datetime | None:
         return at
     if query["at"] is not None:
         raise field_error("day", "can't be given together with `at`")
-    timezone = locations.timezone_of(MAIN if scope.location == ALL else scope.location, store().settings.timezone)
+    timezone = locations.timezone_of(MAIN if scope.location == ALL else scope.location, store().timezone)
     start, end = clocks.bounds_of_day(query["day"], timezone)
     if start > clocks.now():
         raise field_error("day", "is in the future")
@@ -187,7 +187,7 @@ class StockValueReport(StoreResource):
         It reads every product on sale; with `at` or `day`, also the retired ones. If the time runs out, `complete` is
         false, and `next` leads to the rest.
         """
-        scope, currency = _scope_of(query), store().settings.store_currency
+        scope, currency = _scope_of(query), store().currency
         return answer(STOCK_VALUE, stock_value.value_stock(scope, _moment_of(query, scope), currency, query["cursor"]))
 
 

@@ -2,14 +2,13 @@
 
 from __future__ import annotations
 
-from functools import cache
 from typing import TYPE_CHECKING, Any
-from zoneinfo import available_timezones
 
 from flask_restx import Namespace
 
 from store_manager.controllers.money.money_fields import collection_of, list_of, text
 from store_manager.controllers.shop.location_fields import LocationField
+from store_manager.controllers.shop.region_fields import TimezoneField
 from store_manager.controllers.shop.shop import TAX_CLASS, TILL_CODE, CodeField
 from store_manager.errors import Conflict, NotFound, UpgradeUnfinished
 from store_manager.http.fields import FlagField, TextField
@@ -28,19 +27,6 @@ if TYPE_CHECKING:
 ns = Namespace("locations", path="/locations", description="The shops and warehouses of a chain")
 
 
-@cache
-def _list_timezones() -> dict[str, str]:
-    return {name.casefold(): name for name in available_timezones() - {"localtime"}}
-
-
-class _TimezoneField(TextField):
-    def convert(self, given: Any) -> str:
-        name = _list_timezones().get(super().convert(given).strip().casefold())
-        if name is None:
-            raise ValueError(f"must be the IANA name of a time zone, such as {self.example}")
-        return name
-
-
 class _NewCodeField(CodeField):
     def convert(self, given: Any) -> str:
         return super().convert(locations.clean_code(given) if isinstance(given, str) else given)
@@ -55,8 +41,8 @@ def _detail_fields(*, required: bool) -> Fields:
     return {
         "address": text("Its address on receipts; null for that of `/shop`", "5, rue du Nord, Laval", 500, **options),
         "phone": text("Its telephone number on receipts; null for that of `/shop`", "450 555-0142", 40, **options),
-        "timezone": _TimezoneField(
-            description="The time zone of its days; null for `STORE_TIMEZONE`", example="America/Toronto", **options
+        "timezone": TimezoneField(
+            description="The time zone of its days; null for that of `/shop`", example="America/Toronto", **options
         ),
         "tax_classes": list_of(TAX_CLASS, "The classes that have other taxes here", required=required, max_items=50),
     }

@@ -10,7 +10,8 @@ from flask_restx import fields as restx
 
 from store_manager.controllers.money.money_fields import RateField, collection_of, list_of, text
 from store_manager.controllers.shop.location_fields import LocationField
-from store_manager.errors import NotFound, UpgradeUnfinished
+from store_manager.controllers.shop.region_fields import CurrencyField, TimezoneField
+from store_manager.errors import Conflict, NotFound, UpgradeUnfinished
 from store_manager.http.contexts import store
 from store_manager.http.fields import (
     DECIMAL_PLACES,
@@ -25,13 +26,15 @@ from store_manager.http.fields import (
 from store_manager.http.operations import READS_OTHER, Answer, Contract, StoreResource, answer, operation
 from store_manager.http.representations import Fields, Input, Query, Representation
 from store_manager.models.locations import ALL
+from store_manager.money import decimal_places
 from store_manager.services.access.roles import VIEWER
 from store_manager.services.common import scale_labels
 from store_manager.services.common.pages import Page
 from store_manager.services.mail import outbox
 from store_manager.services.money import shifts
 from store_manager.services.reports.accounting import FIXED_ACCOUNTS
-from store_manager.services.shop import locations, presets, shop
+from store_manager.services.shop import currencies, locations, presets, regions, shop
+from store_manager.services.upkeep import currency_changes
 
 if TYPE_CHECKING:
     from flask import Response
@@ -154,7 +157,15 @@ SHOP = Representation(
     {
         "version": WholeField(description="The number of changes so far", example=1, required=True),
         **_settings_fields(required=True),
-        "currency": text("`STORE_CURRENCY`", "CAD", attribute=lambda _: store().settings.store_currency, required=True),
+        "currency": text("The currency of all prices", "CAD", attribute=lambda _: store().currency, required=True),
+        "currency_fixed_by": text(
+            "Why the currency can't be changed: `STORE_CURRENCY` is set, or prices exist. Null if it can",
+            regions.PRICES,
+            limits={"enum": [regions.SETTING, regions.PRICES]},
+            attribute=lambda _: regions.find_currency_lock(store().settings),
+            required=True,
+            nullable=True,
+        ),
         "decimal_places": WholeField(
             description="The decimal places of the currency",
             example=2,
@@ -164,7 +175,14 @@ SHOP = Representation(
         "timezone": text(
             "The time zone of the shop's days",
             "America/Toronto",
-            attribute=lambda settings: settings.timezone or str(store().settings.timezone),
+            attribute=lambda settings: settings.timezone or str(store().timezone),
+            required=True,
+        ),
+        "timezone_source": text(
+            "Where the shop's time zone comes from: `STORE_TIMEZONE`, the owner's choice, or neither",
+            regions.CHOICE,
+            limits={"enum": [regions.SETTING, regions.CHOICE, regions.DEFAULT]},
+            attribute=lambda _: regions.find_timezone_source(store().settings),
             required=True,
         ),
         "sends_mail": FlagField(
@@ -186,6 +204,16 @@ SHOP_CHANGE = Input(
             limits={"enum": list(presets.PRESETS)},
         ),
         "percent": RateField(description="The rate for the preset `sales-tax`"),
+        "currency": CurrencyField(
+            description="The currency of all prices. It can change until a price exists, apart from untouched samples",
+            example="CAD",
+            limits={"minLength": 1, "maxLength": 200},
+        ),
+        "timezone": TimezoneField(
+            description="The time zone of the shop's days, also of past ones",
+            example="America/Toronto",
+            limits={"minLength": 1, "maxLength": 200},
+        ),
         **_settings_fields(required=False),
     },
     min_fields=1,
@@ -238,6 +266,9 @@ class ShopSettings(StoreResource):
     )
     def get(self, query: dict[str, Any]) -> Response:
         """Read the shop's settings."""
+        if not currencies.is_fixed():  # a page must not learn the former currency from a server that lags
+            currencies.read()
+            DECIMAL_PLACES.set(decimal_places(store().currency))
         settings = shop.read() if query["version"] is None else shop.at_version(query["version"])
         if query["location"]:
             settings = settings.at(locations.resolve(query["location"], allows_closed=True))
@@ -249,7 +280,7 @@ class ShopSettings(StoreResource):
             "change_shop",
             {200: Answer("The new settings", SHOP)},
             body=SHOP_CHANGE,
-            refuses=(UpgradeUnfinished,),
+            refuses=(Conflict, UpgradeUnfinished),
             if_match=True,
             writes=True,
         ),
@@ -258,11 +289,23 @@ class ShopSettings(StoreResource):
         """Change the shop's settings.
 
         Fields that are left out do not change, and a list is replaced as a whole. Other servers follow within five
-        seconds. Existing orders and their receipts keep the settings that they used.
+        seconds. Existing orders and their receipts keep the settings that they used, apart from the time zone.
+        A currency or time zone that contradicts `STORE_CURRENCY` or `STORE_TIMEZONE` is refused.
         """
         locations.require_allowed(ALL)
-        changes = presets.expand(body, store().settings.store_currency)
-        return answer(SHOP, shop.change(changes, version, shifts.require_removable, shifts.find_first_location))
+        settings, currency, timezone = store().settings, body.pop("currency", None), body.pop("timezone", None)
+        regions.require_choosable(settings, currency, timezone)
+        changes = presets.expand(body, currency or store().currency)
+        if timezone:
+            changes["chosen_timezone"] = timezone
+
+        def change_currency(after: shop.Shop) -> None:
+            if currency:
+                currency_changes.choose(currency, after)
+
+        changed = shop.change(changes, version, shifts.require_removable, shifts.find_first_location, change_currency)
+        DECIMAL_PLACES.set(decimal_places(store().currency))
+        return answer(SHOP, changed)
 
 
 @ns.route("/presets")

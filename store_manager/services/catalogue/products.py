@@ -18,12 +18,12 @@ from store_manager.errors import (
 from store_manager.models.claims import ACTIVE, BARCODE, SCALE_CODE, SKU, VARIANT
 from store_manager.models.events import PRODUCT
 from store_manager.models.products import RETIRED, Product
-from store_manager.services.catalogue import rules
+from store_manager.services.catalogue import rules, sample_products
 from store_manager.services.common import barcodes, outcomes, texts, words
 from store_manager.services.common.pages import Page, read_page
 from store_manager.services.indexes import former_words, low_stock
 from store_manager.services.indexes.search import Search
-from store_manager.services.shop import shop
+from store_manager.services.shop import currencies, shop
 from store_manager.services.unique import several_claims
 from store_manager.services.unique.resources import (
     NOBODY,
@@ -107,6 +107,13 @@ class _Products(UniqueResource[Product]):
         """Return the error for an id without a product on sale."""
         return ProductNotFound(f"There is no product {resource_id}.", product_id=str(resource_id))
 
+    def build_draft(self, values: dict[str, Any], key: IdempotencyKey | None, **made: Any) -> Product:
+        """Also fix the currency, unless the product is a sample in the store's currency."""
+        draft = super().build_draft(values, key, **made)
+        if not (sample_products.is_untouched(draft) and draft.currency == currencies.read_code()):
+            currencies.fix(draft.currency)
+        return draft
+
     def writes_on_creation(self, row: Product) -> Iterable[BatchPart]:
         """Also put a new product, which has no units, into the lists of low stock."""
         return [*super().writes_on_creation(row), *low_stock.additions_of_new(row)]
@@ -117,6 +124,8 @@ class _Products(UniqueResource[Product]):
 
     def update(self, row: Product, values: dict[str, Any]) -> bool:
         """Change a product if it still has the version that was read; a higher minimum may make its stock low."""
+        if row.currency and not (currencies.is_fixed() or sample_products.is_untouched(row.replace(**values))):
+            currencies.fix(row.currency)
         low_stock.add_before_raise(row, values.get("low_stock_at", row.low_stock_at))
         low_stock.add_before_return(row, row.replace(**values))
         return super().update(row, values)

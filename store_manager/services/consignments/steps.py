@@ -42,7 +42,7 @@ from store_manager.services.common.idempotency_keys import key_spent_error
 from store_manager.services.consignments import settling
 from store_manager.services.documents.intents import Intent
 from store_manager.services.documents.kinds import DocumentKind, is_repeated, step_key_of
-from store_manager.services.shop import locations
+from store_manager.services.shop import currencies, locations
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterable, Mapping, Sequence
@@ -115,6 +115,7 @@ class ConsignmentKind:
         if key and (first := self._find_first(key)):
             return first
         (head, *lines), at = plan(), clocks.now()
+        currencies.fix(head.currency)
         head = head.replace(kind=self.name, status=DRAFT, created_at=at, updated_at=at, **_signature(key))
         head = head.replace(made_at=at, version=1, change_id=uuid4(), settled=False)
         draft = Consignment(_number(key.resource_id if key else uuid4(), 0, [head, *lines]))

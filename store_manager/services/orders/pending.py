@@ -21,6 +21,7 @@ from store_manager.services.indexes import order_listings
 from store_manager.services.orders import lifecycle, settling
 from store_manager.services.orders.baskets import FIRST_VERSION
 from store_manager.services.orders.intents import PLACING, Intent
+from store_manager.services.shop import currencies
 from store_manager.services.stock import reservations
 
 if TYPE_CHECKING:
@@ -48,6 +49,7 @@ def prepare(make_draft: Callable[[UUID, datetime], DraftT], key: IdempotencyKey 
     intent = Intent(PLACING, key.resource_id if key else uuid4(), clocks.now())
     try:
         draft: DraftT = parallel.run(partial(make_draft, intent.document_id, intent.at), intent.write)[0]
+        currencies.fix(draft.order.head.currency)
     except StoreError:
         parallel.run_in_background(intent.withdraw)
         # What is wrong now, such as a price or a balance, may have been right for the key's first call.

@@ -11,7 +11,7 @@ from decimal import Decimal  # noqa: TC003 - `JsonValue` reads the annotations
 from typing import TYPE_CHECKING, Any
 
 from store_manager.dao import conditional, scans, shop_versions
-from store_manager.dao.keyspaces import current_keyspace
+from store_manager.dao.keyspaces import current_keyspace, find_keyspace
 from store_manager.database import context
 from store_manager.errors import Contended, FieldError, NotFound, RequestInvalid, field_error
 from store_manager.models.claims import ACTIVE
@@ -115,6 +115,8 @@ class Shop(JsonValue):
     accounts: tuple[Account, ...] = ()
     scale_label_layout: str = scale_labels.FIVE_DIGITS
     scale_label_value: str = scale_labels.QUANTITY
+    chosen_timezone: str | None = None
+    """The owner's choice. `regions.timezone_of` returns the time zone that applies."""
     updated_at: datetime | None = None
     updated_by: str | None = None
     timezone: str | None = None
@@ -219,6 +221,11 @@ def current(tax_classes: Iterable[str | None] = (), till: str | None = None, tax
     return shop
 
 
+def remembered() -> Shop:
+    """Return the settings that this process has last read. It sends no statement, so it needs no connection."""
+    return _newest.get(find_keyspace() or "") or Shop()
+
+
 def require_known(values: dict[str, Any]) -> None:
     """Raise `RequestInvalid` if the values of a product or customer name a class or tax that the shop lacks."""
     if values.get("tax_class") or values.get("exempt_from"):
@@ -255,11 +262,13 @@ def change(
     version: int | None = None,
     require_removable: Callable[[str], None] = lambda _: None,
     find_former_location: Callable[[str], str | None] = lambda _: None,
+    on_valid: Callable[[Shop], None] = lambda _: None,
 ) -> Shop:
     """Store a new version with these changes, if the newest one is `version`. None accepts any version.
 
     `require_removable` gets each till that the change removes, and raises to keep it.
     `find_former_location` gets each new till of a chain, and returns the location of its earlier shifts, if any.
+    `on_valid` gets the new settings after all checks and before they are stored, again after a race.
     Raises `VersionStale`, `UpgradeUnfinished`, and `RequestInvalid` if the settings would contradict each other or the
     products.
     """
@@ -271,13 +280,17 @@ def change(
         if "tills" in changes:
             after.tills = tuple(_locate_tills(before, changes["tills"], find_former_location))
         if after == before:
+            on_valid(after)
             return before
+        if after.chosen_timezone != before.chosen_timezone:
+            upgrades.require_finished("A choice of the time zone")
         if (after.scale_label_layout, after.scale_label_value) != (before.scale_label_layout, before.scale_label_value):
             upgrades.require_finished("A change of how scale labels are read")
         if errors := [*_find_repeats(after), *_find_contradictions(after)] or _find_classes_in_use(before, after):
             raise RequestInvalid("These settings are not valid.", errors)
         for till in sorted({one.till for one in before.tills} - {one.till for one in after.tills}):
             require_removable(till)
+        on_valid(after)
         return after
 
     return update(apply)

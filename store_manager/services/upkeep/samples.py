@@ -2,28 +2,20 @@
 
 from __future__ import annotations
 
-from decimal import Decimal
 from typing import TYPE_CHECKING, Any
 
 from store_manager.money import round_amount
 from store_manager.services.catalogue import products
+from store_manager.services.catalogue.sample_products import PRODUCTS
 from store_manager.services.customers import users
 from store_manager.services.stock import balances
+from store_manager.services.upkeep import currency_changes
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
 
     from store_manager.models.products import Product
     from store_manager.models.users import User
-
-PRODUCTS: tuple[tuple[dict[str, Any], int], ...] = (
-    ({"sku": "MOUSE-1", "name": "Wireless mouse", "price": Decimal("24.95"), "category": "peripherals"}, 40),
-    ({"sku": "KEYS-FR", "name": "Clavier mécanique", "price": Decimal("119.00"), "category": "peripherals"}, 12),
-    ({"sku": "SCREEN-27", "name": '27" screen', "price": Decimal("349.50"), "category": "screens"}, 5),
-    ({"sku": "CABLE-C", "name": "USB-C cable, 2 m", "price": Decimal("9.95"), "category": "cables"}, 250),
-    ({"sku": "LAMP-1", "name": "Lampe de bureau", "price": Decimal("45.00"), "category": "furniture"}, 0),
-)
-"""Each product with its first count."""
 
 USER = {"name": "John Roe", "email": "jr@example.ca"}
 
@@ -33,6 +25,7 @@ def load(currency: str) -> Iterator[str]:
     for values, quantity in PRODUCTS:
         product, is_new = load_product(values, quantity, currency)
         yield f"product {product.sku}, {quantity} in stock" if is_new else f"product {product.sku}: exists already"
+    currency_changes.convert_samples()  # the owner may have chosen another currency meanwhile
     _, is_new = load_user(USER)
     yield f"user {USER['email']}" if is_new else f"user {USER['email']}: exists already"
 

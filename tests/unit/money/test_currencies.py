@@ -1,10 +1,9 @@
-"""Amounts have the decimal places of the store's currency, and it stays the same currency."""
+"""Amounts have the decimal places of the store's currency."""
 
 from __future__ import annotations
 
 from contextvars import copy_context
 from decimal import Decimal
-from types import SimpleNamespace
 from typing import Any
 from unittest.mock import create_autospec
 from uuid import UUID
@@ -12,16 +11,11 @@ from uuid import UUID
 import pytest
 
 from store_manager.app import create_app
-from store_manager.dao import facts
 from store_manager.database.connections import Database
-from store_manager.errors import SettingError
 from store_manager.http.fields import DECIMAL_PLACES, MoneyField
 from store_manager.models import Product
 from store_manager.money import line_total, round_amount
 from store_manager.services.catalogue import products
-from store_manager.services.common.pages import Page
-from store_manager.services.orders import finding
-from store_manager.services.upkeep import currency_check
 from store_manager.settings import Settings
 
 ID = UUID(int=1)
@@ -79,31 +73,3 @@ def test_a_line_costs_what_its_units_cost_in_every_currency() -> None:
     assert str(line_total(Decimal("1.255"), 3)) == "3.765"
     assert str(line_total(Decimal(100), 3)) == "300"
     assert str(round_amount(Decimal("24.95"), "JPY")) == "25"
-
-
-@pytest.fixture
-def shop(monkeypatch: pytest.MonkeyPatch) -> SimpleNamespace:
-    """A store without a database: what it recorded, and what it offers and has sold."""
-    made = SimpleNamespace(recorded={}, products=[], orders=[])
-    monkeypatch.setattr(facts, "find", made.recorded.get)
-    monkeypatch.setattr(facts, "record", made.recorded.__setitem__)
-    monkeypatch.setattr(products, "find_page", lambda **_: Page(made.products, None))
-    monkeypatch.setattr(finding, "find_page", lambda **_: Page(made.orders, None))
-    return made
-
-
-def test_a_store_with_prices_keeps_its_currency_also_if_it_is_older_than_the_record(shop: SimpleNamespace) -> None:
-    shop.products = [Product(currency="CAD")]
-    with pytest.raises(SettingError, match="are in CAD: set it to CAD, or start a new store"):
-        currency_check.require_unchanged("JPY")
-    currency_check.require_unchanged("CAD")
-    assert shop.recorded == {"currency": "CAD"}
-    for shop.products, shop.orders in (([Product(currency="CAD")], []), ([], [object()])):
-        with pytest.raises(SettingError, match="STORE_CURRENCY is JPY"):
-            currency_check.require_unchanged("JPY")
-
-
-def test_a_store_without_products_and_orders_may_still_change_its_currency(shop: SimpleNamespace) -> None:
-    for currency in ("CAD", "JPY"):
-        currency_check.require_unchanged(currency)
-        assert shop.recorded == {"currency": currency}

@@ -9,6 +9,7 @@ import { go, href, pageUrl } from "../ui/routes.js";
 import { useSession } from "../ui/session.js";
 import { tillLabel, tillName } from "../ui/shop-names.js";
 import { texts } from "../ui/texts.js";
+import { ClockNotice } from "./clock-notice.js";
 import { SlipLines } from "./last-sale.js";
 import { RefusedMails } from "./mail.js";
 import { confirmGivingBack, listTenders } from "./payment-step.js";
@@ -139,6 +140,7 @@ export function Notices({ till }) {
           .filter((sale) => sale.isUnprinted && sale.state !== "trying" && sale !== till.lastSale)
           .map((sale) => h(Unprinted, { key: sale.id, till, sale })),
       ],
+    h(ClockNotice, { till }),
     (!till.hasStorage || till.copy.isUnsaved) && h(Notice, { kind: "bad" }, t("no_storage")),
     tills.length > 0 &&
       h(

@@ -7,10 +7,12 @@ import { href, pageUrl } from "../../ui/routes.js";
 import { loadShop, useSession } from "../../ui/session.js";
 import { texts } from "../../ui/texts.js";
 import { Section } from "../section.js";
+import { RegionDialog } from "../settings/region.js";
 import { DetailsDialog, TillDialog } from "../settings/shop.js";
 import { PresetDialog } from "../settings/taxes.js";
 
 /** @import { ComponentChildren } from "../../ui/preact.js" */
+/** @import { Shop } from "../settings/editing.js" */
 
 const t = texts("home");
 
@@ -23,6 +25,10 @@ async function readProgress() {
   ]);
   return { hasProducts: products.length > 0, hasSold: orders.length > 0 };
 }
+
+/** The dialog always stores a time zone, unless the server sets it. @param {Shop} shop */
+const hasChosenRegion = ({ timezone_source, currency_fixed_by }) =>
+  timezone_source === "CHOICE" || (timezone_source === "SETTING" && Boolean(currency_fixed_by));
 
 export function FirstSteps() {
   const progress = useLoad(readProgress, []);
@@ -37,6 +43,7 @@ export function FirstSteps() {
     const props = { shop, onClose };
     /** @type {{ name: string, isDone: boolean, dialog?: ComponentChildren, links?: string[][] }[]} */
     const steps = [
+      { name: "region", isDone: hasChosenRegion(shop), dialog: h(RegionDialog, props) },
       { name: "name", isDone: Boolean(shop.name), dialog: h(DetailsDialog, props) },
       { name: "taxes", isDone: shop.taxes.length > 0, dialog: h(PresetDialog, props) },
       { name: "till", isDone: shop.tills.length > 0, dialog: h(TillDialog, props) },

@@ -11,6 +11,7 @@ import { nameOfClass, nameOfTax, signedBy, tillLabel } from "../../ui/shop-names
 import { texts } from "../../ui/texts.js";
 import { Entry, entryList, opener, Section } from "../section.js";
 import { Locations } from "./locations.js";
+import { Region } from "./region.js";
 import {
   DETAILS,
   DetailsDialog,
@@ -52,6 +53,7 @@ export function View() {
       const locations = h(Locations, { shop, open });
       return [
         details(shop, open),
+        h(Region, { shop, open }),
         isChain() && locations,
         taxes(shop, open),
         classes(shop, open),
@@ -148,11 +150,9 @@ function scales(shop, open) {
 }
 
 /** @param {Shop} shop */
-const footer = ({ currency, timezone, updated_at, updated_by }) =>
+const footer = ({ updated_at, updated_by }) =>
   h(
     "p",
     { class: "soft small" },
-    t("fixed", { currency, timezone }),
-    " ",
     updated_at && t(updated_by ? "changed_by" : "changed", { at: dateTime(updated_at), name: signedBy(updated_by) }),
   );

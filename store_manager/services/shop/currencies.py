@@ -1,0 +1,85 @@
+"""The currency of the store, and whether it can still change.
+
+Invariant: every product, order, transfer and purchase order is written in the store's currency. The first one of them
+fixes the currency before it is written, by a conditional write of the version that a change of currency also needs. So
+either the price or the change is refused. A process that has seen the currency fixed sends no further statement.
+Untouched sample products fix nothing: `upkeep.currency_changes` takes them along.
+"""
+
+from __future__ import annotations
+
+from typing import NamedTuple
+
+from store_manager.dao import conditional, shop_versions
+from store_manager.dao.keyspaces import find_keyspace
+from store_manager.database import context
+from store_manager.errors import Contended
+
+DEFAULT = "CAD"
+
+OPEN, CHANGING, FIXED = "OPEN", "CHANGING", "FIXED"
+"""While the currency is CHANGING, some sample products may still have the former one."""
+
+
+class State(NamedTuple):
+    """The store's currency, and its stage."""
+
+    currency: str
+    stage: str
+
+
+_known: dict[str | None, State] = {}
+"""The last state other than CHANGING that this process has read, by keyspace."""
+
+
+def current() -> str:
+    """Return the currency from memory."""
+    known = _known.get(find_keyspace())
+    return known.currency if known else DEFAULT
+
+
+def is_fixed() -> bool:
+    """Tell whether this process has seen the currency fixed."""
+    known = _known.get(find_keyspace())
+    return known is not None and known.stage == FIXED
+
+
+def read(*, serial: bool = False) -> State | None:
+    """Read the state from the database, and remember it. A store has none before its first start."""
+    row = shop_versions.find_newest(serial=serial, scope=shop_versions.CURRENCY)
+    state = State(*row.document.split()) if row else None
+    if state and state.stage != CHANGING:
+        _known[find_keyspace()] = state
+    return state
+
+
+def read_code() -> str:
+    """Return the currency as the database has it now."""
+    state = read(serial=True)
+    return state.currency if state else DEFAULT
+
+
+def advance(before: State | None, after: State) -> State | None:
+    """Store a state if the present one is `before`. Return the state that the store has afterwards."""
+    row = shop_versions.find_newest(serial=True, scope=shop_versions.CURRENCY)
+    if before == (State(*row.document.split()) if row else None) and before != after:
+        shop_versions.insert(row.version + 1 if row else 1, " ".join(after), shop_versions.CURRENCY)
+    return read(serial=True)
+
+
+def fix(currency: str) -> None:
+    """Fix the currency before a price in it is written. Idempotent. Raises `Contended` if the store has another."""
+    fixed = State(currency, FIXED)
+    if _known.get(find_keyspace()) == fixed:
+        return
+    with context.statements(stats=None):  # once for each process, so no cost of this request
+        state = read(serial=True)
+        for _ in conditional.attempts():
+            if state not in (None, State(currency, OPEN)):
+                break
+            state = advance(state, fixed)
+    if state != fixed:
+        raise Contended(
+            f"The shop's currency was changed to {state.currency if state else currency}, so nothing was stored. "
+            "Check the amounts, and send them again."
+        )

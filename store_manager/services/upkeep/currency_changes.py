@@ -1,0 +1,155 @@
+"""Changes the currency of a store that has no prices yet, by the owner's choice or by `STORE_CURRENCY`.
+
+1. Look for prices. Older versions, gift cards and the value of stock do not fix the currency by themselves.
+2. Store the new currency as CHANGING, unless a price has fixed the former one meanwhile. From now on prices wait.
+3. Convert the untouched sample products, and store the currency as OPEN.
+
+If the process dies after step 2, the background job of any server does step 3.
+"""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from store_manager.dao import conditional, facts, gift_cards, scans
+from store_manager.errors import Conflict, Contended, SettingError, field_error
+from store_manager.models.claims import ACTIVE, REFUSED
+from store_manager.models.consignments import ConsignmentRow
+from store_manager.models.facts import CURRENCY
+from store_manager.money import minor_unit
+from store_manager.services.catalogue import products, sample_products
+from store_manager.services.common import upgrades
+from store_manager.services.orders import finding
+from store_manager.services.shop import currencies, shop
+from store_manager.services.shop.currencies import CHANGING, FIXED, OPEN, State
+from store_manager.services.stock import balances
+
+if TYPE_CHECKING:
+    from collections.abc import Iterator
+
+    from store_manager.models import Product
+    from store_manager.settings import Settings
+
+
+def prepare(settings: Settings) -> None:
+    """Read the currency and the time zone at the start of a process, and follow `STORE_CURRENCY` if it is set.
+
+    Raises `SettingError` if the prices of the store are in another currency.
+    """
+    shop.read()
+    wanted = settings.store_currency
+    if currencies.read() == State(wanted or currencies.current(), FIXED):
+        return  # the usual start needs no more nodes than a read
+    for _ in conditional.attempts():
+        state = _read_finished(wanted)
+        if state.stage == OPEN and _find_price():
+            currencies.advance(state, State(state.currency, FIXED))
+        elif wanted in ("", state.currency):
+            return
+        elif state.stage == FIXED and _find_price():
+            raise SettingError(
+                f"STORE_CURRENCY is {wanted}, but the prices of this store are in {state.currency}: set it to "
+                f"{state.currency}, or start a new store with another CASSANDRA_KEYSPACE",
+                setting="STORE_CURRENCY",
+            )
+        else:
+            currencies.advance(state, State(wanted, CHANGING))
+    raise _contended_error()
+
+
+def choose(currency: str, settings: shop.Shop) -> None:
+    """Give the store this currency. Idempotent.
+
+    Raises `Conflict` if a price exists, `RequestInvalid` if the cash step of the settings is no amount in this
+    currency, and `UpgradeUnfinished`.
+    """
+    for _ in conditional.attempts():
+        state = _read_finished()
+        if state.currency == currency:
+            return
+        if (price := _find_price()) or state.stage == FIXED:
+            currencies.advance(state, State(state.currency, FIXED))
+            raise Conflict(
+                f"The currency must stay {state.currency}, because {price or 'a price was entered in it'}. "
+                f"For {currency}, start a new store."
+            )
+        if (settings.cash_step or 0) % minor_unit(currency):
+            raise field_error("cash_step", f"must be an amount in {currency}, or null")
+        upgrades.require_finished("A choice of the currency")
+        currencies.advance(state, State(currency, CHANGING))
+    raise _contended_error()
+
+
+def catch_up() -> None:
+    """Read the currency again, and finish a change that was interrupted."""
+    state = currencies.read()
+    if state and state.stage == CHANGING:
+        _read_finished()
+
+
+def convert_samples() -> None:
+    """Give each untouched sample product the store's currency, and its price in that currency. Idempotent."""
+    for _ in conditional.attempts():
+        samples = [one for one in _list_products() if sample_products.is_untouched(one)]
+        currency = currencies.read_code()  # after the products: a later change makes the writes below fail
+        results = [_convert(one, currency) for one in samples if one.currency != currency]
+        if all(results):
+            return
+    raise _contended_error()
+
+
+def _convert(sample: Product, currency: str) -> bool:
+    values = {"currency": currency, "price": sample_products.price_of(sample.sku, currency)}
+    write = products.PRODUCTS.update if sample.state == ACTIVE else products.PRODUCTS.rows.change
+    return write(sample, values)
+
+
+def _read_finished(first: str = "") -> State:
+    """Return the state once it is OPEN or FIXED. A store without any currency gets `first`, or the default."""
+    state = currencies.read(serial=True)
+    for _ in conditional.attempts():
+        if state is None:
+            newest = products.find_page(limit=1, cursor=None).items
+            used = facts.find(CURRENCY) or (newest[0].currency if newest else None) or first or currencies.DEFAULT
+            facts.record(CURRENCY, used)
+            state = currencies.advance(None, State(used, OPEN))
+        elif state.stage == CHANGING:
+            convert_samples()
+            facts.record(CURRENCY, state.currency)
+            state = currencies.advance(state, State(state.currency, OPEN))
+        elif (
+            state.stage == OPEN
+            and not upgrades.is_finished()
+            and (used := facts.find(CURRENCY) or "") not in ("", state.currency)
+        ):
+            state = currencies.advance(state, State(used, OPEN))  # a server of version 1.0.0 has changed it
+        else:
+            return state
+    raise _contended_error()
+
+
+def _find_price() -> str | None:
+    """Return a clause that names an amount in the store's currency, or None if it has only untouched samples."""
+    if finding.find_page(limit=1, cursor=None).items:
+        return "the shop has a sale or an order"
+    sample_ids = []
+    for product in _list_products():
+        if not sample_products.is_untouched(product):
+            return f"the product {product.sku} was added or changed"
+        sample_ids.append(product.product_id)
+    if gift_cards.list_cards(None, 1):
+        return "the shop has a gift card"
+    if any(scans.scan_keys(ConsignmentRow)):
+        return "the shop has a transfer or a purchase order"
+    stocks = (balances.find_many(sample_ids, one.location) for one in shop.current().all_locations)
+    if any(stock.value for at_location in stocks for stock in at_location.values()):
+        return "the stock of a sample product has a value"
+    return None
+
+
+def _list_products() -> Iterator[Product]:
+    return (one for page in scans.scan_products() for one in page.items if one.state != REFUSED)
+
+
+def _contended_error() -> Contended:
+    return Contended("Other requests kept changing the shop's currency.")

@@ -1,0 +1,20 @@
+"""The choice of the time zone in the first steps, and the till's warning, in a browser."""
+
+from tests.support.tills import configured_shop
+
+
+def test_an_owner_chooses_the_time_zone_and_a_till_elsewhere_warns(page, site):
+    site.product()
+    with configured_shop(preset=None):
+        page.open("/office")
+        page.click("Choose the currency")
+        page.see("It can no longer change")
+        page.fill("Time zone", "Pacific/Chatham")
+        page.check("region")
+        page.click("Save")
+        page.see_no("Choose the currency")
+        assert site.get("/shop")["timezone"] == "Pacific/Chatham"
+        page.open("/office#/settings", language="fr")
+        page.see("Devise et fuseau horaire", "Pacific/Chatham")
+        page.open("/counter")
+        page.see("but the shop is in Pacific/Chatham")

@@ -1,0 +1,153 @@
+"""The owner chooses the currency and the time zone, and no store gets prices in two currencies."""
+
+from dataclasses import replace
+from uuid import UUID
+
+import pytest
+from cassandra.cqlengine.connection import get_session
+
+from store_manager.app import create_app
+from store_manager.dao import facts
+from store_manager.errors import DatabaseUnavailable, SettingError
+from store_manager.models.facts import CURRENCY
+from store_manager.services.catalogue import products
+from store_manager.services.shop import currencies, shop
+from store_manager.services.upkeep import currency_changes, samples
+from tests.support.keyspaces import clear, own_keyspace, used
+from tests.support.upgrades import unfinished_upgrade
+
+LAMP = {"sku": "OWN-1", "name": "Lamp", "price": 10}
+
+
+@pytest.fixture(scope="module")
+def own(database, settings, cassandra):
+    with own_keyspace(database, settings, kept=cassandra.temporary) as own:
+        yield own
+
+
+def forget():
+    """Make this process one that has just started."""
+    currencies._known.pop(get_session().keyspace, None)
+    shop._newest.pop(get_session().keyspace, None)
+
+
+@pytest.fixture
+def api(own, database):
+    """A caller of a store after its first start, with the sample products."""
+    clear(database, own.cassandra_keyspace)
+    with used(own):
+        forget()
+        currency_changes.prepare(own)
+        list(samples.load("CAD"))
+        yield create_app(own, database).test_client()
+
+
+def prices(api):
+    return {one["sku"]: (one["price"], one["currency"]) for one in api.get("/products").json["products"]}
+
+
+def id_of(api, sku):
+    return api.get(f"/products?sku={sku}").json["products"][0]["product_id"]
+
+
+def sell(api):
+    return api.post("/orders", json={"items": [{"product_id": id_of(api, "MOUSE-1"), "quantity": 1}]})
+
+
+def create(api):
+    return api.post("/products", json=LAMP)
+
+
+def touch(api):
+    return api.patch(f"/products/{id_of(api, 'MOUSE-1')}", json={"price": 30})
+
+
+def test_the_choice_takes_the_samples_along_and_outlasts_a_restart(api, own):
+    retired = id_of(api, "CABLE-C")
+    assert api.delete(f"/products/{retired}").status_code == 204
+    chosen = api.patch("/shop", json={"currency": " jpy", "timezone": "asia/tokyo"}).json
+    names = ("currency", "decimal_places", "currency_fixed_by", "timezone", "timezone_source")
+    assert [chosen[name] for name in names] == ["JPY", 0, None, "Asia/Tokyo", "CHOICE"]
+    assert prices(api)["MOUSE-1"] == ("25", "JPY")
+    assert api.post("/products", json=LAMP | {"price": "1.5"}).status_code == 400
+
+    api.patch("/shop", json={"currency": "EUR"})
+    forget()
+    currency_changes.prepare(own)
+    assert prices(api)["MOUSE-1"] == ("24.95", "EUR")
+    assert products.restore(UUID(retired)).currency == "EUR"
+    assert (sell(api).json["currency"], facts.find(CURRENCY)) == ("EUR", "EUR")
+    assert [api.get("/shop").json[name] for name in names] == ["EUR", 2, "PRICES", "Asia/Tokyo", "CHOICE"]
+
+
+@pytest.mark.parametrize(("act", "cause"), [(sell, "a sale"), (create, "OWN-1"), (touch, "MOUSE-1")])
+def test_a_price_between_the_check_and_the_write_keeps_the_currency(api, monkeypatch, act, cause):
+    find = currency_changes._find_price
+
+    def find_then_act():
+        monkeypatch.setattr(currency_changes, "_find_price", find)
+        found = find()
+        assert act(api).status_code < 300
+        return found
+
+    monkeypatch.setattr(currency_changes, "_find_price", find_then_act)
+    refused = api.patch("/shop", json={"currency": "EUR", "name": "Not stored"})
+    assert (refused.status_code, cause in refused.json["detail"]) == (409, True)
+    assert {currency for _, currency in prices(api).values()} == {"CAD"}
+    assert api.get("/shop").json["name"] is None
+
+
+def test_a_server_that_missed_the_choice_stores_no_price_and_learns_it(api):
+    outdated = dict(currencies._known)
+    api.patch("/shop", json={"currency": "EUR"})
+    for act in (sell, create):
+        currencies._known.update(outdated)
+        refused = act(api).json
+        assert (refused["code"], "EUR" in refused["detail"]) == ("CONTENDED", True)
+    assert api.get("/orders").json["orders"] == []
+    assert create(api).json["currency"] == "EUR"
+
+
+def test_prices_wait_for_an_interrupted_change_which_any_server_finishes(api, monkeypatch):
+    def die(*_):
+        raise DatabaseUnavailable("The process has died.")
+
+    with monkeypatch.context() as patch:
+        patch.setattr(currency_changes, "_convert", die)
+        assert api.patch("/shop", json={"currency": "JPY"}).status_code == 503
+    assert [act(api).status_code for act in (sell, create, touch)] == [503] * 3
+    currency_changes.catch_up()
+    assert sell(api).json["currency"] == prices(api)["MOUSE-1"][1] == "JPY"
+
+
+def test_settings_win_and_a_refused_request_changes_nothing(api, own, database):
+    with unfinished_upgrade():
+        for body in ({"currency": "EUR"}, {"timezone": "Asia/Tokyo"}):
+            assert api.patch("/shop", json=body).json["code"] == "UPGRADE_UNFINISHED"
+    api.patch("/shop", json={"cash_step": "0.05", "timezone": "Asia/Tokyo"})
+    for body, param in (({"currency": "JPY"}, "cash_step"), ({"currency": "EURO"}, "currency")):
+        assert api.patch("/shop", json=body).json["errors"][0]["param"] == param
+    assert api.patch("/shop", json={"currency": "EUR"}, headers={"If-Match": '"7"'}).status_code == 412
+    assert prices(api)["MOUSE-1"][1] == "CAD"
+
+    configured = replace(own, store_currency="EUR", store_timezone="Europe/Paris")
+    currency_changes.prepare(configured)
+    client = create_app(configured, database).test_client()
+    shown = client.get("/shop").json
+    assert (shown["timezone"], shown["timezone_source"]) == ("Europe/Paris", "SETTING")
+    assert (shown["currency_fixed_by"], prices(client)["MOUSE-1"][1]) == ("SETTING", "EUR")
+    assert "STORE_CURRENCY=EUR" in client.patch("/shop", json={"currency": "USD"}).json["detail"]
+    assert "STORE_TIMEZONE" in client.patch("/shop", json={"timezone": "UTC"}).json["detail"]
+
+
+def test_a_store_of_an_older_version_keeps_the_currency_of_its_prices(api, own, database):
+    api.patch("/shop", json={"currency": "EUR"})
+    create(api)
+    for has_record in (True, False):
+        database.raw.execute(f"DELETE FROM {own.cassandra_keyspace}.shop_versions WHERE scope = 'currency'")
+        facts.record(CURRENCY, "EUR" if has_record else "")
+        forget()
+        with pytest.raises(SettingError, match="STORE_CURRENCY is JPY, but the prices of this store are in EUR"):
+            currency_changes.prepare(replace(own, store_currency="JPY"))
+        currency_changes.prepare(own)
+        assert (currencies.current(), currencies.is_fixed()) == ("EUR", True)
