@@ -9,7 +9,7 @@ The ids for an imported number form a fixed sequence, and an import takes the fi
 
 from __future__ import annotations
 
-from collections import Counter
+from collections import Counter, defaultdict
 from contextlib import suppress
 from datetime import timedelta
 from decimal import Decimal
@@ -33,7 +33,7 @@ from store_manager.errors import (
 from store_manager.models.batches import CHANGED, CREATED, MAX_LINES, UNCHANGED
 from store_manager.models.consignments import ARRIVAL, CLOSED, CLOSING, DRAFT, PURCHASE_ORDER, SENT, VOID
 from store_manager.models.orders import number_of
-from store_manager.money import round_to_step
+from store_manager.money import ZERO, round_to_step
 from store_manager.services.batches.lines import Batch, Kind, Line, fit_note, refuse_repeated
 from store_manager.services.catalogue import products, suppliers
 from store_manager.services.common import texts, upgrades
@@ -86,7 +86,7 @@ class _OrderKind(Kind):
             line.outcome = _outcome_of(line)
 
     def undo(self, batch: Batch, line: Line) -> str:
-        """Send the units of a line back, at the stock's average cost. Close the order if the line has created it."""
+        """Send the units of a line back with their own value. Close the order if the line has created it."""
         if (found := consignments.find(line.planned_id, serial=True)) is None or found.head.status == VOID:
             return UNCHANGED
         mark, is_new = _mark_of(batch, line), line.before is None
@@ -99,7 +99,9 @@ class _OrderKind(Kind):
                 raise Conflict("Other goods have arrived for this order since; nothing was changed.")
             if own:
                 items = [Item(product_id, units) for product_id, units in own.items()]
-                return purchases.return_items(line.planned_id, items, version, key, note=note)
+                came, left = _sum_values(_steps_with(order, mark)), _sum_values(_steps_with(order, undo_mark))
+                values = {product_id: max(came[product_id] - left[product_id], ZERO) for product_id in own}
+                return purchases.return_items(line.planned_id, items, version, key, note=note, values=values)
             if is_new and not _was_closed(order):
                 return purchases.close(line.planned_id, version, key, note=note)
             return None
@@ -377,6 +379,14 @@ def _count(steps: Iterable[Step]) -> Counter[UUID]:
         for item in step.items:
             units[item.product_id] += item.quantity
     return units
+
+
+def _sum_values(steps: Iterable[Step]) -> defaultdict[UUID, Decimal]:
+    values = defaultdict[UUID, Decimal](Decimal)
+    for step in steps:
+        for item in step.items:
+            values[item.product_id] += item.value or ZERO
+    return values
 
 
 def _count_arrived(order: Consignment) -> Counter[UUID]:

@@ -129,6 +129,8 @@ def test_a_delivery_against_an_order_is_booked_once_and_needs_a_flag_for_more(cl
     assert "than was ordered" in command(*options, content=note, status=1)
     command(*options, "--allow-more", content=note)
     assert held(client, mug) == (6, "13.50")
+    command("import", "--undo", "--reference", f"{word}-2")
+    assert held(client, mug) == (3, "6.00")  # a wrong cost does not stay in the average
 
 
 @pytest.mark.usefixtures("during_upgrade")
