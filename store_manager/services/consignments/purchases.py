@@ -173,8 +173,9 @@ def return_items(
     key: IdempotencyKey | None = None,
     *,
     note: str | None = None,
+    values: Mapping[UUID, Decimal] | None = None,
 ) -> Consignment:
-    """Send goods that have arrived back to the supplier. They leave the stock at its average cost.
+    """Send goods that have arrived back to the supplier. They leave at the average cost, unless an undo gives `values`.
 
     Raises `TooManyUnits`, `StockShort`, `RequestInvalid`, `ReferenceInvalid`, and as `ConsignmentKind.advance`.
     """
@@ -185,7 +186,9 @@ def return_items(
         named = [item.product_id for item in items]
         kept = {one: line.arrived.units - line.returned.units for one, line in order.lines.items()}
         steps.require_at_most(named, units, kept, TooManyUnits, "More units would go back than have arrived.")
-        return Plan(RETURN, order.head.status, location, steps.plan_outflow(location, units, named), note)
+        leaving = steps.plan_outflow(location, units, named)
+        leaving = [one.replace(value=values[one.product_id]) for one in leaving] if values else leaving
+        return Plan(RETURN, order.head.status, location, leaving, note)
 
     return PURCHASE_ORDERS.advance(order_id, version, key, plan)
 

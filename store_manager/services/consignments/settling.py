@@ -45,8 +45,9 @@ def move_stock(step: Step) -> list[ConsignmentRow]:
         return []
     if step.is_outflow:
         wanted = {item.product_id: item.requested for item in items}
+        values = {item.product_id: item.value for item in items}
         moved = shipments.send(
-            row.consignment_id, row.step, wanted, row.location, made_by=row.made_by, since=row.made_at
+            row.consignment_id, row.step, wanted, row.location, values=values, made_by=row.made_by, since=row.made_at
         )
         items = tuple(
             one.replace(quantity=moved[one.product_id].units, value=moved[one.product_id].value) for one in items

@@ -245,7 +245,8 @@ def _decide_units(balance: Balance, operation: Operation, reservation: Reservati
             decision = _accept(balance, operation, delta=operation.quantity, state=DONE, held=operation.quantity)
         case Action.SEND:
             units = min(operation.quantity, balance.available)
-            decision = _accept(balance, operation, delta=-units, state=DONE, held=units)
+            sending = operation if units == operation.quantity else replace(operation, value=None)  # that of all units
+            decision = _accept(balance, sending, delta=-units, state=DONE, held=units)
         case Action.REVALUE:
             decision = _accept(balance, operation, state=DONE if operation.is_remembered else None)
         case Action.COUNT:

@@ -51,11 +51,13 @@ def send(
     units: Mapping[UUID, int],
     location: str,
     *,
+    values: Mapping[UUID, Decimal | None] | None = None,
     made_by: str | None = None,
     since: datetime | None = None,
 ) -> dict[UUID, Moved]:
     """Take the available units of each product, at most those asked for, perhaps none. Never refused.
 
+    They leave at their `values`, or else at the average.
     `since`, here and below, is when the step was decided (naive UTC). A stock forgets an operation after 60 days, so
     an old step is first looked for in the movements.
     """
@@ -66,6 +68,7 @@ def send(
             quantity,
             made_by=made_by,
             consignment_id=consignment_id,
+            value=(values or {}).get(product_id),
         )
         for product_id, quantity in units.items()
     }
