@@ -22,7 +22,7 @@ from store_manager.services.common import clocks
 from store_manager.services.indexes import changes, order_listings, sales_sums
 from store_manager.services.money import bookings, gift_cards
 from store_manager.services.orders import effects, following, lifecycle, settling
-from store_manager.services.shop import shop
+from store_manager.services.shop import currencies, shop
 from store_manager.services.stock import balances, reservations
 from store_manager.services.stock.rules import Action, Operation
 from store_manager.services.till_records import lost_cards, lost_postings
@@ -119,6 +119,7 @@ def _write(original: Order, restored_at: datetime) -> Order:
                 stock_values=dict(lost.head.stock_values) | dict(stored.head.stock_values),
             )
         head = order.head
+        currencies.fix(head.currency)  # the backup may be older than the choice of the currency
         by = order.entries[-1].by if order.entries else order.name_for(head.status)
         listed = changes.additions_of_order(head.order_id, head.updated_at, by) if stored else []
         with lifecycle.changing(order, clocks.now(), listed):
