@@ -19,6 +19,7 @@ from store_manager.models.locations import MAIN
 from store_manager.models.orders import FULFILLED
 from store_manager.money import round_amount
 from store_manager.services.catalogue import products
+from store_manager.services.catalogue.sample_products import PRODUCTS
 from store_manager.services.common import clocks, parallel, upgrades
 from store_manager.services.common.idempotency_keys import IdempotencyKey, derive_id
 from store_manager.services.orders import sales
@@ -81,7 +82,7 @@ def load(currency: str, timezone: tzinfo, *, is_chain: bool = False) -> Iterator
     for start in range(0, len(articles), AT_ONCE):
         loads = (partial(_load_article, one, sold, currency) for one in articles[start : start + AT_ONCE])
         found |= {product.sku: product for product in parallel.run(*loads, pool="sample")}
-    yield f"catalogue of {len(found) + len(samples.PRODUCTS)} products"
+    yield f"catalogue of {len(found) + len(PRODUCTS)} products"
     customers = [samples.load_user(values)[0].user_id for values in CUSTOMERS]
     yield f"{len(customers) + 1} customers"
     if is_chain:
@@ -150,7 +151,7 @@ def _set_up_shop(currency: str) -> str:
 
 
 def _has_own_data() -> bool:
-    skus = {values["sku"] for values, _ in samples.PRODUCTS}
+    skus = {values["sku"] for values, _ in PRODUCTS}
     own_products = (one for page in scans.scan_products() for one in page.items if one.sku not in skus)
     return any(map(products.is_on_sale, own_products)) or any(page.items for page in scans.scan_orders())
 
