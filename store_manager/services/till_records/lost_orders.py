@@ -54,7 +54,9 @@ def bring_back(lost: Order, record: Record, restored_at: datetime) -> set[str]:
     if not order.terms.is_sale or order.terms.review:
         left = [status for status in OPEN_STATUSES if status != head.status and status in head.reached]
         order_listings.remove_from_statuses(order, *left, *([FLAGGED] if order.terms.review else []))
-    remarks = _move_units(order, restored_at) | _move_cards(order)
+    with lifecycle.changing(order, clocks.now()):  # gives the stocks events, also if an earlier call wrote the order
+        remarks = _move_units(order, restored_at)
+    remarks |= _move_cards(order)
     printed = {one.entry: one for one in record.postings}
     for booking in bookings.of_order(order):
         lost_postings.book(booking, printed.get(booking.entries[0].number), record)
