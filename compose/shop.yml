@@ -43,6 +43,7 @@ services:
       BACKUP_ALARM_HOURS: ${BACKUP_ALARM_HOURS:-36}
       # A container's own files are on the disk of Docker's volumes.
       DISK_ALARM_PATH: /
+      WEBHOOK_PRIVATE_HOSTS: ${WEBHOOK_PRIVATE_HOSTS:-}
       SMTP_HOST: ${SMTP_HOST:-}
       SMTP_PORT: ${SMTP_PORT:-}
       SMTP_TLS: ${SMTP_TLS:-}

@@ -32,6 +32,7 @@ x-store: &store
     BACKUP_PUBLIC_KEYS: ${BACKUP_PUBLIC_KEYS:-}
     # A container's own files are on the disk of Docker's volumes.
     DISK_ALARM_PATH: /
+    WEBHOOK_PRIVATE_HOSTS: ${WEBHOOK_PRIVATE_HOSTS:-}
     SMTP_HOST: ${SMTP_HOST:-}
     SMTP_PORT: ${SMTP_PORT:-}
     SMTP_TLS: ${SMTP_TLS:-}

@@ -8,10 +8,12 @@ from uuid import UUID
 
 from store_manager.audit.findings import Check, Code, Finding, inspect_unchanged
 from store_manager.dao import chunks, consignments, scans, stocks
-from store_manager.models.consignments import ARRIVAL, CLOSED, PURCHASE_ORDER, ConsignmentRow
+from store_manager.models.consignments import ARRIVAL, CLOSED, CONSIGNING, PURCHASE_ORDER, ConsignmentRow
 from store_manager.models.stocks import stock_id_of
 from store_manager.money import ZERO
+from store_manager.services.common import clocks
 from store_manager.services.consignments import purchases, settling
+from store_manager.services.documents.intents import Intent
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Iterator
@@ -55,8 +57,13 @@ class ConsignmentCheck(Check[ConsignmentRow, UUID]):
                 yield from _judge_movements(step, where)
         if not head.settled:  # last, because a return may need the units that a repair above brings
             severity = self.grace.with_recovery().judge_severity(head.updated_at)
-            repair = partial(settling.finish, head.consignment_id)
+            repair = partial(_finish, head.consignment_id)
             yield Finding(Code.CONSIGNMENT_LEFT, "Its last step is not settled", where, severity, repair)
+
+
+def _finish(consignment_id: UUID) -> bool:
+    Intent(CONSIGNING, consignment_id, clocks.now()).write()  # for the event feed
+    return settling.finish(consignment_id)
 
 
 def _find_fault(consignment: Consignment, line: Line) -> str | None:
@@ -99,6 +106,7 @@ def _judge_movements(step: Step, where: str) -> Iterator[Finding]:
 
 def _add_arrival(step: Step) -> None:
     """Add an arrival that its stock lacks. A backup has such arrivals, because it reads the stocks first."""
+    Intent(CONSIGNING, step.row.consignment_id, clocks.now()).write()  # for the event feed
     moved = settling.move_stock(step)
     if consignment := consignments.find(step.row.consignment_id, serial=True):
         consignments.record_movements(consignment, moved)

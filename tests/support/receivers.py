@@ -1,5 +1,6 @@
 """A webhook's endpoint on loopback, and a feed that does not make tests wait."""
 
+import ssl
 import threading
 from contextlib import contextmanager
 from datetime import timedelta
@@ -36,8 +37,13 @@ class _Handler(BaseHTTPRequestHandler):
 
 
 @contextmanager
-def receiving():
+def receiving(certificate=None):
     with Receiver() as receiver:
+        if certificate:
+            tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+            tls.load_cert_chain(certificate)
+            receiver.socket = tls.wrap_socket(receiver.socket, server_side=True)
+            receiver.url = receiver.url.replace("http:", "https:")
         threading.Thread(target=receiver.serve_forever, args=(0.01,), daemon=True).start()
         try:
             yield receiver

@@ -198,8 +198,10 @@ def _events_of(committed: list[StoreModel]) -> list[Event]:
 def _events_of_row(row: StoreModel) -> Iterator[Event]:
     if isinstance(row, Stock):
         yield Event(STOCK, *row.place)
-    elif isinstance(row, OrderRow) and row.status not in (PENDING, REJECTED, VOID):
-        yield Event(ORDER, row.order_id, Order((row,)).location)
+    elif isinstance(row, OrderRow) and row.status not in (PENDING, REJECTED):
+        order = Order((row,))
+        if row.status != VOID or order.terms.imported_number:
+            yield Event(ORDER, row.order_id, order.location)
     elif isinstance(row, Product) and row.state not in (DRAFT, REFUSED):
         yield Event(PRODUCT, row.product_id)
     elif isinstance(row, User) and row.state not in (DRAFT, REFUSED):

@@ -136,7 +136,7 @@ def find_first_stocks(product_ids: Iterable[UUID]) -> dict[UUID, Event]:
 
 def _of_order(order: Order) -> Iterator[Event]:
     head = order.head
-    if head.status == VOID:
+    if head.status == VOID and not order.terms.imported_number:  # only an imported sale was visible before
         return
     # No list has an order that was refused, but its reservations were visible for a moment.
     if head.status != REJECTED or not (orders.find(head.order_id) or order).was_refused:

@@ -23,7 +23,7 @@ from store_manager.services.common import clocks, texts
 from store_manager.services.common.idempotency_keys import IdempotencyKey, derive_id
 from store_manager.services.indexes import order_listings, sales_sums
 from store_manager.services.indexes.tallies import EPOCH
-from store_manager.services.orders import placing, settling
+from store_manager.services.orders import lifecycle, placing, settling
 from store_manager.services.orders.baskets import FIRST_VERSION, Draft
 
 
@@ -124,8 +124,11 @@ def remove(order_id: UUID) -> bool:
     order = orders.find(order_id, serial=True)
     if order is None or not order.terms.imported_number:
         return False
-    if order.head.status != VOID and not orders.change_status(order, VOID, at=clocks.now(), settled=True):
-        raise Contended("Another request has just changed this order; nothing was changed.")
+    if order.head.status != VOID:
+        with lifecycle.changing(order, at := clocks.now()):
+            removed = orders.change_status(order, VOID, at=at, settled=True)
+        if not removed:
+            raise Contended("Another request has just changed this order; nothing was changed.")
     sales_sums.note_change(order.head.created_at)
     order_listings.remove(order)
     return True

@@ -1,15 +1,20 @@
 """`GET /events`: every change is followed by an event, also after a crash."""
 
 from datetime import timedelta
+from io import BytesIO
 from uuid import UUID, uuid4
 
 import pytest
+from PIL import Image
 
 from store_manager.dao import facts, products, stocks
 from store_manager.services.catalogue import products as catalogue
 from store_manager.services.common import clocks, restores
+from store_manager.services.consignments import settling
 from store_manager.services.events import horizon
+from store_manager.services.orders import recovery
 from store_manager.services.stock import balances
+from tests.support.consignments import purchase
 from tests.support.counters import new_item
 from tests.support.crashes import crash_in
 from tests.support.locations import limit_caller
@@ -73,6 +78,48 @@ def test_an_import_and_a_transfer_have_events(api, news, chain, monkeypatch):  #
     advance_feed()
     limit_caller(monkeypatch, "north")
     assert news(lambda: None) == {("TRANSFER", transfer, "north"), ("STOCK", key, "north")}
+
+
+def test_photos_offline_sales_expiry_and_undo_have_events_for_the_roles_that_may_read_them(api, news, monkeypatch):
+    item, photo = new_item(), BytesIO()
+    key, unpaid = item["product_id"], api.place(item)["order_id"]
+    stock = ("STOCK", key, "main")
+    sold = {"sku": products.find(UUID(key)).sku, "quantity": 1, "unit_price": 2}
+    past = {"number": uuid4().hex[:12], "sold_at": "2008-06-26T12:00Z", "items": [sold]}
+    history = api.call("POST", "/batches/history", status=207, lines=[past])["batch_id"]
+    [imported] = api.call("GET", f"/orders?search={past['number']}")["orders"]
+    added = api.call(
+        "POST", "/batches/adjustments", status=207, lines=[{"product_id": key, "delta": 2, "reason": "FOUND"}]
+    )["batch_id"]
+    news()
+    for batch_id in (history, added):
+        api.call("DELETE", f"/batches/{batch_id}", status=207)
+    assert news() == {("ORDER", imported["order_id"], "main"), stock}
+    Image.new("RGB", (8, 8)).save(photo, "PNG")
+    api.app.test_client().put(f"/products/{key}/photo", data=photo.getvalue(), content_type="image/png")
+    sale = api.sell(item, sold_at=f"{(clocks.now() - timedelta(days=2)).isoformat()}Z")
+    assert news() == {("PRODUCT", key, None), ("ORDER", sale["order_id"], "main"), stock}
+    recovery.expire(UUID(unpaid), placed_before=clocks.now())
+    assert news() == {("ORDER", unpaid, "main"), stock}
+    api.sell(item, user_id=api.call("POST", "/users", name="Ann")["user_id"])
+    advance_feed()
+    limit_caller(monkeypatch, "main", role="viewer")
+    assert news(lambda: None) == {stock}
+
+
+@pytest.mark.parametrize(("skipped", "result"), [("move_stock", lambda _: []), ("settle", lambda one: one)])
+def test_a_purchase_order_and_its_repair_by_the_audit_have_events(api, news, monkeypatch, skipped, result):
+    item = new_item()
+    news()
+    order = purchase(api, item | {"unit_cost": "2.00"}).sent()
+    both = {("PURCHASE_ORDER", str(order.id), "main"), ("STOCK", item["product_id"], "main")}
+    with monkeypatch.context() as planted:
+        planted.setattr(settling, skipped, result)
+        order.post("arrivals", item)
+        assert news() == both
+    [finding] = order.audit(timedelta(0))
+    finding.repair()
+    assert news() == both
 
 
 def test_the_feed_waits_for_recovery(api, news):

@@ -1,5 +1,6 @@
 """Webhooks, received on loopback and verified by the `standardwebhooks` package."""
 
+import ssl
 from contextlib import ExitStack
 from dataclasses import replace
 from datetime import timedelta
@@ -13,6 +14,7 @@ from store_manager.dao import commits, facts
 from store_manager.services.common import clocks, restores
 from store_manager.services.events import posting
 from store_manager.services.events.deliveries import Deliveries
+from tests.support.certificates import make_certificate
 from tests.support.counters import Counter, new_item
 from tests.support.locations import limit_caller
 from tests.support.receivers import advance_feed, receiving, skip_earlier_events
@@ -33,8 +35,8 @@ def add(owner):
     commits.take()
     with ExitStack() as stack:
 
-        def add_one(**body):
-            receiver = stack.enter_context(receiving())
+        def add_one(certificate=None, **body):
+            receiver = stack.enter_context(receiving(certificate))
             hook = owner.call("POST", "/webhooks", url=receiver.url, **body)
             receiver.id, receiver.secret, receiver.path = (
                 UUID(hook["webhook_id"]),
@@ -135,6 +137,16 @@ def test_a_host_is_checked_when_it_is_added_and_for_each_message(api, owner, add
     with monkeypatch.context() as planted:
         limit_caller(planted, "north")
         owner.call("POST", "/webhooks", status=403, url=receiver.url)
+
+
+def test_https_needs_a_trusted_certificate_of_the_host(owner, add, tmp_path, monkeypatch):
+    right, other = add(make_certificate(tmp_path, "right")), add(make_certificate(tmp_path, "other", "127.0.0.2"))
+    assert "certificate verify failed" in owner.call("POST", f"{right.path}/test")["error"]
+    trusted = "".join(path.read_text() for path in tmp_path.glob("*.crt"))
+    monkeypatch.setattr(posting, "_tls", lambda: ssl.create_default_context(cadata=trusted))
+    assert "mismatch" in owner.call("POST", f"{other.path}/test")["error"]
+    assert owner.call("POST", f"{right.path}/test")["delivered"]
+    assert ([one["type"] for one in take(right)], take(other)) == (["store.test"], [])
 
 
 def test_only_addresses_of_the_internet_are_public():

@@ -383,14 +383,15 @@ def test_every_danger_on_the_page_has_tests_that_exist() -> None:
         assert [name for name in names if f"def {name}(" not in tests] == []
 
 
-def test_the_service_has_no_client_for_addresses_that_callers_name() -> None:
+def test_only_webhooks_have_a_client_for_addresses_that_callers_name() -> None:
     clients = re.compile(
         r"^\s*(?:from|import) (?:urllib\.request|http\.client|requests|httpx|aiohttp|socket)\b", re.MULTILINE
     )
     package = ROOT / "store_manager"
     for layer in ("controllers", "http", "services", "dao", "models", "ring"):
         for path in (package / layer).rglob("*.py"):
-            assert not clients.search(path.read_text(encoding="utf-8")), path
+            has_client = bool(clients.search(path.read_text(encoding="utf-8")))
+            assert has_client == (path == package / "services/events/posting.py"), path
 
 
 def test_no_traceback_shows_a_key(capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch) -> None:
