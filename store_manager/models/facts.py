@@ -13,7 +13,7 @@ CURRENCY = "currency"
 class StoreFact(StoreModel):
     """A fact about the store. Serves: checking that the settings still fit the data.
 
-    Plain, idempotent writes.
+    Plain, idempotent writes. Only the key of the tills' records is written once, by LWT, and never changed.
 
     Partition size: 1 row.
     """

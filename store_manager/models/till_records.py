@@ -22,7 +22,7 @@ class UploadedRecord(StoreModel):
 
     Plain, idempotent writes. An upload never writes `is_begun`, `outcome`, `remarks` or `reason`.
 
-    Partition size: the bookings of three days at all tills, about 1 kB each.
+    Partition size: 75,000 rows for three days of 25,000 bookings at tills, about 90 MB.
     """
 
     __table_name__ = "till_records"
