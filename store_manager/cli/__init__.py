@@ -17,7 +17,6 @@ import click
 
 from store_manager import __version__
 from store_manager.errors import StoreError
-from store_manager.server.memory import NEW_OBJECTS
 
 if TYPE_CHECKING:
     from collections.abc import Iterator, Mapping
@@ -89,6 +88,8 @@ class Commands(click.Group):
 
     def invoke(self, ctx: click.Context) -> object:
         """Run the verb in a copy of the context, so that no context variable that it sets outlives it."""
+        from store_manager.server.memory import NEW_OBJECTS  # noqa: PLC0415 - the help needs no other module
+
         gc.set_threshold(NEW_OBJECTS)  # an import, an audit and a restore go through many rows
         try:
             return copy_context().run(super().invoke, ctx)
