@@ -51,9 +51,13 @@ def list_keyspaces(names: Iterable[str]) -> list[str]:
 
 def is_due(names: Iterable[str], keyspace: str, interval: timedelta) -> bool:
     """Tell whether none of these files is a backup that began within the last `interval`."""
-    now = datetime.now(UTC)
-    first, last = (f"{moment:{_DATED}}" for moment in (now - interval, now))
-    return not any(first < _parse(name)["time"] <= last for name in select(names, keyspace))
+    return not count_since(names, keyspace, datetime.now(UTC) - interval)
+
+
+def count_since(names: Iterable[str], keyspace: str, since: datetime) -> int:
+    """Return how many of these files are backups that began between this time (UTC) and now."""
+    first, last = (f"{moment:{_DATED}}" for moment in (since, datetime.now(UTC)))
+    return sum(first < _parse(name)["time"] <= last for name in select(names, keyspace))
 
 
 def _parse(name: str) -> dict[str, str]:

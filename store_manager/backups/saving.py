@@ -14,7 +14,7 @@ from store_manager.backups.errors import BackupFailed, StorageFailed
 from store_manager.errors import SettingError
 from store_manager.schema import own_tables
 from store_manager.schema.tables import declared_tables
-from store_manager.services.common import clocks
+from store_manager.services.common import clocks, restores
 from store_manager.services.till_records import seals
 from store_manager.services.upkeep import backup_records
 
@@ -130,14 +130,25 @@ def _list_existing(target: Target, keyspace: str) -> list[str]:
             raise BackupFailed(f"{path} is neither a regular file nor a folder")
         return [target.name] if path.exists() else []
     existing = generations.select(target.place.list_names(), keyspace)
-    # A new machine with the old settings would bury the lost shop's backups under those of its sample products.
-    is_thinned = target.retention is not None and target.retention.thins
-    if existing and is_thinned and target.is_recorded and backup_records.find_age_s() is None:
-        raise BackupFailed(
-            f"{target.place} has backups of another store, because this one has never made any. Restore the newest "
-            f"one, or choose another folder. If they can go, run `store-manager backup {target.place}` once"
-        )
+    if existing and target.retention and target.retention.thins and target.is_recorded:
+        _require_own(target.place, keyspace, existing)
     return existing
+
+
+def _require_own(place: places.Place, keyspace: str, existing: list[str]) -> None:
+    """Keep a new store with the old settings, or a shop that was left behind by a move, from burying real backups."""
+    last = backup_records.find_time()
+    if last is None:
+        reason = "this one has never made any"
+    # One may be this store's own, if it died before it recorded that backup.
+    elif generations.count_since(existing, keyspace, max(last, restores.find_time() or last)) > 1:
+        reason = "they are newer than the last of this one"
+    else:
+        return
+    raise BackupFailed(
+        f"{place} has backups of another store, because {reason}. Restore the newest one, or choose another folder. "
+        f"If they can go, run `store-manager backup {place}` once"
+    )
 
 
 @contextmanager

@@ -26,7 +26,7 @@ from store_manager.models.till_records import (
     UploadedRecord,
 )
 from store_manager.services.common import leases, upgrades
-from store_manager.services.shop import shop
+from store_manager.services.shop import currencies, shop
 from store_manager.services.till_records import lost_cards, lost_orders, lost_postings, uploads
 from store_manager.services.till_records.records import Record
 
@@ -71,7 +71,7 @@ class Report:
 def apply() -> None:
     """Apply waiting records for as long as the request has time.
 
-    Raises `UpgradeUnfinished`, and `Conflict` while a till is awaited.
+    Raises `UpgradeUnfinished`, and `Conflict` while a till is awaited or the currency has to be chosen again.
     """
     restored_at = uploads.require_restored()
     upgrades.require_finished("Applying the records of tills")
@@ -98,9 +98,10 @@ def _apply_one(restored_at: datetime, position: str) -> None:
         till_records.write(restored_at, position, outcome=UNREADABLE)
         return
     # The mark is read second: whoever wrote the booking has written the mark before.
-    if _is_present(record) and not ((row := till_records.find(restored_at, position)) and row.is_begun):
+    if uploads.is_present(record) and not ((row := till_records.find(restored_at, position)) and row.is_begun):
         till_records.write(restored_at, position, outcome=PRESENT)
         return
+    _require_chosen_currency(record)
     till_records.write(restored_at, position, is_begun=True)
     try:
         till_records.write(restored_at, position, outcome=BOOKED, remarks=_bring_back(record, restored_at))
@@ -112,14 +113,11 @@ def _apply_one(restored_at: datetime, position: str) -> None:
         till_records.write(restored_at, position, outcome=REFUSED, reason=error.message)
 
 
-def _is_present(record: Record) -> bool:
-    if record.order:
-        return lost_orders.is_present(record.order)
-    if record.card:
-        return lost_cards.is_present(record.card, record.operation)
-    if record.closed:
-        return lost_postings.has_closing(record.closed)
-    return lost_postings.has_movement(record.postings[0])
+def _require_chosen_currency(record: Record) -> None:
+    """Stop while the owner can still choose the currency of a record. The backup may be older than that choice."""
+    state = currencies.read() if record.order and not currencies.is_fixed() else None
+    if record.order and state and state.stage != currencies.FIXED and state.currency != record.order.head.currency:
+        raise Conflict(f"The tills have sold in {record.order.head.currency}. Choose that currency, and apply again.")
 
 
 def _bring_back(record: Record, restored_at: datetime) -> set[str]:

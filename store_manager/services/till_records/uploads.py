@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import hashlib
+from datetime import datetime
 from functools import partial
 from typing import TYPE_CHECKING, Any, NamedTuple
 
@@ -15,12 +16,11 @@ from store_manager.services.access import callers
 from store_manager.services.common import clocks, parallel, restores, upgrades
 from store_manager.services.money import bookings
 from store_manager.services.shop import shop
-from store_manager.services.till_records import lost_postings
+from store_manager.services.till_records import lost_cards, lost_orders, lost_postings
 from store_manager.services.till_records.records import Record
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
-    from datetime import datetime
 
 PARALLEL_WRITES = 8
 
@@ -59,8 +59,12 @@ def upload(texts: Sequence[str], till: str | None = None) -> Upload:
     restored_at = require_restored()
     shop.current(till=till)
     opened = {text: Record.unseal(text) for text in texts}
-    # What was booked after the restore is not lost.
-    lost = {text: record for text, record in opened.items() if record and record.at < restored_at}
+    moved_at = _find_end_of_move(restored_at)
+    lost = {
+        text: record
+        for text, record in opened.items()
+        if record and (record.at < restored_at or (record.at < moved_at and not is_present(record)))
+    }
     unreadable = [text for text, record in opened.items() if record is None]
     rows = [{"position": one.position, "sealed": text, **_describe(one)} for text, one in lost.items()]
     rows += [{"position": hashlib.sha256(text.encode()).hexdigest(), "outcome": UNREADABLE} for text in unreadable]
@@ -72,6 +76,27 @@ def upload(texts: Sequence[str], till: str | None = None) -> Upload:
     if till and not (known and known.uploaded_at):
         till_records.write_till(restored_at, till, uploaded_at=clocks.now(), uploaded_by=callers.caller_name())
     return Upload(len(opened) - len(unreadable), len(unreadable))
+
+
+def _find_end_of_move(restored_at: datetime) -> datetime:
+    """Return when the last till reached this store. Until then, the old store may have sold, as in a planned move.
+
+    What this store lacks of a later time is from a trial copy, which has the same key.
+    """
+    rows = till_records.find_tills(restored_at)
+    times = {till: row.uploaded_at or row.waived_at for till, row in rows.items()}
+    return max((times.get(one.till) or datetime.max for one in shop.current().tills), default=datetime.max)  # noqa: DTZ901
+
+
+def is_present(record: Record) -> bool:
+    """Tell whether the store has the booking of a record."""
+    if record.order:
+        return lost_orders.is_present(record.order)
+    if record.card:
+        return lost_cards.is_present(record.card, record.operation)
+    if record.closed:
+        return lost_postings.has_closing(record.closed)
+    return lost_postings.has_movement(record.postings[0])
 
 
 def waive(till: str) -> None:

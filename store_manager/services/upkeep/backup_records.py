@@ -32,10 +32,16 @@ def find_file_and_failure() -> tuple[str | None, str | None]:
     return facts.find(LAST_FILE) or None, facts.find(FAILURE) or None
 
 
+def find_time() -> datetime | None:
+    """Return when the last good backup began (naive UTC), or None if there was none."""
+    began = facts.find(LAST_BACKUP)
+    return datetime.fromisoformat(began) if began else None
+
+
 def find_age_s() -> float | None:
     """Return the seconds since the last good backup began, or None if there was none."""
-    began = facts.find(LAST_BACKUP)
-    return max((clocks.now() - datetime.fromisoformat(began)).total_seconds(), 0) if began else None
+    began_at = find_time()
+    return max((clocks.now() - began_at).total_seconds(), 0) if began_at else None
 
 
 def describe_overdue(age_s: float | None, alarm_hours: int) -> str | None:

@@ -64,6 +64,19 @@ def test_a_schedule_reports_its_failure_and_then_makes_a_backup_that_age_decrypt
     assert files.verify(tmp_path / "plain").rows == saved.manifest.rows > 0
 
 
+def test_a_shop_that_was_left_behind_does_not_bury_the_backups_of_the_one_that_moved(keyed, tmp_path):
+    schedule = Schedule(keyed, own_backups.find_target(replace(keyed, backup_to=str(tmp_path))), timedelta(hours=1))
+    newer = {tmp_path / f"{keyed.cassandra_keyspace}-2020-01-0{day}T000000Z.backup" for day in (2, 3)}
+    for path in newer:
+        path.touch()
+    facts.record(backup_records.LAST_BACKUP, "2020-01-01")
+    with pytest.raises(BackupFailed, match="backups of another store"):
+        schedule.save_if_due(quiet)
+    assert set(tmp_path.iterdir()) == newer
+    facts.record(backup_records.LAST_BACKUP, "2020-01-02")  # the store died before it recorded its last backup
+    assert schedule.save_if_due(quiet)
+
+
 def test_run_backs_up_only_before_an_upgrade(keyed, tmp_path, monkeypatch):
     monkeypatch.setenv("LAB_HOME", str(tmp_path))
     own_backups.save_before_upgrade(keyed)

@@ -10,13 +10,17 @@ from structlog.testing import capture_logs
 
 from store_manager.app import create_app
 from store_manager.backups import saving
-from store_manager.dao import orders
+from store_manager.dao import facts, orders
 from store_manager.errors import DatabaseUnavailable
+from store_manager.models.orders import Order
+from store_manager.services.common import clocks, restores
 from store_manager.services.money import journal, shifts
-from store_manager.services.shop import presets, shop
-from store_manager.services.till_records import lost_cards, seals
+from store_manager.services.shop import locations, presets, shop
+from store_manager.services.till_records import lost_cards, seals, uploads
+from store_manager.services.till_records.records import Record
 from tests.support import audits, backups, shops
 from tests.support.keyspaces import own_keyspace, used
+from tests.support.locations import NORTH, add_till
 from tests.support.tills import Counter, pick
 from tests.support.upgrades import unfinished_upgrade
 
@@ -84,6 +88,18 @@ def work_a_day(front, side, early):
     return code, early.card["code"]
 
 
+def open_a_branch(app):
+    """Work at a location, at a till and with products that the backup lacks."""
+    locations.create({"location": NORTH, "name": "North"})
+    till = Till(app, add_till(NORTH))
+    returned = [{"product_id": str(shops.new_product(1).product_id), "quantity": 1}]
+    till.post(f"/stocks/{till.product_id}/adjustments?location={NORTH}", {"delta": 20, "reason": "RECEIVED"})
+    till.sale = till.sell(3)
+    till.take_back(till.sale)
+    till.post("/returns", {"items": returned, "method": "CARD", "till": till.till})
+    return till
+
+
 def quiet(*_):
     """Ignore the progress."""
 
@@ -125,11 +141,16 @@ def story(database, settings, cassandra, tmp_path_factory):
         sly.take_back(changed)
         sly.sell(), sly.sell()
         sly.records[-2] = sly.records[-2][:40] + sly.records[-2][41:] + "A"
+        seen.late, restored_at = open_a_branch(app), clocks.now()
+        seen.late.sell()  # a move to another machine: the old store still sells after the restore
     with own_keyspace(database, settings, kept=cassandra.temporary) as own, used(own):
         backups.run(own, "restore", path, "--yes")
         for till in tills:
             till.app = app
+        facts.record(restores.RESTORED, restored_at.isoformat())
+        uploads.await_tills()
         sly.take_back(changed, 2)
+        front.post("/restore/uploads", {"records": seen.late.records})
         seen.uploads = [till.upload() for till in (*tills, front)]
         seen.meanwhile = busy.sell(1, {"gift_card": seen.spent_twice}), busy.sell()
         seen.too_early = front.post("/restore/applications", status=409)
@@ -213,6 +234,29 @@ def test_a_sale_comes_back_without_its_product_and_its_customer(story):
         {"PRODUCT_UNKNOWN", "CUSTOMER_UNKNOWN", "STOCK_FOUND"},
     )
     assert story.busy.get(f"/orders/{story.of_newcomer['order_id']}/receipt")["total"] == "11.50"
+
+
+def test_a_branch_that_the_backup_lacks_comes_back_with_what_the_old_store_sold_after_the_restore(story):
+    late = story.late
+    assert late.numbers(1) == [1, 2, 3, 4]
+    assert late.get(f"/orders/{late.sale['order_id']}/receipt")["total"] == late.sale["total"]
+
+
+def test_what_a_copy_of_the_store_books_later_does_not_come_back(story):
+    forged = replace(Record.unseal(story.front.records[0]), at=clocks.now())
+    forged.postings[0].position = str(uuid4())
+    story.front.post("/restore/uploads", {"records": [forged.seal()]})
+    assert story.front.get("/restore/report")["waiting"] == 0
+
+
+def test_a_sale_in_another_currency_does_not_mix_with_the_books(story):
+    record, order_id = Record.unseal(story.side.records[0]), uuid4()
+    in_euros = Order(tuple(row.replace(order_id=order_id, currency="EUR") for row in record.order.lines))
+    story.side.post("/restore/uploads", {"records": [replace(record, order=in_euros).seal()]})
+    story.side.post("/restore/applications")
+    (refused,) = (one for one in story.side.get("/restore/report")["records"] if one["outcome"] == "REFUSED")
+    assert "EUR" in refused["reason"]
+    story.side.get(f"/orders/{order_id}", status=404)
 
 
 def test_the_report_shows_what_is_altered_missing_or_contradicted(story):
