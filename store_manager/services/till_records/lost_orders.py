@@ -50,7 +50,6 @@ def bring_back(lost: Order, record: Record, restored_at: datetime) -> set[str]:
     """Write an order and apply its effects. Idempotent. Return the remarks. Raises `OrderChanged`, `Conflict`."""
     if lost.head.currency != currencies.current():
         raise Conflict(f"It is in {lost.head.currency}, but the prices of this store are in {currencies.current()}.")
-    currencies.fix(lost.head.currency)
     order = _write(lost, restored_at)
     head = order.head
     order_listings.SOURCE.add(order, others=changes.additions_of_placing(order))
