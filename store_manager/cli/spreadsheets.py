@@ -281,12 +281,13 @@ class _Importer:
         return bool(self._sheet.refused or self._sheet.incomplete or self._refusals or self._counts[UNKNOWN])
 
     def preview(self) -> None:
-        """Show what would become of each row. What was sent before is not looked at again."""
+        """Show what would become of each row. Of those that were sent before, only the refused ones are shown."""
         with _progress("Comparing with the store", self._sheet.accepted) as advance:
             for piece, lines in imports.split(self._sheet):
-                found = [] if piece in self._plan.begun else self._send(piece, self._read(lines), preview=True).lines
-                for done in found:
-                    self._note(lines[done.number], done, {CREATED, CHANGED, REFUSED})
+                numbers = [number for number in range(len(lines)) if self._plan.is_open(piece, number)]
+                found = self._send(piece, self._read(lines), preview=True).lines if numbers else []
+                for number in numbers:
+                    self._note(lines[number], found[number], {CREATED, CHANGED, REFUSED})
                 self._seen.add([done.before for done in found])
                 advance(len(lines))
         if begun := self._sheet.accepted - self._counts.total():

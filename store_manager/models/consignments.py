@@ -39,6 +39,9 @@ DISPATCH, ARRIVAL, RECALL, RETURN, CLOSING = "DISPATCH", "ARRIVAL", "RECALL", "R
 
 OUTFLOWS = (DISPATCH, RETURN)
 
+UNDONE, WITHDRAWN = "undone", "withdrawn"
+"""How the key of a step ends that undoes an import: it takes back units, or the whole order."""
+
 CONSIGNING = "consigning"
 """The scope of the intents of consignments."""
 
@@ -216,8 +219,9 @@ class Consignment:
         """The lines by product, in their order."""
         items: dict[tuple[UUID, str], list[ConsignmentRow]] = {}
         for step in self.steps:
+            action = UNDONE if (step.row.step_key or "").endswith((UNDONE, WITHDRAWN)) else step.row.action
             for item in step.items:
-                items.setdefault((item.product_id, step.row.action), []).append(item)
+                items.setdefault((item.product_id, action), []).append(item)
         return {row.product_id: self._sum_line(row, items) for row in self.rows if row.step == 0 and row.line}
 
     @property
@@ -243,5 +247,6 @@ class Consignment:
         if self.head.source:
             outstanding = sent.less(arrived).less(lost)
         else:
-            outstanding = Goods(max(row.quantity - arrived.units, 0) if self.head.status == SENT else 0, None)
-        return Line(row, sent, arrived, total(RECALL), lost, total(RETURN), outstanding)
+            missing = row.quantity - arrived.units + total(UNDONE).units
+            outstanding = Goods(max(missing, 0) if self.head.status == SENT else 0, None)
+        return Line(row, sent, arrived, total(RECALL), lost, total(RETURN, UNDONE), outstanding)

@@ -13,8 +13,9 @@ from itertools import islice
 from typing import TYPE_CHECKING
 
 from store_manager.errors import ReferenceTaken, RequestInvalid
-from store_manager.models.batches import ADJUSTMENTS, ARRIVALS, MAX_LINES
+from store_manager.models.batches import ADJUSTMENTS, ARRIVALS, MAX_LINES, REFUSED
 from store_manager.services.batches import column_choices, purchase_lines, runs
+from store_manager.services.batches.previews import COMPARED_KINDS
 from store_manager.services.catalogue import products
 from store_manager.services.common import clocks, upgrades
 from store_manager.services.common.texts import identity_of
@@ -45,10 +46,16 @@ class Plan:
     begun: frozenset[int]
     can_undo: bool
     """Whether batches with this reference stand."""
+    retried: frozenset[int]
+    """The lines of begun pieces that are tried again and need a new preview, counted from 0 through the file."""
 
     def key_of(self, piece: int) -> str:
         """Return the idempotency key of a piece."""
         return f"{self.key}-{piece}"
+
+    def is_open(self, piece: int, number: int) -> bool:
+        """Tell whether a line of a piece is yet to be decided, so that a preview shows it."""
+        return piece not in self.begun or piece * MAX_LINES + number in self.retried
 
 
 def target_of(settings: Settings, check: Check) -> Target:
@@ -136,7 +143,14 @@ def plan(sheet: Sheet, reference: str) -> Plan:
     begun = [head for head in heads if head.batch_id in standing and head.batch_id in ids]
     if begun:  # a key accepts only the same request again, so the reference keeps its first spelling
         reference = begun[0].reference
-    return Plan(reference, key, frozenset(ids[head.batch_id] for head in begun), bool(standing))
+    retried = frozenset(
+        ids[head.batch_id] * MAX_LINES + line.number
+        for head in begun
+        if head.kind in COMPARED_KINDS
+        for line in runs.get(head.batch_id).lines
+        if line.outcome == REFUSED
+    )
+    return Plan(reference, key, frozenset(ids[head.batch_id] for head in begun), bool(standing), retried)
 
 
 def find_batches(reference: str) -> Iterator[BatchLine]:

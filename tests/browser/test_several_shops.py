@@ -82,7 +82,7 @@ def test_errand_15_an_owner_opens_a_second_shop_and_stocks_it(page, site):
         page.click("Shop settings")
         page.click("Edit Rive Nord")
         page.click("Close this location")
-        page.see("Close Rive Nord?")
+        page.see("Close Rive Nord?", "It still has stock.")
         page.click("Close this location")
         page.see("Closed")
         assert site.get("/locations/rive-nord")["closed"]

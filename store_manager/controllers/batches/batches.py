@@ -10,7 +10,7 @@ from flask_restx import fields as restx
 from store_manager.controllers.catalogue.product_fields import DETAILS, ByLocationField
 from store_manager.controllers.orders.order_inputs import items_field
 from store_manager.controllers.shop.location_fields import LocationField
-from store_manager.controllers.stock.stocks import UNIT_COST
+from store_manager.controllers.stock.stocks import UNIT_COST, require_cost_allowed
 from store_manager.errors import BatchNotFound, FieldError, RequestInvalid, StoreError, UpgradeUnfinished
 from store_manager.http import problems
 from store_manager.http.access import require_exemption_allowed, require_operation
@@ -72,6 +72,7 @@ from store_manager.services.batches.balance_lines import CREDIT, has_balances
 from store_manager.services.batches.previews import EXPECTED, HIDDEN
 from store_manager.services.batches.stock_lines import OTHER_STOCKS
 from store_manager.services.catalogue import products
+from store_manager.services.common.pages import Page
 from store_manager.services.money.opening_balances import MAX_CODE_LENGTH
 
 if TYPE_CHECKING:
@@ -445,6 +446,8 @@ class AdjustmentBatches(StoreResource):
         Each line names its product by `product_id`, `sku` or `barcode`. The movements have the `reference` and `note`
         of the batch, unless the line has a note of its own.
         """
+        for line in body["lines"]:
+            require_cost_allowed(line)
         return run_batch(ADJUSTMENTS, body, query, key)
 
 
@@ -523,9 +526,10 @@ class Batches(StoreResource):
     def get(self, query: dict[str, Any]) -> Response:
         """List batches without their lines, newest first: all, or those with a reference.
 
-        They are kept for 400 days.
+        They are kept for 400 days. A caller who is limited to locations gets only theirs, so a page may be short.
         """
-        return answer(BATCH_PAGE, runs.find_page(**query))
+        page = runs.find_page(**query)
+        return answer(BATCH_PAGE, Page([head for head in page.items if runs.is_readable(head.batch_id)], page.next))
 
 
 @ns.route("/<batch_id>")

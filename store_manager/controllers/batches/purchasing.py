@@ -103,6 +103,7 @@ ARRIVAL_BATCH = input_of(
         **_FREIGHT,
         "allow_more": FlagField(description="True to accept more units than were ordered", example=False),
         **shared.items_field(_item_of("DeliveredItem", "Units that have arrived", {}), "The delivery"),
+        **EXPECTED_FIELD,
     },
     example={"number": "7KQ4-M2XD", "items": [{"sku": "MOUSE-7", "quantity": 24}]},
 )

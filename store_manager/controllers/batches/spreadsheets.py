@@ -134,6 +134,11 @@ SPREADSHEET = Representation(
         "begun": restx.List(
             WholeField(example=0), required=True, description="The batches that were sent before, and count only once"
         ),
+        "retried": restx.List(
+            WholeField(example=0),
+            required=True,
+            description="The positions in `lines` that those batches have refused. Preview them again, for `expected`",
+        ),
         "encoding": _named("The encoding of a CSV file", "utf-8", nullable=True),
         "columns": restx.List(restx.Nested(_COLUMN.model), required=True, description="The columns with a name"),
         "lines": restx.List(restx.Nested(_ROW.model), required=True, description="The rows to import"),
@@ -231,6 +236,7 @@ def _show(sheet: Sheet, plan: Plan) -> dict[str, Any]:
         "reference": plan.reference,
         "key": plan.key,
         "begun": sorted(plan.begun),
+        "retried": sorted(plan.retried),
         "can_undo": plan.can_undo,
         "encoding": sheet.encoding,
         "program": sheet.layout.program.name or None,

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 from flask_restx import fields as restx
@@ -26,12 +27,13 @@ from store_manager.models.handovers import GIVEN_UP, RETURNED
 from store_manager.models.order_money import CORRECTION, PAYMENT, REFUND
 from store_manager.models.orders import STATUSES
 from store_manager.services.orders.offline import Difference
+from store_manager.services.shop import locations
 
 if TYPE_CHECKING:
     from collections.abc import Mapping
     from decimal import Decimal
 
-    from store_manager.models.orders import Order
+    from store_manager.models.orders import Order, OrderLine
 
 NUMBER = "1Y7T-TPYS"
 
@@ -55,6 +57,13 @@ def _list_order_taxes(order: Order) -> list[_Tax]:
 
 def _list_of(item: Representation, description: str, attribute: Any = None) -> restx.List:
     return restx.List(restx.Nested(item.model), attribute=attribute, required=True, description=description)
+
+
+def _list_lines(order: Order) -> list[OrderLine]:
+    """Return the lines of an order. Staff who work elsewhere see them without their costs."""
+    if locations.is_allowed(order.location):
+        return order.present_lines
+    return [line._replace(pricing=replace(line.pricing, cost=None)) for line in order.present_lines]
 
 
 MEASURE = shown_details("unit", "price_per", under="pricing.measure")
@@ -249,7 +258,7 @@ ORDER = Representation(
     "Order",
     {
         **ORDER_SUMMARY.model,
-        "lines": _list_of(ORDER_LINE, "The ordered products", "present_lines"),
+        "lines": _list_of(ORDER_LINE, "The ordered products", _list_lines),
         "returns": _list_of(ORDER_RETURN, "The returns and cancelled units, oldest first"),
         **PRICES,
         "paid": MoneyField(description="The sum of the payments", required=True),

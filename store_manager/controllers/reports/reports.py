@@ -255,7 +255,7 @@ class LocationsReport(StoreResource):
         Each location counts the days of its own time zone. The last entry is the total of the others. A caller who is
         limited to locations gets only those.
         """
-        days = days_at(ALL, query)
+        days = days_at(ALL, query | {"end": query["end"] or comparisons.find_latest_day(store().timezone)})
         return answer_report(COMPARISON, days, comparisons.compare(days, store().timezone, store().currency))
 
 

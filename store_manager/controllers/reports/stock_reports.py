@@ -49,7 +49,7 @@ _STOCK = {
     **shown_fields(Product, only=("product_id", "sku", "name", "category", "unit"), under="product"),
     "location": LocationField("The location of the stock", required=True),
 }
-_ESTIMATED = "True if a value was not recorded: the product's present `cost` stands in, or the value is null"
+_ESTIMATED = "True if a value was not recorded: the product's `cost` or `purchase_cost` stands in, if it has one"
 
 
 def _valued(units: str, value: str, source: str, description: str) -> Fields:
@@ -57,6 +57,10 @@ def _valued(units: str, value: str, source: str, description: str) -> Fields:
         units: WholeField(attribute=f"{source}.units", description=description, example=3, required=True),
         value: CostField(attribute=f"{source}.value", description="Their value, if it is known", **OPTIONAL),
     }
+
+
+def _cost(description: str) -> CostField:
+    return CostField(description=description, **OPTIONAL)
 
 
 CATEGORY_VALUE = Representation(
@@ -75,23 +79,25 @@ CATEGORY_VALUE = Representation(
             example=0,
             required=True,
         ),
-        "at_cost": amount("The value of the units on hand; where it is unknown, at the product's present `cost`"),
+        "at_cost": _cost(
+            "The value of the units on hand; where it is unknown, at the product's `cost` or `purchase_cost`"
+        ),
         "at_price": amount("The units on hand at their present regular price"),
-        "in_transit": amount("The value of the units that have left in a transfer and not arrived"),
+        "in_transit": _cost("The value of the units that have left in a transfer and not arrived"),
     },
 )
 STOCK_VALUE = Representation(
     "StockValue",
     {
         "categories": list_of(CATEGORY_VALUE, "In alphabetical order"),
-        "total_at_cost": amount("The sum of `at_cost`"),
+        "total_at_cost": _cost("The sum of `at_cost`"),
         "currency": SALES_BY_DAY.model["currency"],
         "complete": FlagField(
             attribute=lambda value: value.next is None,
             description="False if more products remain; request them with `next`",
             required=True,
         ),
-        "total_in_transit": amount("The sum of `in_transit`"),
+        "total_in_transit": _cost("The sum of `in_transit`"),
         NEXT: TextField(description="The `cursor` for the remaining products; add their values to these", **OPTIONAL),
     },
     rows=("categories",),

@@ -20,7 +20,8 @@ from store_manager.errors import (
     StockShort,
     UpgradeUnfinished,
 )
-from store_manager.http.fields import COST_IS_SHOWN, FlagField, IdField, UnitCostField, WholeField
+from store_manager.http.access import require_operation
+from store_manager.http.fields import COST_IS_SHOWN, SEES_COST, FlagField, IdField, UnitCostField, WholeField
 from store_manager.http.operations import (
     READS_STOCK,
     Answer,
@@ -70,7 +71,7 @@ _COUNT = {"quantity": given_field(Stock.column("on_hand"), minimum=0, maximum=MA
 _PER = "without taxes, for as many units as the product's price"
 UNIT_COST = {
     "unit_cost": UnitCostField(
-        description=f"What the added units cost, {_PER}. By default they come at the average cost",
+        description=f"What the added units cost, {_PER}; needs `{SEES_COST}`. By default, the average cost",
         example="12.50",
         nullable=True,
         limits=RARELY_SET,
@@ -152,6 +153,12 @@ def _product_of_the_path() -> Iterator[None]:
         yield
     except ReferenceInvalid as error:
         raise ProductNotFound(error.message) from error
+
+
+def require_cost_allowed(adjustment: dict[str, Any]) -> None:
+    """Raise `OperationNotAllowed` if a caller who does not see costs gives one."""
+    if adjustment.get("unit_cost") is not None:
+        require_operation(SEES_COST)
 
 
 @contextmanager
@@ -325,6 +332,7 @@ class Adjustments(StoreResource):
         An adjustment that would leave fewer units than open orders have reserved is refused.
         """
         location = locations.resolve_allowed(query["location"])
+        require_cost_allowed(body)
         with _product_of_the_path():
             movement = balances.adjust(product_id, body, version, key, location)
         return answer(MOVEMENT, movement, status=201)

@@ -12,7 +12,7 @@ from decimal import Decimal
 from typing import TYPE_CHECKING, Any
 
 from store_manager.errors import VersionStale
-from store_manager.models.batches import CUSTOMERS, PRICES, PRODUCTS, SUPPLIERS
+from store_manager.models.batches import ARRIVALS, CUSTOMERS, PRICES, PRODUCTS, SUPPLIERS
 
 if TYPE_CHECKING:
     from store_manager.services.batches.lines import Line
@@ -20,7 +20,7 @@ if TYPE_CHECKING:
 EXPECTED = "expected"
 """The field of a line that has what its preview saw: values by name, or None if the preview found nothing."""
 
-COMPARED_KINDS = (PRODUCTS, PRICES, CUSTOMERS, SUPPLIERS)
+COMPARED_KINDS = (PRODUCTS, PRICES, CUSTOMERS, SUPPLIERS, ARRIVALS)
 """The batches whose lines take that field."""
 
 HIDDEN = object()

@@ -31,10 +31,21 @@ from store_manager.errors import (
     field_error,
 )
 from store_manager.models.batches import CHANGED, CREATED, MAX_LINES, UNCHANGED
-from store_manager.models.consignments import ARRIVAL, CLOSED, CLOSING, DRAFT, PURCHASE_ORDER, SENT, VOID
+from store_manager.models.consignments import (
+    ARRIVAL,
+    CLOSED,
+    CLOSING,
+    DRAFT,
+    PURCHASE_ORDER,
+    SENT,
+    UNDONE,
+    VOID,
+    WITHDRAWN,
+)
 from store_manager.models.orders import number_of
 from store_manager.money import ZERO, round_to_step
 from store_manager.services.batches.lines import Batch, Kind, Line, fit_note, refuse_repeated
+from store_manager.services.batches.resources import refuse_overtaken
 from store_manager.services.catalogue import products, suppliers
 from store_manager.services.common import texts, upgrades
 from store_manager.services.common.idempotency_keys import IdempotencyKey, derive_id
@@ -53,9 +64,6 @@ if TYPE_CHECKING:
 
 COST_STEP = Decimal("0.0001")
 
-_UNDONE, _WITHDRAWN = "undone", "withdrawn"
-"""How the key of an undo's step ends: it takes back units, or the whole order."""
-
 
 def find_order(number: str) -> Consignment | None:
     """Return the purchase order that has this number, or was imported under it, if the caller may see it."""
@@ -72,7 +80,7 @@ def _find_imported(numbers: Iterable[str]) -> dict[str, tuple[UUID, Consignment 
     while waiting:
         stored = consignments.find_many(set(waiting.values()))
         found |= {number: (key, stored.get(key)) for number, key in waiting.items()}
-        ended = {key for key, one in stored.items() if one.head.status == VOID or _steps_with(one, _WITHDRAWN)}
+        ended = {key for key, one in stored.items() if one.head.status == VOID or _steps_with(one, WITHDRAWN)}
         waiting = {number: uuid5(key, "again") for number, key in waiting.items() if key in ended}
     return found
 
@@ -90,7 +98,7 @@ class _OrderKind(Kind):
         if (found := consignments.find(line.planned_id, serial=True)) is None or found.head.status == VOID:
             return UNCHANGED
         mark, is_new = _mark_of(batch, line), line.before is None
-        undo_mark = f"{mark} {_WITHDRAWN if is_new else _UNDONE}"
+        undo_mark = f"{mark} {WITHDRAWN if is_new else UNDONE}"
 
         def step(order: Consignment) -> Consignment | None:
             key, version, note = _key_with(undo_mark), order.head.version, fit_note(f"Taken back: {batch.describe()}")
@@ -258,6 +266,7 @@ class ArrivalKind(_OrderKind):
                     _plan_arrival(line)
             except (Conflict, ReferenceInvalid, RequestInvalid) as error:
                 line.note_error(error)
+        refuse_overtaken(lines)
         refuse_repeated(lines, lambda line: [line.planned_id])
 
     def do(self, batch: Batch, line: Line) -> str:
@@ -392,7 +401,7 @@ def _sum_values(steps: Iterable[Step]) -> defaultdict[UUID, Decimal]:
 def _count_arrived(order: Consignment) -> Counter[UUID]:
     """Return the units that have arrived, without those that an undo has taken back."""
     arrivals = [step for step in order.steps if step.row.action == ARRIVAL]
-    return _count(arrivals) - _count(_steps_with(order, (_UNDONE, _WITHDRAWN)))
+    return _count(arrivals) - _count(_steps_with(order, (UNDONE, WITHDRAWN)))
 
 
 def _was_closed(order: Consignment) -> bool:

@@ -43,7 +43,7 @@ from store_manager.models.batches import (
     BatchLine,
 )
 from store_manager.models.changes import KEPT_DAYS
-from store_manager.models.locations import MAIN
+from store_manager.models.locations import ALL, MAIN
 from store_manager.money import round_amount
 from store_manager.services.access import callers
 from store_manager.services.batches import categories, records, steps
@@ -64,7 +64,7 @@ from store_manager.services.shop import locations
 if TYPE_CHECKING:
     from decimal import Decimal
 
-__all__ = ["Batch", "Line", "Problem", "find_page", "get", "key_of", "reprice", "run", "undo"]
+__all__ = ["Batch", "Line", "Problem", "find_page", "get", "is_readable", "key_of", "reprice", "run", "undo"]
 
 LEASE_S = 30.0
 """How long one call works on a batch at most; a request may have less time."""
@@ -94,7 +94,7 @@ def run(
     One that is `refused` changed nothing, and its `problem` says why. One that is `unknown` may have been done, or was
     not reached in time: the same call with the same key finishes it. With `preview` nothing is changed, and the
     outcomes are what would come now. `currency` is that of the store, which new products need. A line of a
-    product, a price or a customer may have the `before` of its preview as `expected` (`previews`).
+    kind that `previews` names may have the `before` of its preview as `expected`.
 
     Raises `RequestInvalid` for an unknown or closed location, `OperationNotAllowed` for one where the caller may not
     work, and `DatabaseUnavailable` if nothing was begun; with a key also `KeyReused` and `KeyInUse`.
@@ -213,11 +213,30 @@ def _refuse_problems(lines: list[Line]) -> None:
 
 
 def get(batch_id: UUID) -> Batch:
-    """Return a batch with its lines. Raises `BatchNotFound`."""
+    """Return a batch with its lines. Raises `BatchNotFound`, and `OperationNotAllowed` as `run`."""
     recorded = rows.find(batch_id)
     if not recorded:
         raise _not_found_error(batch_id)
-    return records.read(recorded)
+    return _read_allowed(recorded)
+
+
+def is_readable(batch_id: UUID) -> bool:
+    """Tell whether the caller may work at all locations of a batch."""
+    if locations.is_allowed(ALL):
+        return True
+    recorded = rows.find(batch_id)
+    return bool(recorded) and all(map(locations.is_allowed, _locations_of(records.read(recorded))))
+
+
+def _read_allowed(recorded: list[BatchLine]) -> Batch:
+    batch = records.read(recorded)
+    for location in _locations_of(batch):
+        locations.require_allowed(location)
+    return batch
+
+
+def _locations_of(batch: Batch) -> set[str]:
+    return {code for line in batch.lines for code in KINDS[batch.head.kind].locations_of(line)}
 
 
 def _not_found_error(batch_id: UUID) -> BatchNotFound:
@@ -258,15 +277,13 @@ def undo(batch_id: UUID) -> Batch:
         recorded = rows.find(batch_id, serial=True)
         if not recorded:
             raise _not_found_error(batch_id)
-        batch = records.read(recorded)
+        batch = _read_allowed(recorded)
         head, kind = batch.head, KINDS[batch.head.kind]
         todo = [
             line
             for line in batch.lines
             if line.outcome in (CREATED, CHANGED, UNKNOWN) and line.taken_back in (None, REFUSED, UNKNOWN)
         ]
-        for location in {code for line in batch.lines for code in kind.locations_of(line)}:
-            locations.require_allowed(location)
         if head.taken_back_at and not todo:
             return batch
         if head.taken_back_at is None:

@@ -18,6 +18,8 @@ if TYPE_CHECKING:
 
     from store_manager.models.products import Product
 
+_SALE = ("sale_price", "sale_from", "sale_until")
+
 _CLEARED_WITH = {
     "sale_price": ("sale_from", "sale_until"),
     "family": ("options",),
@@ -45,6 +47,9 @@ def check(product: Product, before: Product | None = None) -> None:
     for name in BY_LOCATION:
         own, former = getattr(product, name) or {}, getattr(before, name, None) or {}
         for location in {code for code, _ in own.items() ^ former.items()}:
+            locations.require_allowed(location)
+    if before and any(getattr(product, name) != getattr(before, name) for name in _SALE):
+        for location in product.prices or ():  # a sale price also undercuts the own price of a location
             locations.require_allowed(location)
     fixed = [name for name in FIXED if before and getattr(before, name) != getattr(product, name)]
     errors = [FieldError(name, "can't change: retire the product and create another") for name in fixed]

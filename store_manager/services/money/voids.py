@@ -9,9 +9,11 @@ from store_manager.dao import gift_cards as card_rows
 from store_manager.dao import orders
 from store_manager.errors import InsufficientBalance, KeyReused
 from store_manager.models.gift_cards import VOID, CardOperation, GiftCard
+from store_manager.models.locations import MAIN
 from store_manager.money import ZERO
 from store_manager.services.common import upgrades
 from store_manager.services.money import card_bookings, gift_cards
+from store_manager.services.shop import locations
 
 if TYPE_CHECKING:
     from store_manager.services.common.idempotency_keys import IdempotencyKey
@@ -20,8 +22,10 @@ if TYPE_CHECKING:
 def void(card_id: UUID, key: IdempotencyKey | None = None, note: str | None = None) -> GiftCard:
     """Void all that a card has, including what is held, once for each key. Return the card.
 
-    Raises `ApprovalInvalid`, `GiftCardNotFound`, `InsufficientBalance`, `KeyReused`, `UpgradeUnfinished`.
+    Raises `ApprovalInvalid`, `GiftCardNotFound`, `InsufficientBalance`, `KeyReused`, `UpgradeUnfinished`, and
+    `OperationNotAllowed` unless the caller may work at the main location, where it is booked.
     """
+    locations.require_allowed(MAIN)
     upgrades.require_finished("Voiding a card")
     card, operation = gift_cards.get(card_id), f"void {key.resource_id if key else uuid4()}"
     if key and (first := card_rows.find_operation(card_id, operation)):
@@ -48,8 +52,11 @@ def void_unpaid(card_id: UUID, order_id: UUID, note: str | None = None) -> GiftC
     """Void only what an offline sale has loaded without payment. Return the card. Idempotent.
 
     Raises `GiftCardNotFound`, and `InsufficientBalance` if there is no such money, or a review has released it.
+    Raises `OperationNotAllowed` unless the caller may work at the location of the sale.
     """
     card = gift_cards.get(card_id)
+    if sale := orders.find(order_id):
+        locations.require_allowed(sale.location)
     ends = [_void_held(card, load, note) for load in _list_held_loads(card_id) if load.order_id == order_id]
     if not any(one.kind == VOID for one in ends):
         raise InsufficientBalance("The card holds no unpaid money of this sale.", balance=str(card.balance))

@@ -127,8 +127,10 @@ def _choose_location(named: str | None, of_till: str | None, flags: list[Flag]) 
     try:
         location = of_till or locations.resolve(named, allows_closed=True)
         locations.resolve_allowed(location)
-    except (RequestInvalid, OperationNotAllowed):
+    except RequestInvalid:
         flags.append(Flag(Difference.LOCATION, None, location, named or location))
+    except OperationNotAllowed:
+        flags.append(Flag(Difference.LOCATION, None, location, None))
     else:
         if named not in (None, location):
             flags.append(Flag(Difference.LOCATION, None, location, named))

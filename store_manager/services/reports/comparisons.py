@@ -8,13 +8,14 @@ from typing import TYPE_CHECKING
 
 from store_manager.models.locations import ALL
 from store_manager.money import ZERO, round_amount
+from store_manager.services.common import clocks
 from store_manager.services.indexes import sales_sums
 from store_manager.services.indexes.tallies import COSTS, Dimension, to_money
 from store_manager.services.money import journal, summaries
 from store_manager.services.shop import locations, shop
 
 if TYPE_CHECKING:
-    from datetime import tzinfo
+    from datetime import date, tzinfo
     from decimal import Decimal
 
     from store_manager.services.reports.sales import DayRange
@@ -34,6 +35,12 @@ class LocationFigures:
     margin: Decimal
     takings: Decimal
     taxes: Decimal
+
+
+def find_latest_day(store_timezone: tzinfo) -> date:
+    """Return today's date at the location whose day is furthest ahead."""
+    zones = (locations.timezone_of(one.location, store_timezone) for one in shop.current().all_locations)
+    return max(clocks.day_of(clocks.now(), zone) for zone in zones)
 
 
 def compare(days: DayRange, store_timezone: tzinfo, currency: str) -> list[LocationFigures]:

@@ -40,7 +40,7 @@ class Valued(NamedTuple):
 
 
 def sum_valued(product: Product, parts: Iterable[tuple[int, Decimal | None]]) -> Valued:
-    """Add up units with their values. Units of unknown value count at the product's present cost."""
+    """Add up units with their values. Units of unknown value count at the product's cost, else its supplier's."""
     units, unknown, value = 0, 0, ZERO
     for more, worth in parts:
         units += more
@@ -48,7 +48,8 @@ def sum_valued(product: Product, parts: Iterable[tuple[int, Decimal | None]]) ->
         value += worth or ZERO
     if not unknown:
         return Valued(units, value)
-    estimate = values.at_product_cost(product, unknown)
+    costed = product.replace(cost=product.purchase_cost) if product.cost is None else product
+    estimate = values.at_product_cost(costed, unknown)
     return Valued(units, None if estimate is None else value + estimate, is_estimated=True)
 
 
@@ -98,25 +99,26 @@ class Inventory:
 
     def find_page(self, scope: Scope, *, limit: int, cursor: str | None) -> HoldingPage:
         """Return a page of the stocks that had units on hand or in transit."""
-        lines, last = stock_scans.read_lines(scope, self._look_back, after=_read_cursor(cursor)[1], limit=limit)
+        lines, last = stock_scans.read_lines(scope, self.look_back, after=_read_cursor(cursor)[1], limit=limit)
         moment = self.at.isoformat(timespec="milliseconds")
         return HoldingPage(self.at, lines, pages.encode_cursor(f"{moment}/{last.hex}") if last else None)
 
-    def describe(self, stock: Stock, product: Product) -> Holding | None:
+    def _describe(self, stock: Stock, product: Product) -> Holding | None:
         """Return the holding of a stock with this balance, or None if it has no units."""
         on_hand = sum_valued(product, [(stock.on_hand, stock.value)])
         in_transit = sum_valued(product, self._in_transit.get(stock.place, ()))
         has_units = product.tracked and (on_hand.units or in_transit.units)
         return Holding(product, stock.place.location, stock.version, on_hand, in_transit) if has_units else None
 
-    def _look_back(self, stock: Stock, product: Product) -> Holding | None:
-        if stock.updated_at <= self.at:
-            return self.describe(stock, product)
+    def look_back(self, stock: Stock, product: Product) -> Holding | None:
+        """Return what a stock held at the moment, or None if it had no units."""
+        if stock.updated_at is None or stock.updated_at <= self.at:
+            return self._describe(stock, product)
         on_hand, value = stock.on_hand, stock.value or ZERO
         for movement in stock_scans.walk_back(stock):
             if movement.created_at <= self.at:
                 known = None if movement.value_delta is None else value
-                return self.describe(stock.replace(on_hand=on_hand, value=known, version=movement.sequence), product)
+                return self._describe(stock.replace(on_hand=on_hand, value=known, version=movement.sequence), product)
             on_hand -= movement.delta
             value -= movement.value_delta or ZERO
         return None

@@ -6,17 +6,18 @@ from functools import cache
 from typing import TYPE_CHECKING
 
 from store_manager.dao import orders
-from store_manager.models.changes import ORDER, TILL
+from store_manager.models.changes import ORDER, STOCK, TILL
 from store_manager.models.locations import ALL
 from store_manager.services.money import shifts
 from store_manager.services.shop import locations
+from store_manager.services.stock import balances
 
 if TYPE_CHECKING:
     from store_manager.models.changes import Change
 
 
 def select(changes: list[Change]) -> list[Change]:
-    """Return these changes without those of the orders and tills of locations at which the caller may not work."""
+    """Return these changes without those of orders, stocks and tills at locations where the caller may not work."""
     if locations.is_allowed(ALL):
         return changes
     found = orders.find_many({change.key for change in changes if change.kind == ORDER})
@@ -25,6 +26,8 @@ def select(changes: list[Change]) -> list[Change]:
     def is_own(change: Change) -> bool:
         if change.kind == ORDER:
             return change.key in found and locations.is_allowed(found[change.key].location)
+        if change.kind == STOCK:
+            return locations.is_allowed(balances.location_of(change))
         return change.kind != TILL or locations.is_allowed(location_of_till(change.label) or ALL)
 
     return list(filter(is_own, changes))

@@ -88,5 +88,5 @@ def _find_on_sale(inventory: Inventory, scope: Scope, cursor: str | None) -> Pag
     products = {line.product.product_id: line.product for line in page.items}
     stocks = [line.stock for line in page.items]
     stocks += [stock for location in others for stock in balances.find_many(products, location).values()]
-    found = (inventory.describe(stock, products[stock.place.product_id]) for stock in stocks)
+    found = (inventory.look_back(stock, products[stock.place.product_id]) for stock in stocks)
     return Page([one for one in found if one is not None], page.next)

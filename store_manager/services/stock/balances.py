@@ -420,6 +420,11 @@ def _describe(product: Product, location: str, movement: StockMovement, on_hand:
     )
 
 
+def location_of(change: Change) -> str:
+    """Return the location of a listed change of a stock, which only its `details` name."""
+    return (change.details or "").partition(":")[0].partition(" at ")[2] or MAIN
+
+
 def _refusal_error(product_id: UUID, decision: Decision) -> StoreError:
     balance = decision.after
     details = {"product_id": str(product_id), "reserved": balance.reserved, "available": balance.available}

@@ -163,7 +163,9 @@ class DeliveryReader(SupplierReader):
         if cost is None or aside.line.wrong or Decimal(cost) < 0:
             row.notes.append(Fault("at_average_cost"))
             return
-        if not self.target.is_upgraded:
+        if not self.target.shows_costs:
+            row.notes.append(Fault("cost_needs_role"))
+        elif not self.target.is_upgraded:
             row.notes.append(Fault("cost_waits"))
         elif row.values.get("delta", 0) > 0:
             row.put("unit_cost", cost)

@@ -2,6 +2,7 @@
 
 from uuid import uuid4
 
+import click
 import pytest
 
 from store_manager.app import create_app
@@ -120,6 +121,9 @@ def test_a_delivery_against_an_order_is_booked_once_and_needs_a_flag_for_more(cl
     client.post(f"{url}/dispatch")
 
     note = f"PO number,SKU,Received,Rejected¶{order['number']},{word},4,1"
+    command("import", "--yes", "--reference", f"{word}-0", content=note)
+    command("import", "--undo", "--reference", f"{word}-0")
+    assert (held(client, mug), client.get(url).json["items"][0]["outstanding"]) == ((0, "0.00"), 5)
     for _ in range(2):
         command("import", "--yes", "--reference", f"{word}-1", content=note)
     assert (held(client, mug), client.get(url).json["items"][0]["outstanding"]) == ((3, "6.00"), 2)
@@ -138,3 +142,19 @@ def test_suppliers_and_purchase_orders_wait_for_the_end_of_an_upgrade(client):
     order = {"number": "1", "supplier": "Acme", "items": [{"sku": "A1", "quantity": 1}]}
     for kind, line in (("suppliers", {"supplier": "Acme"}), ("purchases", order)):
         assert client.post(f"/batches/{kind}", json={"lines": [line]}).json["code"] == "UPGRADE_UNFINISHED"
+
+
+def test_a_delivery_is_refused_if_goods_arrive_after_its_preview(client, command, mug, word, monkeypatch):
+    supplier_id = client.post("/suppliers", json={"name": word}).json["supplier_id"]
+    items = [{"product_id": mug, "quantity": 10, "unit_cost": "2.00"}]
+    order = client.post("/purchase-orders", json={"supplier_id": supplier_id, "items": items}).json
+    url, arrival = f"/purchase-orders/{order['purchase_order_id']}", {"items": [{"product_id": mug, "quantity": 3}]}
+    client.post(f"{url}/dispatch")
+    monkeypatch.setattr(click, "confirm", lambda *_, **__: client.post(f"{url}/arrivals", json=arrival))
+
+    options, note = ("import", "--reference", word, "--purchase-order", order["number"]), f"SKU,Received¶{word},3"
+    for units in (3, 6):  # the second time, the batch was begun before
+        assert "since the preview" in command(*options, content=note, status=1)
+        assert held(client, mug)[0] == units
+    command(*options, "--yes", content=note)
+    assert held(client, mug)[0] == 9

@@ -14,6 +14,7 @@ from store_manager.app import create_app
 from store_manager.errors import DatabaseUnavailable
 from store_manager.services.batches import runs
 from store_manager.services.catalogue import products
+from store_manager.services.customers import users
 from store_manager.services.stock import balances
 from store_manager.spreadsheets import imports
 from tests.support import shops
@@ -287,3 +288,19 @@ def test_counts_and_deliveries_in_kilograms_are_not_booked_as_grams(run):
     assert on_hand_after(f"SKU,Received,Unit\n{flour},25,Kg\n{flour},300,g\n{bag.sku},2,kg") == [37_800, 3]
     assert on_hand_after(f"SKU,Stock,Unit\n{flour},11.25,kg") == [11_250, 3]
     assert on_hand_after(f"SKU,Stock,Unit\n{flour},9,lb\n{bag.sku},4,each") == [11_250, 4]
+
+
+def test_a_resumed_file_with_credit_previews_the_rows_that_it_tries_again(run, monkeypatch):
+    email, other = (f"{shops.new_key()}@example.com" for _ in range(2))
+    [line] = runs.run("customers", [{"email": email, "name": "Ann"}]).lines
+    names = iter(("Anne", "Annie"))
+    monkeypatch.setattr(click, "confirm", lambda *_, **__: users.change(line.user_id, {"name": next(names)}, None))
+    Path("file.csv").write_text(f"name,email,store credit\nAnna,{email},5\nBob,{other},5")
+    assert "1 refused" in run("import", "file.csv").stdout
+
+    again = run("import", "file.csv").stdout
+    assert users.get(line.user_id).name == "Annie"
+    assert "name Anne -> Anna" in again
+    assert "1 row imported before" in again
+    assert run("import", "file.csv", "--yes").exit_code == 0
+    assert users.get(line.user_id).name == "Anna"

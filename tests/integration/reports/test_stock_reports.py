@@ -4,11 +4,15 @@ import csv
 import io
 from datetime import timedelta
 from decimal import Decimal
+from uuid import UUID
 
 import pytest
 
 from store_manager.services.common import clocks
+from store_manager.services.consignments import transfers
+from store_manager.services.consignments.steps import Item
 from store_manager.services.reports import stock_scans
+from store_manager.services.stock import stock_lists
 from tests.support import shops
 from tests.support.counters import new_item, one, pick
 from tests.support.stockrooms import Stockroom
@@ -132,3 +136,39 @@ def test_margins_and_returns_use_the_value_that_left(api):
     assert read_margin() == ("40.00", "14.96", "12.43")
     api.on(order, "returns", items=[one(item, quantity=2)])
     assert pick(api.stock(item), "quantity value") == (3, "22.44")
+
+
+@pytest.mark.usefixtures("chain")
+def test_goods_that_arrive_while_the_stock_is_valued_count_once(api, monkeypatch):
+    category, overview = shops.new_key(), stock_lists.overview
+    item = new_item(on_hand=None, category=category)
+    api.adjust(item, 5, unit_cost="2.00")
+    transfer = api.call("POST", "/transfers", **{"from": "main", "to": "north"}, items=[one(item, quantity=3)])
+    api.call("POST", f"/transfers/{transfer['transfer_id']}/dispatch")
+
+    def arrive_first(**options):
+        monkeypatch.undo()
+        note_moment()
+        transfers.receive(UUID(transfer["transfer_id"]), [Item(UUID(item["product_id"]), 3)])
+        return overview(**options)
+
+    monkeypatch.setattr(stock_lists, "overview", arrive_first)
+    sums = api.call("GET", "/stocks/reports/value?location=all")["categories"]
+    assert [pick(line, "at_cost in_transit") for line in sums if line["category"] == category] == [("4.00", "6.00")]
+
+
+@pytest.mark.usefixtures("chain")
+def test_the_comparison_includes_today_at_a_shop_whose_day_is_ahead(api):
+    api.call("PATCH", "/locations/north", timezone="Pacific/Kiritimati")
+    api.call("PATCH", "/locations/main", timezone="Pacific/Pago_Pago")  # always a day or two behind
+    assert (
+        api.call("GET", "/orders/reports/locations")["to"]
+        == api.call("GET", "/orders/reports/margins?location=north")["to"]
+    )
+
+
+def test_a_stock_without_a_value_is_estimated_at_the_suppliers_price(api):
+    item = new_item(on_hand=3)
+    supplier = api.call("POST", "/suppliers", name=shops.new_key())["name"]
+    api.call("PATCH", f"/products/{item['product_id']}", supplier=supplier, purchase_cost="1.2345")
+    assert [pick(line, "value estimated") for line in read_all(api, "inventory", item)] == [("3.70", True)]

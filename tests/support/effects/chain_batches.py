@@ -91,6 +91,7 @@ def arrivals(shop):
     return [
         *batch("arrivals", line, {"number": "other", "freight": 3, "items.quantity": 2, "items.unit_cost": 3}, url),
         Call("/batches/arrivals", {"lines": [surplus]}, {"lines.allow_more": True}, read=url),
+        Call("/batches/arrivals", {"lines": [line]}, {"lines.expected": {"received": 999}}, read=url),
     ]
 
 

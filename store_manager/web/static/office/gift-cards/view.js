@@ -8,6 +8,7 @@ import { Field, Form, useForm } from "../../ui/form.js";
 import { dateTime, decimalInput, money } from "../../ui/formats.js";
 import { Heading } from "../../ui/heading.js";
 import { loaded, useLoad } from "../../ui/loading.js";
+import { MAIN, worksAt } from "../../ui/locations.js";
 import { Action, Empty, Notice } from "../../ui/notice.js";
 import { h, useState } from "../../ui/preact.js";
 import { go, href } from "../../ui/routes.js";
@@ -90,7 +91,7 @@ function Card({ id }) {
       may("replace_gift_card_code") &&
         card?.kind === "GIFT_CARD" &&
         h(Action, { class: "quiet", run: replaceCode }, t("replace")),
-      may("void_gift_card") && (hasBalance || hasHeld) && opens("void"),
+      may("void_gift_card") && worksAt(MAIN) && (hasBalance || hasHeld) && opens("void"),
       may("pay_out_gift_card") && hasBalance && opens("pay_out"),
     ),
     code && h(Notice, { kind: "good" }, t("new_code", { code })),

@@ -21,7 +21,7 @@ export const BATCH_LINES = 100;
 export const MAX_SHOWN_ROWS = 200;
 
 /** The batches whose lines take `expected`. */
-const COMPARED_BATCHES = ["products", "prices", "customers", "suppliers"];
+const COMPARED_BATCHES = ["products", "prices", "customers", "suppliers", "arrivals"];
 
 const PAUSE_MS = 2000;
 const MAX_ATTEMPTS = 30;
@@ -50,29 +50,33 @@ async function untilKnown(request, onProgress) {
 }
 
 /**
- * Send the lines of a file, and return what becomes of them. A preview leaves out the batches that were sent before.
+ * Send the lines of a file, and return what becomes of them. A preview leaves out the lines that were done before.
  * With `preview`, this is the import: a line is refused if somebody has changed its values since that preview.
  * @param {Sheet} sheet @param {{ preview?: Outcomes, onProgress: OnProgress }} options
  */
 export async function sendLines(sheet, { preview, onProgress }) {
   const path = /** @type {"/batches/products"} */ (`/batches/${sheet.batch}`);
   const seen = preview && COMPARED_BATCHES.includes(sheet.batch) ? preview.seen : [];
+  const retried = new Set(sheet.retried);
   /** @type {Outcomes} */
   const outcomes = { counts: {}, changed: [], refused: [], seen: [] };
   for (let start = 0; start < sheet.lines.length; start += BATCH_LINES) {
     const index = start / BATCH_LINES;
-    if (!preview && sheet.begun.includes(index)) {
+    const lines = sheet.lines.slice(start, start + BATCH_LINES);
+    const isShown = lines.map((_, place) => preview || !sheet.begun.includes(index) || retried.has(start + place));
+    if (!isShown.some(Boolean)) {
       continue;
     }
     onProgress({ done: start, all: sheet.lines.length });
-    const lines = sheet.lines.slice(start, start + BATCH_LINES);
     const sent = lines.map(({ values }, place) => ({ ...values, expected: seen[index]?.[place] }));
     const body = /** @type {any} */ ({ reference: sheet.reference, lines: sent });
     const options = preview ? { key: `${sheet.key}-${index}` } : { query: { preview: true } };
     const batch = await untilKnown(() => call("POST", path, { body, timeoutMs: TIMEOUT_MS, ...options }), onProgress);
     outcomes.seen[index] = batch.lines.map((line) => line.from);
     for (const [place, line] of batch.lines.entries()) {
-      noteRow(outcomes, /** @type {Row} */ ({ ...line, ...lines[place] }));
+      if (isShown[place]) {
+        noteRow(outcomes, /** @type {Row} */ ({ ...line, ...lines[place] }));
+      }
     }
   }
   return outcomes;

@@ -195,8 +195,8 @@ async function loadStockValue(moment) {
       name: category ?? t("no_category"),
       products: own.reduce((count, part) => count + part.products, 0),
       withoutCost: own.reduce((count, part) => count + part.without_cost, 0),
-      atCost: total(own, (part) => part.at_cost),
-      inTransit: total(own, (part) => part.in_transit),
+      atCost: total(own, (part) => part.at_cost ?? "0"),
+      inTransit: total(own, (part) => part.in_transit ?? "0"),
       atPrice: total(own, (part) => part.at_price),
     };
   });

@@ -91,6 +91,7 @@ const REPORTS = [
   {
     name: "stock-value",
     needs: "report_stock_value",
+    isOffered: () => may("report_margins"),
     component: StockValue,
     path: "/stocks/reports/value",
     covers: "moment",

@@ -36,6 +36,7 @@ function explainFlag(order, { kind, line, expected, actual }) {
   /** @type {Record<string, string | false | null>} */
   const variants = {
     CARD: line !== null && "_not_loaded",
+    LOCATION: !actual && "_seller",
     PRODUCT: expected && "_unit",
     PRICE: !actual && "_missing",
     STOCK: !expected && "_counted",

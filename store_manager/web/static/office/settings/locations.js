@@ -7,6 +7,7 @@ import { Field, Form, useForm } from "../../ui/form.js";
 import { allLocations, isChain, loadLocations, MAIN, worksAt } from "../../ui/locations.js";
 import { Action, notify } from "../../ui/notice.js";
 import { h } from "../../ui/preact.js";
+import { may } from "../../ui/session.js";
 import { nameOfClass } from "../../ui/shop-names.js";
 import { texts } from "../../ui/texts.js";
 import { ALL } from "../scope.js";
@@ -15,6 +16,7 @@ import { makeCode } from "./editing.js";
 import { nameOfTill, TillDialog } from "./shop.js";
 import { describeTax } from "./taxes.js";
 
+/** @import { Schema } from "../../ui/api.js" */
 /** @import { Values } from "../../ui/form.js" */
 /** @import { Place } from "../../ui/locations.js" */
 /** @import { EditorProps, Shop } from "./editing.js" */
@@ -62,6 +64,35 @@ export function Locations({ shop, open }) {
   );
 }
 
+/** @param {string} location */
+async function hasStock(location) {
+  let cursor = /** @type {string | null} */ (null);
+  do {
+    /** @type {Schema<"Inventory">} */
+    const page = await call("GET", "/stocks/reports/inventory", { query: { location, cursor }, timeoutMs: 60000 });
+    if (page.stocks.some((stock) => stock.quantity > 0)) {
+      return true;
+    }
+    cursor = page.next;
+  } while (cursor);
+  return false;
+}
+
+/** Return a sentence for each kind of goods that a location still has or expects. @param {string} location */
+async function describeRemains(location) {
+  const query = { location, status: /** @type {const} */ ("SENT") };
+  const [isStocked, sent, ordered] = await Promise.all([
+    may("report_inventory") && hasStock(location),
+    may("list_transfers") ? call("GET", "/transfers", { query }) : null,
+    may("list_purchase_orders") ? call("GET", "/purchase-orders", { query }) : null,
+  ]);
+  return [
+    isStocked && t("close_has_stock"),
+    sent?.transfers.length && t("close_has_transfers"),
+    ordered?.purchase_orders.length && t("close_has_orders"),
+  ].filter(Boolean);
+}
+
 /** @param {EditorProps & { place?: Place }} props */
 function LocationDialog({ shop, place, onClose }) {
   const boxOf = (/** @type {string} */ taxClass, /** @type {string} */ code) => `tax ${code} ${taxClass}`;
@@ -107,7 +138,9 @@ function LocationDialog({ shop, place, onClose }) {
 
   /** @param {Place} present */
   async function closeOrReopen(present) {
-    const question = { title: t("close_what", { name }), text: t("close_text"), action: t("close_location") };
+    const left = present.closed ? [] : await describeRemains(present.location);
+    const text = [...left, t("close_text")].join(" ");
+    const question = { title: t("close_what", { name }), text, action: t("close_location") };
     if (present.closed || (await confirm({ ...question, isDanger: true }))) {
       await call("PATCH", "/locations/{location}", { path: present, body: { closed: !present.closed } });
       await finish(t("saved"));
