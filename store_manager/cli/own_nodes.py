@@ -38,9 +38,9 @@ def find_home() -> Path:
     return Path(os.environ.get("LAB_HOME") or ".lab")
 
 
-def find_cluster(nodes: int) -> Cluster:
-    """Return the cluster of this many nodes, which may not exist yet. One that exists keeps its addresses."""
-    home, name, network = find_home(), f"store-{nodes}", os.environ.get("LAB_NETWORK")
+def find_cluster(nodes: int, network: str | None = None) -> Cluster:
+    """Return the cluster of this many nodes, which may not exist yet. Without a `network`, it keeps its addresses."""
+    home, name = find_home(), f"store-{nodes}"
     if not network:
         network = Cluster.load(home, name).network if (home / name / "cluster.json").exists() else DEFAULT_NETWORK
     # The optimizing compiler slows a start, and pays off in a shop that stays. Several nodes would compile all at once.
@@ -69,7 +69,7 @@ def running(settings: Settings, nodes: int) -> Iterator[Settings]:
         return
     if settings.cassandra_hosts != Settings().cassandra_hosts:
         console.print("`run` starts its own nodes. For the CASSANDRA_HOSTS of .env, use `store-manager serve`.")
-    cluster = find_cluster(nodes)
+    cluster = find_cluster(nodes, os.environ.get("LAB_NETWORK"))
     # Apart from `up`: its progress bar can't be inside another one.
     jars.fetch(find_home() / "jars", jars.read_lock_file(cluster.release), console)
     with showing_steps("Cassandra") as report:

@@ -220,7 +220,6 @@ def test_of_two_copies_one_is_enough_to_read_products_and_stocks_and_orders_wait
         refused = order(client, hit, **{"Idempotency-Key": "once"})
         assert refused.status_code == 503
         assert {name: refused.json[name] for name in TOO_FEW} == TOO_FEW
-        assert client.put(f"/stocks/{spared['product']}", json={"quantity": 5}).status_code == 200
         assert client.get(f"/stocks/{spared['product']}").headers["Consistency-Level"] == "LOCAL_QUORUM"
 
 

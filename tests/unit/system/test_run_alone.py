@@ -108,6 +108,7 @@ def test_make_reset_asks_on_a_terminal_unless_the_last_run_saw_no_sale(
     if marked_s:
         (shop / own_nodes._NO_SALES).touch()
         os.utime(shop / own_nodes._NO_SALES, (marked_s, marked_s))
+    monkeypatch.setenv("LAB_NETWORK", "127.0.65")  # not the addresses that the shop has
     monkeypatch.setattr(reset, "_is_on_terminal", lambda: is_on_terminal)
     done = CliRunner().invoke(main, ["reset", "--ask-if-sold"], input="n\n")
     assert (shop.exists(), "real sales" in done.output) == (stays, stays)
