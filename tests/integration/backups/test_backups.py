@@ -480,7 +480,7 @@ def test_an_older_backup_replaces_an_interrupted_restore_and_is_migrated(databas
         output = backups.run(replace(other, schema_migrations=str(tmp_path)), "restore", path, "--yes", "--keep-keys")
         assert "Marie (clerk)" in output
         assert (keys.get(key.key_id).revoked_at, facts.find("expired"), facts.find("later")) == (None, None, "ran")
-    names = tables.list_copiers().keys() - tables.UPKEEP
+    names = tables.list_copiers().keys() - tables.UPKEEP - {"restored_tills"}  # each restore adds rows there
     assert backups.dump(database, other, names) == backups.dump(database, target, names)
     times = "SELECT WRITETIME(key) AS written, TTL(key) AS left_s FROM {}.changes LIMIT 1"
     before, after = (database.raw.execute(times.format(one.cassandra_keyspace)).one() for one in (target, other))
