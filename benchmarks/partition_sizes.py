@@ -109,7 +109,7 @@ BOUNDS = {
     "journal_sums": Bound(366 * 97, "a year"),
     "shifts": Bound(tills.MAX_POSTINGS + 1, "a full shift"),
     "till_records": Bound(75_000, "three days of 25,000 bookings at tills", 1_200),
-    "restored_tills": Bound(1_000, "1,000 tills"),
+    "restored_tills": Bound(1_000, "1,000 tills", 500),
     "gift_cards": Bound(100_000, "100,000 uses of one card"),
     "shop_versions": Bound(10_000, "10,000 changes of the settings"),
     "staff": Bound(10_000, "10,000 people", 1_000),
