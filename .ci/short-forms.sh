@@ -11,7 +11,7 @@ job_short_forms() {
 begin_short_forms() {
     say 'Starting the nodes of all short forms'
     export BENCHMARK_CLUSTER=short-forms
-    short_forms up --nodes 3 --network 127.0.10 --heap-mb 384
+    short_forms up --nodes 3 --network 127.0.10 --heap-mb 768 # they get some 200 tables
 }
 
 run_short_benchmarks() {
