@@ -36,7 +36,7 @@ class CopiedConsignments:
         """Take note of a consignment that was copied."""
         if not any(map(self._is_recent, rows)):
             return
-        for step in Consignment(tuple(ConsignmentRow(**row.values) for row in rows)).steps:
+        for step in Consignment(tuple(row.read_as(ConsignmentRow) for row in rows)).steps:
             for item in step.items if step.row.location else ():
                 self._copied_operations.add(settling.operation_id_of(step, item))
                 if step.is_outflow and item.stock_version:

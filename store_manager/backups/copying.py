@@ -141,7 +141,7 @@ class StoreCopy:
         head = rows[0]
         if head.values.get("status") in (VOID, None) or (head.values.get("settled") and not self._is_recent(head)):
             return
-        order = Order(tuple(OrderRow(**row.values) for row in rows))
+        order = Order(tuple(row.read_as(OrderRow) for row in rows))
         money = {(one.card_id, one.key): one.amount for one in effects.credits_of(order)}
         units = order.stock_demand.items()
         self._recent[key[0]] = _Needs({stock_id_of(one, order.location): wanted for one, wanted in units}, money)
@@ -150,7 +150,7 @@ class StoreCopy:
 
     def _note_holder(self, holders: Holders, key: tuple[UUID], rows: list[RowCopy]) -> None:
         """Read the former holder of a SKU, barcode or e-mail address again, so that the copy does not have two."""
-        row = holders.resource.model(**rows[0].values)
+        row = rows[0].read_as(holders.resource.model)
         claims = list(holders.resource.claims_of(row)) if row.state == ACTIVE else []
         for former in {self._holders.pop(claim, key[0]) for claim in claims} - {key[0]}:
             self._copy_again(holders.table, former)

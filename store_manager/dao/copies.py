@@ -5,7 +5,7 @@ from __future__ import annotations
 import time
 from functools import partial
 from itertools import groupby
-from typing import TYPE_CHECKING, Any, NamedTuple
+from typing import TYPE_CHECKING, Any, NamedTuple, TypeVar
 
 import orjson
 from cassandra import ConsistencyLevel
@@ -25,6 +25,8 @@ if TYPE_CHECKING:
     from store_manager.database.statements import Rows
     from store_manager.models import StoreModel
 
+RowT = TypeVar("RowT", bound="StoreModel")
+
 ROWS_PER_PAGE, LARGE_ROWS_PER_PAGE = 500, 20
 UNPAGED = 0
 
@@ -38,6 +40,10 @@ class RowCopy(NamedTuple):
     values: dict[str, Any]
     written_us: int
     expires_s: int | None
+
+    def read_as(self, model: type[RowT]) -> RowT:
+        """Return the row as an instance of its Model, as a query would."""
+        return model.from_row(dict.fromkeys(model.columns_except()) | self.values)
 
 
 class TableCopier:

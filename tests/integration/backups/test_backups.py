@@ -365,6 +365,15 @@ def a_product_is_renamed_between_its_row_and_its_index(shop):
 
 
 @story
+def a_variant_keeps_its_options_and_its_prices_by_location(_shop):
+    details = {"family": new_key(), "options": {"Size": "M", "Colour": "Red"}, "prices": {"north": Decimal("4.95")}}
+    product_id = shops.new_product(**details).product_id
+    yield RESTORED
+    product = products.get(product_id)
+    assert (list(product.options.items()), product.prices) == ([*details["options"].items()], details["prices"])
+
+
+@story
 def an_address_moves_to_a_customer_on_a_later_page(shop):
     for _ in range(2 * copies.ROWS_PER_PAGE):
         shops.new_user()
