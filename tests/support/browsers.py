@@ -5,12 +5,13 @@ from __future__ import annotations
 import logging
 import shutil
 import threading
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 import pytest
 from selenium import webdriver
+from selenium.common import WebDriverException
 from werkzeug.serving import make_server
 
 if TYPE_CHECKING:
@@ -25,6 +26,15 @@ NETWORK_FLAGS = ("no-first-run", "disable-background-networking", "disable-compo
 AXE = Path(__file__).parent / "axe" / "node_modules" / "axe-core" / "axe.min.js"
 
 
+class HeadlessShell(webdriver.Chrome):
+    """Debian starts the shell by a script, and the driver alone would end only that script."""
+
+    def quit(self) -> None:
+        with suppress(WebDriverException):  # the browser may be gone before it responds
+            self.execute_cdp_cmd("Browser.close", {})
+        super().quit()
+
+
 def start_chrome(profile: Path | None = None, program: str | None = None) -> Chrome:
     """Start Chromium, or skip the test where there is none. Quit it afterwards."""
     if CHROMIUM is None or DRIVER is None:
@@ -36,7 +46,7 @@ def start_chrome(profile: Path | None = None, program: str | None = None) -> Chr
     if profile:
         options.add_argument(f"--user-data-dir={profile}")
     options.set_capability("goog:loggingPrefs", {"browser": "ALL"})
-    return webdriver.Chrome(options, webdriver.ChromeService(DRIVER))
+    return (HeadlessShell if program else webdriver.Chrome)(options, webdriver.ChromeService(DRIVER))
 
 
 @contextmanager

@@ -2,10 +2,7 @@
 
 from __future__ import annotations
 
-from contextlib import suppress
-
 import pytest
-from selenium.common import WebDriverException
 
 from tests.support.browsers import HEADLESS_SHELL, served, start_chrome
 from tests.support.sites import Site
@@ -22,12 +19,8 @@ def site(settings, database):
 
 @pytest.fixture(scope="session")
 def browser():
-    driver = start_chrome(program=HEADLESS_SHELL)
-    yield driver
-    # Debian starts the shell by a script, and `quit` would end only that script.
-    with suppress(WebDriverException):  # the browser may be gone before it responds
-        driver.execute_cdp_cmd("Browser.close", {})
-    driver.quit()
+    with start_chrome(program=HEADLESS_SHELL) as driver:
+        yield driver
 
 
 @pytest.fixture

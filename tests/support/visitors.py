@@ -35,6 +35,7 @@ FIND_ROW = """
 return [...document.querySelectorAll("tr, li")]
   .findLast((one) => one.checkVisibility() && one.innerText.replace(/\\s+/g, " ").includes(arguments[0]));
 """
+FIELDS = "input, select, textarea"
 PRESSABLE = "button, a[href], summary, input[type=radio], input[type=checkbox]"
 
 
@@ -93,14 +94,18 @@ class Visitor:
         self.wait(press, f"the button {name!r}")
 
     def field(self, label, *, row=None):
-        return self.wait(lambda: self.find("input, select, textarea", label, row), f"the field {label!r}")
+        return self.wait(lambda: self.find(FIELDS, label, row), f"the field {label!r}")
 
     def fill(self, label, text, *, row=None):
         """Replace the content of a field, choose an option by its text, or give a file field a path."""
-        field = self.field(label, row=row)
+        self.wait(lambda: self._enter(self.find(FIELDS, label, row), text), f"the field {label!r} to take {text!r}")
+
+    def _enter(self, field, text):
+        if field is None:
+            return False
         kind = field.get_attribute("type")
         if field.tag_name == "select":
-            self.wait(lambda: not Select(field).select_by_visible_text(text), f"the option {text!r}")
+            Select(field).select_by_visible_text(text)
         elif kind in {"date", "datetime-local", "time", "month"}:  # their keys depend on the browser's locale
             script = (
                 "arguments[0].value = arguments[1]; arguments[0].dispatchEvent(new Event('input', {bubbles: true}))"
@@ -110,6 +115,7 @@ class Visitor:
             field.send_keys(str(text))
         else:
             field.send_keys(Keys.CONTROL, "a", Keys.NULL, text or Keys.DELETE)
+        return True
 
     def type(self, *keys):
         """Press keys wherever the focus is, as a scanner does."""
