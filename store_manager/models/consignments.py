@@ -214,6 +214,11 @@ class Consignment:
         grouped = (tuple(rows) for number, rows in groupby(self.rows, key=attrgetter("step")) if number)
         return [Step(rows[0], rows[1:]) for rows in grouped]
 
+    @property
+    def was_closed_by_hand(self) -> bool:
+        """Whether somebody has closed it. The arrival of its last unit closes it, too, but without such a step."""
+        return any(step.row.action == CLOSING for step in self.steps)
+
     @cached_property
     def lines(self) -> dict[UUID, Line]:
         """The lines by product, in their order."""

@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, Any
 
 from store_manager.errors import Conflict, FieldError, RequestInvalid, VersionStale
 from store_manager.models.batches import BALANCES, CHANGED, CREATED, UNCHANGED
-from store_manager.services.batches.lines import Batch, Kind, Line, refuse_repeated
+from store_manager.services.batches.kinds import Batch, Kind, refuse_repeated
 from store_manager.services.batches.resources import CustomerKind
 from store_manager.services.common import upgrades
 from store_manager.services.money import gift_cards, opening_balances
@@ -19,6 +19,8 @@ from store_manager.services.money.opening_balances import Opening
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
+
+    from store_manager.services.batches.lines import Line
 
 CREDIT = "store_credit"
 """The value of a customer's line that is a balance."""

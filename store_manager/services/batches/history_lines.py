@@ -2,11 +2,16 @@
 
 from __future__ import annotations
 
+from typing import TYPE_CHECKING
+
 from store_manager.errors import Conflict, RequestInvalid
 from store_manager.models.batches import CHANGED, CREATED, UNCHANGED
-from store_manager.services.batches.lines import Batch, Kind, Line, refuse_repeated
+from store_manager.services.batches.kinds import Batch, Kind, refuse_repeated
 from store_manager.services.orders import history
 from store_manager.services.orders.history import PastSale
+
+if TYPE_CHECKING:
+    from store_manager.services.batches.lines import Line
 
 
 class HistoryKind(Kind):

@@ -1,17 +1,15 @@
-"""The lines of a batch: how each kind is planned, done and taken back, by the services of the single calls."""
+"""A batch and its kinds: how each kind is planned, done and taken back, by the services of the single calls."""
 
 from __future__ import annotations
 
 from abc import ABC, abstractmethod
-from dataclasses import dataclass, field
+from dataclasses import dataclass
 from datetime import timedelta
 from functools import partial
-from typing import TYPE_CHECKING, Any, NamedTuple
+from typing import TYPE_CHECKING
 from uuid import UUID, uuid5
 
-from store_manager.errors import FieldError, ReferenceInvalid, RequestInvalid, StoreError
-from store_manager.models.batches import UNKNOWN, BatchLine
-from store_manager.models.locations import MAIN
+from store_manager.errors import FieldError, ReferenceInvalid, RequestInvalid
 from store_manager.services.batches import steps
 from store_manager.services.catalogue import products
 from store_manager.services.common.idempotency_keys import IdempotencyKey
@@ -19,66 +17,15 @@ from store_manager.services.common.idempotency_keys import IdempotencyKey
 if TYPE_CHECKING:
     from collections.abc import Callable, Hashable, Iterable
 
+    from store_manager.models.batches import BatchLine
     from store_manager.models.products import Product
+    from store_manager.services.batches.lines import Line
 
 MAX_NOTE = 500
 """How many characters the note of a movement has."""
 
 NAMES = ("product_id", "sku", "barcode")
 """By which of its fields a line can name its product."""
-
-_OTHER_IDS = ("order_id", "card_id", "supplier_id", "purchase_order_id")
-
-
-class Problem(NamedTuple):
-    """Why a line was not done: the code and message of a `StoreError`, and its details."""
-
-    code: str
-    message: str
-    details: dict[str, Any]
-
-
-@dataclass
-class Line:
-    """A line of a batch and what became of it.
-
-    `given` are its values, by the names of the API; a batch that is looked up has none. `before` and `after` are the
-    fields that it changes; what was created has no `before`. `outcome` is one of `store_manager.models.batches`;
-    `taken_back` is the outcome of taking it back, None until somebody tries. `was_tried` says that an earlier call may
-    have done what this one is to do. If the line `was_previewed`, `expected` is the `before` of that preview.
-    """
-
-    number: int
-    given: dict[str, Any] = field(default_factory=dict)
-    product_id: UUID | None = None
-    user_id: UUID | None = None
-    location: str = MAIN
-    before: dict[str, Any] | None = None
-    after: dict[str, Any] | None = None
-    outcome: str = UNKNOWN
-    problem: Problem | None = None
-    taken_back: str | None = None
-    was_tried: bool = False
-    was_previewed: bool = False
-    expected: dict[str, Any] | None = None
-
-    @property
-    def planned_id(self) -> UUID:
-        """The id of the product, customer, order, gift card or supplier that a planned line is about."""
-        after = self.after or {}
-        if text := next(filter(None, map(after.get, _OTHER_IDS)), None):
-            return UUID(text)
-        key = self.product_id or self.user_id
-        if key is None:
-            raise ValueError("the line was not planned")
-        return key
-
-    def note_error(self, error: StoreError) -> None:
-        """Note why the line was not done."""
-        details = dict(error.details)
-        if isinstance(error, RequestInvalid | ReferenceInvalid):
-            details["errors"] = [{"param": one.param, "message": one.message} for one in error.fields]
-        self.problem = Problem(error.code, error.message, details)
 
 
 @dataclass(frozen=True)

@@ -30,7 +30,8 @@ if TYPE_CHECKING:
 
     from store_manager.database.queries import BatchPart
     from store_manager.models.products import Product
-    from store_manager.services.batches.lines import Batch, Line
+    from store_manager.services.batches.kinds import Batch
+    from store_manager.services.batches.lines import Line
     from store_manager.services.stock.balances import FirstCount
 
 AT_ONCE = 50

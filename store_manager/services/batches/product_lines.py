@@ -13,7 +13,7 @@ from store_manager.models.locations import MAIN
 from store_manager.models.product_details import DEFAULTS, FIXED
 from store_manager.models.products import Product
 from store_manager.services.batches import new_products, steps, stock_lines
-from store_manager.services.batches.lines import Batch, Line, find_products, refuse_repeated
+from store_manager.services.batches.kinds import Batch, find_products, refuse_repeated
 from store_manager.services.batches.resources import ResourceKind, changed_since_error, has_values, refuse_overtaken
 from store_manager.services.batches.stock_lines import OTHER_STOCKS
 from store_manager.services.catalogue import products, rules
@@ -22,6 +22,7 @@ from store_manager.services.stock import balances
 from store_manager.services.stock.balances import UnitsChange
 
 if TYPE_CHECKING:
+    from store_manager.services.batches.lines import Line
     from store_manager.services.common.idempotency_keys import IdempotencyKey
 
 STOCK_FIELDS = ("quantity", "initial_quantity", "counted_at", "location", OTHER_STOCKS)

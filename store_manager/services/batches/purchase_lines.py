@@ -44,7 +44,7 @@ from store_manager.models.consignments import (
 )
 from store_manager.models.orders import number_of
 from store_manager.money import ZERO, round_to_step
-from store_manager.services.batches.lines import Batch, Kind, Line, fit_note, refuse_repeated
+from store_manager.services.batches.kinds import Batch, Kind, fit_note, refuse_repeated
 from store_manager.services.batches.resources import refuse_overtaken
 from store_manager.services.catalogue import products, suppliers
 from store_manager.services.common import texts, upgrades
@@ -61,6 +61,7 @@ if TYPE_CHECKING:
 
     from store_manager.models.consignments import Consignment, Step
     from store_manager.models.products import Product
+    from store_manager.services.batches.lines import Line
 
 COST_STEP = Decimal("0.0001")
 

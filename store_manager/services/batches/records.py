@@ -17,7 +17,8 @@ from store_manager.models.batches import CUSTOMERS, REFUSED, UNKNOWN, BatchLine
 from store_manager.models.locations import MAIN
 from store_manager.models.order_money import read_amounts
 from store_manager.models.product_details import ProductDetails
-from store_manager.services.batches.lines import Batch, Line, Problem
+from store_manager.services.batches.kinds import Batch
+from store_manager.services.batches.lines import Line, Problem
 from store_manager.services.common import clocks, outcomes
 from store_manager.services.common.texts import identity_of
 

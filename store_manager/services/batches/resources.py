@@ -10,7 +10,7 @@ from uuid import UUID, uuid4
 from store_manager.dao import conditional
 from store_manager.errors import Conflict, Contended, FieldError, ReferenceInvalid, RequestInvalid, VersionStale
 from store_manager.models.batches import CHANGED, CREATED, UNCHANGED
-from store_manager.services.batches.lines import Batch, Kind, Line, refuse_repeated
+from store_manager.services.batches.kinds import Batch, Kind, refuse_repeated
 from store_manager.services.batches.previews import require_as_previewed
 from store_manager.services.customers import users
 from store_manager.services.orders import finding
@@ -19,6 +19,7 @@ from store_manager.services.shop import shop
 if TYPE_CHECKING:
     from collections.abc import Hashable, Iterator
 
+    from store_manager.services.batches.lines import Line
     from store_manager.services.common.idempotency_keys import IdempotencyKey
     from store_manager.services.unique.resources import UniqueResource
 

@@ -49,7 +49,8 @@ from store_manager.services.access import callers
 from store_manager.services.batches import categories, records, steps
 from store_manager.services.batches.balance_lines import CustomerWithCreditKind, GiftCardKind
 from store_manager.services.batches.history_lines import HistoryKind
-from store_manager.services.batches.lines import Batch, Kind, Line, Problem
+from store_manager.services.batches.kinds import Batch, Kind
+from store_manager.services.batches.lines import Line, Problem
 from store_manager.services.batches.previews import EXPECTED
 from store_manager.services.batches.product_lines import PriceKind, ProductKind
 from store_manager.services.batches.purchase_lines import ArrivalKind, PurchaseKind

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Any, Protocol, TypeVar
+from typing import TYPE_CHECKING
 
 from store_manager.database import context
 from store_manager.errors import DatabaseUnavailable, KeyInUse, OutcomeUnknown, SchemaBehind, StoreError
@@ -14,6 +14,8 @@ if TYPE_CHECKING:
     from contextlib import AbstractContextManager
     from uuid import UUID
 
+    from store_manager.services.batches.lines import Line
+
 AT_ONCE = 16
 """How many lines are done at once. Their writes share the replicas' syncs of the commit log."""
 
@@ -24,36 +26,24 @@ UNDECIDED = (DatabaseUnavailable, OutcomeUnknown, SchemaBehind, KeyInUse)
 """The errors after which a line is `unknown`, and not refused: the same call sent again may do it."""
 
 
-class _Line(Protocol):
-    problem: Any
-
-    @property
-    def planned_id(self) -> UUID: ...
-
-    def note_error(self, error: StoreError) -> None: ...
-
-
-LineT = TypeVar("LineT", bound=_Line)
-
-
 def share_of_time(share: float) -> AbstractContextManager[None]:
     """End everything inside within this part of the time that the call has left."""
     return context.deadline((context.remaining_s() or 0.0) * share)
 
 
 def act_on_each(
-    lines: list[LineT], act: Callable[[LineT], str], *, noted_as: str = "outcome", at_once: int = AT_ONCE
+    lines: list[Line], act: Callable[[Line], str], *, noted_as: str = "outcome", at_once: int = AT_ONCE
 ) -> None:
     """Act on these lines in parallel, and note the outcome of each as this attribute.
 
     The lines of one product run in their order. A line is `unknown` if the database did not answer, if it was not begun
     in time, or if an earlier line of its product is `unknown`.
     """
-    groups: dict[UUID, list[LineT]] = {}
+    groups: dict[UUID, list[Line]] = {}
     for line in lines:
         groups.setdefault(line.planned_id, []).append(line)
 
-    def act_on_group(group: list[LineT]) -> None:
+    def act_on_group(group: list[Line]) -> None:
         outcome = None
         for line in group:
             outcome = _try_line(line, act, is_blocked=outcome == UNKNOWN)
@@ -62,7 +52,7 @@ def act_on_each(
     parallel.run_each(act_on_group, list(groups.values()), at_once=at_once, pool="batches")
 
 
-def _try_line(line: LineT, act: Callable[[LineT], str], *, is_blocked: bool) -> str:
+def _try_line(line: Line, act: Callable[[Line], str], *, is_blocked: bool) -> str:
     line.problem = None
     try:
         if not is_blocked and context.require_time() >= MIN_LINE_S:

@@ -24,7 +24,7 @@ from store_manager.errors import (
 )
 from store_manager.models.batches import CHANGED, UNCHANGED
 from store_manager.models.locations import MAIN
-from store_manager.services.batches.lines import Batch, Kind, Line, find_products, fit_note, refuse_repeated
+from store_manager.services.batches.kinds import Batch, Kind, find_products, fit_note, refuse_repeated
 from store_manager.services.common import clocks
 from store_manager.services.common.versions import ABSENT
 from store_manager.services.shop import locations
@@ -37,6 +37,7 @@ if TYPE_CHECKING:
 
     from store_manager.models.products import Product
     from store_manager.models.stocks import MovementColumns
+    from store_manager.services.batches.lines import Line
 
 OTHER_STOCKS = "other_stocks"
 """The field of a product's line that has its units at further locations."""

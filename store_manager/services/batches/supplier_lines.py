@@ -9,7 +9,7 @@ from store_manager.dao import suppliers as supplier_rows
 from store_manager.errors import Conflict
 from store_manager.models.batches import CHANGED, CREATED, UNCHANGED
 from store_manager.models.consignments import PURCHASE_ORDER
-from store_manager.services.batches.lines import NAMES, Batch, Line, find_products, refuse_repeated
+from store_manager.services.batches.kinds import NAMES, Batch, find_products, refuse_repeated
 from store_manager.services.batches.product_lines import ProductKind
 from store_manager.services.batches.resources import changed_since_error, has_values, refuse_overtaken
 from store_manager.services.catalogue import suppliers
@@ -21,6 +21,7 @@ if TYPE_CHECKING:
     from typing import Any
 
     from store_manager.models.suppliers import Supplier
+    from store_manager.services.batches.lines import Line
 
 DETAILS = ("contact", "email", "phone", "address", "lead_days")
 """What a line can say of a supplier."""

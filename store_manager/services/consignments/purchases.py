@@ -136,7 +136,7 @@ def receive(
     """
 
     def plan(order: Consignment) -> Plan:
-        if order.head.status == DRAFT or any(step.row.action == CLOSING for step in order.steps):
+        if order.head.status == DRAFT or order.was_closed_by_hand:
             PURCHASE_ORDERS.require_status(order, "received", SENT)
         location, units = locations.resolve(order.head.destination), steps.count_line_units(order, items)
         if not allow_more:
@@ -199,6 +199,6 @@ def close(
     """Expect no more goods, or give a draft up. An order that somebody has closed is returned as it is."""
 
     def plan(order: Consignment) -> Plan | None:
-        return None if any(step.row.action == CLOSING for step in order.steps) else Plan(CLOSING, CLOSED, note=note)
+        return None if order.was_closed_by_hand else Plan(CLOSING, CLOSED, note=note)
 
     return PURCHASE_ORDERS.advance(order_id, version, key, plan)

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from fractions import Fraction
 from typing import TYPE_CHECKING, Any
 
 from store_manager.errors import TransferNotFound, field_error
@@ -17,10 +16,10 @@ from store_manager.models.consignments import (
     TRANSFER,
     ConsignmentRow,
 )
-from store_manager.money import round_amount
 from store_manager.services.consignments import steps
 from store_manager.services.consignments.steps import ConsignmentKind, Item, Plan
 from store_manager.services.shop import locations
+from store_manager.services.stock.values import share_of
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Sequence
@@ -111,7 +110,7 @@ def receive(
             require_recall()
         steps.require_outstanding(transfer, items, "More units would arrive than are in transit; nothing has arrived.")
         units = steps.count_line_units(transfer, items)
-        values = {one: share_value(transfer.lines[one].outstanding, units[one], head.currency) for one in units}
+        values = {one: share_value(transfer.lines[one].outstanding, units[one]) for one in units}
         arrived = [ConsignmentRow(product_id=one, quantity=units[one], value=values[one]) for one in units]
         status = CLOSED if steps.completes(transfer, units) else SENT
         return Plan(RECALL if place == head.source else ARRIVAL, status, place, arrived, note)
@@ -119,11 +118,9 @@ def receive(
     return TRANSFERS.advance(transfer_id, version, key, plan)
 
 
-def share_value(in_transit: Goods, units: int, currency: str) -> Decimal | None:
+def share_value(in_transit: Goods, units: int) -> Decimal | None:
     """Return the value of some of the units in transit. The last unit takes all that is left."""
-    if in_transit.value is None:
-        return None
-    return round_amount(Fraction(in_transit.value) * units / in_transit.units, currency)
+    return None if in_transit.value is None else share_of(in_transit.value, units, in_transit.units)
 
 
 def close(

@@ -230,7 +230,7 @@ def post(booking: Booking, printed: int | None = None) -> Posting | None:
                 return posting
             else:
                 time.sleep(pause_s)
-    raise _contended_error(till)
+    raise contended_error(till)
 
 
 def find_posting(booking: Booking) -> Posting | None:
@@ -250,7 +250,7 @@ def _turn(till: str) -> Iterator[None]:
     """Let the threads of this process post to a till one by one, which is cheaper than competing in Paxos."""
     lock = _turns.setdefault(till, threading.Lock())
     if not lock.acquire(timeout=min(context.require_time(), conditional.MAX_RETRY_S)):
-        raise _contended_error(till)
+        raise contended_error(till)
     try:
         yield
     finally:
@@ -329,7 +329,7 @@ def move_cash(
         if add_posting(shift, posting, Figures().add(MOVEMENTS[kind], amount)):
             drawer_changes.add_movement(posting)
             return posting
-    raise _contended_error(till)
+    raise contended_error(till)
 
 
 def close(
@@ -362,12 +362,13 @@ def close(
             _remember(open_next(shift))
         drawer_changes.add_closing(shift, expected_cash(shift))
         return shift
-    raise _contended_error(till)
+    raise contended_error(till)
 
 
 def _closed_error(shift: Shift) -> ShiftClosed:
     return ShiftClosed(f"Shift {shift.shift} of the till {shift.till} is already closed.")
 
 
-def _contended_error(till: str) -> Contended:
+def contended_error(till: str) -> Contended:
+    """Return the error for a write to a till that lost every race."""
     return Contended(f"Other requests kept changing the till {till}.")

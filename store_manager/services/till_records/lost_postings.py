@@ -10,7 +10,6 @@ from typing import TYPE_CHECKING
 
 from store_manager.dao import conditional
 from store_manager.dao import shifts as shift_rows
-from store_manager.errors import Contended
 from store_manager.models.journal import Figure, Figures
 from store_manager.models.till_records import CASH_DIFFERS, SHIFT_CLOSED
 from store_manager.models.tills import CASH_MOVEMENT, RECEIPT
@@ -35,7 +34,7 @@ def reserve_numbers(till: str, until: int, record: Record) -> Shift:
         shift = shifts.current(till)
         if (shift.reserved_until or 0) >= until or shift_rows.commit(shifts.next_version(shift, reserved_until=until)):
             return shift
-    raise _contended_error(till)
+    raise shifts.contended_error(till)
 
 
 def _ensure_till(till: str, record: Record) -> None:
@@ -90,7 +89,7 @@ def move_cash(record: Record) -> set[str]:
             if _has(shift, moved) or (not shift.closed_at and shifts.add_posting(shift, moved.replace(), figures)):
                 drawer_changes.add_movement(moved)
                 return set() if shift.shift == moved.shift else {SHIFT_CLOSED}
-    raise _contended_error(moved.till)
+    raise shifts.contended_error(moved.till)
 
 
 def has_closing(closed: Shift) -> bool:
@@ -119,7 +118,7 @@ def close(closed: Shift, record: Record) -> set[str]:
         if not is_same:
             return {SHIFT_CLOSED}
         return set() if missed == later else {CASH_DIFFERS}
-    raise _contended_error(closed.till)
+    raise shifts.contended_error(closed.till)
 
 
 def _sum_cash_since(shift: Shift, since: datetime) -> Decimal:
@@ -138,7 +137,3 @@ def _sum_cash_since(shift: Shift, since: datetime) -> Decimal:
         if not (one.reserved_until or later):
             break
     return summaries.cash_taken(figures) + summaries.cash_moved(figures) + figures.of(Figure.DIFFERENCE)
-
-
-def _contended_error(till: str) -> Contended:
-    return Contended(f"Other requests kept changing the till {till}.")

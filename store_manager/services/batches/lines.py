@@ -1,0 +1,64 @@
+"""One line of a batch, and what became of it."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, field
+from typing import Any, NamedTuple
+from uuid import UUID
+
+from store_manager.errors import ReferenceInvalid, RequestInvalid, StoreError
+from store_manager.models.batches import UNKNOWN
+from store_manager.models.locations import MAIN
+
+_OTHER_IDS = ("order_id", "card_id", "supplier_id", "purchase_order_id")
+
+
+class Problem(NamedTuple):
+    """Why a line was not done: the code and message of a `StoreError`, and its details."""
+
+    code: str
+    message: str
+    details: dict[str, Any]
+
+
+@dataclass
+class Line:
+    """A line of a batch and what became of it.
+
+    `given` are its values, by the names of the API; a batch that is looked up has none. `before` and `after` are the
+    fields that it changes; what was created has no `before`. `outcome` is one of `store_manager.models.batches`;
+    `taken_back` is the outcome of taking it back, None until somebody tries. `was_tried` says that an earlier call may
+    have done what this one is to do. If the line `was_previewed`, `expected` is the `before` of that preview.
+    """
+
+    number: int
+    given: dict[str, Any] = field(default_factory=dict)
+    product_id: UUID | None = None
+    user_id: UUID | None = None
+    location: str = MAIN
+    before: dict[str, Any] | None = None
+    after: dict[str, Any] | None = None
+    outcome: str = UNKNOWN
+    problem: Problem | None = None
+    taken_back: str | None = None
+    was_tried: bool = False
+    was_previewed: bool = False
+    expected: dict[str, Any] | None = None
+
+    @property
+    def planned_id(self) -> UUID:
+        """The id of the product, customer, order, gift card or supplier that a planned line is about."""
+        after = self.after or {}
+        if text := next(filter(None, map(after.get, _OTHER_IDS)), None):
+            return UUID(text)
+        key = self.product_id or self.user_id
+        if key is None:
+            raise ValueError("the line was not planned")
+        return key
+
+    def note_error(self, error: StoreError) -> None:
+        """Note why the line was not done."""
+        details = dict(error.details)
+        if isinstance(error, RequestInvalid | ReferenceInvalid):
+            details["errors"] = [{"param": one.param, "message": one.message} for one in error.fields]
+        self.problem = Problem(error.code, error.message, details)
