@@ -104,7 +104,7 @@ function PinForm({ person, submit, onPin, onCancel }) {
   const onSubmit = (values) => tryPin(form, values.pin, (pin) => onPin(person.staff_id, pin));
   return h(
     Form,
-    { form, submit, onSubmit, onCancel },
+    { form, submit, onSubmit, onCancel, keypad: "whole" },
     person.is_locked && !form.errors.pin && h(Notice, { kind: "warn" }, t("pin_locked")),
     pinField("pin", t("pin_of", { name: person.name })),
   );

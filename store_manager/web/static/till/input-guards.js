@@ -22,14 +22,17 @@ export function guardDoubleTaps() {
     const control = target.closest("button, a, summary");
     // Safari does not count taps in `detail`, and no browser counts the second click of a mouse that has slipped.
     const isAfterDialog = event.detail > 0 && last?.dialog?.open === false;
+    // Cash and Card appear where Pay was.
+    const isInPlaceOfLast = event.detail > 0 && last?.control?.isConnected === false && control?.closest(".payment");
     const isSecondTap =
       last !== undefined &&
-      (isAfterDialog || /** @type {PointerEvent} */ (event).pointerType === "touch") &&
+      (isAfterDialog || isInPlaceOfLast || /** @type {PointerEvent} */ (event).pointerType === "touch") &&
       event.timeStamp - last.event.timeStamp < DOUBLE_TAP_MS &&
       Math.hypot(event.clientX - last.event.clientX, event.clientY - last.event.clientY) < DOUBLE_TAP_PX;
     if (
       (event.detail > 1 || isSecondTap) &&
       control &&
+      !last?.control?.matches(".key") && // a key changes no view, and fast fingers go on to its neighbour
       (control !== last?.control || control.hasAttribute("data-once"))
     ) {
       event.preventDefault();

@@ -7,6 +7,7 @@ import { call } from "../ui/api.js";
 import { confirm } from "../ui/dialog.js";
 import { explain, Mistake } from "../ui/errors.js";
 import { money, parseMoney } from "../ui/formats.js";
+import { Keypad } from "../ui/keypad.js";
 import { Notice } from "../ui/notice.js";
 import { h, useEffect, useLayoutEffect, useRef, useState } from "../ui/preact.js";
 import { texts } from "../ui/texts.js";
@@ -201,18 +202,18 @@ export function PaymentStep({ till, total, creditOwner, allowsPart, isBlocked, o
     );
   const typed = parseMoney(text);
   const change = typed === null ? -1n : toUnits(typed, places) - roundCash(due, step);
-  const hint = change >= 0n ? t("change_is", { amount: format(change) }) : t("amount_hint");
+  const hint = change >= 0n ? h("strong", null, t("change_is", { amount: format(change) })) : t("amount_hint");
   const mayUseBalance = till.isOnline && till.may("find_gift_card");
   return h(
     "section",
     {
-      class: "payment stack",
+      class: "payment",
       "aria-labelledby": "payment-title",
       onKeyDown: (event) => event.key === "Escape" && !asksForCard && cancel(),
     },
     h(
       "div",
-      { class: "slip-head" },
+      { class: "payment-head" },
       h("h2", { id: "payment-title" }, t("payment")),
       h("button", { id: "pay-back", type: "button", class: "bare", onClick: cancel }, t("back")),
     ),
@@ -236,7 +237,7 @@ export function PaymentStep({ till, total, creditOwner, allowsPart, isBlocked, o
       ),
     h(
       "p",
-      { class: "sum" },
+      { class: "amount-due" },
       h("span", null, t(paid.length ? "still_due" : "due")),
       h("strong", { id: "due", class: "number" }, format(due)),
     ),
@@ -244,51 +245,55 @@ export function PaymentStep({ till, total, creditOwner, allowsPart, isBlocked, o
       h("p", { class: "soft rounded" }, t("in_cash", { amount: format(roundCash(due, step)) })),
     state.failure && h(Notice, { kind: "bad" }, state.failure),
     isBlocked && h(Notice, { kind: "warn" }, t("scans_first")),
-    due === 0n
-      ? button("pay-finish", t("finish"), () => run(async () => finish(tenders)), "large")
-      : [
-          h(
-            "div",
-            { class: "field" },
-            h("label", { for: "tendered" }, t("amount_given")),
-            h(NumberInput, {
-              id: "tendered",
-              till,
-              value: text,
-              onValue: setText,
-              onScan,
-              onEnter: (entered) => (entered.trim() ? payCash(entered) : document.getElementById("pay-cash")?.focus()),
-              "aria-describedby": "tendered-hint",
-            }),
-            h("span", { id: "tendered-hint", class: "hint" }, state.isBusy ? t("booking") : hint),
+    due > 0n && [
+      h(
+        "div",
+        { class: "field amount-given" },
+        h("label", { for: "tendered" }, t("amount_given")),
+        h(NumberInput, {
+          id: "tendered",
+          till,
+          value: text,
+          onValue: setText,
+          onScan,
+          onEnter: (entered) => (entered.trim() ? payCash(entered) : document.getElementById("pay-cash")?.focus()),
+          "aria-describedby": "tendered-hint",
+        }),
+        h("span", { id: "tendered-hint", class: "hint" }, state.isBusy ? t("booking") : hint),
+      ),
+      h(
+        Keypad,
+        { field: "tendered", hasDecimals: places > 0 },
+        h(
+          "div",
+          { class: "round-sums", role: "group", "aria-label": t("round_sums") },
+          roundSums(due, step, places).map((offered) =>
+            button(undefined, format(offered), () => run(() => put({ method: "CASH", offered }))),
           ),
-          h(
-            "div",
-            { class: "ways" },
+        ),
+      ),
+      mayUseBalance &&
+        h(
+          "div",
+          { class: "ways" },
+          button("pay-gift-card", t("gift_card_or_credit"), () => isOff || setAsksForCard(true)),
+          creditOwner &&
+            button("pay-credit", t("STORE_CREDIT"), () =>
+              run(() => payFromBalance("STORE_CREDIT", { user_id: creditOwner })),
+            ),
+        ),
+      allowsPart && paid.length > 0 && button("pay-part", t("take_deposit"), () => run(async () => finish(tenders))),
+    ],
+    h(
+      "div",
+      { class: "ways main-ways" },
+      due === 0n
+        ? button("pay-finish", t("finish"), () => run(async () => finish(tenders)), "large")
+        : [
             button("pay-cash", t("CASH"), () => payCash(), "large"),
             button("pay-card", t("CARD"), () => run(payCard), "large"),
-          ),
-          h(
-            "div",
-            { class: "ways", role: "group", "aria-label": t("round_sums") },
-            roundSums(due, step, places).map((offered) =>
-              button(undefined, format(offered), () => run(() => put({ method: "CASH", offered }))),
-            ),
-          ),
-          mayUseBalance &&
-            h(
-              "div",
-              { class: "ways" },
-              button("pay-gift-card", t("gift_card_or_credit"), () => isOff || setAsksForCard(true)),
-              creditOwner &&
-                button("pay-credit", t("STORE_CREDIT"), () =>
-                  run(() => payFromBalance("STORE_CREDIT", { user_id: creditOwner })),
-                ),
-            ),
-          allowsPart &&
-            paid.length > 0 &&
-            button("pay-part", t("take_deposit"), () => run(async () => finish(tenders))),
-        ],
+          ],
+    ),
     asksForCard &&
       h(GiftCardCode, {
         till,

@@ -146,7 +146,7 @@ export function DiscountDialog({ till, line, onClose }) {
     { title: line ? t("discount_on", { name: nameOf(line.product) }) : t("discount_on_all"), onClose },
     h(
       Form,
-      { form, submit: t("apply"), onSubmit, onCancel: onClose },
+      { form, submit: t("apply"), onSubmit, onCancel: onClose, keypad: "decimal" },
       h(Field, { name: "kind", label: t("discount_kind"), kind: "radio", options: kinds }),
       form.values.kind === "percent"
         ? h(Field, {
@@ -190,7 +190,7 @@ export function SellGiftCard({ till, onClose }) {
     { title: t("sell_gift_card"), onClose },
     h(
       Form,
-      { form, submit: t("add"), onSubmit, onCancel: onClose },
+      { form, submit: t("add"), onSubmit, onCancel: onClose, keypad: "decimal" },
       h(Field, { name: "amount", label: t("amount"), required: true, kind: "money", max: 9_999_999 }),
       h(Field, { name: "code", label: t("card_to_reload"), hint: t("card_to_reload_hint"), maxLength: 64 }),
     ),

@@ -5,6 +5,7 @@ import { call, callOnce, Refused } from "../ui/api.js";
 import { confirm } from "../ui/dialog.js";
 import { explain, Mistake } from "../ui/errors.js";
 import { dateTime, money, parseWhole, quantity } from "../ui/formats.js";
+import { Keypad } from "../ui/keypad.js";
 import { loaded, useLoad } from "../ui/loading.js";
 import { Notice } from "../ui/notice.js";
 import { h, useLayoutEffect, useRef, useState } from "../ui/preact.js";
@@ -233,11 +234,11 @@ function Booking({ till, product, stock, reload }) {
       h(NumberInput, {
         id: "amount",
         till,
-        inputMode: "numeric",
         value: values.amount,
         onValue: (amount) => set({ amount }),
         onEnter: submit,
       }),
+      h(Keypad, { field: "amount", hasDecimals: false }),
     ),
     kind === "write_off" &&
       h(

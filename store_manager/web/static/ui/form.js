@@ -3,6 +3,7 @@
 import { Refused } from "./api.js";
 import { explain, explainField } from "./errors.js";
 import { decimalInput, parseDecimal, parseMoney, parsePercent, parseWhole } from "./formats.js";
+import { Keypad } from "./keypad.js";
 import { Notice } from "./notice.js";
 import { createContext, h, useContext, useEffect, useId, useLayoutEffect, useRef, useState } from "./preact.js";
 import { texts } from "./texts.js";
@@ -21,6 +22,7 @@ import { texts } from "./texts.js";
  * @property {number} [places] The decimal places of a decimal or a percentage.
  * @property {number | string} [min] The least number; by default 0.
  * @property {number | string} [max]
+ * @property {string[]} [suggestions] Texts that one tap enters.
  */
 
 const t = texts("ui");
@@ -36,7 +38,7 @@ const NUMBER_PARSERS = {
   percent: parsePercent,
 };
 
-const Context = createContext(/** @type {FormState | null} */ (null));
+const Context = createContext(/** @type {(FormState & { hasKeypad: boolean }) | null} */ (null));
 
 /** Hold what is typed into a form, and its errors. @param {Values} initial */
 export function useForm(initial) {
@@ -87,9 +89,16 @@ export function readField({ kind, required, places = 2, min = 0, max }, typed) {
 
 /**
  * A form with its buttons. `onSubmit` gets the parsed values; what it throws is shown.
- * @param {{ form: FormState, submit: string, onSubmit: (values: Values) => unknown, onCancel?: () => void, children?: ComponentChildren }} props
+ * @param {object} props
+ * @param {FormState} props.form
+ * @param {string} props.submit
+ * @param {(values: Values) => unknown} props.onSubmit
+ * @param {() => void} [props.onCancel]
+ * @param {"decimal" | "whole"} [props.keypad] The keypad for its numbers, which replaces the device's keyboard.
+ * @param {ComponentChildren} [props.summary] It stays with the buttons, which a dialog keeps on the screen.
+ * @param {ComponentChildren} [props.children]
  */
-export function Form({ form, submit, onSubmit, onCancel, children }) {
+export function Form({ form, submit, onSubmit, onCancel, keypad, summary, children }) {
   const ref = useRef(/** @type {HTMLFormElement | null} */ (null));
   const isRunning = useRef(false);
   const [state, setState] = useState({ isBusy: false, failure: "" });
@@ -99,7 +108,7 @@ export function Form({ form, submit, onSubmit, onCancel, children }) {
     const invalid = ref.current?.querySelector("[aria-invalid=true]");
     invalid?.closest("details")?.setAttribute("open", "");
     invalid?.focus();
-    ref.current?.querySelector(":scope > .notice.bad")?.scrollIntoView({ block: "center" });
+    ref.current?.querySelector(".form-end > .notice.bad")?.scrollIntoView({ block: "center" });
   }, [state]);
 
   /** @param {Event} event */
@@ -128,15 +137,18 @@ export function Form({ form, submit, onSubmit, onCancel, children }) {
     }
   }
 
+  const fields = h(Context.Provider, { value: { ...form, hasKeypad: Boolean(keypad) } }, children);
+  const look = keypad ? "stack with-keypad" : "stack";
   return h(
     "form",
-    { ref, class: "stack", noValidate: true, onSubmit: send, onInput: () => setEdited(true) },
-    h(Context.Provider, { value: form }, children),
-    state.failure && !isEdited && h(Notice, { kind: "bad" }, state.failure),
+    { ref, class: look, noValidate: true, onSubmit: send, onInput: () => setEdited(true) },
+    keypad ? [h("div", { class: "stack" }, fields), h(Keypad, { hasDecimals: keypad === "decimal" })] : fields,
     h(
       "div",
-      { class: "buttons" },
-      h("button", { type: "submit", "aria-disabled": state.isBusy }, submit),
+      { class: "buttons form-end" },
+      summary,
+      state.failure && !isEdited && h(Notice, { kind: "bad" }, state.failure),
+      h("button", { type: "submit", "data-once": "", "aria-disabled": state.isBusy }, submit),
       onCancel && h("button", { type: "button", class: "quiet", onClick: onCancel }, t("cancel")),
     ),
   );
@@ -162,8 +174,8 @@ function placeErrors(form, error) {
 
 /** A labelled field of a `Form`. Further properties go to its input. @param {FieldOptions & Record<string, unknown>} props */
 export function Field(props) {
-  const { name, label, hint, required, kind = "text", options = [], places, ...attributes } = props;
-  const form = /** @type {FormState} */ (useContext(Context));
+  const { name, label, hint, required, kind = "text", options = [], places, suggestions, ...attributes } = props;
+  const form = /** @type {FormState & { hasKeypad: boolean }} */ (useContext(Context));
   const id = useId();
   useLayoutEffect(() => {
     form.fields.set(name, props);
@@ -185,6 +197,9 @@ export function Field(props) {
       form.set({ [name]: kind === "checkbox" ? currentTarget.checked : currentTarget.value }),
     ...attributes,
   };
+  if (form.hasKeypad && (kind in NUMBER_PARSERS || attributes.inputMode === "numeric")) {
+    common.inputMode = "none";
+  }
   if (kind === "checkbox") {
     const box = h("input", { ...common, type: "checkbox", checked: Boolean(value) });
     return h("div", { class: "field" }, h("label", { class: "check" }, box, label), notes);
@@ -196,7 +211,21 @@ export function Field(props) {
     return h("fieldset", { class: "field" }, h("legend", null, label), h("div", { class: "choices" }, choices), notes);
   }
   const control = drawControl(kind, options, { id, value, onChange: common.onInput, ...common });
-  return h("div", { class: "field" }, h("label", { for: id }, label), control, notes);
+  const suggested = suggestions?.map((text) =>
+    h(
+      "button",
+      { type: "button", class: "quiet", "aria-pressed": text === value, onClick: () => form.set({ [name]: text }) },
+      text,
+    ),
+  );
+  return h(
+    "div",
+    { class: "field" },
+    h("label", { for: id }, label),
+    control,
+    notes,
+    suggested && h("div", { class: "suggested" }, suggested),
+  );
 }
 
 /** @param {string} kind @param {string[][]} options @param {Record<string, any>} attributes */

@@ -145,7 +145,7 @@ export function Refund({ order, till, location, finish, onCancel }) {
   const limits = { min: decimalOf(1n), max: decimalOf(most), hint: t("at_most", { amount: moneyOf(most) }) };
   return h(
     Form,
-    { form, submit: t("refund_now"), onSubmit, onCancel },
+    { form, submit: t("refund_now"), onSubmit, onCancel, keypad: "decimal" },
     h(Field, { name: "refund", label: t("amount"), kind: "money", required: true, ...limits }),
     refundMethodField(),
     h(Field, { name: "note", label: t("reason"), maxLength: 500 }),

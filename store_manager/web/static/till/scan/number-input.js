@@ -1,4 +1,4 @@
-// A field for a number, into which a scanner may type while the cursor stands there.
+// A field for a number, into which a scanner may type while the cursor stands there. Draw a `Keypad` for it.
 
 import { likeliest } from "../../shared/keystrokes.js";
 import { h } from "../../ui/preact.js";
@@ -42,7 +42,7 @@ export function NumberInput({ till, value, onValue, onEnter, onScan = (text) => 
     }
   }
   return h("input", {
-    inputMode: "decimal",
+    inputMode: "none",
     autocomplete: "off",
     value,
     onKeyDown,

@@ -7,6 +7,7 @@ import { callOnce } from "../../ui/api.js";
 import { Dialog } from "../../ui/dialog.js";
 import { Field, Form, useForm } from "../../ui/form.js";
 import { parseDecimal, parseMoney } from "../../ui/formats.js";
+import { Keypad } from "../../ui/keypad.js";
 import { Fragment, h, useId, useLayoutEffect, useState } from "../../ui/preact.js";
 import { taxClassName } from "../../ui/shop-names.js";
 import { texts } from "../../ui/texts.js";
@@ -110,8 +111,8 @@ function MissingNumber({ till, pick, settle }) {
     { class: "missing" },
     h("label", { for: id }, label),
     h(NumberInput, { id, till, value: text, onValue: setText, onEnter: accept, "aria-invalid": isRefused }),
-    h("button", { type: "button", onClick: () => accept(text) }, t("add")),
     isRefused && h("span", { class: "failure", role: "alert" }, t(unit ? "not_a_measure" : "not_a_price")),
+    h(Keypad, { field: id, hasDecimals: true }, h("button", { type: "button", onClick: () => accept(text) }, t("add"))),
   );
 }
 
@@ -183,7 +184,7 @@ function NewProduct({ till, code, onClose, onCreated }) {
     { title: t("new_product"), onClose },
     h(
       Form,
-      { form, submit: t("create_and_add"), onSubmit, onCancel: onClose },
+      { form, submit: t("create_and_add"), onSubmit, onCancel: onClose, keypad: "decimal" },
       h(Field, { name: "name", label: t("name"), required: true, maxLength: 200 }),
       h(Field, { name: "price", label: t("price"), required: true, kind: "money", max: 9_999_999 }),
       h(Field, { name: "sku", label: t("sku"), required: true, maxLength: 64 }),

@@ -19,6 +19,9 @@ const t = texts("shift");
 /** It keeps a scanned barcode from being taken for an amount. */
 const MAX_MINOR_UNITS = 999_999_999n;
 
+/** @type {Record<string, string[] | undefined>} */
+const USUAL_REASONS = { IN: ["change", "from_safe"], OUT: ["bank", "expense", "to_safe"] };
+
 /** @param {{ kind: "FLOAT" | "IN" | "OUT", shift: Shift, onClose: () => unknown }} props */
 export function CashDialog({ kind, shift: { till, shift }, onClose }) {
   const form = useForm({ amount: "", note: "" });
@@ -39,7 +42,7 @@ export function CashDialog({ kind, shift: { till, shift }, onClose }) {
     { title: t(`record_${kind}`), onClose },
     h(
       Form,
-      { form, submit: t("record"), onSubmit, onCancel: onClose },
+      { form, submit: t("record"), onSubmit, onCancel: onClose, keypad: "decimal" },
       h(Field, {
         name: "amount",
         label: t("amount"),
@@ -49,7 +52,13 @@ export function CashDialog({ kind, shift: { till, shift }, onClose }) {
         min: decimalOf(1n),
         max: decimalOf(MAX_MINOR_UNITS),
       }),
-      h(Field, { name: "note", label: t("reason"), required: kind !== "FLOAT", maxLength: 200 }),
+      h(Field, {
+        name: "note",
+        label: t("reason"),
+        required: kind !== "FLOAT",
+        maxLength: 200,
+        suggestions: USUAL_REASONS[kind]?.map((name) => t(`reason_${name}`)),
+      }),
     ),
   );
 }
@@ -97,7 +106,7 @@ export function ClosingDialog({ shift: first, waitingSales, onClose, onClosed })
     { title: t("close"), onClose },
     h(
       Form,
-      { form, submit: t("compare"), onSubmit, onCancel: onClose },
+      { form, submit: t("compare"), onSubmit, onCancel: onClose, keypad: "decimal" },
       waitingSales > 0 && h(Notice, { kind: "warn" }, t("sales_wait", { count: waitingSales })),
       h(Field, {
         name: "counted",
