@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from typing import Any
 from uuid import uuid4
 
 from store_manager.dao import conditional
@@ -31,12 +32,12 @@ def find(version: int) -> ShopVersion | None:
     return _FIND.one(scope=SCOPE, version=version)
 
 
-def insert(version: int, document: str, scope: str = SCOPE) -> bool:
-    """Write a version unless it exists, and return whether it was written.
+def insert(version: int, document: str | None = None, *, scope: str = SCOPE, **columns: Any) -> bool:
+    """Write a version with these columns unless it exists, and return whether it was written.
 
     Consistency: LWT. Safe to send again. Partition: (scope).
     """
-    row = ShopVersion(scope=scope, version=version, document=document, change_id=uuid4())
+    row = ShopVersion(scope=scope, version=version, document=document, change_id=uuid4(), **columns)
     return conditional.apply(
         lambda: _INSERT.run(row),
         lambda: conditional.has_written(

@@ -1,16 +1,80 @@
-"""The settings that the owner changes while the store runs: the shop's name, its taxes, cash rounding and tills."""
+"""The settings that the owner changes while the store runs: the shop's name, its taxes, tills and promotions."""
 
 from __future__ import annotations
 
+from typing import Any, Self
+
 from cassandra.cqlengine import columns
+from cassandra.cqlengine.usertype import UserType
 
 from store_manager.models.base import StoreModel
+from store_manager.models.exposure import writable
+
+EACH, GROUP, SPEND = "each", "group", "spend"
+"""The kinds of promotions."""
+
+
+class PromotionPart(UserType):
+    """How many pieces a group needs of some goods. A part that names no goods takes any."""
+
+    count = columns.Integer()
+    categories = columns.List(columns.Text)
+    families = columns.List(columns.Text)
+    products = columns.List(columns.UUID)
+
+
+class Promotion(UserType):
+    """A saving that the till gives by itself. `store_manager.services.money.savings` says what each kind does.
+
+    `starts_at` and `ends_at` are naive UTC. A promotion without `locations` applies at all of them.
+    """
+
+    promotion_id = columns.UUID()
+    name = columns.Text()
+    kind = columns.Text()
+    percent = columns.Decimal()
+    amount = columns.Decimal()
+    price = columns.Decimal()
+    minimum = columns.Decimal()
+    discounted = columns.Integer()
+    parts = columns.List(columns.UserDefinedType(PromotionPart))
+    categories = columns.List(columns.Text)
+    families = columns.List(columns.Text)
+    products = columns.List(columns.UUID)
+    starts_at = columns.DateTime()
+    ends_at = columns.DateTime()
+    locations = columns.List(columns.Text)
+    code = columns.Text()
+    version = columns.Integer()
+    request_digest = columns.Text()
+    """Of the request that created it, if that had an idempotency key."""
+
+
+class LoyaltyRule(UserType):
+    """A sale earns `points` for each whole `per` of its amount without taxes and gift cards."""
+
+    points = writable(columns.Integer(required=True), "The points for each step", example=1, minimum=1, maximum=10**6)
+    per = writable(columns.Decimal(required=True), "The step of money", example="1.00", minimum=0, maximum=10**9)
+
+
+class SavedDiscount(UserType):
+    """A discount that the till offers as a button. It has a `percent` or an `amount`."""
+
+    name = columns.Text()
+    percent = columns.Decimal()
+    amount = columns.Decimal()
+
+    @classmethod
+    def from_json(cls, given: dict[str, Any]) -> Self:
+        """Return the discount of a request."""
+        return cls(**given)
 
 
 class ShopVersion(StoreModel):
     """One version of the shop's settings. Serves: read the newest version, or the version that an order used.
 
-    Partition size: 1 row of a few kilobytes for each change. A row is inserted by LWT and never changes.
+    Partition size: 1 row for each change, of a few kilobytes and at most 100 KB of promotions. A row is inserted by LWT
+    and never changes. The rows of the scope `currency` have only `currency` and `currency_stage`.
     """
 
     __table_name__ = "shop_versions"
@@ -19,6 +83,12 @@ class ShopVersion(StoreModel):
     scope = columns.Text(partition_key=True)
     version = columns.Integer(primary_key=True, clustering_order="DESC")
     document = columns.Text()
-    """All settings, as JSON. In the scope `currency`: the currency and its stage, as in `EUR FIXED`."""
+    """The settings that have no column, as JSON."""
     change_id = columns.UUID()
     """The write that made this version. After a lost response, it tells whose write was applied."""
+    promotions = columns.List(columns.UserDefinedType(Promotion))
+    loyalty = writable(columns.UserDefinedType(LoyaltyRule), "How customers earn points; null for no points")
+    favourites = columns.List(columns.UUID)
+    saved_discounts = columns.List(columns.UserDefinedType(SavedDiscount))
+    currency = columns.Text()
+    currency_stage = columns.Text()

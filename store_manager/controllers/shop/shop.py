@@ -17,17 +17,20 @@ from store_manager.http.fields import (
     DECIMAL_PLACES,
     DayField,
     FlagField,
+    IdField,
     MoneyField,
+    PercentField,
     StaffField,
     TextField,
     TimeField,
     WholeField,
 )
 from store_manager.http.operations import READS_OTHER, Answer, Contract, StoreResource, answer, operation
-from store_manager.http.representations import Fields, Input, Query, Representation
+from store_manager.http.representations import Fields, Input, Query, Representation, given_field
 from store_manager.models.locations import ALL
+from store_manager.models.shop import ShopVersion
 from store_manager.money import decimal_places
-from store_manager.services.access.roles import VIEWER
+from store_manager.services.access.roles import MANAGER, VIEWER
 from store_manager.services.common import scale_labels
 from store_manager.services.common.pages import Page
 from store_manager.services.mail import outbox
@@ -42,6 +45,7 @@ if TYPE_CHECKING:
 ns = Namespace("shop", path="/shop", description="The shop's name, taxes, cash rounding and tills")
 
 TILL_CODE = "[a-z0-9][a-z0-9_-]{0,31}"
+MAX_FAVOURITES = 60
 
 
 class CodeField(TextField):
@@ -104,6 +108,24 @@ ACCOUNT = Input(
         "number": text("Its number in the shop's books", "4000", 40, required=True),
     },
 )
+SAVED_DISCOUNT = Input(
+    "SavedDiscount",
+    {
+        "name": text("The text of its button, and the discount's `reason`", "Staff", 40, required=True),
+        "percent": PercentField(
+            description="The percent to take off", limits={"minimum": 0, "maximum": 100}, example=10, nullable=True
+        ),
+        "amount": MoneyField(
+            description="The amount to take off, instead of a percent", limits={"minimum": 0}, nullable=True
+        ),
+    },
+    example={"name": "Staff", "percent": 10},
+)
+
+
+def _favourites_field(*, required: bool) -> restx.List:
+    description = "The products that the till shows first, in this order"
+    return restx.List(IdField(), description=description, required=required, max_items=MAX_FAVOURITES)
 
 
 def letterhead_fields(*, required: bool) -> Fields:
@@ -148,6 +170,11 @@ def _settings_fields(*, required: bool) -> Fields:
             scale_labels.QUANTITY,
             limits={"enum": [scale_labels.QUANTITY, scale_labels.PRICE]},
             required=required,
+        ),
+        "loyalty": given_field(ShopVersion.column("loyalty"), required=required, nullable=True),
+        "favourites": _favourites_field(required=required),
+        "saved_discounts": list_of(
+            SAVED_DISCOUNT, "The discounts that the till offers", required=required, max_items=20
         ),
     }
 
@@ -219,6 +246,7 @@ SHOP_CHANGE = Input(
     min_fields=1,
     example={"name": "Librairie du Coin", "tills": [{"till": "front", "name": "Front counter"}]},
 )
+FAVOURITES = Input("Favourites", {"favourites": _favourites_field(required=True)}, example={"favourites": []})
 SHOP_QUERY = Query(
     "ShopQuery",
     {
@@ -306,6 +334,27 @@ class ShopSettings(StoreResource):
         changed = shop.change(changes, version, shifts.require_removable, shifts.find_first_location, change_currency)
         DECIMAL_PLACES.set(decimal_places(store().currency))
         return answer(SHOP, changed)
+
+
+@ns.route("/favourites")
+class ShopFavourites(StoreResource):
+    """The products that the till shows first."""
+
+    @operation(
+        ns,
+        Contract(
+            "arrange_favourites",
+            {200: Answer("The new settings", SHOP)},
+            body=FAVOURITES,
+            needs=MANAGER,
+            refuses=(UpgradeUnfinished,),
+            if_match=True,
+            writes=True,
+        ),
+    )
+    def put(self, body: dict[str, Any], version: int | None) -> Response:
+        """Replace the favourites of all tills, and leave the other settings as they are."""
+        return answer(SHOP, shop.change(body, version))
 
 
 @ns.route("/presets")

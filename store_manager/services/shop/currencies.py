@@ -47,7 +47,7 @@ def is_fixed() -> bool:
 def read(*, serial: bool = False) -> State | None:
     """Read the state from the database, and remember it. A store has none before its first start."""
     row = shop_versions.find_newest(serial=serial, scope=shop_versions.CURRENCY)
-    state = State(*row.document.split()) if row else None
+    state = State(row.currency, row.currency_stage) if row else None
     if state and state.stage != CHANGING:
         _known[find_keyspace()] = state
     return state
@@ -62,8 +62,9 @@ def read_code() -> str:
 def advance(before: State | None, after: State) -> State | None:
     """Store a state if the present one is `before`. Return the state that the store has afterwards."""
     row = shop_versions.find_newest(serial=True, scope=shop_versions.CURRENCY)
-    if before == (State(*row.document.split()) if row else None) and before != after:
-        shop_versions.insert(row.version + 1 if row else 1, " ".join(after), shop_versions.CURRENCY)
+    if before == (State(row.currency, row.currency_stage) if row else None) and before != after:
+        version = row.version + 1 if row else 1
+        shop_versions.insert(version, scope=shop_versions.CURRENCY, currency=after.currency, currency_stage=after.stage)
     return read(serial=True)
 
 

@@ -9,14 +9,16 @@ from dataclasses import dataclass, replace
 from datetime import date, datetime
 from decimal import Decimal  # noqa: TC003 - `JsonValue` reads the annotations
 from typing import TYPE_CHECKING, Any
+from uuid import UUID  # noqa: TC003
 
-from store_manager.dao import conditional, scans, shop_versions
+from store_manager.dao import conditional, products, scans, shop_versions
 from store_manager.dao.keyspaces import current_keyspace, find_keyspace
 from store_manager.database import context
 from store_manager.errors import Contended, FieldError, NotFound, RequestInvalid, field_error
 from store_manager.models.claims import ACTIVE
 from store_manager.models.locations import MAIN
 from store_manager.models.order_money import JsonValue
+from store_manager.models.shop import LoyaltyRule, Promotion, SavedDiscount, ShopVersion  # noqa: TC001
 from store_manager.services.access import callers
 from store_manager.services.common import clocks, scale_labels, texts, upgrades, versions
 
@@ -26,6 +28,14 @@ if TYPE_CHECKING:
     from store_manager.models import User
 
 REFRESH_S = 5.0
+
+_IN_COLUMNS = {
+    "promotions": "A promotion",
+    "loyalty": "A rule for loyalty points",
+    "favourites": "A choice of favourites",
+    "saved_discounts": "A saved discount",
+}
+"""The settings that have a column, and their names in a message. A server of version 1.0.0 would drop them."""
 
 
 @dataclass
@@ -117,6 +127,10 @@ class Shop(JsonValue):
     scale_label_value: str = scale_labels.QUANTITY
     chosen_timezone: str | None = None
     """The owner's choice. `regions.timezone_of` returns the time zone that applies."""
+    promotions: tuple[Promotion, ...] = ()
+    loyalty: LoyaltyRule | None = None
+    favourites: tuple[UUID, ...] = ()
+    saved_discounts: tuple[SavedDiscount, ...] = ()
     updated_at: datetime | None = None
     updated_by: str | None = None
     timezone: str | None = None
@@ -235,7 +249,23 @@ def require_known(values: dict[str, Any]) -> None:
 def read(*, serial: bool = False) -> Shop:
     """Read the newest settings from the database."""
     row = shop_versions.find_newest(serial=serial)
-    return _remember(Shop.decode(row.document) if row else Shop())
+    return _remember(_from_row(row) if row else Shop())
+
+
+def _from_row(row: ShopVersion) -> Shop:
+    return replace(
+        Shop.decode(row.document),
+        promotions=tuple(row.promotions),
+        loyalty=row.loyalty,
+        favourites=tuple(row.favourites),
+        saved_discounts=tuple(row.saved_discounts),
+    )
+
+
+def _insert(shop: Shop) -> bool:
+    document = replace(shop, **{name: getattr(Shop, name) for name in _IN_COLUMNS}).encode()
+    columns = {name: getattr(shop, name) for name in _IN_COLUMNS if getattr(shop, name)}
+    return shop_versions.insert(shop.version, document or "{}", **columns)
 
 
 def _remember(shop: Shop) -> Shop:
@@ -254,7 +284,7 @@ def at_version(version: int) -> Shop:
     row = shop_versions.find(version)
     if row is None:
         raise NotFound(f"The shop's settings have no version {version}.")
-    return Shop.decode(row.document)
+    return _from_row(row)
 
 
 def change(
@@ -272,7 +302,7 @@ def change(
     Raises `VersionStale`, `UpgradeUnfinished`, and `RequestInvalid` if the settings would contradict each other or the
     products.
     """
-    given = Shop.from_json(changes)
+    given = Shop.from_json(changes | {"favourites": map(str, changes.get("favourites", ()))})
 
     def apply(before: Shop) -> Shop:
         versions.check_version(before.version, version)
@@ -286,7 +316,9 @@ def change(
             upgrades.require_finished("A choice of the time zone")
         if (after.scale_label_layout, after.scale_label_value) != (before.scale_label_layout, before.scale_label_value):
             upgrades.require_finished("A change of how scale labels are read")
-        if errors := [*_find_repeats(after), *_find_contradictions(after)] or _find_classes_in_use(before, after):
+        errors = [*_find_repeats(after), *_find_contradictions(after), *_find_empty_amounts(after)]
+        errors += _find_unknown_favourites(before, after)
+        if errors := errors or _find_classes_in_use(before, after):
             raise RequestInvalid("These settings are not valid.", errors)
         for till in sorted({one.till for one in before.tills} - {one.till for one in after.tills}):
             require_removable(till)
@@ -297,14 +329,20 @@ def change(
 
 
 def update(apply: Callable[[Shop], Shop]) -> Shop:
-    """Store what `apply` makes of the newest settings, unless it is the same. After a race, `apply` runs again."""
+    """Store what `apply` makes of the newest settings, unless it is the same. After a race, `apply` runs again.
+
+    Raises `UpgradeUnfinished`.
+    """
     for _ in conditional.attempts():
         before = read(serial=True)
         after = apply(before)
         if after == before:
             return before
+        for name, what in _IN_COLUMNS.items():
+            if getattr(after, name) != getattr(before, name):
+                upgrades.require_finished(what)
         after = replace(after, version=before.version + 1, updated_at=clocks.now(), updated_by=callers.caller_name())
-        if shop_versions.insert(after.version, after.encode() or "{}"):
+        if _insert(after):
             return _remember(after)
     raise Contended("Other requests kept changing the shop's settings.")
 
@@ -342,6 +380,8 @@ def _find_repeats(shop: Shop) -> Iterator[FieldError]:
         "tax_classes[{}].name": [texts.identity_of_category(one.name) for one in shop.tax_classes],
         "tills[{}].till": [one.till for one in shop.tills],
         "accounts[{}].account": [one.account for one in shop.accounts],
+        "favourites[{}]": list(shop.favourites),
+        "saved_discounts[{}].name": [texts.identity_of_category(one.name) for one in shop.saved_discounts],
     }
     for index, tax in enumerate(shop.taxes):
         lists[f"taxes[{index}].rates[{{}}].from"] = [rate.first_day for rate in tax.rates]
@@ -367,6 +407,23 @@ def _find_contradictions(shop: Shop) -> Iterator[FieldError]:
         yield FieldError("default_tax_class", "is required in a shop with taxes")
     if shop.cash_step == 0:
         yield FieldError("cash_step", "must be more than 0, or null for no rounding")
+
+
+def _find_empty_amounts(shop: Shop) -> Iterator[FieldError]:
+    if shop.loyalty and not shop.loyalty.per:
+        yield FieldError("loyalty", "must have a `per` of more than 0, or be null for no points")
+    for index, discount in enumerate(shop.saved_discounts):
+        if (discount.percent is None) == (discount.amount is None) or not (discount.percent or discount.amount):
+            yield FieldError(f"saved_discounts[{index}]", "must have either `percent` or `amount`, of more than 0")
+
+
+def _find_unknown_favourites(before: Shop, after: Shop) -> Iterator[FieldError]:
+    """Yield an error for each added favourite that is not on sale. One that was retired later may stay."""
+    added = set(after.favourites) - set(before.favourites)
+    found = products.find_many(added) if added else {}
+    for index, key in enumerate(after.favourites):
+        if key in added and (key not in found or found[key].state != ACTIVE):
+            yield FieldError(f"favourites[{index}]", f"no such product, or it is retired: {key}")
 
 
 def _find_classes_in_use(before: Shop, after: Shop) -> list[FieldError]:
