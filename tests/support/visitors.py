@@ -36,6 +36,11 @@ return [...document.querySelectorAll("tr, li")]
   .findLast((one) => one.checkVisibility() && one.innerText.replace(/\\s+/g, " ").includes(arguments[0]));
 """
 FIELDS = "input, select, textarea"
+FOLLOW_FOLDED_ENTRY = """
+const link = !document.querySelector("dialog:modal")
+  && [...document.querySelectorAll(".menu a")].find((one) => one.textContent === arguments[0]);
+return link && (link.click(), true);
+"""
 PRESSABLE = "button, a[href], summary, input[type=radio], input[type=checkbox]"
 
 
@@ -80,7 +85,10 @@ class Visitor:
         return None if row and not within else self.driver.execute_script(FIND, selector, name, within)
 
     def click(self, name, *, row=None):
-        """Press a button, link, radio button or checkbox; with `row`, the one in the row that has this text."""
+        """Press a button, link, radio button or checkbox; with `row`, the one in the row that has this text.
+
+        It also follows an entry that the back office's menu has folded away.
+        """
 
         def press():
             if found := self.find(PRESSABLE, name, row):
@@ -89,7 +97,7 @@ class Visitor:
                 except exceptions.ElementClickInterceptedException:  # a bar that sticks to an edge may cover it
                     self.driver.execute_script("arguments[0].scrollIntoView({block: 'center'})", found)
                     raise
-            return found
+            return found or (not row and self.driver.execute_script(FOLLOW_FOLDED_ENTRY, name))
 
         self.wait(press, f"the button {name!r}")
 
