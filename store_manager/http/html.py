@@ -13,7 +13,7 @@ TEXTS = Path(__file__).parent.parent / "web" / "texts"
 
 USUAL_LANGUAGE = "en"
 
-PAGES = ("counter", "office", "ring", "doc")
+PAGES = ("counter", "office")
 """The endpoints to which the bar of every page for a shop's day leads."""
 
 

@@ -43,7 +43,7 @@ def test_an_empty_shop_leads_its_owner_to_the_first_sale(page, site, monkeypatch
         page.click("Save")
         page.see_no("Add a till")
         assert page.text().count("Done") == 3
-        links = [page.find("a", name).get_attribute("href") for name in ("Import a file", "Open the counter")]
+        links = [page.find("a", name).get_attribute("href") for name in ("Import a file", "Open the till")]
         assert [link.rpartition("/")[2] for link in links] == ["import", "counter?lang=en"]
     assert site.get("/shop")["tills"] == [{"till": "entree-2", "name": "Entrée 2", "location": "main"}]
     items = [{"product_id": site.product(price="100")["product_id"], "quantity": 1}]

@@ -1,4 +1,4 @@
-// The frame of the counter and the back office: the bar, and what is shown until somebody is signed in.
+// The frame of the till and the back office: the bar, and what is shown until somebody is signed in.
 
 import { Entrance } from "../session/entrance.js";
 import { Who } from "../session/who.js";
@@ -11,12 +11,16 @@ import { pageUrl } from "./routes.js";
 import { loadSession, loadShop, may, session, shop, useSession } from "./session.js";
 import { language, texts } from "./texts.js";
 
-/** @import { ComponentType } from "./preact.js" */
+/** @import { ComponentChildren, ComponentType } from "./preact.js" */
+/** @typedef {ComponentType<{ page: string }>} PageBar */
 
 const t = texts("ui");
 
-/** Draw a page. With a remembered session, it does not wait for the server. @param {string} page @param {ComponentType} App */
-export async function start(page, App) {
+/**
+ * Draw a page. With a remembered session, it does not wait for the server.
+ * @param {string} page @param {ComponentType} App @param {PageBar} [PageBar] The page's own bar.
+ */
+export async function start(page, App, PageBar = Bar) {
   addEventListener("hashchange", abandonCalls);
   hooks.bookAgain = () =>
     confirm({
@@ -30,24 +34,24 @@ export async function start(page, App) {
   if (!isRemembered) {
     await loading;
   }
-  render(h(Frame, { page, App }), /** @type {HTMLElement} */ (document.getElementById("app")));
+  render(h(Frame, { page, App, PageBar }), /** @type {HTMLElement} */ (document.getElementById("app")));
 }
 
-/** @param {{ page: string, App: ComponentType }} props */
-function Frame({ page, App }) {
+/** @param {{ page: string, App: ComponentType, PageBar: PageBar }} props */
+function Frame({ page, App, PageBar }) {
   const state = useSession();
   return h(
     Fragment,
     null,
-    h(Bar, { page }),
+    h(PageBar, { page }),
     state.session || page === "sign-in" ? h(App, null) : h(Closed, { mustSignIn: state.mustSignIn }),
     h(Messages, null),
     h(Questions, null),
   );
 }
 
-/** @param {{ page: string }} props */
-function Bar({ page }) {
+/** @param {{ page: string, children?: ComponentChildren }} props `children` come before the shop's name. */
+export function Bar({ page, children }) {
   const other = language === "en" ? "fr" : "en";
   const links = PAGES.filter(([, operation]) => may(operation)).map(([name]) =>
     h(
@@ -64,13 +68,14 @@ function Bar({ page }) {
     "header",
     { class: "bar frame" },
     h("button", { type: "button", class: "skip quiet", onClick: focusMain }, t("skip")),
+    children,
     h(
       "a",
       { class: "home", href: pageUrl("/") },
       h("img", { src: `${ROOT}/static/shop/icon.svg`, alt: "", width: 24, height: 24 }),
       h("span", null, shop()?.name || "Store Manager"),
     ),
-    h("nav", { "aria-label": t("pages") }, links),
+    h("nav", { class: "pages", "aria-label": t("pages") }, links),
     h(Who, null),
     h(
       "a",

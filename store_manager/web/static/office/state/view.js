@@ -4,7 +4,10 @@ import { call, Unanswered } from "../../ui/api.js";
 import { Heading } from "../../ui/heading.js";
 import { loaded, useLoad } from "../../ui/loading.js";
 import { Action, Notice } from "../../ui/notice.js";
+import { TECHNICAL_PAGES } from "../../ui/pages.js";
 import { h } from "../../ui/preact.js";
+import { pageUrl } from "../../ui/routes.js";
+import { may } from "../../ui/session.js";
 import { texts } from "../../ui/texts.js";
 import { Entry, entryList, Section } from "../section.js";
 import { Backup } from "./backup.js";
@@ -32,9 +35,13 @@ const notice = ({ kind, text, values }) => h(Notice, { kind }, t(text, values));
 
 export function View() {
   const health = useLoad(readHealth, []);
+  const pages = TECHNICAL_PAGES.filter(([, operation]) => may(operation)).map(([name]) =>
+    h(Entry, { name: h("a", { href: pageUrl(`/${name}`) }, texts("ui")(`page_${name}`)), note: t(`about_${name}`) }),
+  );
   return [
     h(Heading, { title: t("title") }, h(Action, { run: health.reload, class: "quiet" }, t("check"))),
     loaded(health, (found) => (found ? describe(found) : notice({ kind: "bad", text: "unreachable" }))),
+    pages.length > 0 && h(Section, { title: t("technical") }, entryList(pages)),
   ];
 }
 

@@ -1,0 +1,27 @@
+// The small pictures of the back office, which say nothing to a screen reader.
+
+import { h } from "../ui/preact.js";
+
+const PATHS = {
+  menu: "M4 7h16M4 12h16M4 17h16",
+  close: "M6 6l12 12M18 6L6 18",
+  home: "M3.5 11.5L12 4l8.5 7.5M6 9.5V20h4v-5.5h4V20h4V9.5",
+  products: "M4 4h7.5l8.5 8.5-7.5 7.5L4 11.5zM8.4 8.4h.2",
+  stock: "M4 8l8-4 8 4v8l-8 4-8-4zM4 8l8 4 8-4M12 12v8",
+  sales: "M6 3h12v18l-2-1.6-2 1.6-2-1.6-2 1.6-2-1.6-2 1.6zM9 8h6M9 12h6",
+  customers:
+    "M12.5 8a3.2 3.2 0 1 1-6.4 0 3.2 3.2 0 0 1 6.4 0M3 20a6.3 6 0 0 1 12.6 0M15.5 5a3.2 3.2 0 0 1 0 6M18 14.8a6 6 0 0 1 3 5.2",
+  reports: "M4 4v16h16M8.5 16v-4M13 16V8M17.5 16v-6",
+  setup:
+    "M4 7h9M18 7h2M4 17h2M11 17h9M18 7a2.5 2.5 0 1 1-5 0 2.5 2.5 0 0 1 5 0M11 17a2.5 2.5 0 1 1-5 0 2.5 2.5 0 0 1 5 0",
+  due: "M20.5 12a8.5 8.5 0 1 1-17 0 8.5 8.5 0 0 1 17 0M12 7.5V12l3 2",
+  flag: "M6 21V4M6 5h12l-2.5 4 2.5 4H6",
+  warning: "M12 4l9 16H3zM12 10v4.5M12 17.2v.1",
+  done: "M5 12.5l4.5 4.5L19 7.5",
+};
+
+/** @typedef {keyof typeof PATHS} IconName */
+
+/** @param {IconName} name */
+export const icon = (name) =>
+  h("svg", { class: "icon", viewBox: "0 0 24 24", "aria-hidden": "true" }, h("path", { d: PATHS[name] }));

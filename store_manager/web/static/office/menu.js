@@ -1,0 +1,64 @@
+// The menu of the back office. Beside the view, it unfolds the current group. On a phone, a button opens all of it.
+
+import { Dialog } from "../ui/dialog.js";
+import { useLocation } from "../ui/locations.js";
+import { h, useState } from "../ui/preact.js";
+import { href, useRoute } from "../ui/routes.js";
+import { useSession } from "../ui/session.js";
+import { texts } from "../ui/texts.js";
+import { icon } from "./icons.js";
+import { allowedViews, viewNamed } from "./views.js";
+
+const t = texts("menu");
+const ui = texts("ui");
+
+/** @param {{ isUnfolded?: boolean, onChoose?: () => void }} props */
+export function Menu({ isUnfolded, onChoose }) {
+  useSession();
+  useLocation();
+  const current = viewNamed(useRoute().parts[0]);
+  const allowed = allowedViews();
+  /** @param {import("./views.js").Entry} view @param {boolean} isCurrent */
+  const linkTo = (view, isCurrent) => ({
+    href: href(view.name),
+    "aria-current": isCurrent ? /** @type {const} */ ("page") : undefined,
+    onClick: onChoose,
+  });
+  const groups = [...new Set(allowed.map((view) => view.group))].map((group) => {
+    const views = allowed.filter((view) => view.group === group);
+    const isOpen = current?.group === group;
+    // The group's own link leads to its first view, so a view of the same name needs no second one.
+    const others = views
+      .filter((view) => view.name !== group)
+      .map((view) => h("li", null, h("a", linkTo(view, view === current), texts(view.name)("title"))));
+    return h(
+      "li",
+      { key: group, class: isOpen ? "open" : "" },
+      h("a", linkTo(views[0], current?.name === group), icon(group), t(group)),
+      others.length > 0 && h("ul", { hidden: !(isOpen || isUnfolded) }, others),
+    );
+  });
+  return h("nav", { class: "menu", "aria-label": ui("page_office") }, h("ul", null, groups));
+}
+
+export function MenuButton() {
+  const [isOpen, setOpen] = useState(false);
+  const onClose = () => setOpen(false);
+  const look = { type: /** @type {const} */ ("button"), class: "bare" };
+  return h(
+    "div",
+    { class: "drawer" },
+    h(
+      "button",
+      { ...look, "aria-label": t("title"), "aria-haspopup": "dialog", onClick: () => setOpen(true) },
+      icon("menu"),
+    ),
+    isOpen &&
+      h(
+        Dialog,
+        { title: t("title"), onClose },
+        h("button", { ...look, "aria-label": ui("close"), onClick: onClose }, icon("close")),
+        h(Menu, { isUnfolded: true, onChoose: onClose }),
+      ),
+  );
+}
