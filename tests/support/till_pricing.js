@@ -6,7 +6,7 @@ import { payCash, price } from "../../store_manager/web/static/till/basket/prici
 const AMOUNTS = ["unitPrice", "amount", "tendered", "step"];
 const sales = JSON.parse(readFileSync(0, "utf8"), (name, value) => (AMOUNTS.includes(name) ? BigInt(value) : value));
 const results = sales.map((sale) => {
-  const priced = price(sale.lines, sale.discounts, sale);
+  const { savings: _, ...priced } = price(sale.lines, sale.discounts, sale);
   return { ...priced, cash: payCash(priced.total, sale.tendered, sale.step) };
 });
 process.stdout.write(JSON.stringify(results, (_, value) => (typeof value === "bigint" ? Number(value) : value)));

@@ -20,13 +20,17 @@ if TYPE_CHECKING:
 
 @dataclass(frozen=True)
 class Line:
-    """A line to price. `taxes` has percents by tax code. `unit_price` buys `price_per` units, such as 1,000 grams."""
+    """A line to price. `taxes` has percents by tax code. `unit_price` buys `price_per` units, such as 1,000 grams.
+
+    `saving` is what promotions take off, at most the line's total.
+    """
 
     quantity: int
     unit_price: Decimal
     taxes: Mapping[str, Decimal] = field(default_factory=dict)
     price_per: int = 1
     discountable: bool = True
+    saving: Decimal = ZERO
 
 
 @dataclass(frozen=True)
@@ -39,7 +43,10 @@ class Discount:
 
 
 class PricedLine(NamedTuple):
-    """A priced line: `total` is quantity times price, and `payable` is after discounts and with taxes."""
+    """A priced line: `total` is quantity times price, and `payable` is after discounts and with taxes.
+
+    `discount` includes the saving.
+    """
 
     total: Decimal
     discount: Decimal
@@ -80,12 +87,12 @@ def price(
 ) -> Priced:
     """Price a sale.
 
-    Each discount applies to what the earlier ones left, and takes at most that. Each tax is rounded once for the sale
-    and then shared among the lines. A tax in `exempt_from` is zero, and is taken off a price that includes it.
+    The savings come off first. Each discount applies to what is left, and takes at most that. Each tax is rounded once
+    for the sale and shared among the lines. A tax in `exempt_from` is zero, and is taken off a price that includes it.
     """
     zero = round_amount(ZERO, currency)
     totals = [round_amount(Fraction(line.unit_price) * line.quantity / line.price_per, currency) for line in lines]
-    amounts, taken = totals, []
+    amounts, taken = [total - line.saving for line, total in zip(lines, totals, strict=True)], []
     for discount in discounts:
         parts = _share_discount(discount, lines, amounts, currency)
         amounts = [amount - part for amount, part in zip(amounts, parts, strict=True)]

@@ -1,6 +1,8 @@
 // The arithmetic of a sale, in minor units. It is the same as in `services/money/pricing.py`; a test compares the two.
 
-import { min, sum, toUnits } from "../../shared/amounts.js";
+import { min, sum } from "../../shared/amounts.js";
+import { savingsOf } from "./promotions.js";
+import { divide, HUNDRED_PERCENT, rateOf, share } from "./shares.js";
 
 /**
  * @typedef {object} Line `unitPrice` buys `pricePer` units. `taxes` has percents by tax code.
@@ -9,42 +11,18 @@ import { min, sum, toUnits } from "../../shared/amounts.js";
  * @property {Record<string, string>} taxes
  * @property {number} [pricePer]
  * @property {boolean} [isDiscountable]
+ * @property {import("./promotions.js").Goods | undefined} [product] Without one, no promotion applies.
  *
  * @typedef {{percent?: string | undefined, amount?: bigint | undefined, line?: number | undefined}} Discount
  * @typedef {{total: bigint, discount: bigint, taxes: Record<string, bigint>, payable: bigint}} PricedLine
- * @typedef {{lines: PricedLine[], discounts: bigint[], taxes: Record<string, bigint>, total: bigint}} Priced
+ *
+ * @typedef {object} Priced The `discount` of a line includes its savings.
+ * @property {PricedLine[]} lines
+ * @property {import("./promotions.js").Saving[]} savings
+ * @property {bigint[]} discounts
+ * @property {Record<string, bigint>} taxes
+ * @property {bigint} total
  */
-
-const PERCENT_PLACES = 10;
-const HUNDRED_PERCENT = toUnits("100", PERCENT_PLACES);
-
-/** @param {string | undefined} percent */
-const rateOf = (percent) => toUnits(percent ?? "0", PERCENT_PLACES);
-
-/**
- * Divide, and round half up. Neither number is negative.
- * @param {bigint} top
- * @param {bigint} bottom
- */
-const divide = (top, bottom) => (2n * top + bottom) / (2n * bottom);
-
-/**
- * Split an amount in proportion to the weights. The units that are left go to the largest remainders.
- * @param {bigint} amount
- * @param {bigint[]} weights
- */
-function share(amount, weights) {
-  if (!amount) {
-    return weights.map(() => 0n);
-  }
-  const whole = sum(weights);
-  const parts = weights.map((weight) => ({ units: (amount * weight) / whole, rest: (amount * weight) % whole }));
-  const left = Number(amount - sum(parts.map((part) => part.units)));
-  for (const part of [...parts].sort((one, other) => Number(other.rest - one.rest)).slice(0, left)) {
-    part.units += 1n;
-  }
-  return parts.map((part) => part.units);
-}
 
 /**
  * Return each line's share of a tax, which is rounded once for the sale.
@@ -63,17 +41,19 @@ function shareTax(code, rows, isIncluded) {
 }
 
 /**
- * Price a sale. Each discount applies to what the earlier ones left. A tax in `exemptFrom` is zero, and is taken off
- * a price that includes it.
+ * Price a sale. The `offers` come first, and each discount applies to what is left. A tax in `exemptFrom` is zero, and
+ * is taken off a price that includes it.
  * @param {Line[]} lines
  * @param {Discount[]} discounts
- * @param {{pricesIncludeTax: boolean, exemptFrom: string[]}} terms
+ * @param {{pricesIncludeTax: boolean, exemptFrom: string[], offers?: import("./promotions.js").Offer[]}} terms
  * @returns {Priced}
  */
-export function price(lines, discounts, { pricesIncludeTax, exemptFrom }) {
-  const rows = lines.map((line) => {
+export function price(lines, discounts, { pricesIncludeTax, exemptFrom, offers = [] }) {
+  const savings = savingsOf(lines, offers);
+  const rows = lines.map((line, index) => {
     const total = divide(line.unitPrice * BigInt(line.quantity), BigInt(line.pricePer ?? 1));
-    return { line, total, amount: total, included: 0n, taxes: /** @type {Record<string, bigint>} */ ({}) };
+    const amount = total - sum(savings.map((saving) => saving.lines[index] ?? 0n));
+    return { line, total, amount, included: 0n, taxes: /** @type {Record<string, bigint>} */ ({}) };
   });
   const taken = discounts.map((discount) => {
     const weights = rows.map(({ line, amount }, index) =>
@@ -114,7 +94,7 @@ export function price(lines, discounts, { pricesIncludeTax, exemptFrom }) {
       payable: payable > 0n ? payable : 0n,
     };
   });
-  return { lines: priced, discounts: taken, taxes, total: sum(priced.map((line) => line.payable)) };
+  return { lines: priced, savings, discounts: taken, taxes, total: sum(priced.map((line) => line.payable)) };
 }
 
 /**

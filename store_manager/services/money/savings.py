@@ -1,0 +1,209 @@
+"""What promotions take off a basket. These functions read and write nothing; the till has the same in `promotions.js`.
+
+Promotions apply in their order, those from a minimum spend last. A unit serves at most one `each` or `group`, and
+nothing searches for the best mix. A saving is rounded once and shared among the lines that earned it. So each return
+refunds its part of the price, and taxes need no rule of their own.
+
+Invariant: the savings of a line add up to at most its total.
+"""
+
+from __future__ import annotations
+
+from collections import Counter
+from dataclasses import dataclass, field
+from fractions import Fraction
+from typing import TYPE_CHECKING, NamedTuple
+
+from store_manager.models.shop import EACH, GROUP, SPEND
+from store_manager.money import ZERO, round_amount, share
+from store_manager.services.common import texts
+
+if TYPE_CHECKING:
+    from collections.abc import Iterable, Mapping, Sequence
+    from decimal import Decimal
+    from uuid import UUID
+
+    from store_manager.models.shop import Promotion
+
+Keys = frozenset[tuple[str, object]]
+
+
+def keys_of(categories: Iterable[str | None], families: Iterable[str | None], products: Iterable[UUID]) -> Keys:
+    """Return the compared forms of what a promotion names, or of what a product belongs to."""
+    return frozenset(
+        [
+            *(("category", texts.identity_of_category(name)) for name in categories if name),
+            *(("family", texts.identity_of(name)) for name in families if name),
+            *(("product", key) for key in products),
+        ]
+    )
+
+
+class Line(NamedTuple):
+    """A line of goods. `unit_price` buys `price_per` units, which are pieces unless the line `is_weighed`."""
+
+    keys: Keys
+    quantity: int
+    unit_price: Decimal
+    price_per: int = 1
+    is_weighed: bool = False
+
+
+class Part(NamedTuple):
+    """A number of pieces of the goods with one of these keys. Without keys, all goods match."""
+
+    pieces: int
+    keys: Keys
+
+
+@dataclass(frozen=True)
+class Offer:
+    """A promotion in the form for computing. Only a group has several `parts`. Offers that save alike are equal."""
+
+    promotion: Promotion = field(compare=False)
+    kind: str
+    parts: tuple[Part, ...]
+    rate: Fraction
+    amount: Decimal | None
+    price: Decimal | None
+    minimum: Decimal
+    discounted: int
+
+
+def offer_of(promotion: Promotion) -> Offer:
+    """Return a promotion in the form for computing."""
+    named = [(one.count, one) for one in promotion.parts] if promotion.kind == GROUP else [(1, promotion)]
+    return Offer(
+        promotion,
+        promotion.kind,
+        tuple(Part(count, keys_of(one.categories, one.families, one.products)) for count, one in named),
+        Fraction(promotion.percent or 0) / 100,
+        promotion.amount,
+        promotion.price,
+        promotion.minimum or ZERO,
+        promotion.discounted or 0,
+    )
+
+
+class Saving(NamedTuple):
+    """What an offer takes off the lines, by their number."""
+
+    offer: Offer
+    lines: dict[int, Decimal]
+
+
+@dataclass(eq=False)
+class _Row:
+    """A line with the units that no promotion has taken, and the amount that is `left` after the savings so far.
+
+    A weighed line counts as one unit at the price of the line.
+    """
+
+    number: int
+    keys: Keys
+    is_piece: bool
+    price: Decimal
+    unused: int
+    left: Decimal
+
+
+_Found = tuple[Fraction, "Mapping[_Row, Decimal]"]
+"""An exact saving, and the weights by which it is shared."""
+
+
+def find_savings(lines: Mapping[int, Line], offers: Sequence[Offer], currency: str) -> list[Saving]:
+    """Return the savings on these lines by their number, for the offers that save something."""
+    rows, savings = [_row_of(number, line, currency) for number, line in sorted(lines.items())], []
+    for offer in sorted(offers, key=lambda one: one.kind == SPEND):
+        exact, weights = _RULES[offer.kind](offer, rows)
+        if exact and (amount := round_amount(exact, currency)):
+            involved = [row for row in rows if row in weights]
+            parts = dict(zip(involved, share(amount, [weights[row] for row in involved], currency), strict=True))
+            for row, part in parts.items():
+                row.left -= part
+            savings.append(Saving(offer, {row.number: part for row, part in parts.items() if part}))
+    return savings
+
+
+def _row_of(number: int, line: Line, currency: str) -> _Row:
+    if line.is_weighed or line.price_per != 1:
+        total = round_amount(Fraction(line.unit_price) * line.quantity / line.price_per, currency)
+        return _Row(number, line.keys, is_piece=False, price=total, unused=1, left=total)
+    total = line.unit_price * line.quantity
+    return _Row(number, line.keys, is_piece=True, price=line.unit_price, unused=line.quantity, left=total)
+
+
+def _matching(rows: list[_Row], part: Part) -> list[_Row]:
+    return [row for row in rows if not part.keys.isdisjoint(row.keys)] if part.keys else rows
+
+
+def _save_on_each(offer: Offer, rows: list[_Row]) -> _Found:
+    """Take a percent off every unused unit, or an amount off every unused piece."""
+    weights = {}
+    for row in _matching(rows, offer.parts[0]):
+        if row.unused and (row.is_piece or offer.amount is None):
+            weights[row] = row.unused * (row.price if offer.amount is None else min(offer.amount, row.price))
+            row.unused = 0
+    whole = Fraction(sum(weights.values()))
+    return whole * offer.rate if offer.amount is None else whole, weights
+
+
+def _save_on_groups(offer: Offer, rows: list[_Row]) -> _Found:
+    """Make groups of the dearest unused pieces, until a group is incomplete or saves nothing."""
+    queues = [
+        sorted((row for row in _matching(rows, part) if row.is_piece), key=lambda row: (row.price, -row.number))
+        for part in offer.parts
+    ]
+    saved, weights = Fraction(), dict[_Row, "Decimal"]()
+    while (pieces := _find_next_group(offer.parts, queues)) and (saving := _saving_of_group(offer, pieces)) > 0:
+        taken: Counter[_Row] = Counter()
+        for row, units in pieces:
+            taken[row] += units
+        times = min(row.unused // units for row, units in taken.items())  # a line may have a billion pieces
+        saved += saving * times
+        for row, units in taken.items():
+            row.unused -= units * times
+            weights[row] = weights.get(row, ZERO) + row.price * units * times
+    return saved, weights
+
+
+def _find_next_group(parts: Sequence[Part], queues: list[list[_Row]]) -> list[tuple[_Row, int]]:
+    """Return the pieces of a group in their order, or none if it is incomplete. A queue has its dearest row last."""
+    pieces, taken = [], dict[_Row, int]()
+    for part, queue in zip(parts, queues, strict=True):
+        while queue and not queue[-1].unused:
+            queue.pop()
+        missing = part.pieces
+        for row in reversed(queue):
+            if units := min(missing, row.unused - taken.get(row, 0)):
+                pieces.append((row, units))
+                taken[row] = taken.get(row, 0) + units
+                missing -= units
+            if not missing:
+                break
+        else:
+            return []
+    return pieces
+
+
+def _saving_of_group(offer: Offer, pieces: list[tuple[_Row, int]]) -> Fraction:
+    """Return what a group costs above its set price, or the percent of its last `discounted` pieces."""
+    if offer.price is not None:
+        return Fraction(sum(row.price * units for row, units in pieces) - offer.price)
+    missing, reduced = offer.discounted, ZERO
+    for row, units in reversed(pieces):
+        reduced += row.price * min(units, missing)
+        missing -= min(units, missing)
+    return Fraction(reduced) * offer.rate
+
+
+def _save_on_spend(offer: Offer, rows: list[_Row]) -> _Found:
+    """Take a percent or an amount off what is left of the matching lines, if that reaches the minimum."""
+    weights = {row: row.left for row in _matching(rows, offer.parts[0])}
+    spent = sum(weights.values(), ZERO)
+    if spent < offer.minimum:
+        return Fraction(), {}
+    return Fraction(spent) * offer.rate if offer.amount is None else Fraction(min(offer.amount, spent)), weights
+
+
+_RULES = {EACH: _save_on_each, GROUP: _save_on_groups, SPEND: _save_on_spend}

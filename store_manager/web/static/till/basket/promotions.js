@@ -1,0 +1,285 @@
+// What promotions take off a basket, in minor units. It is the same as in `services/money/savings.py`, which has the
+// rules; a test compares the two.
+
+import { min, sum, toDecimal, toUnits } from "../../shared/amounts.js";
+import { identityOf, identityOfCategory } from "./identities.js";
+import { divide, HUNDRED_PERCENT, rateOf, share } from "./shares.js";
+
+/**
+ * @typedef {{product_id: string, category?: string | null, family?: string | null, unit?: string | null}} Goods
+ * @typedef {{categories: string[], families: string[], products: string[]}} Named
+ *
+ * @typedef {object} Terms
+ * @property {string} promotion_id
+ * @property {string} name
+ * @property {string} kind
+ * @property {number | null} percent
+ * @property {string | null} amount
+ * @property {string | null} price
+ * @property {string | null} minimum
+ * @property {number | null} discounted
+ * @property {(Named & {count: number})[]} parts
+ * @property {string | null} starts_at
+ * @property {string | null} ends_at
+ * @property {string[]} locations
+ * @property {string | null} code
+ * @typedef {Named & Terms} Promotion As `GET /promotions` has it.
+ *
+ * @typedef {object} Offer A promotion in the form for computing. Its `parts` have one entry unless it is a group.
+ * @property {Promotion} promotion
+ * @property {bigint} rate
+ * @property {bigint | null} amount
+ * @property {bigint | null} price
+ * @property {bigint} minimum
+ * @property {{count: bigint, keys: Set<string>}[]} parts
+ *
+ * @typedef {{promotionId: string, name: string, code: string | null, amount: bigint, lines: bigint[]}} Saving
+ * @typedef {{at: number | Date, location: string}} Occasion
+ * @typedef {{index: number, keys: string[], isPiece: boolean, price: bigint, unused: bigint, left: bigint}} Row
+ *   `unused` counts the units that no promotion has taken, and `left` is the amount after the savings so far.
+ * @typedef {{amount: bigint, weights: Map<Row, bigint>}} Found A saving, and the weights by which it is shared.
+ */
+
+/** @type {WeakMap<Promotion, Offer>} */
+const prepared = new WeakMap();
+
+/** @param {Named} named */
+const keysOf = ({ categories, families, products }) => [
+  ...categories.map((name) => `c${identityOfCategory(name)}`),
+  ...families.map((name) => `f${identityOf(name)}`),
+  ...products.map((id) => `p${id}`),
+];
+
+/** @param {string} typed */
+const cleanCode = (typed) => identityOfCategory(typed).replaceAll(" ", "");
+
+/**
+ * @param {Promotion} promotion
+ * @param {number} places
+ * @returns {Offer}
+ */
+function prepare(promotion, places) {
+  const units = (/** @type {string | null} */ amount) => (amount ? toUnits(amount, places) : null);
+  const parts = promotion.kind === "group" ? promotion.parts : [{ ...promotion, count: 1 }];
+  const offer = {
+    promotion,
+    rate: rateOf(String(promotion.percent ?? 0)),
+    amount: units(promotion.amount),
+    price: units(promotion.price),
+    minimum: units(promotion.minimum) ?? 0n,
+    parts: parts.map((part) => ({ count: BigInt(part.count), keys: new Set(keysOf(part)) })),
+  };
+  prepared.set(promotion, offer);
+  return offer;
+}
+
+/**
+ * Return why a promotion does not apply, or null if it does.
+ * @param {Promotion} promotion
+ * @param {Occasion} occasion
+ */
+function problemOf({ starts_at, ends_at, locations }, { at, location }) {
+  if (ends_at && Date.parse(ends_at) <= Number(at)) {
+    return "ended";
+  }
+  if (starts_at && Number(at) < Date.parse(starts_at)) {
+    return "scheduled";
+  }
+  return locations.length > 0 && !locations.includes(location) ? "elsewhere" : null;
+}
+
+/**
+ * Return the promotions that apply at a time and location, with these codes.
+ * @param {Promotion[]} promotions
+ * @param {Occasion & {codes?: string[] | undefined, places: number}} occasion
+ */
+export function offersOf(promotions, occasion) {
+  const codes = (occasion.codes ?? []).map(cleanCode);
+  return promotions
+    .filter((one) => (!one.code || codes.includes(one.code)) && !problemOf(one, occasion))
+    .map((one) => prepared.get(one) ?? prepare(one, occasion.places));
+}
+
+/**
+ * Return a typed code in its stored form, and why it can't be used, if it can't.
+ * @param {Promotion[]} promotions
+ * @param {string} typed
+ * @param {Occasion} occasion
+ * @returns {{code: string, problem: "unknown" | "ended" | "scheduled" | "elsewhere" | null}}
+ */
+export function checkCode(promotions, typed, occasion) {
+  const code = cleanCode(typed);
+  const problems = promotions.filter((one) => one.code === code).map((one) => problemOf(one, occasion));
+  return { code, problem: problems.includes(null) ? null : (problems.at(-1) ?? "unknown") };
+}
+
+/**
+ * @param {Row[]} rows
+ * @param {{keys: Set<string>} | undefined} part
+ */
+const matching = (rows, part) =>
+  part?.keys.size ? rows.filter((row) => row.keys.some((key) => part.keys.has(key))) : rows;
+
+/**
+ * @param {Offer} offer
+ * @param {Row[]} rows
+ * @returns {Found}
+ */
+function saveOnEach({ parts, rate, amount }, rows) {
+  const weights = new Map();
+  for (const row of matching(rows, parts[0])) {
+    if (row.unused && (row.isPiece || amount === null)) {
+      weights.set(row, row.unused * (amount === null ? row.price * rate : min(amount, row.price) * HUNDRED_PERCENT));
+      row.unused = 0n;
+    }
+  }
+  return { amount: divide(sum([...weights.values()]), HUNDRED_PERCENT), weights };
+}
+
+/**
+ * Return the pieces of the next group in their order, or null if it is incomplete.
+ * @param {{count: bigint, queue: Row[]}[]} parts Each queue has its dearest row last.
+ */
+function nextGroup(parts) {
+  /** @type {{pieces: [Row, bigint][], taken: Map<Row, bigint>}} */
+  const group = { pieces: [], taken: new Map() };
+  for (const { count, queue } of parts) {
+    while (queue.at(-1)?.unused === 0n) {
+      queue.pop();
+    }
+    let missing = count;
+    for (let place = queue.length - 1; missing; place -= 1) {
+      const row = queue[place];
+      if (!row) {
+        return null;
+      }
+      const taken = group.taken.get(row) ?? 0n;
+      const units = min(missing, row.unused - taken);
+      if (units) {
+        group.pieces.push([row, units]);
+        group.taken.set(row, taken + units);
+        missing -= units;
+      }
+    }
+  }
+  return group;
+}
+
+/**
+ * Return what one group saves, times `HUNDRED_PERCENT`.
+ * @param {Offer} offer
+ * @param {[Row, bigint][]} pieces
+ */
+function savingOfGroup({ promotion, price, rate }, pieces) {
+  if (price !== null) {
+    return (sum(pieces.map(([row, units]) => row.price * units)) - price) * HUNDRED_PERCENT;
+  }
+  let [missing, reduced] = [BigInt(promotion.discounted ?? 0), 0n];
+  for (const [row, units] of [...pieces].reverse()) {
+    reduced += row.price * min(units, missing);
+    missing -= min(units, missing);
+  }
+  return reduced * rate;
+}
+
+/**
+ * @param {Offer} offer
+ * @param {Row[]} rows
+ * @returns {Found}
+ */
+function saveOnGroups(offer, rows) {
+  const parts = offer.parts.map((part) => ({
+    count: part.count,
+    queue: matching(rows, part)
+      .filter((row) => row.isPiece)
+      .sort((one, other) => Number(one.price - other.price) || other.index - one.index),
+  }));
+  const weights = new Map();
+  let saved = 0n;
+  for (let group = nextGroup(parts); group; group = nextGroup(parts)) {
+    const saving = savingOfGroup(offer, group.pieces);
+    if (saving <= 0n) {
+      break;
+    }
+    const times = [...group.taken].map(([row, units]) => row.unused / units).reduce(min);
+    saved += saving * times;
+    for (const [row, units] of group.taken) {
+      row.unused -= units * times;
+      weights.set(row, (weights.get(row) ?? 0n) + row.price * units * times);
+    }
+  }
+  return { amount: divide(saved, HUNDRED_PERCENT), weights };
+}
+
+/**
+ * @param {Offer} offer
+ * @param {Row[]} rows
+ * @returns {Found}
+ */
+function saveOnSpend({ parts, minimum, rate, amount }, rows) {
+  const weights = new Map(matching(rows, parts[0]).map((row) => [row, row.left]));
+  const spent = sum([...weights.values()]);
+  return { amount: spent < minimum ? 0n : min(amount ?? divide(spent * rate, HUNDRED_PERCENT), spent), weights };
+}
+
+/**
+ * A weighed line counts as one unit at the price of the line.
+ * @param {import("./pricing.js").Line} line
+ * @param {number} index
+ * @returns {Row[]}
+ */
+function rowsOf({ product, quantity, unitPrice, pricePer = 1 }, index) {
+  if (!product) {
+    return [];
+  }
+  const { product_id, category, family, unit } = product;
+  const keys = keysOf({
+    categories: category ? [category] : [],
+    families: family ? [family] : [],
+    products: [product_id],
+  });
+  const left = divide(unitPrice * BigInt(quantity), BigInt(pricePer));
+  const isPiece = !unit && pricePer === 1;
+  return [{ index, keys, isPiece, price: isPiece ? unitPrice : left, unused: isPiece ? BigInt(quantity) : 1n, left }];
+}
+
+/**
+ * Return what each offer takes off each line, for those that save something.
+ * @param {import("./pricing.js").Line[]} lines
+ * @param {Offer[]} offers
+ */
+export function savingsOf(lines, offers) {
+  const rows = offers.length > 0 ? lines.flatMap(rowsOf) : [];
+  const isLast = (/** @type {Offer} */ offer) => Number(offer.promotion.kind === "spend");
+  /** @type {Saving[]} */
+  const savings = [];
+  for (const offer of [...offers].sort((one, other) => isLast(one) - isLast(other))) {
+    const { promotion_id, name, code, kind } = offer.promotion;
+    const { amount, weights } = ({ each: saveOnEach, group: saveOnGroups }[kind] ?? saveOnSpend)(offer, rows);
+    if (amount) {
+      const parts = share(
+        amount,
+        rows.map((row) => weights.get(row) ?? 0n),
+      );
+      const byLine = lines.map(() => 0n);
+      for (const [place, row] of rows.entries()) {
+        byLine[row.index] = parts[place] ?? 0n;
+        row.left -= parts[place] ?? 0n;
+      }
+      savings.push({ promotionId: promotion_id, name, code, amount, lines: byLine });
+    }
+  }
+  return savings;
+}
+
+/**
+ * Return the `savings` of an offline sale.
+ * @param {Saving[]} savings
+ * @param {number} places
+ */
+export const savingsToSend = (savings, places) =>
+  savings.flatMap(({ promotionId, name, lines }) =>
+    lines.flatMap((amount, line) =>
+      amount ? [{ promotion_id: promotionId, name, line, amount: toDecimal(amount, places) }] : [],
+    ),
+  );

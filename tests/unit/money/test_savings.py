@@ -1,0 +1,249 @@
+"""What promotions take off. The till computes that without the server, so both must agree to the cent."""
+
+import json
+import random
+import shutil
+import subprocess
+from decimal import Decimal
+from pathlib import Path
+from uuid import UUID
+
+import pytest
+
+from store_manager.models.shop import Promotion, PromotionPart
+from store_manager.services.common import texts
+from store_manager.services.money import pricing, savings
+
+NODE = shutil.which("node")
+SCRIPT = Path(__file__).parents[2] / "support/till_promotions.js"
+needs_node = pytest.mark.skipif(NODE is None, reason="needs Node.js")
+
+NO_GOODS = {"categories": [], "families": [], "products": []}
+UNSET = dict.fromkeys(("percent", "amount", "price", "minimum", "discounted", "starts_at", "ends_at", "code"))
+
+
+def promotion(kind, *parts, **values):
+    """Return a promotion as the API shows it. A part is a count, or a count and a category."""
+    parts = [one if isinstance(one, dict) else {"count": one[0], "categories": list(one[1:])} for one in parts]
+    return {**UNSET, **NO_GOODS, "locations": [], "kind": kind, "parts": [NO_GOODS | one for one in parts], **values}
+
+
+def line(quantity, price, category=None, taxes=None, **product):
+    product = {"product_id": str(UUID(int=1)), "category": category, **product}
+    per = 1000 if product.get("unit") else 1
+    return {"quantity": quantity, "unitPrice": price, "taxes": taxes or {}, "pricePer": per, "product": product}
+
+
+def offer_of(number, shown):
+    parts = [PromotionPart(**one) for one in shown["parts"]]
+    return savings.offer_of(Promotion(**shown | {"name": str(number), "parts": parts}))
+
+
+def save_on_server(lines, offers):
+    goods = {
+        number: savings.Line(
+            savings.keys_of([product["category"]], [product.get("family")], [UUID(product["product_id"])]),
+            one["quantity"],
+            Decimal(one["unitPrice"]),
+            one["pricePer"],
+            bool(product.get("unit")),
+        )
+        for number, one in enumerate(lines)
+        if (product := one.get("product"))
+    }
+    found = savings.find_savings(goods, offers, "CAD")
+    return [[one.offer.promotion.name, number, str(part)] for one in found for number, part in one.lines.items()]
+
+
+def price_on_server(basket, saved):
+    lines = [
+        pricing.Line(
+            one["quantity"],
+            Decimal(one["unitPrice"]),
+            {code: Decimal(percent) for code, percent in one["taxes"].items()},
+            one["pricePer"],
+            saving=sum(Decimal(amount) for _, its_line, amount in saved if its_line == number),
+        )
+        for number, one in enumerate(basket["lines"])
+    ]
+    discounts = [pricing.Discount(Decimal(one["percent"])) for one in basket["discounts"]]
+    return pricing.price(lines, discounts, currency="CAD", prices_include_tax=basket["pricesIncludeTax"])
+
+
+def ask_till(promotions=(), baskets=(), names=()):
+    numbered = [one | {"name": str(number)} for number, one in enumerate(promotions)]
+    given = json.dumps({"promotions": numbered, "baskets": baskets, "names": names})
+    return json.loads(subprocess.run([NODE, SCRIPT], input=given, capture_output=True, text=True, check=True).stdout)
+
+
+def basket_of(lines, chosen, discounts=(), *, includes_tax=False):
+    return {"lines": lines, "chosen": list(chosen), "discounts": discounts, "pricesIncludeTax": includes_tax}
+
+
+VAT = {"VAT": "20"}
+EXAMPLES = {  # lines, promotions, the discount of each line, the total, and the refunds for single units of lines
+    "the second one is free, and both share that": (
+        [line(1, "30.00"), line(1, "20.00")],
+        [promotion("group", [2], percent=100, discounted=1)],
+        "12.00 8.00",
+        "30.00",
+        [(0, "18.00"), (1, "12.00")],
+    ),
+    "the cheapest of three is free": (
+        [line(1, "5.99"), line(2, "13.99")],
+        [promotion("group", [3], percent=100, discounted=1)],
+        "1.06 4.93",
+        "27.98",
+        [(0, "4.93"), (1, "11.53"), (1, "11.52")],
+    ),
+    "the three dearest cost a set price": (
+        [line(2, "13.00"), line(2, "12.00")],
+        [promotion("group", [3], price="22.00")],
+        "10.95 5.05",
+        "34.00",
+        [],
+    ),
+    "the minimum counts after the other promotions": (
+        [line(1, "60.00", "a"), line(1, "50.00", "b")],
+        [promotion("spend", minimum="100.00", percent=15), promotion("each", categories=["a"], amount="10.00")],
+        "17.50 7.50",
+        "85.00",
+        [],
+    ),
+    "a cent below the minimum saves nothing": (
+        [line(1, "60.00", "a"), line(1, "49.99", "b")],
+        [promotion("spend", minimum="100.00", percent=15), promotion("each", categories=["a"], amount="10.00")],
+        "10.00 0.00",
+        "99.99",
+        [],
+    ),
+    "the first promotion takes the units": (
+        [line(2, "20.00"), line(1, "15.00"), line(1, "5.00")],
+        [promotion("group", [2], percent=50, discounted=1), promotion("group", [2], percent=20, discounted=2)],
+        "8.33 3.13 1.04",
+        "47.50",
+        [],
+    ),
+    "a meal is shared before its taxes are found": (
+        [line(1, "2.85", "main"), line(2, "1.10", "snack", VAT), line(1, "1.95", "drink", VAT)],
+        [promotion("group", [1, "main"], [1, "snack"], [1, "drink"], price="3.90")],
+        "0.97 0.37 0.66",
+        "5.00",
+        [(2, "1.29"), (1, "0.92")],
+    ),
+    "weighed goods take a percent, but no amount and no group": (
+        [line(1500, "4.00", "Thé", unit="g"), line(1, "0.40", "the")],
+        [
+            promotion("group", [2], price="0.10"),
+            promotion("each", amount="0.50"),
+            promotion("each", categories=["THE "], percent=10),
+        ],
+        "0.60 0.40",
+        "5.40",
+        [],
+    ),
+    "a billion pieces are not counted one by one": (
+        [line(10**9, "3.00")],
+        [promotion("group", [3], percent=100, discounted=1)],
+        "999999999.00",
+        "2000000001.00",
+        [],
+    ),
+}
+
+
+@pytest.mark.parametrize("name", EXAMPLES)
+def test_a_worked_example_is_right_to_the_cent(name):
+    lines, promotions, discounts, total, refunds = EXAMPLES[name]
+    saved = save_on_server(lines, [offer_of(*one) for one in enumerate(promotions)])
+    priced = price_on_server(basket_of(lines, (), includes_tax=True), saved)
+    assert (" ".join(str(one.discount) for one in priced.lines), str(priced.total)) == (discounts, total)
+    for place, (number, amount) in enumerate(refunds):
+        _, _, taxes, payable = priced.lines[number]
+        units = {"before": [one for one, _ in refunds[:place]].count(number), "now": 1}
+        quantity = lines[number]["quantity"]
+        refund = pricing.refund_units(payable, taxes, quantity, **units, currency="CAD", prices_include_tax=True)
+        assert str(refund.amount) == amount
+
+
+@needs_node
+def test_the_till_gets_the_worked_examples_right():
+    promotions, baskets = [], []
+    for lines, own, *_ in EXAMPLES.values():
+        baskets.append(basket_of(lines, range(len(promotions), len(promotions) + len(own)), includes_tax=True))
+        promotions += own
+    results = ask_till(promotions, baskets)["results"]
+    for (name, (lines, _, discounts, total, _)), result in zip(EXAMPLES.items(), results, strict=True):
+        by_line = [sum(Decimal(one[2]) for one in result["savings"] if one[1] == at) for at in range(len(lines))]
+        assert (" ".join(f"{one:.2f}" for one in by_line), result["total"]) == (discounts, total), name
+
+
+CATEGORIES, FAMILIES = ["Thé", "THE", "Café", "Books"], ["Pâte", "Pâté", "pâté "]
+PRODUCTS = [str(UUID(int=number)) for number in range(6)]
+
+
+def draw_amount(rng):
+    return f"{Decimal(rng.randrange(rng.choice([4, 300, 3000, 10**7]))).scaleb(-2):f}"
+
+
+def draw_promotion(rng):
+    def goods():
+        names = {"categories": CATEGORIES, "families": FAMILIES, "products": PRODUCTS}
+        return {name: rng.sample(among, rng.choice([0, 0, 1, 2])) for name, among in names.items()}
+
+    percent = {"percent": rng.choice([100, 50, rng.randint(1, 10_000) / 100])}
+    saving, kind = rng.choice([percent, {"amount": draw_amount(rng)}]), rng.choice(["each", "group", "group", "spend"])
+    if kind != "group":
+        return promotion(kind, **goods(), **saving, minimum=draw_amount(rng) if kind == "spend" else None)
+    parts = [{"count": rng.randint(1, 3), **goods()} for _ in range(rng.choice([1, 1, 2, 3]))]
+    percent["discounted"] = rng.randint(1, sum(one["count"] for one in parts))
+    return promotion(kind, *parts, **rng.choice([percent, {"price": draw_amount(rng)}]))
+
+
+def draw_line(rng):
+    drawn = line(
+        rng.randint(1, rng.choice([1, 3, 7, 999, 10**9])),
+        rng.choice(["2.00", draw_amount(rng), draw_amount(rng)]),
+        rng.choice([None, *CATEGORIES]),
+        rng.choice([{}, {"A": "5", "B": "9.975"}]),
+        product_id=rng.choice(PRODUCTS),
+        family=rng.choice([None, *FAMILIES]),
+        unit="g" if rng.random() < 0.15 else None,
+    )
+    return drawn | {"product": None} if rng.random() < 0.05 else drawn
+
+
+@needs_node
+def test_the_till_and_the_server_agree_on_10_000_random_baskets():
+    rng = random.Random(1)
+    promotions, lines = [draw_promotion(rng) for _ in range(1000)], [draw_line(rng) for _ in range(3000)]
+    offers = [offer_of(*one) for one in enumerate(promotions)]
+    baskets = [
+        basket_of(
+            rng.sample(lines, rng.randint(1, 5)),
+            rng.sample(range(len(promotions)), rng.randint(1, 4)),
+            [{"percent": "12.5"}] * rng.randint(0, 1),
+            includes_tax=rng.random() < 0.5,
+        )
+        for _ in range(10_000)
+    ]
+    results = ask_till(promotions, baskets)["results"]
+    for number, (basket, at_till) in enumerate(zip(baskets, results, strict=True)):
+        saved = save_on_server(basket["lines"], [offers[index] for index in basket["chosen"]])
+        assert at_till["savings"] == saved, number
+        if number % 10 == 0:  # the arithmetic after the savings has a comparison of its own
+            priced = price_on_server(basket, saved)
+            assert at_till["total"] == str(priced.total), number
+            assert all(0 <= one.discount <= one.total for one in priced.lines), number
+    assert sum(bool(one["savings"]) for one in results) > 5000
+
+
+@needs_node
+def test_the_till_compares_categories_and_families_as_the_server_does():
+    rng = random.Random(2)
+    signs = [*"aZ1 -'`.nNéÉçñßẞœÆøŁİıΣςж茶×°№½", "n°", "e\u0301", "\U0001f375"]  # noqa: RUF001
+    signs += "\t\u00a0\u00ad\u00b4\u200b\u2013\u2019\u201c\u202f\u2033\u3000\ufb01\ufe0f\ufeff\uff21"
+    names = ["".join(rng.choices(signs, k=rng.randint(1, 6))) for _ in range(3000)]
+    assert ask_till(names=names)["names"] == [
+        [texts.identity_of(one), texts.identity_of_category(one)] for one in names
+    ]
