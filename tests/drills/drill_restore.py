@@ -1,4 +1,4 @@
-"""A restore, as docs/how-to/restore.md says it, on three real nodes: what is restored together agrees again.
+"""A restore, as docs/how-to/snapshots.md says it, on three real nodes: what is restored together agrees again.
 
 No test of `make test`, which does not find it by its name: `make drill`.
 """
@@ -116,7 +116,7 @@ def breaches() -> list[Finding]:
 
 def run_script(number: int, cluster: Cluster, settings: Settings, archives: Path) -> None:
     """Run one of the document's scripts on every node."""
-    script = [block.text for block in read_blocks(ROOT / "docs/how-to/restore.md") if block.kind == "bash"][number]
+    script = [block.text for block in read_blocks(ROOT / "docs/how-to/snapshots.md") if block.kind == "bash"][number]
     for node in cluster.nodes:
         names = {
             "DATA": str(node.directory),

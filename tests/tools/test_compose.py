@@ -37,16 +37,13 @@ def test_one_service_builds_the_image_and_the_store_and_the_backup_wait_for_it(f
         assert "schema" in services[name]["depends_on"]
 
 
+@pytest.mark.parametrize("page", ["how-to/upgrade.md", "fr/upgrade.md"])
 @pytest.mark.parametrize(
-    ("page", "file"),
-    [
-        ("how-to/deploy.md", "shop.yml"),
-        ("fr/deploy.md", "shop.yml"),
-        ("how-to/three-machines.md", "machine/compose.yml"),
-    ],
+    ("image", "file"), [("store-manager", "shop.yml"), ("store-manager-machine", "machine/compose.yml")]
 )
-def test_an_upgrade_renews_every_image_and_restarts_the_proxy(page, file):
-    block = (ROOT / "docs" / page).read_text(encoding="utf-8").partition("\ngit pull\n")[2].partition("```")[0]
+def test_an_upgrade_renews_every_image_and_restarts_the_proxy(page, image, file):
+    text = (ROOT / "docs" / page).read_text(encoding="utf-8")
+    block = text.partition(f" {image}:before\ngit pull\n")[2].partition("```")[0]
     commands = re.findall(r"^docker compose (?:-f \S+ )?(.+?)(?: +#.*)?$", block, re.MULTILINE)
     services = read_services(COMPOSE / file)
     foreign = [name for name, service in services.items() if service["image"] != services["schema"]["image"]]

@@ -16,10 +16,8 @@ import structlog
 from structlog.testing import capture_logs
 
 from store_manager.app import create_app
-from store_manager.services.shop import shop
 from store_manager.settings import to_environment
 from tests.support import shops
-from tests.support.keyspaces import forget_buckets
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
@@ -183,22 +181,18 @@ def test_the_changes_that_the_page_shows_are_clean(project: Path) -> None:
     run(project, "-m", "ruff", "format", "--no-cache", "--check", "store_manager", "tests/integration/test_prices.py")
 
 
-def test_requests_send_the_statements_that_the_page_lists(settings: Settings, database: Database) -> None:
-    product, user = shops.new_product(quantity=2), shops.new_user()
+def test_a_sale_sends_the_statements_that_the_page_lists(settings: Settings, database: Database, till: str) -> None:
     client = create_app(settings, database).test_client()
-    order = {"user_id": str(user.user_id), "items": [{"product_id": str(product.product_id), "quantity": 1}]}
+    items = [{"product_id": str(shops.new_product(quantity=5000).product_id), "quantity": 1}]
+    sale = {"items": items, "payments": [{"method": "CARD"}], "till": till}
 
-    shop.current()  # a process reads the settings once, not for each request
-    forget_buckets()
+    assert client.post("/sales", json=sale).status_code == 201  # it opens the shift, and reads the shop's settings
     with capture_logs() as lines:
         structlog.configure(wrapper_class=structlog.make_filtering_bound_logger(logging.DEBUG))
-        assert client.get(f"/products/{product.product_id}").status_code == 200
-        assert client.post("/orders", json=order).status_code == 201
+        assert client.post("/sales", json=sale).status_code == 201
     sent = [line["cql"].replace(f"{database.keyspace}.", "") for line in lines if line["event"] == "statement"]
 
-    tables = PAGE.partition("**Reading a product**")[2].partition("**Placing an order**")
-    assert not_listed(sent[:1], tables[0]) == ([], [])
-    assert not_listed(sent[1:], tables[2]) == ([], [])
+    assert not_listed(sent, PAGE) == ([], [])
 
 
 def not_listed(sent: list[str], table: str) -> tuple[list[str], list[str]]:
@@ -210,8 +204,14 @@ def not_listed(sent: list[str], table: str) -> tuple[list[str], list[str]]:
 
 
 def test_the_page_names_functions_where_they_are() -> None:
-    named = re.findall(r"`(\w+/\w+\.py)` `(\w+)`", PAGE)
+    named = re.findall(r"`([\w/]+\.py)` `(\w+)`", PAGE)
     assert named
     for name, function in named:
         text = (ROOT / "store_manager" / name).read_text(encoding="utf-8")
         assert re.search(rf"^ *(def|class) {function}\b", text, re.MULTILINE), f"{name} has no {function}"
+
+
+def test_the_kind_of_document_that_the_page_shows_is_the_real_one() -> None:
+    [shown] = re.findall(r"```py\n(TRANSFERS = .*?)```", PAGE, re.DOTALL)
+    real = (ROOT / "store_manager/services/consignments/transfers.py").read_text(encoding="utf-8")
+    assert set(shown.splitlines()) <= set(real.splitlines())

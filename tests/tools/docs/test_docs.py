@@ -43,6 +43,10 @@ TWINS = [
     ("docs/fr/back-office.md", "docs/how-to/back-office.md"),
     ("docs/fr/buy-and-move-goods.md", "docs/how-to/buy-and-move-goods.md"),
     ("docs/fr/several-shops.md", "docs/how-to/several-shops.md"),
+    ("docs/fr/till.md", "docs/how-to/till.md"),
+    ("docs/fr/restore.md", "docs/how-to/restore.md"),
+    ("docs/fr/troubleshooting.md", "docs/how-to/troubleshooting.md"),
+    ("docs/fr/upgrade.md", "docs/how-to/upgrade.md"),
 ]
 LINK = re.compile(r"\]\(([^)\s]+)\)")
 IN_CODE = re.compile(r"`([^`\n]+)`")
@@ -272,7 +276,10 @@ def test_every_call_of_the_readme_exists(operations: set[str]) -> None:
 
 @pytest.mark.parametrize(
     ("french", "english"),
-    [("fr/deploy.md", ("how-to/deploy.md", "how-to/three-machines.md")), ("fr/restore.md", ("how-to/restore.md",))],
+    [
+        ("fr/deploy.md", ("how-to/deploy.md", "how-to/three-machines.md")),
+        *((f"fr/{name}.md", (f"how-to/{name}.md",)) for name in ("restore", "troubleshooting", "upgrade")),
+    ],
 )
 def test_a_french_page_shows_the_commands_of_the_english_ones(french: str, english: tuple[str, ...]) -> None:
     def commands(name: str) -> set[str]:

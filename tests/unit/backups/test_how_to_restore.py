@@ -1,4 +1,4 @@
-"""The scripts of docs/how-to/restore.md, on files that only look like a node's."""
+"""The scripts of docs/how-to/snapshots.md, on files that only look like a node's."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ import pytest
 
 from tests.support.documents import read_blocks
 
-PAGE = Path(__file__).parents[3] / "docs" / "how-to" / "restore.md"
+PAGE = Path(__file__).parents[3] / "docs" / "how-to" / "snapshots.md"
 BACK_UP, RESTORE = [block.text for block in read_blocks(PAGE) if block.kind == "bash"]
 
 
