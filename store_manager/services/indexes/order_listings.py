@@ -47,6 +47,11 @@ def _lists_of(order: Order) -> list[str]:
     return [*([status] if is_apart else []), *([FLAGGED] if is_flagged else [])]
 
 
+def _number_rows(order: Order) -> list[IndexRow]:
+    numbers = filter(None, (order.number.upper(), order.terms.slip_number))
+    return [order_numbers.row_of(order.head.order_id, number) for number in numbers]
+
+
 SOURCE = Source[Order](
     "orders",
     OrderRow,
@@ -59,7 +64,7 @@ SOURCE = Source[Order](
 SOURCE.listing(listings.ORDERS, lambda _: [listings.ALL])
 SOURCE.listing(listings.USER_ORDERS, lambda order: [str(order.head.user_id)] if order.head.user_id else [])
 SOURCE.listing(listings.OPEN_ORDERS, _lists_of)
-SOURCE.index(order_numbers.TABLE, lambda order: [order_numbers.row_of(order.head.order_id, order.number.upper())])
+SOURCE.index(order_numbers.TABLE, _number_rows)
 
 
 def _as_confirmed(order: Order) -> Order:

@@ -8,7 +8,7 @@ import { Empty, Messages } from "./notice.js";
 import { PAGES } from "./pages.js";
 import { Fragment, h, render } from "./preact.js";
 import { pageUrl } from "./routes.js";
-import { loadSession, loadShop, may, session, shop, useSession } from "./session.js";
+import { loadSession, loadShop, may, mustSignIn, session, shop, useSession } from "./session.js";
 import { language, texts } from "./texts.js";
 
 /** @import { ComponentChildren, ComponentType } from "./preact.js" */
@@ -29,7 +29,7 @@ export async function start(page, App, PageBar = Bar) {
       action: t("book_again"),
       cancel: t("keep_one"),
     });
-  const isRemembered = Boolean(session() && shop());
+  const isRemembered = Boolean((session() || mustSignIn()) && shop());
   const loading = Promise.all([loadSession(), isRemembered && loadShop()]);
   if (!isRemembered) {
     await loading;

@@ -26,6 +26,8 @@ export class Cart {
   scans = new ScanQueue((entry) => this.#onSettled(entry));
   /** While the customer pays, the prices stay as they are shown. */
   isPaying = false;
+  /** Goods that come back without an order get no promotion. */
+  isReturn = false;
   /** What the customer has put down so far. @type {import("./tenders.js").Tender[]} */
   tenders = [];
   /** The line that the last scan went to. @type {number | undefined} */
@@ -59,7 +61,11 @@ export class Cart {
   }
 
   get priced() {
-    this.#priced ??= priceBasket(this.basket, this.#till.shop, now());
+    this.#priced ??= priceBasket(
+      this.basket,
+      { ...this.#till.shop, ...(this.isReturn && { campaign: undefined }) },
+      now(),
+    );
     return this.#priced;
   }
 
@@ -170,7 +176,10 @@ export class Cart {
 
   /** @param {Entry} entry */
   #onSettled(entry) {
-    if (entry.state === "found" && this.#held) {
+    if ("pick" in entry && entry.pick.product.open_price && this.#till.isLocked) {
+      this.scans.dismiss(entry.id);
+      this.#till.say(texts("waiting")("no_open_price", { name: nameOf(entry.pick.product) }), "bad");
+    } else if (entry.state === "found" && this.#held) {
       this.pick(entry.pick);
     } else if (entry.state === "found") {
       this.#add(entry.pick);

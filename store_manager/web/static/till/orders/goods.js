@@ -126,6 +126,7 @@ export function Exchange({ till, order, onEnd }) {
     const body = {
       returned,
       items,
+      ...cart.priced.asked,
       expected_total,
       payments,
       till: till.code,
@@ -211,6 +212,7 @@ export function Exchange({ till, order, onEnd }) {
 /** @param {{ till: Till }} props */
 export function UnlistedReturn({ till }) {
   const cart = useCart(till);
+  cart.isReturn = true;
   const form = useForm({ restock: true, method: "" });
   const { book, question } = useBooking(cart);
   const [outcome, setOutcome] = useState(/** @type {Outcome | null} */ (null));
