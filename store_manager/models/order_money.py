@@ -139,6 +139,7 @@ class Terms(JsonValue):
     `rates` has the percent of each tax code. `exemption` is why the customer does not pay the taxes in `exempt_from`.
     An order with `is_sale` was completed in one call, and never open.
     `received_at` is when an offline sale reached the store (naive UTC).
+    `slip_number` is what the slip of an offline sale shows, if that is not the order's number.
     An order with an `imported_number` was sold in another program.
     `location` fixes the order's stock, prices, taxes and day. It is None for the main location.
     """
@@ -151,6 +152,7 @@ class Terms(JsonValue):
     discounts: tuple[Discount, ...] = ()
     is_sale: bool = False
     received_at: datetime | None = None
+    slip_number: str | None = None
     flags: tuple[Flag, ...] = ()
     review: Review | None = None
     imported_number: str | None = None

@@ -135,3 +135,16 @@ test("a request for e-mail follows its sale, and stays on disk until the server 
   await send();
   assert.deepEqual([outbox.sales[0].id, outbox.sales[0].mail], ["10", undefined]);
 });
+
+test("a sale that an older server does not understand waits unchanged, and holds up no other", async () => {
+  const table = memory();
+  const errors = [{ param: "locked", message: "is unknown; known are items, payments" }];
+  const outbox = tab(table, { refusal: { status: 400, code: "REQUEST_INVALID", problem: { errors } } }, BOOKED, BOOKED);
+  await outbox.keep({ ...sale("1"), body: { locked: true } });
+  await outbox.keep(sale("2"));
+  await outbox.send();
+  assert.deepEqual(await states(table), ["waiting", "booked"]);
+  await outbox.send();
+  assert.deepEqual(outbox.sent.at(-1), { path: "/sales", body: { locked: true }, key: "1" });
+  assert.deepEqual(await states(table), ["booked", "booked"]);
+});

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from dataclasses import dataclass
+from datetime import timedelta
 from typing import TYPE_CHECKING, Any
 
 from flask_restx import fields as restx
@@ -32,6 +33,7 @@ from store_manager.models import Approval, StaffMember
 from store_manager.models.access_keys import ENROLMENT
 from store_manager.services.access import approvals, callers, devices, keys, staff
 from store_manager.services.access.roles import EVERY_ROLE, NO_KEY
+from store_manager.services.common import clocks
 
 if TYPE_CHECKING:
     from uuid import UUID
@@ -124,8 +126,9 @@ def _sign_in(device: access.Device, member: StaffMember, status: int = 201) -> R
     if former_id not in (None, device.device_id):
         keys.end_former_session(former_id)
     context.keys.read_if_possible()
+    limit, ends_at = tuple(sorted(member.locations)), clocks.now() + timedelta(hours=hours)
     caller = callers.Caller(
-        member.name, member.role, device.device_id, member.staff_id, locations=tuple(sorted(member.locations))
+        member.name, member.role, device.device_id, member.staff_id, locations=limit, ends_at=ends_at
     )
     response = answer(SESSION_SHOWN, show_session(caller), status=status)
     access.set_session_cookie(response, secret, hours)

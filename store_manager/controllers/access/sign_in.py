@@ -12,7 +12,7 @@ from flask_restx import fields as restx
 from store_manager.errors import AccessKeyNeeded, SignInLinkSpent
 from store_manager.http import access as entrance
 from store_manager.http.contexts import store
-from store_manager.http.fields import IdField, TextField
+from store_manager.http.fields import IdField, TextField, TimeField
 from store_manager.http.html import AppPage
 from store_manager.http.operations import Answer, Contract, StoreResource, answer, nothing, operation
 from store_manager.http.problems import OriginNotAllowed
@@ -22,6 +22,7 @@ from store_manager.services.access import callers, keys
 from store_manager.services.access.roles import EVERY_ROLE, NO_KEY, OWNER
 
 if TYPE_CHECKING:
+    from datetime import datetime
     from uuid import UUID
 
     from flask import Flask, Response
@@ -39,6 +40,7 @@ SESSION_SHOWN = Representation(
         ),
         "role": TextField(description="The role of the caller", required=True, nullable=True, example="clerk"),
         "staff_id": IdField(description="Who has signed in by PIN; otherwise null", required=True, nullable=True),
+        "ends_at": TimeField(description="When a session by PIN ends; otherwise null", required=True, nullable=True),
         "operations": restx.List(
             TextField(example="place_order"), required=True, description="The operation ids that the caller may use"
         ),
@@ -64,6 +66,7 @@ class _Shown:
     operations: list[str]
     roles: list[str]
     locations: tuple[str, ...]
+    ends_at: datetime | None = None
 
 
 def show_session(caller: callers.Caller | None) -> _Shown:
@@ -73,7 +76,7 @@ def show_session(caller: callers.Caller | None) -> _Shown:
     given = [role for role, operations in roles.items() if operations <= own]
     if caller is None:
         return _Shown(None, None, None, sorted(own), given, ())
-    return _Shown(caller.name, caller.role, caller.staff_id, sorted(own), given, caller.locations)
+    return _Shown(caller.name, caller.role, caller.staff_id, sorted(own), given, caller.locations, caller.ends_at)
 
 
 @ns.route("")

@@ -21,13 +21,14 @@ from store_manager.errors import (
     field_error,
 )
 from store_manager.http.access import may
-from store_manager.http.fields import MoneyField, TextField, TimeField, WholeField
+from store_manager.http.fields import FlagField, MoneyField, TextField, TimeField, WholeField
 from store_manager.http.operations import READS_OTHER, Answer, Contract, StoreResource, answer, operation, path_id
 from store_manager.http.pagination import page_of, page_query
 from store_manager.http.representations import Input, Representation, given_field
 from store_manager.models import OrderRow
 from store_manager.services.access import callers
 from store_manager.services.access.roles import CLERK, MANAGER
+from store_manager.services.common.texts import identity_of
 from store_manager.services.orders import corrections, exchanges, sales
 from store_manager.services.orders.offline import OfflineSale
 from store_manager.services.orders.refunds import ReturnedItem
@@ -76,6 +77,10 @@ SALE_NEW = Input(
         "sold_by": TextField(
             description="Only with `sold_at`: who was signed in then. If that is not the caller, the sale names both",
             limits={"minLength": 1, "maxLength": 60, "format": "code"},
+        ),
+        "locked": FlagField(
+            description="Only with `sold_at`: nobody was signed in then. The sale names no seller, and is flagged",
+            example=True,
         ),
     },
     example={**inputs.BASKET_EXAMPLE, "payments": [{"method": "CARD"}]},
@@ -132,11 +137,18 @@ class Sales(StoreResource):
         With `sold_at` the sale has already happened at an offline till. It is booked on that day as it was charged,
         and whatever would have refused it becomes a flag for a manager.
         """
-        if "sold_by" in body and "sold_at" not in body:
-            raise field_error("sold_by", "is only for an offline sale, which has `sold_at`")
+        for name in ("sold_by", "locked"):
+            if body.get(name) and "sold_at" not in body:
+                raise field_error(name, "is only for an offline sale, which has `sold_at`")
+        if body.get("locked") and "sold_by" in body:
+            raise field_error("sold_by", "can't go with `locked`: nobody was signed in")
+        # Nobody gets the name of a locked till without its flag.
+        is_locked = body.get("locked") or identity_of(body.get("sold_by", "")) == identity_of(callers.LOCKED_TILL)
         # The sender's role says nothing of what the seller may do, so a colleague's discounts are always flagged.
-        may_discount = inputs.may_choose_prices()
-        if "sold_by" in body and not callers.credit_seller(body["sold_by"]):
+        may_discount = inputs.may_choose_prices() and not is_locked
+        if is_locked:
+            callers.credit_nobody()
+        elif "sold_by" in body and not callers.credit_seller(body["sold_by"]):
             may_discount = False
         basket = inputs.read_basket(body, is_offline="sold_at" in body)
         tenders, till = inputs.read_tenders(body), body.get("till")
@@ -149,6 +161,7 @@ class Sales(StoreResource):
                 may_discount,
                 may_discount and may(inputs.PAYS_OUT),
                 body.get("location"),
+                is_locked=is_locked,
             )
             sale = sales.book_offline(reported, key)
         else:

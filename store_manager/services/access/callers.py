@@ -71,6 +71,8 @@ class Caller(NamedTuple):
     """When the colleague approved the present request, naive UTC."""
     locations: tuple[str, ...] = ()
     """The only locations at which the caller may work. Empty for all."""
+    ends_at: datetime | None = None
+    """When a session by PIN ends at the latest, naive UTC."""
 
 
 _caller: ContextVar[Caller | None] = ContextVar("caller", default=None)
@@ -117,6 +119,16 @@ def credit_seller(name: str) -> bool:
     require_usable_name(name, "sold_by")
     set_caller(Caller(name, "", SERVICE.key_id) if present is None else present._replace(seller=name))
     return present is None
+
+
+LOCKED_TILL = "Locked till"
+"""Stands in place of the seller of a sale that was made while nobody was signed in."""
+
+
+def credit_nobody() -> None:
+    """Note the rest of this request as the sale of a locked till, which the caller only sends."""
+    present = caller()
+    set_caller(Caller(LOCKED_TILL, "", SERVICE.key_id) if present is None else present._replace(seller=LOCKED_TILL))
 
 
 def require_usable_name(name: str, param: str = "name") -> None:
@@ -237,7 +249,8 @@ class AccessKeys:
         elif key.ends_at <= clocks.now():
             log.info("access_key_refused", reason="ended", name=key.name)
         else:
-            return Caller(key.name, key.role, key.key_id, staff_id, locations=tuple(sorted(key.locations)))
+            limit, ends_at = tuple(sorted(key.locations)), key.ends_at if staff_id else None
+            return Caller(key.name, key.role, key.key_id, staff_id, locations=limit, ends_at=ends_at)
         raise access_key_needed_error()
 
     def _look_again(self, digest: str) -> _Held | None:

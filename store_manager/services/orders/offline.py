@@ -56,6 +56,8 @@ class Difference(StrEnum):
     TILL = "TILL"
     LOCATION = "LOCATION"
     TIME = "TIME"
+    LOCKED = "LOCKED"
+    BEYOND_LOCKED = "BEYOND_LOCKED"
     UNPAID_LOAD = unpaid_loads.UNPAID_LOAD
     NO_METHOD = unpaid_loads.NO_METHOD
 
@@ -65,6 +67,8 @@ class OfflineSale:
     """What a till reports. `sold_at` is naive UTC; the basket's `expected_total` is the total that the till charged.
 
     `location` is the one that the request names, which may not exist. `draft` chooses that of the basket.
+    `is_locked` is the sender's word that nobody was signed in. `slip_number` is the number that the till has printed,
+    if the sale gets another one.
     """
 
     basket: baskets.Basket
@@ -74,6 +78,8 @@ class OfflineSale:
     may_discount: bool = False
     may_pay_out: bool = False
     location: str | None = None
+    is_locked: bool = False
+    slip_number: str | None = None
 
 
 def draft(sale: OfflineSale, order_id: UUID, now: datetime) -> baskets.Draft:
@@ -82,6 +88,10 @@ def draft(sale: OfflineSale, order_id: UUID, now: datetime) -> baskets.Draft:
     stamp = _make_stamp(sale, now, flags)
     basket = replace(sale.basket, location=_choose_location(sale.location, stamp.location, flags))
     found, user = baskets.read_references(basket)
+    if sale.is_locked:
+        flags.insert(0, Flag(Difference.LOCKED))
+        if _is_beyond_locked_till(sale, found):
+            flags.insert(1, Flag(Difference.BEYOND_LOCKED))
     if basket.user_id and user is None:
         flags.append(Flag(Difference.CUSTOMER, actual=str(basket.user_id)))
     # The seller chooses the time of the sale, and could choose one at which a price was reduced.
@@ -103,7 +113,16 @@ def draft(sale: OfflineSale, order_id: UUID, now: datetime) -> baskets.Draft:
             for one in payments
             if one.collected and not methods.key(one.method)
         ]
-    return baskets.Draft(entries.as_sale(order, payments, received_at=now, flags=tuple(flags)), found)
+    sold = entries.as_sale(order, payments, received_at=now, flags=tuple(flags), slip_number=sale.slip_number)
+    return baskets.Draft(sold, found)
+
+
+def _is_beyond_locked_till(sale: OfflineSale, found: dict[UUID, Product]) -> bool:
+    """Tell whether a sale has something that a locked till does not offer, so that its sender's word is in doubt."""
+    basket = sale.basket
+    has_open_price = any(product.open_price for product in found.values())
+    is_cash_or_card = all(methods.key(tender.method) in (methods.CASH, "CARD") for tender in sale.tenders)
+    return bool(basket.discounts or basket.gift_cards or basket.user_id or has_open_price or not is_cash_or_card)
 
 
 def _make_stamp(sale: OfflineSale, now: datetime, flags: list[Flag]) -> entries.Stamp:

@@ -22,9 +22,9 @@ from store_manager.errors import (
     StockShort,
     field_error,
 )
-from store_manager.models.orders import PENDING, REJECTED, VOID, Order
+from store_manager.models.orders import PENDING, REJECTED, VOID, Order, number_of
 from store_manager.money import ZERO
-from store_manager.services.common import clocks, outcomes, parallel
+from store_manager.services.common import clocks, outcomes, parallel, upgrades
 from store_manager.services.indexes import order_listings, sales_sums
 from store_manager.services.money import books, methods
 from store_manager.services.orders import baskets, entries, offline, pending, settling, sold_units
@@ -175,7 +175,10 @@ def book_offline(sale: offline.OfflineSale, key: IdempotencyKey | None = None) -
 
     The key may be that of an online attempt whose response was lost. If that attempt sold the same, it is the sale.
     """
+    first_id = key.resource_id if key else None
     first = skip_failed_attempts(key) if key else None
+    if key and first_id and key.resource_id != first_id and upgrades.is_finished():
+        sale = replace(sale, slip_number=number_of(first_id))  # a till derives the number on its slip from the key
     try:
         if key and first and not first.terms.received_at and offline.has_same_content(sale, first):
             key.digest = first.head.request_digest  # the bodies may differ; the key still checks the caller

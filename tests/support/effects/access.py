@@ -129,4 +129,4 @@ def recover_access(shop):
 def send_offline_sale_of_colleague(shop):
     items = [{"product_id": shop.product(9), "quantity": 1}]
     body = {"items": items, "payments": [{"method": "CARD"}], "sold_at": datetime.now(UTC).isoformat()}
-    return Call("/sales", body, {"sold_by": "Ada"}, only=("history",))
+    return Call("/sales", body, {"sold_by": "Ada", "locked": True}, only=("history",))

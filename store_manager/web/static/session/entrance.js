@@ -1,6 +1,6 @@
 // How people sign in on this browser: by PIN if it is enrolled.
 
-import { call, Refused } from "../ui/api.js";
+import { call, Refused, Unanswered } from "../ui/api.js";
 import { Field, Form, useForm } from "../ui/form.js";
 import { loaded, useLoad } from "../ui/loading.js";
 import { h } from "../ui/preact.js";
@@ -9,7 +9,16 @@ import { loadSession } from "../ui/session.js";
 import { texts } from "../ui/texts.js";
 import { PinPrompt } from "./pins.js";
 
+/** @import { ComponentChildren, ComponentType } from "../ui/preact.js" */
+
 const t = texts("session");
+
+export const entranceHooks = {
+  /** Set by a till, which offers something else while no PIN can be checked. @type {ComponentType<{ children?: ComponentChildren }> | null} */
+  Around: null,
+  /** Told when a PIN got no response. @type {() => void} */
+  unanswered: () => {},
+};
 
 /** Return this browser as a device with its staff, or null if it is not enrolled. @param {string} [may] */
 export async function findDevice(may) {
@@ -57,11 +66,24 @@ function PastedLink({ onEnrolled }) {
 }
 
 /** The staff to pick from, or what to do on a browser that is not enrolled. @param {{ onSignedIn?: () => void }} props */
-export function Entrance({ onSignedIn }) {
+export function Entrance(props) {
+  const { Around } = entranceHooks;
+  return Around ? h(Around, null, h(WaysIn, props)) : h(WaysIn, props);
+}
+
+/** @param {{ onSignedIn?: () => void }} props */
+function WaysIn({ onSignedIn }) {
   const device = useLoad(findDevice, []);
   /** @param {string} staffId @param {string} pin */
   async function onPin(staffId, pin) {
-    await signIn(staffId, pin);
+    try {
+      await signIn(staffId, pin);
+    } catch (error) {
+      if (error instanceof Unanswered) {
+        entranceHooks.unanswered();
+      }
+      throw error;
+    }
     onSignedIn?.();
   }
   return h(

@@ -6,7 +6,7 @@ import { Form, useForm } from "../ui/form.js";
 import { loaded, useLoad } from "../ui/loading.js";
 import { Action, Notice, notify } from "../ui/notice.js";
 import { Fragment, h, useEffect, useRef, useState } from "../ui/preact.js";
-import { session as currentSession, STORAGE_KEY, useSession } from "../ui/session.js";
+import { session as currentSession, isLocked, STORAGE_KEY, useSession } from "../ui/session.js";
 import { texts } from "../ui/texts.js";
 import { Approvals } from "./approval.js";
 import { Entrance, findDevice, noteSessionChange, signIn } from "./entrance.js";
@@ -20,7 +20,10 @@ const ui = texts("ui");
 
 // All tabs share one cookie, so each has to follow a switch that another one has made.
 addEventListener("storage", ({ key, newValue }) => {
-  if (key === STORAGE_KEY && JSON.parse(newValue ?? "{}").session?.name !== currentSession()?.name) {
+  if (
+    key === STORAGE_KEY &&
+    JSON.parse(newValue ?? "{}").session?.name !== (isLocked() ? undefined : currentSession()?.name)
+  ) {
     noteSessionChange();
   }
 });
@@ -36,7 +39,7 @@ export function Who() {
   const [shown, show] = useState(/** @type {"" | "account" | "pin" | "sign-in"} */ (""));
   const waitingCalls = useRef(/** @type {((isSignedIn: boolean) => void)[]} */ ([])).current;
   hooks.signIn = async () => {
-    if (!currentSession()) {
+    if (!currentSession() || isLocked()) {
       return false;
     }
     show("sign-in");
@@ -48,8 +51,11 @@ export function Who() {
       answer(isSignedIn);
     }
   }
-  const hasEnded = mustSignIn && Boolean(session);
+  const hasEnded = mustSignIn && Boolean(session) && !isLocked();
   useEffect(() => (hasEnded ? show("sign-in") : close(Boolean(session))), [hasEnded]);
+  if (isLocked()) {
+    return h("strong", { class: "who" }, texts("waiting")("locked"));
+  }
   if (!session || !(session.name || mustSignIn)) {
     return null;
   }

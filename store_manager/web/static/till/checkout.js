@@ -11,11 +11,12 @@ import { loadLocations, locationName } from "../ui/locations.js";
 import { go } from "../ui/routes.js";
 import { loadShop, session } from "../ui/session.js";
 import { texts } from "../ui/texts.js";
-import { priceBasket, reprice } from "./basket/basket.js";
+import { isPlain, priceBasket, reprice } from "./basket/basket.js";
 import { readBasketOfOrder } from "./basket/order-basket.js";
 import { nameOf } from "./catalogue.js";
 import { now } from "./offline/connection.js";
 import { DuplicateSale } from "./offline/outbox.js";
+import { numberOfSlip } from "./offline/slip-numbers.js";
 import { orderRequestOf, saleRequestsOf, slipOf } from "./offline/slips.js";
 import { countSold } from "./picks.js";
 
@@ -65,10 +66,15 @@ export async function prepare(till, { needsOwnStock = true } = {}) {
       cart.dismiss(id);
     }
   }
-  const checking = cart.check();
+  const checking = Promise.all([cart.check(), till.isOnline && till.promotions.read()]);
   await Promise.race([checking, new Promise((resolve) => setTimeout(resolve, CHECK_PATIENCE_MS))]);
   if (cart.shortages.length > 0) {
     await checking; // no units are booked as found because of an old count
+  }
+  const shown = cart.total;
+  till.followPromotions();
+  if (cart.total !== shown) {
+    return false; // the customer hears the new total first
   }
   cart.reprice();
   const retired = cart.basket.lines.find((line) => !line.orderTaxes && till.copy.retired.has(line.product.product_id));
@@ -120,7 +126,8 @@ async function bookAsFound(till, shortages) {
 const shortagesOf = (refusal) => /** @type {Shortage[]} */ (refusal.problem.lines ?? []);
 
 /** Return what a manager approves of a sale. @param {Till} till @param {Sale["slip"]} slip */
-const summaryOf = ({ money }, { discounts, cards, payments, total }) => [
+const summaryOf = ({ money }, { promotions = [], discounts, cards, payments, total }) => [
+  ...promotions.map(({ name, amount }) => `${name} ${money(`-${amount}`)}`),
   ...discounts.map(({ reason, amount }) => `${t("discount_for", { reason })} ${money(`-${amount}`)}`),
   ...cards.map(({ amount }) => `${t("sell_gift_card")} ${money(amount)}`),
   `${t("total")} ${money(total)}`,
@@ -128,14 +135,16 @@ const summaryOf = ({ money }, { discounts, cards, payments, total }) => [
 ];
 
 /** Read again everything that the total depends on. @param {Till} till */
-async function refresh({ cart, connection }) {
+async function refresh(till) {
+  const { cart, connection, promotions } = till;
   const user_id = cart.basket.customer?.user_id;
   const reading = user_id ? connection.attempt(call("GET", "/users/{user_id}", { path: { user_id } })) : undefined;
-  const [customer] = await Promise.all([reading, cart.check(), loadShop(), loadLocations()]);
+  const [customer] = await Promise.all([reading, cart.check(), loadShop(), loadLocations(), promotions.read()]);
   if (customer?.result) {
     const { name, email, tax_exemption, exempt_from } = customer.result;
     cart.setCustomer({ user_id: customer.result.user_id, name: name ?? "", email, tax_exemption, exempt_from });
   }
+  till.followPromotions();
   cart.reprice();
 }
 
@@ -148,7 +157,7 @@ async function store(till, sale, body, headers) {
     if (sale.id === till.partPaymentId && (await till.partPayments.isTaken(sale.id))) {
       throw new DuplicateSale();
     }
-    return await (till.isOnline ? till.outbox.submit(sale, body, headers) : till.outbox.keep(sale));
+    return await (till.isOnline && !sale.isLocked ? till.outbox.submit(sale, body, headers) : till.outbox.keep(sale));
   } catch (error) {
     if (error instanceof DuplicateSale) {
       till.yieldPartPayment();
@@ -160,7 +169,7 @@ async function store(till, sale, body, headers) {
 
 /**
  * Make the basket a sale or an order, and settle refusals with the clerk.
- * @param {Till} till @param {Pick<Sale, "at" | "path" | "body" | "slip">} content @param {object} body
+ * @param {Till} till @param {Pick<Sale, "at" | "path" | "body" | "slip" | "isLocked">} content @param {object} body
  * @returns {Promise<void>}
  */
 async function submit(till, content, body) {
@@ -173,6 +182,7 @@ async function submit(till, content, body) {
     ...content,
     id: till.partPaymentId || key,
     key,
+    number: numberOfSlip(content.path, key),
     basketId: till.cart.basket.id,
     email: till.cart.basket.customer?.email,
     state: "waiting",
@@ -203,7 +213,10 @@ async function submit(till, content, body) {
     return submit(till, content, body);
   }
   await refresh(till);
-  if (refusal.code === "TOTAL_CHANGED") {
+  if (
+    refusal.code === "TOTAL_CHANGED" ||
+    refusal.problem.errors?.some(({ param }) => param.startsWith("promotion_codes"))
+  ) {
     const { total } = basketAt(till, location);
     throw new Mistake(t("total_changed", { before: till.money(sale.slip.total), now: till.money(total) }));
   }
@@ -212,7 +225,10 @@ async function submit(till, content, body) {
 
 /** @param {Till} till @param {import("./basket/tenders.js").Payment[]} payments @param {import("./basket/tenders.js").Paid[]} paid */
 export function sell(till, payments, paid) {
-  const { cart, places } = till;
+  const { cart, places, isLocked } = till;
+  if (isLocked && !(isPlain(cart.basket) && paid.every((one) => !one.source))) {
+    throw new Mistake(texts("waiting")("limits"));
+  }
   const at = now().toISOString();
   const details = {
     payments,
@@ -221,10 +237,11 @@ export function sell(till, payments, paid) {
     till: till.code,
     location: till.namedLocation,
     seller: session()?.name ?? undefined,
+    isLocked,
   };
   const { online, offline } = saleRequestsOf(cart.basket, cart.priced, details);
   const slip = slipOf(cart.basket, cart.priced, paid, places);
-  return cart.hold(() => submit(till, { at, path: "/sales", body: offline, slip }, online));
+  return cart.hold(() => submit(till, { at, path: "/sales", body: offline, slip, isLocked }, online));
 }
 
 /** Reserve the basket, by default at the till's location. @param {Till} till */

@@ -1,5 +1,6 @@
 // Starts the page /counter.
 
+import { entranceHooks } from "../session/entrance.js";
 import { ROOT } from "../ui/api.js";
 import { followClockOf } from "../ui/formats.js";
 import { start } from "../ui/frame.js";
@@ -8,6 +9,7 @@ import { useSession } from "../ui/session.js";
 import { texts } from "../ui/texts.js";
 import { guardDoubleTaps, guardScans } from "./input-guards.js";
 import { Waiting } from "./notices.js";
+import { LockedOffer } from "./offline/locked-offer.js";
 import { Shell, useTill } from "./shell.js";
 import { Till } from "./till.js";
 
@@ -17,6 +19,8 @@ const UPDATE_CHECK_MS = 15 * 60 * 1000;
 
 const till = new Till();
 followClockOf(() => till.location);
+entranceHooks.Around = ({ children }) => h(LockedOffer, { till }, children);
+entranceHooks.unanswered = () => till.sync();
 
 /** While nobody is signed in, the frame draws no counter. The waiting sales must still be seen. */
 function WaitingOutside() {

@@ -8,18 +8,21 @@ import { Mistake } from "../ui/errors.js";
 import { money } from "../ui/formats.js";
 import { allLocations, currentLocation, isChain, loadLocations, MAIN, worksAt } from "../ui/locations.js";
 import { go } from "../ui/routes.js";
-import { loadShop, may, session, shop } from "../ui/session.js";
+import { isLocked, loadShop, may, session, shop } from "../ui/session.js";
 import { texts } from "../ui/texts.js";
-import { EMPTY } from "./basket/basket.js";
+import { EMPTY, isPlain } from "./basket/basket.js";
 import { Cart } from "./basket/cart.js";
 import { readBasketOfOrder } from "./basket/order-basket.js";
+import { checkCode } from "./basket/promotions.js";
 import { sendWaitingMails } from "./mail.js";
 import { confirmLeavingCard } from "./new-code.js";
 import { Connection } from "./offline/connection.js";
 import { CatalogueCopy } from "./offline/copy.js";
 import { adoptBasket, adoptSales } from "./offline/former-page.js";
+import { Lock } from "./offline/lock.js";
 import { Outbox } from "./offline/outbox.js";
 import { PartPayments } from "./offline/part-payments.js";
+import { PromotionsCopy } from "./offline/promotions-copy.js";
 import { keepRecords } from "./offline/record-keeping.js";
 import { Database } from "./offline/storage.js";
 import { isOrderNumber } from "./scan/codes.js";
@@ -33,6 +36,7 @@ import { isOrderNumber } from "./scan/codes.js";
  */
 
 const t = texts("counter");
+const rewards = texts("rewards");
 
 const NAME = `${ROOT}/till`;
 const REFRESH_MS = 30_000;
@@ -54,7 +58,11 @@ export class Till {
   #parkedTable = this.#database.table("parked");
   connection = new Connection(this.changed);
   copy = new CatalogueCopy(this.#database.table("copies"), this.connection, () => this.#reprice());
+  promotions = new PromotionsCopy(this.#database.table("copies"), this.connection);
+  /** Why the total has changed without the clerk's doing. It stays until the sale ends. */
+  totalNotice = "";
   outbox = new Outbox(this.#database.table("sales"), this.connection.post, this.changed);
+  lock = new Lock(`${NAME}/lock`, this);
   #uploadRecords = keepRecords(`${NAME}/records`, () => this.#noteDiskFailure());
   /** @type {BroadcastChannel | undefined} */
   #otherTabs;
@@ -74,7 +82,7 @@ export class Till {
   /** The last of these gets the text of the scan field. @type {ScanTarget[]} */
   scanTargets = [];
   /** @type {Parked[]} */
-  parked = [];
+  #parked = [];
   message = { text: "", kind: "good" };
   /** The sale that the slip shows until the next one begins. */
   lastSaleId = "";
@@ -91,7 +99,8 @@ export class Till {
 
   /** @param {string} location */
   shopAt(location) {
-    return settingsAt(/** @type {Schema<"Shop">} */ (shop()), findPlace(location));
+    const settings = settingsAt(/** @type {Schema<"Shop">} */ (shop()), findPlace(location));
+    return { ...settings, campaign: { ...this.promotions.inUse, location } };
   }
 
   get currency() {
@@ -103,7 +112,16 @@ export class Till {
   }
 
   get isOnline() {
-    return this.connection.isOnline;
+    return this.connection.isOnline && !isLocked();
+  }
+
+  /** Whether the till sells although nobody is signed in. */
+  get isLocked() {
+    return isLocked();
+  }
+
+  get parked() {
+    return this.#parked.filter(({ basket }) => !isLocked() || isPlain(basket));
   }
 
   get waitingSales() {
@@ -111,7 +129,7 @@ export class Till {
   }
 
   get lastSale() {
-    return this.outbox.sales.find((sale) => sale.id === this.lastSaleId);
+    return this.outbox.sales.find((sale) => sale.id === this.lastSaleId && (sale.isLocked || !isLocked()));
   }
 
   /** The tills at which the caller can sell. */
@@ -167,6 +185,12 @@ export class Till {
 
   /** @param {Cart} cart @param {number} entryId @param {string} code */
   onUnknownScan(cart, entryId, code) {
+    const { campaign } = this.shop;
+    if (!cart.isReturn && checkCode(campaign.promotions, code, campaign).problem !== "unknown") {
+      cart.dismiss(entryId);
+      const problem = this.addCode(code, cart);
+      return problem ? this.say(problem, "bad") : undefined;
+    }
     // With a filled basket it is more likely a mistyped SKU, which must stay visible.
     if (cart === this.cart && cart.isEmpty && isOrderNumber(code) && this.isOnline && may("get_order")) {
       cart.dismiss(entryId);
@@ -176,12 +200,49 @@ export class Till {
     }
   }
 
+  /** Give a basket the code of a promotion. Return why it can't have it. @param {string} typed */
+  addCode(typed, cart = this.cart) {
+    const { campaign } = this.shop;
+    const { code, problem } = checkCode(campaign.promotions, typed, campaign);
+    const obstacle = isLocked() ? "locked" : cart.basket.order ? "order" : cart.isHeld ? "held" : problem;
+    if (obstacle) {
+      return rewards(`code_${obstacle}`, { code: typed.trim() });
+    }
+    cart.set({ ...cart.basket, codes: [...new Set([...(cart.basket.codes ?? []), code])] });
+    this.say(rewards("code_added", { code }));
+    return undefined;
+  }
+
+  /** Let the baskets have the promotions of this moment, and tell the clerk if that changes the total. */
+  followPromotions() {
+    if (!shop() || !this.promotions.isOutdated) {
+      return;
+    }
+    const totals = new Map([...this.carts].map((cart) => [cart, cart.total]));
+    this.promotions.renew();
+    for (const [cart, before] of totals) {
+      cart.set(cart.basket);
+      if (cart.total !== before) {
+        const text = rewards("promotions_changed", { before: money(before), now: money(cart.total) });
+        this.totalNotice = cart === this.cart ? text : this.totalNotice;
+        this.say(text, "ask");
+      }
+    }
+  }
+
+  /** While a customer pays, the total stays as it is shown. */
+  #followPromotionsIfIdle() {
+    if (![...this.carts].some((cart) => cart.isPaying || cart.isHeld)) {
+      this.followPromotions();
+    }
+  }
+
   /** Read what this device has stored, and begin to keep it in step with the server. */
   async open() {
     const tab = JSON.parse(sessionStorage.getItem(NAME) ?? "null") ?? { basket: adoptBasket(sessionStorage, ROOT) };
     this.copy.moveTo(this.namedLocation);
     try {
-      await Promise.all([this.copy.open(), this.partPayments.read(), this.#readParked()]);
+      await Promise.all([this.copy.open(), this.promotions.open(), this.partPayments.read(), this.#readParked()]);
     } catch {
       this.hasStorage = false;
     }
@@ -190,7 +251,7 @@ export class Till {
     const basketId = tab.basket.id ?? null;
     const sale = this.outbox.sales.find((one) => one.basketId === basketId || one.id === tab.pendingSaleId);
     const isGone =
-      sale !== undefined || tab.isPartPaymentOnDisk || this.parked.some((one) => one.basket.id === basketId);
+      sale !== undefined || tab.isPartPaymentOnDisk || this.#parked.some((one) => one.basket.id === basketId);
     const partPayment = this.partPayments.unfinished.find((one) => one.basket?.id === basketId);
     this.lastSaleId = sale?.id ?? tab.lastSaleId ?? "";
     this.cart.set(isGone ? EMPTY : tab.basket);
@@ -205,12 +266,15 @@ export class Till {
       }));
       this.cart.setPaying(true, tenders);
     }
+    this.lock.open();
     this.#otherTabs = new BroadcastChannel(NAME);
     this.#otherTabs.onmessage = () => this.#followPartPayments().catch(() => this.#noteDiskFailure());
     addEventListener("beforeunload", (event) => this.lastSale?.isUnprinted && event.preventDefault());
     navigator.storage?.persist?.();
     setInterval(() => {
-      const isUrgent = !this.isOnline || this.outbox.waiting.length > 0;
+      this.lock.closeIfEnded();
+      this.#followPromotionsIfIdle();
+      const isUrgent = !this.isOnline || (this.outbox.waiting.length > 0 && Boolean(session()));
       if (performance.now() - this.#syncedAt >= (isUrgent ? RETRY_MS : REFRESH_MS)) {
         this.sync();
       }
@@ -225,6 +289,22 @@ export class Till {
    */
   async sync(options) {
     this.#syncedAt = Number.POSITIVE_INFINITY;
+    try {
+      await (session() && !isLocked()
+        ? this.#exchange(options)
+        : Promise.all([this.lock.askServer(), this.#readDisk()]));
+    } finally {
+      this.#syncedAt = performance.now();
+      this.#reprice();
+    }
+  }
+
+  #readDisk() {
+    return Promise.all([this.#readParked(), this.#followPartPayments()]).catch(() => this.#noteDiskFailure());
+  }
+
+  /** @param {{isForced?: boolean}} [options] */
+  async #exchange(options) {
     const send = async () => {
       await this.#uploadRecords(() => this.code); // first, so that waiting sales get higher receipt numbers
       const [adoption] = await Promise.allSettled([adoptSales(localStorage, ROOT, this.outbox)]);
@@ -233,18 +313,15 @@ export class Till {
       return adoption.status === "fulfilled";
     };
     const sending = send().catch(() => false);
-    try {
-      // The daily reading of all products takes a while, and must not hold up the next sales.
-      this.copy.refresh();
-      await Promise.all([loadShop(), loadLocations()]);
-      this.hasStorage = await sending;
-    } finally {
-      this.#syncedAt = performance.now();
-      this.#reprice();
-    }
+    // The daily reading of all products takes a while, and must not hold up the next sales.
+    this.copy.refresh();
+    await Promise.all([loadShop().then(() => this.promotions.refresh()), loadLocations()]);
+    this.#followPromotionsIfIdle();
+    this.hasStorage = await sending;
   }
 
   #reprice() {
+    this.lock.noteSetUp();
     this.copy.moveTo(this.namedLocation);
     for (const cart of this.carts) {
       if (!cart.isPaying && !cart.isHeld) {
@@ -350,12 +427,13 @@ export class Till {
   /** Empty the basket, and show the sale that it has become. Without an id, show no sale. */
   endSale(id = "") {
     this.lastSaleId = id;
+    this.totalNotice = "";
     this.message = { text: "", kind: "good" };
     this.cart.clear();
   }
 
   async #readParked() {
-    this.parked = (await this.#parkedTable.all()).sort((one, other) => one.at.localeCompare(other.at));
+    this.#parked = (await this.#parkedTable.all()).sort((one, other) => one.at.localeCompare(other.at));
   }
 
   /**
@@ -386,16 +464,40 @@ export class Till {
     return this.#swap(async () => EMPTY);
   }
 
+  /** Put aside what only somebody who has signed in may see or sell. A part payment stays on disk with its basket. */
+  async hidePrivateSale() {
+    const { cart } = this;
+    cart.scans.entries = [];
+    this.lastSaleId = this.lastSale?.isLocked ? this.lastSaleId : "";
+    this.say("");
+    if (isPlain(cart.basket) && cart.tenders.every((one) => !one.source)) {
+      return;
+    }
+    if (cart.tenders.length === 0) {
+      await this.park();
+    } else {
+      await this.#savePartPayment();
+      this.partPayments.release(this.partPaymentId);
+      this.partPaymentId = "";
+      this.endSale();
+    }
+  }
+
   /** Take up a parked basket. Only one tab gets it. @param {string} id */
-  resume(id) {
-    return this.#swap(async () => {
-      let basket = EMPTY;
+  async resume(id) {
+    let { basket, total } = { basket: EMPTY, total: "" };
+    const isResumed = await this.#swap(async () => {
       await this.#parkedTable.update(id, (parked) => {
-        basket = parked?.basket ?? EMPTY;
+        ({ basket, total } = parked ?? { basket, total });
         return undefined;
       });
       return basket;
     });
+    if (total && total !== this.cart.total) {
+      this.totalNotice = rewards("parked_changed", { before: money(total), now: money(this.cart.total) });
+      this.say(this.totalNotice, "ask");
+    }
+    return isResumed;
   }
 
   /** Open an order in the basket, to change its items. @param {Schema<"Order">} order */

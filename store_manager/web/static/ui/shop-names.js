@@ -26,7 +26,8 @@ export const nameOfClass = (name) => (hasText("settings", `preset_class_${name}`
 /** Split a signature such as `Ada (OK: Marie)` or `Ada (via Bob)`. @param {string | null | undefined} signature */
 export function readSignature(signature) {
   const [, name = signature ?? "", mark, other] = signature?.match(/^(.*) \((OK:|via) (.+)\)$/) ?? [];
-  return { name, other, relation: mark === "via" ? "sent_by" : "approved_by" };
+  const seller = name === "Locked till" ? texts("waiting")("locked_till") : name;
+  return { name: seller, other, relation: mark === "via" ? "sent_by" : "approved_by" };
 }
 
 /** Return who did something, with who approved it or sent it later. @param {string | null | undefined} signature */

@@ -11,7 +11,7 @@ import { Action, Empty, notify } from "../../ui/notice.js";
 import { h } from "../../ui/preact.js";
 import { href } from "../../ui/routes.js";
 import { may } from "../../ui/session.js";
-import { signedBy } from "../../ui/shop-names.js";
+import { readSignature, signedBy } from "../../ui/shop-names.js";
 import { pagedTable } from "../../ui/table.js";
 import { texts } from "../../ui/texts.js";
 import { useScope } from "../scope.js";
@@ -23,6 +23,10 @@ const t = texts("sales");
 
 /** @param {Order} order @param {Schema<"SaleFlag">} flag */
 function explainFlag(order, { kind, line, expected, actual }) {
+  if (kind === "LOCKED" || kind === "BEYOND_LOCKED") {
+    const { other } = readSignature(order.history[0]?.by);
+    return texts("waiting")(`flag_${kind}${kind === "LOCKED" && other ? "_sent_by" : ""}`, { name: other });
+  }
   const name = order.lines.find((one) => one.line === line)?.name;
   /** @param {string | null} value */
   function write(value) {

@@ -4,6 +4,7 @@ import { toDecimal, toUnits } from "../../shared/amounts.js";
 import { priceAt } from "../catalogue.js";
 import { identityOfSku, wordsOf } from "../scan/codes.js";
 import { price } from "./pricing.js";
+import { checkCode, offersOf } from "./promotions.js";
 
 /**
  * @import {Picked, Product} from "../catalogue.js"
@@ -29,12 +30,14 @@ import { price } from "./pricing.js";
  * @property {boolean} pricesIncludeTax
  * @property {string[]} exemptFrom
  * @property {Shop | null} [shop] Tells the taxes of additional units.
+ * @property {Campaign} [campaign] The promotions of its time and place, if it has any.
  *
  * @typedef {object} Basket
  * @property {string} [id] A cart gives it with the first line. The sale that the basket becomes names it.
  * @property {Line[]} lines
  * @property {CardLoad[]} cards
  * @property {Discount[]} discounts
+ * @property {string[]} [codes] Of promotions.
  * @property {Customer | null} customer
  * @property {string} note
  * @property {string} pickupAt
@@ -47,6 +50,11 @@ import { price } from "./pricing.js";
  * @property {{code: string, rates: {percent: string | number, from?: string | null}[]}[]} taxes
  * @property {{name: string, taxes: string[]}[]} tax_classes
  * @property {string | null} default_tax_class
+ * @property {import("./points.js").Rule | null} [loyalty]
+ * @property {Campaign | undefined} [campaign]
+ *
+ * @typedef {{promotions: Parameters<typeof offersOf>[0], at: number, location: string}} Campaign
+ *   All promotions, and the time and the place that decide which of them apply.
  */
 
 export const MAX_QUANTITY = 1_000_000_000;
@@ -56,6 +64,11 @@ export const EMPTY = { lines: [], cards: [], discounts: [], customer: null, note
 
 /** @param {Basket} basket */
 export const isEmpty = (basket) => basket.lines.length + basket.cards.length === 0;
+
+/** Tell whether a basket has only goods at catalogue prices, and nothing about a person. @param {Basket} basket */
+export const isPlain = ({ lines, cards, discounts, codes, customer, note, pickupAt, order }) =>
+  !(cards.length || discounts.length || codes?.length || customer || note || pickupAt || order) &&
+  lines.every((line) => !line.product.open_price);
 
 /** @param {Basket} basket */
 const nextId = (basket) =>
@@ -225,13 +238,13 @@ function exemptionsOf(shop, customer) {
  * @param {Shop} shop
  * @param {Date} at
  */
-export function priceBasket({ lines, cards, discounts, customer, order }, shop, at) {
+export function priceBasket({ lines, cards, discounts, codes: typed = [], customer, order }, shop, at) {
   const places = shop.decimal_places;
   const rates = { ...ratesAt(shop, at), ...order?.rates };
   const goods = lines.map(({ product, quantity, price: unitPrice, orderTaxes }) => {
     const codes = orderTaxes ?? taxCodesOf(shop, product);
     const taxes = Object.fromEntries(Object.entries(rates).filter(([code]) => codes.includes(code)));
-    return { quantity, unitPrice: toUnits(unitPrice, places), pricePer: product.price_per ?? 1, taxes };
+    return { quantity, unitPrice: toUnits(unitPrice, places), pricePer: product.price_per ?? 1, taxes, product };
   });
   const loads = cards.map(({ amount }) => ({
     quantity: 1,
@@ -245,13 +258,26 @@ export function priceBasket({ lines, cards, discounts, customer, order }, shop, 
     line: lineId === undefined ? undefined : lines.findIndex((line) => line.id === lineId),
   }));
   const terms = order ?? { pricesIncludeTax: shop.prices_include_tax, exemptFrom: exemptionsOf(shop, customer) };
-  return { ...price([...goods, ...loads], given, terms), rates, pricesIncludeTax: terms.pricesIncludeTax };
+  const { campaign } = order ?? shop;
+  const codes = typed.filter((code) => campaign && !checkCode(campaign.promotions, code, campaign).problem);
+  const offers = campaign ? offersOf(campaign.promotions, { ...campaign, codes, places }) : [];
+  return {
+    ...price([...goods, ...loads], given, { ...terms, offers }),
+    rates,
+    pricesIncludeTax: terms.pricesIncludeTax,
+    // A server of an earlier release refuses these fields, and its shop has no promotions.
+    asked:
+      campaign?.promotions.length && !order
+        ? { apply_promotions: true, ...(codes.length > 0 && { promotion_codes: codes }) }
+        : undefined,
+    loyalty: customer && shop.loyalty,
+  };
 }
 
 /**
  * Return the fields that every request for a basket has. Only open prices are named, unless `withPrices`.
  * @param {Basket} basket
- * @param {import("./pricing.js").Priced} priced
+ * @param {ReturnType<typeof priceBasket>} priced
  * @param {number} places
  * @param {boolean} [withPrices]
  */
@@ -273,6 +299,7 @@ export function requestOf({ lines, discounts, order }, priced, places, withPrice
   return {
     items,
     ...(given.length && !order ? { discounts: given } : {}),
+    ...priced.asked,
     expected_total: toDecimal(priced.total, places),
   };
 }

@@ -5,9 +5,10 @@ import { payCash, roundCash } from "./pricing.js";
 
 /**
  * @typedef {object} Tender What the customer has put down. `offered` is the cash, or the most that a card may pay.
- * @property {"CASH" | "CARD" | "GIFT_CARD" | "STORE_CREDIT"} method
+ * @property {"CASH" | "CARD" | "GIFT_CARD" | "STORE_CREDIT" | "STORE_POINTS"} method
  * @property {bigint} offered
- * @property {string} [source] The code of the gift card, or the owner of the store credit.
+ * @property {string} [source] The code of the gift card, or the owner of the store credit or the points.
+ * @property {string} [left] What remains on the card or the credit.
  * @property {string} [cardId]
  *
  * @typedef {Tender & {amount: bigint, rounding: bigint, change: bigint}} Paid

@@ -8,6 +8,8 @@ import { now } from "./connection.js";
 const DAY_MS = 24 * 3600 * 1000;
 const MAX_CHECKED = 100;
 const MAX_LOOK_UPS = 4;
+/** Grows when the till keeps more of a product. The copy of an earlier release is then read again. */
+const FORMAT = 2;
 
 export class CatalogueCopy {
   catalogue = new Catalogue(shop, now);
@@ -53,11 +55,10 @@ export class CatalogueCopy {
   async open() {
     const stored = await this.#table.get("catalogue");
     if (stored) {
-      const { products, asOf, readAllAt, hasLocalPrices } = JSON.parse(stored);
+      const { products, asOf, readAllAt, format } = JSON.parse(stored);
       this.catalogue.update(products);
       [this.#asOf, this.#savedRevision] = [asOf, this.catalogue.revision];
-      // Pages of earlier releases dropped the prices of locations, so their copy is read again.
-      this.#readAllAt = hasLocalPrices ? readAllAt : 0;
+      this.#readAllAt = format === FORMAT ? readAllAt : 0;
     }
   }
 
@@ -112,7 +113,7 @@ export class CatalogueCopy {
 
   async #save() {
     const { products, revision } = this.catalogue;
-    const stored = JSON.stringify({ products, asOf: this.#asOf, readAllAt: this.#readAllAt, hasLocalPrices: true });
+    const stored = JSON.stringify({ products, asOf: this.#asOf, readAllAt: this.#readAllAt, format: FORMAT });
     try {
       await this.#table.update("catalogue", () => stored);
       [this.#savedRevision, this.isUnsaved] = [revision, false];

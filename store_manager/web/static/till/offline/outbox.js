@@ -16,6 +16,8 @@ import { sendFormer } from "./former-page.js";
  * @typedef {object} Sale A sale, or an order for pick-up.
  * @property {string} id
  * @property {string} key
+ * @property {string} [number] What its slip shows until it is booked.
+ * @property {boolean} [isLocked] Nobody was signed in.
  * @property {string} [basketId]
  * @property {string} at
  * @property {"trying" | "waiting" | "refused" | "booked"} state `trying` while the clerk waits for the first response.
@@ -25,7 +27,8 @@ import { sendFormer } from "./former-page.js";
  * @property {number} [notBefore] Until this time, another page may be sending it.
  * @property {import("./former-page.js").FormerSale} [former]
  * @property {boolean} [isUnprinted] The slip has the code of a gift card, which the customer does not have yet.
- * @property {string} [problem]
+ * @property {string} [problem] Why the server refused it, in the server's words.
+ * @property {string} [problemCode]
  * @property {string | null} [email] The address of its customer, until the sale is booked.
  * @property {import("./receipt-mails.js").WaitingMail} [mail]
  * @property {Booked} [order]
@@ -41,7 +44,7 @@ export class DuplicateSale extends Error {}
 export class Outbox {
   /** @type {Sale[]} The oldest first. */
   sales = [];
-  /** @type {"unreachable" | "locked" | null} Why sales wait. */
+  /** @type {"unreachable" | "locked" | "older server" | null} Why sales wait. */
   obstacle = null;
   #table;
   #post;
@@ -191,6 +194,12 @@ export class Outbox {
     const { order, refusal, hasFailed } = await (sale.former
       ? sendFormer(sale.former, sale.body, this.#post)
       : this.#post(sale.path, sale.body, sale.key));
+    if (isFromOlderServer(refusal)) {
+      // It would misread the sale without that field. An upgraded server gets a later attempt.
+      this.obstacle = "older server";
+      this.#onChange();
+      return true;
+    }
     const isLocked = refusal?.status === 401 || (refusal?.status === 403 && sale.path === "/sales");
     this.obstacle = isLocked ? "locked" : order || refusal ? null : "unreachable";
     if (order) {
@@ -200,7 +209,7 @@ export class Outbox {
       const former = sale.former && { former: { ...sale.former, key: `${sale.former.key}+` } };
       await this.#advance(sale.id, { key: `${sale.key}+`, ...former });
     } else if (refusal && !isLocked) {
-      await this.#advance(sale.id, { state: "refused", problem: refusal.message });
+      await this.#advance(sale.id, { state: "refused", problem: refusal.message, problemCode: refusal.code });
     } else {
       this.#onChange();
     }
@@ -224,6 +233,10 @@ export class Outbox {
     await this.#update(id, (sale) => (sale?.state === "refused" || sale?.state === "booked" ? undefined : sale));
   }
 }
+
+/** Tell whether a server has refused a field that only later releases know. @param {Refusal | undefined} refusal */
+const isFromOlderServer = (refusal) =>
+  refusal?.problem.errors?.some(({ message }) => message.startsWith("is unknown; known are"));
 
 /**
  * A booked sale keeps only its slip: its request may contain the code of a gift card that paid.

@@ -2,6 +2,8 @@
 
 import { sum, toDecimal } from "../../shared/amounts.js";
 import { requestOf } from "../basket/basket.js";
+import { pointsEarned } from "../basket/points.js";
+import { savingsToSend } from "../basket/promotions.js";
 import { nameOf } from "../catalogue.js";
 
 /**
@@ -11,10 +13,12 @@ import { nameOf } from "../catalogue.js";
  *
  * @typedef {object} Slip
  * @property {{name: string, quantity: number, price: string, total: string, unit?: string | undefined, pricePer?: number | undefined}[]} lines
+ * @property {{name: string, amount: string}[]} [promotions]
+ * @property {number} [points] What the customer has earned.
  * @property {{reason: string, amount: string}[]} discounts
  * @property {{code: string, percent: string, amount: string}[]} taxes
  * @property {CardLoad[]} cards
- * @property {{method: string, amount: string}[]} payments What the customer gave.
+ * @property {{method: string, amount: string, left?: string}[]} payments What the customer gave.
  * @property {string} total
  * @property {string | undefined} [pickupLocation] Only in a chain.
  * @property {boolean} [pricesIncludeTax]
@@ -41,6 +45,8 @@ export function slipOf(basket, priced, paid, places) {
       pricePer: product.price_per,
       total: amount(priced.lines[index]?.total),
     })),
+    promotions: priced.savings.map((one) => ({ name: one.name, amount: amount(one.amount) })),
+    points: pointsEarned(basket, priced, paid, places),
     discounts: basket.discounts.map(({ reason }, index) => ({ reason, amount: amount(priced.discounts[index]) })),
     taxes: Object.entries(priced.taxes).map(([code, tax]) => ({
       code,
@@ -48,7 +54,11 @@ export function slipOf(basket, priced, paid, places) {
       amount: amount(tax),
     })),
     cards: basket.cards,
-    payments: paid.map((one) => ({ method: one.method, amount: amount(one.amount + one.rounding + one.change) })),
+    payments: paid.map((one) => ({
+      method: one.method,
+      amount: amount(one.amount + one.rounding + one.change),
+      ...(one.left && { left: one.left }),
+    })),
     total: amount(priced.total),
     pricesIncludeTax: priced.pricesIncludeTax,
     change: paid.some((one) => one.method === "CASH") ? amount(paid.at(-1)?.change) : undefined,
@@ -61,9 +71,9 @@ export function slipOf(basket, priced, paid, places) {
  * every price and the time, so the server books what was paid and flags what differs.
  * @param {Basket} basket
  * @param {Priced} priced
- * @param {{payments: Payment[], places: number, at: string, till?: string | undefined, location?: string | undefined, seller?: string | undefined}} sale
+ * @param {{payments: Payment[], places: number, at: string, till?: string | undefined, location?: string | undefined, seller?: string | undefined, isLocked?: boolean}} sale
  */
-export function saleRequestsOf(basket, priced, { payments, places, at, till, location, seller }) {
+export function saleRequestsOf(basket, priced, { payments, places, at, till, location, seller, isLocked }) {
   const shared = {
     payments,
     till,
@@ -74,7 +84,14 @@ export function saleRequestsOf(basket, priced, { payments, places, at, till, loc
   };
   return {
     online: { ...requestOf(basket, priced, places), ...shared },
-    offline: { ...requestOf(basket, priced, places, true), ...shared, sold_at: at, sold_by: seller },
+    offline: {
+      ...requestOf(basket, priced, places, true),
+      ...shared,
+      savings: priced.savings.length ? savingsToSend(priced.savings, places) : undefined,
+      sold_at: at,
+      sold_by: seller,
+      locked: isLocked || undefined,
+    },
   };
 }
 

@@ -1,0 +1,121 @@
+// What a basket gains: its promotions and their codes, and the customer's points.
+
+import { toDecimal } from "../../shared/amounts.js";
+import { call } from "../../ui/api.js";
+import { Dialog } from "../../ui/dialog.js";
+import { Field, Form, useForm } from "../../ui/form.js";
+import { money, number } from "../../ui/formats.js";
+import { useLoad } from "../../ui/loading.js";
+import { Notice } from "../../ui/notice.js";
+import { h, useLayoutEffect, useRef, useState } from "../../ui/preact.js";
+import { texts } from "../../ui/texts.js";
+import { iconButton } from "../icons.js";
+import { focusField } from "../input-guards.js";
+import { pointsEarned } from "./points.js";
+import { checkCode } from "./promotions.js";
+
+/** @typedef {{till: import("../till.js").Till, cart?: import("./cart.js").Cart}} Props */
+
+const t = texts("rewards");
+
+/** @param {Props} props */
+export function Rewards({ till, cart = till.cart }) {
+  const { basket, priced } = cart;
+  const campaign = basket.order?.campaign ?? till.shop.campaign;
+  const isOpen = !(basket.order || cart.isPaying || till.isLocked);
+  /** @param {string} code */
+  const remove = (code) =>
+    isOpen &&
+    iconButton("close", texts("counter")("remove", { name: t("code_named", { code }) }), () =>
+      cart.set({ ...basket, codes: basket.codes?.filter((one) => one !== code) }),
+    );
+  const savings = priced.savings.map(({ promotionId, name, code, amount }) =>
+    h(
+      "p",
+      { key: promotionId, class: "figure saving" },
+      h("span", null, code ? `${name} (${code})` : name),
+      code && remove(code),
+      h("span", { class: "number" }, money(`-${toDecimal(amount, till.places)}`)),
+    ),
+  );
+  const idleCodes = (basket.codes ?? [])
+    .filter((code) => !priced.savings.some((one) => one.code === code))
+    .map((code) => {
+      const { problem } = checkCode(campaign.promotions, code, campaign);
+      return h(
+        "p",
+        { key: code, class: "figure soft" },
+        h("span", null, t(`code_${problem ?? "idle"}`, { code })),
+        remove(code),
+      );
+    });
+  const takesCodes =
+    isOpen &&
+    !cart.isEmpty &&
+    campaign.promotions.some(({ code }) => code && !checkCode(campaign.promotions, code, campaign).problem);
+  return h(
+    "div",
+    { class: "rewards" },
+    cart === till.cart && till.totalNotice && h(Notice, { kind: "warn" }, till.totalNotice),
+    savings,
+    idleCodes,
+    basket.customer && h(Points, { till, cart, customer: basket.customer }),
+    takesCodes && h(CodeButton, { till, cart }),
+  );
+}
+
+/** @param {Required<Props> & {customer: import("./basket.js").Customer}} props */
+function Points({ till, cart, customer: { user_id, name } }) {
+  const mayRead = till.isOnline && till.may("get_points");
+  const { data } = useLoad(
+    async () => (mayRead ? call("GET", "/users/{user_id}/points", { path: { user_id }, quiet: true }) : null),
+    [user_id, mayRead],
+  );
+  const paid = cart.tenders.map(({ method, offered }) => ({ method, amount: offered }));
+  const count = pointsEarned(cart.basket, cart.priced, paid, till.places);
+  const sentences = [
+    data &&
+      (data.points > 0 || till.shop.loyalty) &&
+      t("balance", { name, count: data.points, value: money(data.value) }),
+    count > 0 && t("earns", { count }),
+  ].filter(Boolean);
+  return sentences.length > 0 ? h("p", { class: "points soft small" }, sentences.join(" ")) : null;
+}
+
+/** @param {Required<Props>} props */
+function CodeButton({ till, cart }) {
+  const [isOpen, setOpen] = useState(false);
+  const wasOpen = useRef(false);
+  useLayoutEffect(() => {
+    if (wasOpen.current && !isOpen) {
+      focusField();
+    }
+    wasOpen.current = isOpen;
+  }, [isOpen]);
+  return [
+    h("button", { type: "button", class: "bare", "aria-haspopup": "dialog", onClick: () => setOpen(true) }, t("code")),
+    isOpen && h(CodeDialog, { till, cart, onClose: () => setOpen(false) }),
+  ];
+}
+
+/** @param {Required<Props> & {onClose: () => void}} props */
+function CodeDialog({ till, cart, onClose }) {
+  const form = useForm({ code: "" });
+  /** @param {import("../../ui/form.js").Values} values */
+  function onSubmit({ code }) {
+    const problem = till.addCode(code, cart);
+    return problem ? form.fail("code", problem) : onClose();
+  }
+  const field = { name: "code", label: t("code"), required: true, autofocus: true, spellcheck: false, maxLength: 64 };
+  return h(
+    Dialog,
+    { title: t("code"), onClose },
+    h(Form, { form, submit: t("apply_code"), onSubmit, onCancel: onClose }, h(Field, field)),
+  );
+}
+
+/** A line of a slip. @param {{slip: import("../offline/slips.js").Slip}} props */
+export const PointsEarned = ({ slip }) =>
+  slip.points
+    ? h("p", { class: "figure" }, h("span", null, t("earned")), h("span", { class: "number" }, number(slip.points)))
+    : null;

@@ -1,0 +1,65 @@
+// Keeps the shop's promotions on disk and up to date.
+//
+// Invariant: baskets are priced with `inUse`, which only `renew` changes. So no total moves without the till knowing.
+
+import { call, serverNow } from "../../ui/api.js";
+import { may, shop } from "../../ui/session.js";
+
+/** @typedef {import("../basket/basket.js").Campaign["promotions"]} Promotions */
+
+export class PromotionsCopy {
+  /** @type {Promotions} */
+  all = [];
+  inUse = { promotions: this.all, at: serverNow() };
+  #shopVersion = -1;
+  #table;
+  #connection;
+
+  /** @param {import("./storage.js").Table<string>} table @param {import("./connection.js").Connection} connection */
+  constructor(table, connection) {
+    this.#table = table;
+    this.#connection = connection;
+  }
+
+  async open() {
+    const stored = await this.#table.get("promotions");
+    if (stored) {
+      const { promotions, shop_version } = JSON.parse(stored);
+      [this.all, this.#shopVersion] = [promotions, shop_version];
+    }
+    this.renew();
+  }
+
+  /** Read the promotions if the settings, of which they are a part, have changed. */
+  async refresh() {
+    if (this.#shopVersion !== shop()?.version) {
+      await this.read();
+    }
+  }
+
+  /** Without a response, the known promotions stay. */
+  async read() {
+    const { result } = may("list_promotions")
+      ? await this.#connection.read((options) => call("GET", "/promotions", options))
+      : {};
+    if (result && result.shop_version !== this.#shopVersion) {
+      [this.all, this.#shopVersion] = [result.promotions, result.shop_version];
+      // A disk that refuses this refuses the catalogue too, and the till says so.
+      await this.#table.update("promotions", () => JSON.stringify(result)).catch(() => {});
+    }
+  }
+
+  /** Whether a promotion was changed, has begun or has ended since `renew`. */
+  get isOutdated() {
+    const [before, now] = [this.inUse.at, serverNow()];
+    const isPassed = (/** @type {string | null | undefined} */ time) =>
+      time && Date.parse(time) <= now !== Date.parse(time) <= before;
+    return (
+      this.inUse.promotions !== this.all || this.all.some((one) => isPassed(one.starts_at) || isPassed(one.ends_at))
+    );
+  }
+
+  renew() {
+    this.inUse = { promotions: this.all, at: serverNow() };
+  }
+}

@@ -1,0 +1,109 @@
+// The list of the sales that this device holds and the server has not booked.
+
+import { Dialog } from "../../ui/dialog.js";
+import { dateTime, money, quantity as quantityText } from "../../ui/formats.js";
+import { Action } from "../../ui/notice.js";
+import { Fragment, h, useLayoutEffect, useState } from "../../ui/preact.js";
+import { mustSignIn } from "../../ui/session.js";
+import { hasText, texts } from "../../ui/texts.js";
+import { LastSale } from "../last-sale.js";
+
+/**
+ * @import {Sale} from "./outbox.js"
+ * @import {Till} from "../till.js"
+ */
+
+const t = texts("waiting");
+
+/** A button that opens the list. @param {{till: Till}} props */
+export function WaitingSales({ till }) {
+  const [isOpen, setOpen] = useState(false);
+  const count = till.waitingSales;
+  return h(
+    Fragment,
+    null,
+    count > 0 &&
+      h(
+        "button",
+        { type: "button", class: "quiet", "aria-haspopup": "dialog", onClick: () => setOpen(true) },
+        t("open_list", { count }),
+      ),
+    isOpen && h(WaitingDialog, { till, onClose: () => setOpen(false) }),
+  );
+}
+
+/** @param {Till} till @param {Sale} sale */
+function stateOf({ isLocked, isOnline, outbox }, sale) {
+  if (sale.state === "refused") {
+    return "refused";
+  }
+  if (isLocked || mustSignIn() || outbox.obstacle === "locked") {
+    return "for_sign_in";
+  }
+  if (!isOnline || outbox.obstacle === "unreachable") {
+    return "for_connection";
+  }
+  return outbox.obstacle === "older server" ? "for_upgrade" : "sending";
+}
+
+/** Only the server's words name a wrong field. @param {Sale} sale */
+const reasonOf = ({ problem, problemCode = "" }) =>
+  problemCode !== "REQUEST_INVALID" && hasText("errors", problemCode) ? texts("errors")(problemCode) : problem;
+
+/** @param {{till: Till, onClose: () => void}} props */
+export function WaitingDialog({ till, onClose }) {
+  const [printed, setPrinted] = useState(/** @type {{sale: Sale} | null} */ (null));
+  useLayoutEffect(() => void (printed && print()), [printed]);
+  const all = [...till.outbox.waiting, ...till.outbox.refused].sort((one, other) => other.at.localeCompare(one.at));
+  const shown = all.filter((sale) => sale.isLocked || !till.isLocked);
+  return h(
+    Dialog,
+    { title: t("title"), onClose },
+    all.length === 0 && h("p", { role: "status" }, t("none")),
+    shown.length > 0 &&
+      h(
+        "ul",
+        { class: "waiting-sales" },
+        shown.map((sale) => h(Row, { key: sale.id, till, sale, onPrint: () => setPrinted({ sale }) })),
+      ),
+    all.length > shown.length && h("p", { class: "soft" }, t("hidden", { count: all.length - shown.length })),
+    h(
+      "div",
+      { class: "buttons" },
+      h("button", { type: "button", class: "quiet", onClick: onClose }, texts("ui")("close")),
+    ),
+    printed && h("div", { class: "reprint slip" }, h(LastSale, { till, sale: printed.sale })),
+  );
+}
+
+/** @param {{till: Till, sale: Sale, onPrint: () => void}} props */
+function Row({ till, sale, onPrint }) {
+  const { slip } = sale;
+  const state = stateOf(till, sale);
+  const goods = slip.lines.map(({ name, quantity, unit }) =>
+    quantity === 1 && !unit ? name : `${quantityText(quantity, unit)}${unit ? "" : "\u00a0×"} ${name}`,
+  );
+  const facts = [dateTime(sale.at), sale.isLocked && t("locked_till"), sale.path === "/orders" && t("pick_up")];
+  return h(
+    "li",
+    null,
+    h(
+      "p",
+      { class: "waiting-head" },
+      sale.number && h("strong", { translate: false }, sale.number),
+      h("span", { class: "soft small" }, facts.filter(Boolean).join(" · ")),
+      h("strong", { class: "number" }, money(slip.total)),
+    ),
+    h("p", null, [...goods, ...slip.cards.map(() => texts("counter")("GIFT_CARD"))].join(", ")),
+    state === "refused" && h("p", { class: "failure" }, reasonOf(sale)),
+    h(
+      "div",
+      { class: "buttons" },
+      h("span", { class: state === "refused" ? "mark bad" : "mark warn" }, t(state)),
+      state === "refused" &&
+        till.isOnline &&
+        h(Action, { class: "quiet", run: () => till.outbox.retry(sale.id) }, texts("counter")("send_again")),
+      h("button", { type: "button", class: "quiet", onClick: onPrint }, t("print_again")),
+    ),
+  );
+}

@@ -1,0 +1,75 @@
+"""The sales of a locked till, and the numbers on offline slips."""
+
+from contextlib import nullcontext
+from datetime import UTC, datetime, timedelta
+from uuid import uuid4
+
+import pytest
+
+from store_manager.models.orders import number_of
+from store_manager.services.common.idempotency_keys import derive_id
+from tests.support.staff import Team, reopen
+from tests.support.upgrades import unfinished_upgrade
+
+
+@pytest.fixture
+def team(app):
+    try:
+        yield Team(app)
+    finally:
+        reopen(app)
+
+
+def sale_of(product_id, quantity=1):
+    return {"items": [{"product_id": product_id, "quantity": quantity}], "payments": [{"method": "CARD"}]}
+
+
+def offline():
+    return {"sold_at": datetime.now(UTC).isoformat()}
+
+
+def test_a_locked_sale_names_only_its_sender_and_gets_nothing_from_his_role(team):
+    sale = sale_of(team.product(20)) | offline()
+    nobody = {f"Locked till (via {team.name})"}
+
+    def send(**more):
+        booked = team.owner.post("/sales", json=sale | more).json
+        assert team.owner.post(f"/orders/{booked['order_id']}/review").status_code == 200
+        assert {step["by"] for step in booked["history"] + booked["entries"]} == nobody
+        return booked["total"], [flag["kind"] for flag in booked["flags"]]
+
+    assert send(locked=True) == ("10.00", ["LOCKED"])
+    assert send(sold_by="locked TILL") == ("10.00", ["LOCKED"])
+    discounts = [{"percent": 50, "reason": "Friend"}]
+    assert send(locked=True, discounts=discounts) == ("5.00", ["LOCKED", "BEYOND_LOCKED", "DISCOUNT"])
+    assert send(locked=True, items=[sale["items"][0] | {"unit_price": "1.00"}]) == ("1.00", ["LOCKED", "PRICE"])
+    repair = {"product_id": team.product(open_price=True), "quantity": 1, "unit_price": "0.01"}
+    assert send(locked=True, items=[repair]) == ("0.01", ["LOCKED", "BEYOND_LOCKED"])
+    assert send(locked=True, payments=[{"method": "CHEQUE"}]) == ("10.00", ["LOCKED", "BEYOND_LOCKED"])
+
+    def refused(body):
+        return team.owner.post("/sales", json=body).json["errors"][0]["param"]
+
+    assert refused(sale_of(repair["product_id"]) | {"locked": True}) == "locked"
+    assert refused(sale | {"locked": True, "sold_by": "Ada"}) == "sold_by"
+
+    ends_at = datetime.fromisoformat(team.owner.get("/session").json["ends_at"])
+    assert timedelta(hours=11) < ends_at - datetime.now(UTC) <= timedelta(hours=12)
+
+
+@pytest.mark.parametrize("is_upgraded", [True, False])
+def test_the_number_of_a_slip_finds_a_sale_whose_first_attempt_failed(team, is_upgraded):
+    key, sale = str(uuid4()), sale_of(team.product(1), 2)
+    headers = {"Idempotency-Key": key}
+    slip_number = number_of(derive_id("POST /sales", key))
+    with nullcontext() if is_upgraded else unfinished_upgrade():
+        assert team.owner.post("/sales", json=sale, headers=headers).json["code"] == "STOCK_SHORT"
+        booked = team.owner.post("/sales", json=sale | offline() | {"locked": True}, headers=headers).json
+    team.owner.post(f"/orders/{booked['order_id']}/review")
+
+    def find(number):
+        return [order["order_id"] for order in team.owner.get(f"/orders?search={number}").json["orders"]]
+
+    assert booked["number"] != slip_number
+    assert find(booked["number"]) == [booked["order_id"]]
+    assert find(slip_number) == ([booked["order_id"]] if is_upgraded else [])
