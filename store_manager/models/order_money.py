@@ -114,6 +114,16 @@ class Discount(JsonValue):
 
 
 @dataclass
+class AppliedPromotion(JsonValue):
+    """A promotion as it was named at the time of an order. `amount` is what it took off."""
+
+    promotion_id: UUID
+    name: str
+    code: str | None = None
+    amount: Decimal = ZERO
+
+
+@dataclass
 class Flag(JsonValue):
     """A difference between an offline sale and what the store would have accepted."""
 
@@ -142,6 +152,7 @@ class Terms(JsonValue):
     `slip_number` is what the slip of an offline sale shows, if that is not the order's number.
     An order with an `imported_number` was sold in another program.
     `location` fixes the order's stock, prices, taxes and day. It is None for the main location.
+    `promotions_version` is the version of the settings whose promotions apply. It is None unless they were asked for.
     """
 
     shop_version: int = 0
@@ -150,6 +161,8 @@ class Terms(JsonValue):
     exempt_from: tuple[str, ...] = ()
     exemption: str | None = None
     discounts: tuple[Discount, ...] = ()
+    promotions: tuple[AppliedPromotion, ...] = ()
+    promotions_version: int | None = None
     is_sale: bool = False
     received_at: datetime | None = None
     slip_number: str | None = None
@@ -165,9 +178,11 @@ class LinePricing(JsonValue):
 
     A line with a `card_id` sells no product: it loads that gift card. A line that is not `tracked` has no stock.
     `unit`, `price_per`, `open_price` and `cost` are the product's at the time of the order.
+    `savings` has the part of `discount` that each promotion gave, by its id.
     """
 
     discount: Decimal = ZERO
+    savings: dict[str, Decimal] = field(default_factory=dict)
     taxes: dict[str, Decimal] = field(default_factory=dict)
     payable: Decimal | None = None
     card_id: UUID | None = None

@@ -74,6 +74,7 @@ SALE_NEW = Input(
         "location": inputs.LOCATION,
         "note": NOTE,
         "sold_at": TimeField(description="Only for an offline sale: when it happened"),
+        "savings": inputs.SAVINGS,
         "sold_by": TextField(
             description="Only with `sold_at`: who was signed in then. If that is not the caller, the sale names both",
             limits={"minLength": 1, "maxLength": 60, "format": "code"},

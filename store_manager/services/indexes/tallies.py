@@ -6,6 +6,7 @@ from collections import defaultdict
 from datetime import datetime
 from decimal import Decimal
 from enum import StrEnum
+from fractions import Fraction
 from itertools import repeat, zip_longest
 from typing import TYPE_CHECKING, Any, TypeAlias
 
@@ -13,13 +14,14 @@ import orjson
 
 from store_manager.models.handovers import RETURNED
 from store_manager.models.order_values import value_goods
+from store_manager.money import round_amount
 from store_manager.services.indexes import periods
 
 if TYPE_CHECKING:
     from collections.abc import Iterable
 
     from store_manager.models.order_money import LinePricing
-    from store_manager.models.orders import Order
+    from store_manager.models.orders import Order, OrderLine
 
 EPOCH = datetime(1970, 1, 1)  # noqa: DTZ001 - naive UTC
 
@@ -40,13 +42,14 @@ class Dimension(StrEnum):
     TIME = "time"
     PRODUCT = "product"
     CUSTOMER = "customer"
+    PROMOTION = "promotion"
 
 
 Tally: TypeAlias = dict[Any, list[Any]]
 """By key: the number of orders, the units, the amount in 1/10,000, and the latest SKU, name and any unit of a product.
 
 Where a cost is known, two more amounts follow: the revenue that has a cost, and that cost. If returned units
-were written off, their cost is a third.
+were written off, their cost is a third. A promotion has its name as the label, and one more amount: what it took off.
 """
 
 
@@ -68,6 +71,7 @@ def tally_order(order: Order, placed_at: datetime) -> dict[Dimension, Tally]:
     """
     head = order.head
     products: Tally = {}
+    promotions: Tally = {}
     pieces = 0
     taxes_refunded: dict[int, Decimal] = defaultdict(Decimal)
     written_off: dict[int, int] = defaultdict(int)
@@ -87,6 +91,7 @@ def tally_order(order: Order, placed_at: datetime) -> dict[Dimension, Tally]:
             label = [row.sku, row.name, unit] if unit else [row.sku, row.name]
             add(products, {row.product_id.hex: [int(is_sold), units, amount, label, *costs]})
             pieces += max(-1, min(units, 1)) if unit else units
+            add(promotions, _tally_savings(order, line, units, amount))
     for product_id, goods in value_goods(
         order
     ).items():  # the value that left the stock replaces the costs of the lines
@@ -98,12 +103,28 @@ def tally_order(order: Order, placed_at: datetime) -> dict[Dimension, Tally]:
         return {dimension: {} for dimension in Dimension}
     amount = sum(sold[2] for sold in products.values())
     costed = (sold[COSTS:] for sold in products.values() if len(sold) > COSTS)
-    for sold in products.values():
+    for sold in (*products.values(), *promotions.values()):
         sold[0] = min(sold[0], 1)
     sale = [max(sold[0] for sold in products.values()), pieces, amount, None, *_add_costs(*costed)]
     number = (placed_at - EPOCH) // periods.QUARTER_HOUR
     customers: Tally = {head.user_id.hex: sale} if head.user_id else {}
-    return {Dimension.TIME: {number: sale}, Dimension.PRODUCT: products, Dimension.CUSTOMER: customers}
+    return {
+        Dimension.TIME: {number: sale},
+        Dimension.PRODUCT: products,
+        Dimension.CUSTOMER: customers,
+        Dimension.PROMOTION: promotions,
+    }
+
+
+def _tally_savings(order: Order, line: OrderLine, units: int, amount: int) -> Tally:
+    """Return what a line adds to its promotions. `units` were kept; the others take their share of a saving along."""
+    tally, sold = {}, line.row.quantity
+    for one in order.terms.promotions:
+        if (saving := line.pricing.savings.get(str(one.promotion_id))) and (units or amount):
+            cost = saving - round_amount(Fraction(saving) * (sold - units) / sold, order.head.currency)
+            pieces = min(units, 1) if line.pricing.unit else units
+            tally[one.promotion_id.hex] = [1, pieces, amount, [one.name], _to_number(cost)]
+    return tally
 
 
 def _list_costs(pricing: LinePricing, units: int, amount: int, not_restocked: int) -> list[int]:

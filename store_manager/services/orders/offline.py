@@ -22,7 +22,7 @@ from store_manager.services.catalogue.products import is_on_sale
 from store_manager.services.common import clocks
 from store_manager.services.indexes import order_listings, sales_sums
 from store_manager.services.money import gift_cards, methods, shifts
-from store_manager.services.orders import baskets, entries, store_credit, unpaid_loads
+from store_manager.services.orders import baskets, entries, promoting, store_credit, unpaid_loads
 from store_manager.services.shop import locations, shop
 from store_manager.services.stock import reservations
 
@@ -48,6 +48,8 @@ class Difference(StrEnum):
 
     PRICE = "PRICE"
     DISCOUNT = "DISCOUNT"
+    PROMOTION = promoting.PROMOTION
+    PROMOTION_CODE = promoting.PROMOTION_CODE
     TOTAL = "TOTAL"
     STOCK = "STOCK"
     PRODUCT = "PRODUCT"
@@ -106,6 +108,7 @@ def draft(sale: OfflineSale, order_id: UUID, now: datetime) -> baskets.Draft:
         if row.product_id == baskets.CARD_NOT_LOADED
     ]
     flags += _compare_discounts(order, sale)
+    flags += promoting.list_flags(order, found, basket.promotions, stamp.at if sale.may_discount else now)
     payments = _plan_payments(order, sale, stamp, flags)
     if basket.gift_cards and not sale.may_pay_out:
         flags += [
@@ -122,7 +125,8 @@ def _is_beyond_locked_till(sale: OfflineSale, found: dict[UUID, Product]) -> boo
     basket = sale.basket
     has_open_price = any(product.open_price for product in found.values())
     is_cash_or_card = all(methods.key(tender.method) in (methods.CASH, "CARD") for tender in sale.tenders)
-    return bool(basket.discounts or basket.gift_cards or basket.user_id or has_open_price or not is_cash_or_card)
+    reductions = basket.discounts or (basket.promotions and basket.promotions.codes)
+    return bool(reductions or basket.gift_cards or basket.user_id or has_open_price or not is_cash_or_card)
 
 
 def _make_stamp(sale: OfflineSale, now: datetime, flags: list[Flag]) -> entries.Stamp:

@@ -33,7 +33,7 @@ function explainFlag(order, { kind, line, expected, actual }) {
     if (kind === "TIME" && value) {
       return dateTime(value);
     }
-    return ["PRICE", "DISCOUNT", "TOTAL", "CARD", "UNPAID_LOAD", "NO_METHOD"].includes(kind)
+    return ["PRICE", "DISCOUNT", "PROMOTION", "TOTAL", "CARD", "UNPAID_LOAD", "NO_METHOD"].includes(kind)
       ? money(value ?? 0, order.currency)
       : value;
   }
