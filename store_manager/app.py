@@ -19,7 +19,8 @@ from store_manager.controllers.mail import mails
 from store_manager.controllers.money import gift_cards, receipts, till_records, tills
 from store_manager.controllers.orders import order_changes, sales
 from store_manager.controllers.reports import changes, journal_files, margins, reordering, reports, stock_reports
-from store_manager.controllers.shop import counter, locations, office, shop
+from store_manager.controllers.reports import promotions as promotion_report
+from store_manager.controllers.shop import counter, locations, office, promotions, shop
 from store_manager.controllers.stock import stocks
 from store_manager.controllers.system import backups, explanations, health
 from store_manager.database.connections import connect
@@ -55,8 +56,10 @@ NAMESPACES = (
     gift_cards.ns,
     shop.ns,
     locations.ns,
+    promotions.ns,
     reports.ns,
     margins.ns,
+    promotion_report.ns,
     stock_reports.ns,
     journal_files.ns,
     users.ns,

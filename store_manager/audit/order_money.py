@@ -41,6 +41,9 @@ def _check_prices(order: Order) -> Iterator[str]:
             right.payable,
         ):
             yield f"the discount and taxes of line {row.line} don't follow from the order's terms"
+    saved = _sum(line.pricing.savings for line in lines)
+    if saved != {str(one.promotion_id): one.amount for one in order.terms.promotions if one.amount}:
+        yield "its promotions and the savings of its lines have different amounts"
     yield from _check_total(order)
 
 

@@ -11,8 +11,8 @@ from store_manager.models.exposure import shown
 from store_manager.models.listings import Listing
 
 ACCESS_KEY, ORDER, STOCK, PRODUCT, USER = "ACCESS_KEY", "ORDER", "STOCK", "PRODUCT", "USER"
-STAFF, TILL, GIFT_CARD = "STAFF", "TILL", "GIFT_CARD"
-KINDS = (ACCESS_KEY, GIFT_CARD, ORDER, PRODUCT, STAFF, STOCK, TILL, USER)
+STAFF, TILL, GIFT_CARD, PROMOTION = "STAFF", "TILL", "GIFT_CARD", "PROMOTION"
+KINDS = (ACCESS_KEY, GIFT_CARD, ORDER, PRODUCT, PROMOTION, STAFF, STOCK, TILL, USER)
 """The kinds of things whose changes are listed."""
 
 CREATED, CHANGED = "CREATED", "CHANGED"
@@ -70,7 +70,7 @@ class Change(Listing):
     label = shown(
         columns.Text(),
         "The number of the order, the SKU of the product, the code of the till, the end of a gift card's code, or the "
-        "name of the access key or member of staff",
+        "name of the promotion, access key or member of staff",
         example="MOUSE-7",
     )
     details = shown(

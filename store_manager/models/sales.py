@@ -15,7 +15,7 @@ LARGE = "large"
 
 
 class SalesSum(StoreModel):
-    """The sales of one period by time, product or customer. Serves: the sales reports. Plain, idempotent writes.
+    """The sales of one period by one dimension. Serves: the sales reports. Plain, idempotent writes.
 
     The quarter-hours of a day share a partition, and so do the days of a month; a month has one of its own. A sum of
     many entries is cut into parts. It is valid if its orders were read, from `summed_at` on, after `changed_at`.
@@ -23,7 +23,7 @@ class SalesSum(StoreModel):
     A sum has one row here, with 0 `parts` and a `tally`. The parts of a large one are in `LargeSalesSum`. Servers up to
     version 1.0.0 count by other rules, and never store both. So each side takes the other's sums for missing.
 
-    Partition size: at most 288 rows of `MAX_SMALL_BYTES`, one for each period and dimension.
+    Partition size: at most 384 rows of `MAX_SMALL_BYTES`, one for each period and dimension.
     """
 
     __table_name__ = "sales_sums"

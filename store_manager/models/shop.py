@@ -24,7 +24,7 @@ class PromotionPart(UserType):
 
 
 class Promotion(UserType):
-    """A saving that the till gives by itself. `store_manager.services.money.savings` says what each kind does.
+    """A saving that the till gives by itself. `store_manager.services.shop.savings` says what each kind does.
 
     `starts_at` and `ends_at` are naive UTC. A promotion without `locations` applies at all of them.
     """

@@ -18,6 +18,7 @@ from store_manager import money
 from store_manager.controllers.catalogue.barcode_images import draw_bars, encode_128
 from store_manager.controllers.catalogue.product_fields import shown_details
 from store_manager.controllers.money.money_fields import RateField, amount, list_of, text, write_rate
+from store_manager.controllers.orders.order_responses import PROMOTION
 from store_manager.controllers.shop.shop import letterhead_fields
 from store_manager.errors import NotFound, OrderNotFound, OrderStateConflict
 from store_manager.http.contexts import store
@@ -117,6 +118,7 @@ RECEIPT = Representation(
             required=True,
         ),
         "lines": list_of(LINE, "What was sold or refunded"),
+        "promotions": list_of(PROMOTION, "The promotions of a sale"),
         "discounts": list_of(DISCOUNT, "The discounts of a sale"),
         "exemption": text(
             "Why the customer is exempt", "Certificate 1234", attribute="order.terms.exemption", **_OR_NULL

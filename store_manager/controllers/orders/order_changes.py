@@ -92,8 +92,8 @@ class Items(StoreResource):
         """Give a confirmed order exactly these items.
 
         Without a `unit_price`, units that it has keep their price and additional ones get the present price. The
-        discounts stay unless `discounts` replaces them. If there is not enough stock, the order stays as it was, and
-        the response names each short item.
+        discounts stay unless `discounts` replaces them, and so do the promotions and their codes. If there is not
+        enough stock, the order stays as it was, and the response names each short item.
         """
         require_own_order(order_id)
         basket = read_basket(body)
@@ -102,6 +102,8 @@ class Items(StoreResource):
             list(basket.items),
             version,
             discounts=basket.discounts if "discounts" in body else None,
+            apply_promotions=body.get("apply_promotions"),
+            codes=body.get("promotion_codes"),
             expected_total=basket.expected_total,
             require_price_change=require_price_change,
             timezone=basket.timezone,

@@ -23,6 +23,7 @@ from store_manager.services.money import methods, shifts
 from store_manager.services.orders import lifecycle
 from store_manager.services.orders.baskets import Basket, CardLoad, Item, have_open_prices
 from store_manager.services.orders.entries import MAX_PAYMENTS, Tender
+from store_manager.services.orders.promoting import Asked, GivenSaving
 from store_manager.services.shop import locations
 
 if TYPE_CHECKING:
@@ -31,6 +32,8 @@ if TYPE_CHECKING:
 MAX_LINES = 1_500
 MAX_DISCOUNTS = 100
 MAX_GIFT_CARDS = 20
+MAX_CODES = 10
+MAX_SAVINGS = 10_000
 
 PAYS_OUT = "pay_out_gift_card"
 """The operation that a role needs to load a gift card from a customer's store credit, or with an unchecked payment."""
@@ -111,7 +114,34 @@ DISCOUNT = Input(
     },
     example={"percent": 10, "reason": "Damaged box"},
 )
+PROMOTIONS = {
+    "apply_promotions": FlagField(description="True gives the savings of `/promotions`", example=True),
+    "promotion_codes": restx.List(
+        TextField(limits={"minLength": 1, "maxLength": 64}, example="SUMMER10"),
+        max_items=MAX_CODES,
+        description="The codes that the customer names. They imply `apply_promotions`",
+    ),
+}
+SAVING = Input(
+    "GivenSaving",
+    {
+        "promotion_id": IdField(description="The promotion", required=True),
+        "line": WholeField(description="The index in `items`, from 0", limits={"minimum": 0}, example=0, required=True),
+        "amount": _amount_field("What the promotion took off this line", required=True),
+        "name": TextField(
+            description="Its name, in case it has been deleted",
+            limits={"minLength": 1, "maxLength": 60},
+            example="Tea week",
+        ),
+    },
+)
+SAVINGS = restx.List(
+    restx.Nested(SAVING.model),
+    max_items=MAX_SAVINGS,
+    description="Only with `sold_at`: what the till gave by promotions. By default, the store computes that",
+)
 PRICING = {
+    **PROMOTIONS,
     "discounts": restx.List(
         restx.Nested(DISCOUNT.model),
         max_items=MAX_DISCOUNTS,
@@ -225,9 +255,24 @@ def read_basket(body: dict[str, Any], *, is_offline: bool = False) -> Basket:
         store().timezone,
         discounts=[Discount(**discount, by=callers.caller_name()) for discount in given],
         gift_cards=loads,
+        promotions=_read_promotions(body, is_offline=is_offline),
         location=MAIN if is_offline else read_location(body) or MAIN,
         **{name: body.get(name) for name in ("user_id", "expected_total", "note", "pickup_at")},
     )
+
+
+def _read_promotions(body: dict[str, Any], *, is_offline: bool) -> Asked | None:
+    codes, given = body.get("promotion_codes", ()), [GivenSaving(**one) for one in body.get("savings", ())]
+    if "savings" in body and not is_offline:
+        raise field_error("savings", "is only for an offline sale, which has `sold_at`")
+    for number, saving in enumerate(given):
+        if saving.line >= (count := len(body.get("items", ()))):
+            raise field_error(f"savings[{number}].line", f"must be less than {count}, the number of items")
+    if not body.get("apply_promotions", bool(codes or given)):
+        if codes or given:
+            raise field_error("apply_promotions", "must be true or left out, to use codes or savings")
+        return None
+    return Asked(codes, given if "savings" in body else None)
 
 
 _METHOD_OF = {"tendered": methods.CASH, "gift_card": methods.GIFT_CARD, "store_credit": methods.STORE_CREDIT}

@@ -149,14 +149,36 @@ DISCOUNT = Representation(
         "by": StaffField(description="Who gave it; null if unknown"),
     },
 )
+PROMOTION = Representation(
+    "OrderPromotion",
+    {
+        "promotion_id": IdField(description="The promotion", required=True),
+        "name": TextField(description="Its name at that time", required=True, example="Three teas for two"),
+        "code": TextField(description="Its code", example="SUMMER10", **OPTIONAL),
+        "amount": MoneyField(description="What it took off; 0 for a code that saved nothing", required=True),
+    },
+)
 LINE_PRICES = {
     "line": WholeField(attribute="row.line", description="The number of the line, from 0", required=True, example=0),
-    "discount": MoneyField(attribute="pricing.discount", description="Its share of the discounts", required=True),
+    "discount": MoneyField(
+        attribute="pricing.discount", description="Its share of the promotions and discounts", required=True
+    ),
     "taxes": _list_of(TAX_AMOUNT, "Its share of each tax", lambda line: _list_taxes(line.pricing.taxes)),
     "payable": MoneyField(description="What it costs, after discounts and with taxes", required=True),
 }
 PRICES = {
-    "discount": MoneyField(description="What the discounts took off", required=True, example="0.00"),
+    "discount": MoneyField(
+        attribute=lambda order: sum((one.amount for one in order.terms.promotions), order.discount),
+        description="What the promotions and discounts took off",
+        required=True,
+        example="0.00",
+    ),
+    "apply_promotions": FlagField(
+        attribute=lambda order: order.terms.promotions_version is not None,
+        description="Whether promotions were asked for",
+        required=True,
+    ),
+    "promotions": _list_of(PROMOTION, "The promotions, which apply before the discounts", "terms.promotions"),
     "discounts": _list_of(DISCOUNT, "The discounts, in the order in which they apply", "terms.discounts"),
     "taxes": _list_of(TAX, "The taxes in the total", _list_order_taxes),
     "prices_include_tax": FlagField(

@@ -19,6 +19,7 @@ if TYPE_CHECKING:
     from decimal import Decimal
     from uuid import UUID
 
+    from store_manager.models.order_money import AppliedPromotion
     from store_manager.models.orders import Order, OrderRow
 
 
@@ -74,6 +75,11 @@ class Receipt:
     due: Decimal
 
     @property
+    def promotions(self) -> list[AppliedPromotion]:
+        """The promotions that took something off a sale."""
+        return [one for one in self.terms.promotions if one.amount and self.kind == SALE]
+
+    @property
     def net(self) -> Decimal:
         """The total without taxes."""
         return self.total - sum(tax.amount for tax in self.taxes)
@@ -83,7 +89,8 @@ class Receipt:
         """The included tax that an exempt customer did not pay."""
         if self.kind != SALE or not self.terms.prices_include_tax:
             return ZERO
-        return sum(line.amount for line in self.lines) - sum(one.applied for one in self.discounts) - self.total
+        taken = sum(one.applied for one in self.discounts) + sum(one.amount for one in self.promotions)
+        return sum(line.amount for line in self.lines) - taken - self.total
 
     @property
     def rounding(self) -> Decimal:

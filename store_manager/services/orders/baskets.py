@@ -19,7 +19,7 @@ from store_manager.errors import FieldError, GiftCardNotFound, ReferenceInvalid,
 from store_manager.models.base import MAX_QUANTITY
 from store_manager.models.claims import ACTIVE
 from store_manager.models.locations import MAIN
-from store_manager.models.order_money import LinePricing, Terms, read_pricing
+from store_manager.models.order_money import LinePricing, Terms, read_pricing, sum_taxes
 from store_manager.models.orders import PENDING, Order, OrderRow
 from store_manager.models.products import RETIRED
 from store_manager.money import ZERO, line_total
@@ -27,6 +27,7 @@ from store_manager.services.access import callers
 from store_manager.services.catalogue.products import is_on_sale
 from store_manager.services.common import clocks, parallel, texts
 from store_manager.services.money import gift_cards, pricing
+from store_manager.services.orders import promoting
 from store_manager.services.shop import locations, shop
 
 if TYPE_CHECKING:
@@ -91,6 +92,7 @@ class Basket:
     note: str | None = None
     pickup_at: datetime | None = None
     location: str = MAIN
+    promotions: promoting.Asked | None = None
 
 
 class Draft(NamedTuple):
@@ -109,7 +111,7 @@ def draft(basket: Basket, order_id: UUID, at: datetime, *, allows_retired: bool 
     """Return the PENDING order of a basket.
 
     Raises `ReferenceInvalid` that names the user and each product that can't be ordered, `GiftCardNotFound`,
-    `RequestInvalid` for a discount that does not fit or a closed location, and `TotalChanged`.
+    `RequestInvalid` for a discount that does not fit, a wrong code or a closed location, and `TotalChanged`.
     """
     locations.resolve(basket.location)
     found, user = read_references(basket)
@@ -124,6 +126,8 @@ def draft(basket: Basket, order_id: UUID, at: datetime, *, allows_retired: bool 
     if invalid:
         raise ReferenceInvalid("The order names a user or products that don't exist.", invalid)
     check_items(enumerate(basket.items), found)
+    if basket.promotions:
+        promoting.require_codes(basket.promotions.codes, at, basket.location)
     order = build_order(basket, order_id, at, found, user)
     check_discounts(order)
     check_total(order, basket.expected_total)
@@ -198,6 +202,8 @@ def build_order(
         settled=False,
     )
     terms.discounts = tuple(basket.discounts)
+    if basket.promotions:
+        lines, terms = promoting.apply(basket.promotions, shop.current(), lines[0], lines, terms, found=found)
     return price(lines, terms, basket.currency)
 
 
@@ -278,7 +284,7 @@ def _build_card_line(order_id: UUID, number: int, load: CardLoad, *, allows_unkn
 
 
 def price(lines: Sequence[OrderRow], terms: Terms, currency: str) -> Order:
-    """Return the order of these lines on these terms, with every amount computed again."""
+    """Return the order of these lines on these terms, with every amount but the savings computed again."""
     if not terms.discounts and not any(row.pricing for row in lines):  # spares a shop without taxes the fractions
         rows = [row.replace(total=line_total(row.unit_price, row.quantity)) for row in lines]
         total = sum((row.total for row in rows), ZERO)
@@ -293,6 +299,10 @@ def price(lines: Sequence[OrderRow], terms: Terms, currency: str) -> Order:
         rows, total = list(map(_with_amounts, lines, priced.lines)), priced.total
         taken = zip(terms.discounts, priced.discounts, strict=True)
         terms = replace(terms, discounts=tuple(replace(one, applied=amount) for one, amount in taken))
+    if terms.promotions:
+        saved = sum_taxes(read_pricing(row.pricing).savings for row in rows)
+        summed = (replace(one, amount=saved.get(str(one.promotion_id), ZERO)) for one in terms.promotions)
+        terms = replace(terms, promotions=tuple(summed))
     rows[0].order_total, rows[0].terms = total, terms.encode()
     return Order(tuple(rows))
 
@@ -301,7 +311,8 @@ def _to_price(row: OrderRow, terms: Terms) -> pricing.Line:
     stored = read_pricing(row.pricing)
     rates = {code: terms.rates[code] for code in stored.taxes}
     is_card = stored.card_id is not None or row.product_id == CARD_NOT_LOADED
-    return pricing.Line(row.quantity, row.unit_price, rates, price_per=stored.price_per, discountable=not is_card)
+    saving = sum(stored.savings.values(), ZERO)
+    return pricing.Line(row.quantity, row.unit_price, rates, stored.price_per, discountable=not is_card, saving=saving)
 
 
 def _with_amounts(row: OrderRow, line: pricing.PricedLine) -> OrderRow:

@@ -33,7 +33,7 @@ from store_manager.services.access import callers
 from store_manager.services.catalogue.products import is_on_sale
 from store_manager.services.common import clocks, outcomes, parallel
 from store_manager.services.indexes import changes, sales_sums
-from store_manager.services.orders import baskets, concessions, lifecycle, settling
+from store_manager.services.orders import baskets, concessions, lifecycle, promoting, settling
 from store_manager.services.orders.intents import CHANGING, Intent
 from store_manager.services.shop import locations
 from store_manager.services.stock import reservations
@@ -55,6 +55,8 @@ def change(
     version: int | None = None,
     *,
     discounts: Sequence[Discount] | None = None,
+    apply_promotions: bool | None = None,
+    codes: Sequence[str] | None = None,
     expected_total: Decimal | None = None,
     require_price_change: Callable[[str], None] = lambda _: None,
     timezone: tzinfo = UTC,
@@ -62,13 +64,14 @@ def change(
     """Give a confirmed order exactly these items, and return it. Additional units without a price get the present one.
 
     `discounts` replace those of the order; their `line` is an index of `items`. The order keeps its tax rates.
-    `require_price_change` is told how the change extends a discount or an exemption, and raises to refuse that.
+    It keeps its promotions too, unless `apply_promotions` or `codes` say otherwise.
+    `require_price_change` is told how the change extends a discount, a saving or an exemption. It may refuse that.
     Raises `OrderNotFound`, `OrderStateConflict`, `ReferenceInvalid`, `VersionStale`, `TotalChanged`, and `StockShort`
     with each short item.
     """
 
     def step(order: Order) -> Order | None:
-        planned = _plan(order, items, discounts, timezone)
+        planned = _plan(order, items, discounts, _choose_promotions(order, apply_promotions, codes), timezone)
         baskets.check_total(planned, expected_total)
         extended = concessions.find_extended_discounts(order, planned) if discounts is None else []
         if extended:
@@ -76,6 +79,8 @@ def change(
             planned = concessions.sign(planned, extended, callers.caller_name())
         if concessions.extends_withdrawn_exemption(order, planned):
             require_price_change("add units under a tax exemption that the customer no longer has")
+        if promoting.extends_ended_promotion(order, planned):
+            require_price_change("increase the saving of a promotion that has ended or changed")
         if _content_of(planned) == _content_of(order):
             return order
         changed = _change_lines(order, list(planned.lines), items)
@@ -139,8 +144,24 @@ def _content_of(order: Order) -> tuple[object, ...]:
     return order.terms, *map(order_rows.line_values, order.lines)
 
 
-def _plan(order: Order, items: list[Item], discounts: Sequence[Discount] | None, timezone: tzinfo) -> Order:
-    """Return the order with the wanted units and discounts, priced again."""
+def _choose_promotions(order: Order, applies: bool | None, codes: Sequence[str] | None) -> promoting.Asked | None:  # noqa: FBT001
+    kept = promoting.asked_by(order)
+    if applies is False or not (applies or codes or kept):
+        return None
+    if codes is None:
+        return kept or promoting.Asked()
+    promoting.require_codes(codes, order.head.created_at, order.location, promoting.settings_of(order))
+    return promoting.Asked(codes)
+
+
+def _plan(
+    order: Order,
+    items: list[Item],
+    discounts: Sequence[Discount] | None,
+    asked: promoting.Asked | None,
+    timezone: tzinfo,
+) -> Order:
+    """Return the order with the wanted units, promotions and discounts, priced again."""
     head, terms = order.head, order.terms
     sold_as = {line.product_id: read_pricing(line.pricing) for line in order.lines}
     for number, item in enumerate(items):
@@ -165,6 +186,9 @@ def _plan(order: Order, items: list[Item], discounts: Sequence[Discount] | None,
     if len(lines) > MAX_ROWS:
         message = "The items of this order were changed too often. Cancel it, and place another one."
         raise OrderStateConflict(message, order_status=head.status)
+    if asked or order.terms.promotions_version is not None:
+        sold = products.find_many({line.product_id for line in lines if line.quantity}) if asked else {}
+        lines, terms = promoting.apply(asked, promoting.settings_of(order), head, lines, terms, found=sold)
     if discounts is None:
         kept = tuple(one for one in order.terms.discounts if one.line is None or lines[one.line].quantity)
         return baskets.price(lines, replace(terms, discounts=kept), head.currency)
@@ -265,7 +289,7 @@ def _on_line(discount: Discount, number: int, items: list[Item], lines: list[Ord
 
 
 def _without_units(line: OrderRow) -> OrderRow:
-    pricing = replace(read_pricing(line.pricing), discount=ZERO, taxes={}, payable=None)
+    pricing = replace(read_pricing(line.pricing), discount=ZERO, savings={}, taxes={}, payable=None)
     return line.replace(quantity=0, total=0 * line.total, pricing=pricing.encode())
 
 

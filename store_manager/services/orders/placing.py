@@ -16,7 +16,7 @@ from store_manager.errors import ReferenceInvalid
 from store_manager.models.orders import CONFIRMED, PENDING, Order
 from store_manager.services.common import clocks, outcomes, parallel
 from store_manager.services.indexes import order_listings, sales_sums
-from store_manager.services.orders import baskets, lifecycle, pending
+from store_manager.services.orders import baskets, lifecycle, pending, promoting
 from store_manager.services.orders.baskets import FIRST_VERSION, Basket, Draft, Item
 from store_manager.services.stock import reservations
 
@@ -44,7 +44,8 @@ def place(
 def repeat(order_id: UUID, currency: str, key: IdempotencyKey | None = None, timezone: tzinfo = UTC) -> Order:
     """Place an order of the same customer and products at present prices. Raises `OrderNotFound`, and as `place`.
 
-    A product whose price is open now gets the price that it had in the former order.
+    A product whose price is open now gets the price that it had in the former order. If that order asked for
+    promotions, the new one gets the present ones, without codes.
     """
     former = lifecycle.get(order_id)
     of_cards = (baskets.NO_PRODUCT, baskets.CARD_NOT_LOADED)
@@ -57,7 +58,10 @@ def repeat(order_id: UUID, currency: str, key: IdempotencyKey | None = None, tim
         Item(row.product_id, row.quantity, row.unit_price if row.product_id in with_open_price else None, pricing.unit)
         for row, *_, pricing in lines
     ]
-    return place(former.head.user_id, items, currency, key, timezone=timezone, location=former.location)
+    asked = None if former.terms.promotions_version is None else promoting.Asked()
+    return place(
+        former.head.user_id, items, currency, key, timezone=timezone, location=former.location, promotions=asked
+    )
 
 
 def submit(make_draft: Callable[[UUID, datetime], Draft], key: IdempotencyKey | None) -> Order:

@@ -8,6 +8,7 @@ from __future__ import annotations
 from dataclasses import dataclass, replace
 from datetime import date, datetime
 from decimal import Decimal  # noqa: TC003 - `JsonValue` reads the annotations
+from functools import cached_property
 from typing import TYPE_CHECKING, Any
 from uuid import UUID  # noqa: TC003
 
@@ -21,6 +22,7 @@ from store_manager.models.order_money import JsonValue
 from store_manager.models.shop import LoyaltyRule, Promotion, SavedDiscount, ShopVersion  # noqa: TC001
 from store_manager.services.access import callers
 from store_manager.services.common import clocks, scale_labels, texts, upgrades, versions
+from store_manager.services.shop import savings
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Collection, Iterable, Iterator
@@ -145,6 +147,17 @@ class Shop(JsonValue):
     def is_chain(self) -> bool:
         """Whether the store has several locations."""
         return len(self.locations) > 1
+
+    @cached_property
+    def offers(self) -> tuple[savings.Offer, ...]:
+        """The promotions in the form for computing."""
+        return tuple(map(savings.offer_of, self.promotions))
+
+    def list_amounts(self) -> Iterator[tuple[str, Decimal | None]]:
+        """Yield each amount of money, apart from the cash step, with the name of its setting."""
+        yield from (("saved_discounts", one.amount) for one in self.saved_discounts)
+        yield from (("promotions", one[name]) for one in self.promotions for name in ("amount", "price", "minimum"))
+        yield "loyalty", self.loyalty.per if self.loyalty else None
 
     def find_location(self, code: str) -> Location | None:
         """Return the location with this code."""

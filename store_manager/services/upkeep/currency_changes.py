@@ -60,7 +60,7 @@ def prepare(settings: Settings) -> None:
 def choose(currency: str, settings: shop.Shop) -> None:
     """Give the store this currency. Idempotent.
 
-    Raises `Conflict` if a price exists, `RequestInvalid` if the cash step of the settings is no amount in this
+    Raises `Conflict` if a price exists, `RequestInvalid` if an amount of the settings is none in this
     currency, and `UpgradeUnfinished`.
     """
     for _ in conditional.attempts():
@@ -75,6 +75,9 @@ def choose(currency: str, settings: shop.Shop) -> None:
             )
         if (settings.cash_step or 0) % minor_unit(currency):
             raise field_error("cash_step", f"must be an amount in {currency}, or null")
+        for name, amount in settings.list_amounts():
+            if (amount or 0) % minor_unit(currency):
+                raise field_error("currency", f"does not fit the amount {amount} in the shop's {name}")
         upgrades.require_finished("A choice of the currency")
         currencies.advance(state, State(currency, CHANGING))
     raise _contended_error()

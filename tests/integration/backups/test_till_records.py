@@ -67,7 +67,7 @@ def work_a_day(front, side, early):
     side.sell(2, {"gift_card": card["code"]})
     side.sell(1, {"gift_card": early.card["code"]})
     front.take_back(early.sale)
-    front.take_back(front.sell(3), 2)
+    front.take_back(front.sell(3, promotion_codes=["trio"]), 2)
     new = {"items": side.items(3), "payments": [{"method": "CARD"}], "till": "side"}
     side.post(f"/orders/{side.sell()['order_id']}/exchanges", {"returned": side.items(), **new})
     side.post("/returns", {"items": side.items(), "method": "CASH", "till": "side"})
@@ -118,6 +118,8 @@ def story(database, settings, cassandra, tmp_path_factory):
         front.move_cash("FLOAT", "100.00")
         early = SimpleNamespace(sale=front.sell(2), card=front.sell_card("30.00"))
         early.order = front.post("/orders", {"items": front.items()})
+        group = {"kind": "group", "parts": [{"count": 3, "products": [front.product_id]}], "price": "27.00"}
+        seen.promotion = front.post("/promotions", {"name": "Trio", "code": "TRIO", **group})
         side.sell()
         seen.spent_twice, changed = busy.sell_card("20.00")["code"], sly.sell(2)
         half_done = {"items": side.items(), "payments": [{"method": "CASH"}], "till": "side"}
@@ -195,6 +197,12 @@ def test_shifts_receipts_orders_stock_and_cards_are_as_before_the_loss(story):
     # The backup saw one sale half done. It keeps its number under another id.
     assert {one["number"] for one in sold.values()} == {one["number"] for one in orders_before.values()}
     assert story.half_done["order_id"] not in sold
+
+
+def test_a_promotion_and_its_savings_are_as_before_the_loss(story):
+    assert story.front.get("/promotions")["promotions"] == [story.promotion]
+    [row] = story.front.get("/orders/reports/promotions")["promotions"]
+    assert pick(row, "name units sales cost") == ["Trio", 1, "9.00", "1.00"]
 
 
 def test_the_audit_is_clean(story):

@@ -87,6 +87,8 @@ def test_every_call_of_the_table_is_documented(operations: dict[str, Any]) -> No
         *("GET /orders/reports/taxes", "GET /orders/reports/journal"),
         *("GET /orders/{order_id}/receipt", "GET /orders/{order_id}/receipt.html"),
         *("GET /shop", "PATCH /shop", "GET /shop/presets"),
+        *("PUT /shop/favourites", "GET /promotions", "POST /promotions", "GET /orders/reports/promotions"),
+        *(f"{method} /promotions/{{promotion_id}}" for method in ("GET", "PATCH", "DELETE")),
         *("GET /locations", "POST /locations", "GET /locations/{location}", "PATCH /locations/{location}"),
         *("GET /tills", "GET /tills/{till}", "GET /tills/{till}/shifts", f"GET {SHIFT}", f"GET {SHIFT}/receipts"),
         *(f"GET {SHIFT}/cash-movements", f"POST {SHIFT}/cash-movements", f"POST {SHIFT}/closing"),

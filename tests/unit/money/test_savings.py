@@ -12,7 +12,8 @@ import pytest
 
 from store_manager.models.shop import Promotion, PromotionPart
 from store_manager.services.common import texts
-from store_manager.services.money import pricing, savings
+from store_manager.services.money import pricing
+from store_manager.services.shop import savings
 
 NODE = shutil.which("node")
 SCRIPT = Path(__file__).parents[2] / "support/till_promotions.js"

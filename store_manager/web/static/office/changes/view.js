@@ -21,7 +21,7 @@ import { hasText, texts } from "../../ui/texts.js";
 
 const t = texts("changes");
 
-const KINDS = /** @type {const} */ (["ORDER", "TILL", "GIFT_CARD", "PRODUCT", "STOCK", "USER", "STAFF", "ACCESS_KEY"]);
+const KINDS = /** @type {const} */ (["ORDER", "TILL", "GIFT_CARD", "PRODUCT", "PROMOTION", "STOCK", "USER", "STAFF", "ACCESS_KEY"]);
 const SELECTIONS = /** @type {const} */ (["discounts", "refunds"]);
 const MONEY_FIELDS = ["expected", "counted", "left_in_drawer", "discount"];
 

@@ -1,4 +1,4 @@
-// What promotions take off a basket, in minor units. It is the same as in `services/money/savings.py`, which has the
+// What promotions take off a basket, in minor units. It is the same as in `services/shop/savings.py`, which has the
 // rules; a test compares the two.
 
 import { min, sum, toDecimal, toUnits } from "../../shared/amounts.js";

@@ -1,0 +1,248 @@
+"""`/promotions`: savings that the till gives by itself. See `store_manager.services.shop.promotions`."""
+
+from __future__ import annotations
+
+from copy import copy
+from typing import TYPE_CHECKING, Any
+
+from flask_restx import Namespace
+from flask_restx import fields as restx
+
+from store_manager.controllers.money.money_fields import list_of, text
+from store_manager.controllers.shop.location_fields import LocationField
+from store_manager.errors import Conflict, NotFound, UpgradeUnfinished
+from store_manager.http.fields import IdField, MoneyField, PercentField, TimeField, WholeField
+from store_manager.http.operations import (
+    READS_OTHER,
+    Answer,
+    Contract,
+    StoreResource,
+    answer,
+    nothing,
+    operation,
+    path_id,
+)
+from store_manager.http.representations import Fields, Input, Representation
+from store_manager.models.locations import MAX_LOCATIONS
+from store_manager.models.shop import EACH, GROUP, SPEND
+from store_manager.services.access.roles import MANAGER, VIEWER
+from store_manager.services.shop import promotions, shop
+
+if TYPE_CHECKING:
+    from uuid import UUID
+
+    from flask import Response
+
+    from store_manager.services.common.idempotency_keys import IdempotencyKey
+
+ns = Namespace("promotions", path="/promotions", description="Savings that the till gives by itself")
+
+MAX_PIECES = 1_000
+MAX_PARTS = 10
+
+
+def _goods_fields(*, required: bool) -> Fields:
+    def names(description: str, example: str) -> restx.List:
+        return restx.List(text("A name", example), description=description, required=required, max_items=100)
+
+    return {
+        "categories": names("Goods match by any of the three lists. Without all three, all goods match", "Tea"),
+        "families": names("The families whose variants match", "T-shirt"),
+        "products": restx.List(IdField(), description="The products that match", required=required, max_items=1_000),
+    }
+
+
+_COUNT = WholeField(
+    description="How many pieces a group takes", limits={"minimum": 1, "maximum": MAX_PIECES}, example=3, required=True
+)
+PART = Representation("PromotionPart", {"count": _COUNT, **_goods_fields(required=True)})
+NEW_PART = Input("PromotionPartNew", {"count": _COUNT, **_goods_fields(required=False)}, example={"count": 3})
+
+
+def _name_fields(*, required: bool) -> Fields:
+    kinds = "`each`: off every unit. `group`: off a group of pieces. `spend`: off a basket, from a minimum"
+    return {
+        "name": text("Its name in the basket and on receipts", "Three teas for two", 60, required=required),
+        "kind": text(kinds, GROUP, limits={"enum": [EACH, GROUP, SPEND]}, required=required),
+    }
+
+
+def _term_fields(part: Input | Representation, *, required: bool) -> Fields:
+    options: dict[str, Any] = {"required": required, "nullable": True}
+
+    def money(description: str, example: str) -> MoneyField:
+        return MoneyField(description=description, example=example, limits={"minimum": 0}, **options)
+
+    return {
+        "percent": PercentField(
+            description="The percent to take off", limits={"minimum": 0, "maximum": 100}, example=100, **options
+        ),
+        "amount": money("Instead of a percent: the amount off each piece, or off the basket for `spend`", "2.00"),
+        "price": money("Instead of a percent: what a whole group costs", "10.00"),
+        "minimum": money("For `spend`: what the matching goods must cost after other promotions", "50.00"),
+        "discounted": WholeField(
+            description="For a group with a percent: how many of its last pieces get it",
+            limits={"minimum": 1, "maximum": MAX_PIECES * MAX_PARTS},
+            example=1,
+            **options,
+        ),
+        "parts": list_of(
+            part, "For a group: each part takes the dearest unused pieces", required=required, max_items=MAX_PARTS
+        ),
+        **_goods_fields(required=required),
+        "starts_at": TimeField(description="When it starts, UTC; by default, when it is created", **options),
+        "ends_at": TimeField(description="The first moment at which it no longer applies; null for never", **options),
+        "locations": restx.List(
+            LocationField("A location"),
+            description="Where it applies; empty for all",
+            required=required,
+            max_items=MAX_LOCATIONS,
+        ),
+        "code": text("The code that a sale must name; null for none", "SUMMER10", 64, **options),
+    }
+
+
+def _position_field(*, required: bool) -> WholeField:
+    description = "Its place in the order in which promotions apply, from 0. A new one comes last by default"
+    return WholeField(description=description, limits={"minimum": 0, "maximum": 10**6}, example=0, required=required)
+
+
+def _of_promotion(fields: Fields) -> Fields:
+    """Return fields that read the promotion of a `Listed`."""
+    copies = {name: copy(field) for name, field in fields.items()}
+    for name, field in copies.items():
+        field.attribute = f"promotion.{name}"
+    return copies
+
+
+PROMOTION = Representation(
+    "Promotion",
+    {
+        **_of_promotion(
+            {
+                "promotion_id": IdField(description="The promotion's id", required=True),
+                **_name_fields(required=True),
+                **_term_fields(PART, required=True),
+            }
+        ),
+        "position": _position_field(required=True),
+        "status": text("Whether it applies now", "RUNNING", limits={"enum": list(promotions.STATUSES)}, required=True),
+    },
+    version="promotion.version",
+)
+PROMOTIONS = Representation(
+    "Promotions",
+    {
+        "promotions": list_of(PROMOTION, "All promotions, in their order", attribute=promotions.list_all),
+        "shop_version": WholeField(
+            attribute="version", description="The `version` of `/shop` that has them", example=1, required=True
+        ),
+    },
+    rows=("promotions",),
+)
+_GIVEN = {**_term_fields(NEW_PART, required=False), "position": _position_field(required=False)}
+PROMOTION_NEW = Input(
+    "PromotionNew",
+    _name_fields(required=True) | _GIVEN,
+    example={
+        "name": "Three teas for two",
+        "kind": GROUP,
+        "parts": [{"count": 3, "categories": ["Tea"]}],
+        "percent": 100,
+        "discounted": 1,
+    },
+)
+PROMOTION_CHANGE = Input(
+    "PromotionChange", _name_fields(required=False) | _GIVEN, min_fields=1, example={"name": "Tea week"}
+)
+
+
+@ns.route("")
+class Promotions(StoreResource):
+    """The collection of promotions."""
+
+    @operation(
+        ns, Contract("list_promotions", {200: Answer("The promotions", PROMOTIONS)}, needs=VIEWER, reads=READS_OTHER)
+    )
+    def get(self) -> Response:
+        """List the promotions in the order in which they apply, also those that have ended."""
+        return answer(PROMOTIONS, shop.read())
+
+    @operation(
+        ns,
+        Contract(
+            "create_promotion",
+            {201: Answer("The new promotion", PROMOTION, located=True)},
+            body=PROMOTION_NEW,
+            needs=MANAGER,
+            refuses=(Conflict, UpgradeUnfinished),
+            writes=True,
+            keyed=True,
+        ),
+    )
+    def post(self, body: dict[str, Any], key: IdempotencyKey | None) -> Response:
+        """Create a promotion.
+
+        It applies to the baskets that are sent with `apply_promotions`. Other servers follow within five seconds.
+        """
+        created = promotions.create(body, key)
+        return answer(PROMOTION, created, status=201, location=f"/promotions/{created.promotion.promotion_id}")
+
+
+@ns.route("/<promotion_id>")
+@ns.doc(params=path_id("promotion_id", "The promotion's id"))
+class OnePromotion(StoreResource):
+    """One promotion."""
+
+    @operation(
+        ns,
+        Contract(
+            "get_promotion",
+            {200: Answer("The promotion", PROMOTION)},
+            needs=VIEWER,
+            refuses=(NotFound,),
+            reads=READS_OTHER,
+        ),
+    )
+    def get(self, promotion_id: UUID) -> Response:
+        """Read a promotion."""
+        return answer(PROMOTION, promotions.get(promotion_id))
+
+    @operation(
+        ns,
+        Contract(
+            "change_promotion",
+            {200: Answer("The changed promotion", PROMOTION)},
+            body=PROMOTION_CHANGE,
+            if_match=True,
+            needs=MANAGER,
+            refuses=(NotFound, Conflict),
+            writes=True,
+        ),
+    )
+    def patch(self, promotion_id: UUID, body: dict[str, Any], version: int | None) -> Response:
+        """Change a promotion, or end it by `ends_at`.
+
+        Fields that are left out do not change, null clears a field, and a list is replaced as a whole. Existing orders
+        keep their savings.
+        """
+        return answer(PROMOTION, promotions.change(promotion_id, body, version))
+
+    @operation(
+        ns,
+        Contract(
+            "delete_promotion",
+            {204: Answer("The promotion is deleted")},
+            if_match=True,
+            needs=MANAGER,
+            refuses=(NotFound,),
+            writes=True,
+        ),
+    )
+    def delete(self, promotion_id: UUID, version: int | None) -> Response:
+        """Delete a promotion.
+
+        Orders, receipts and the report keep its name.
+        """
+        promotions.delete(promotion_id, version)
+        return nothing()

@@ -1,0 +1,187 @@
+"""Gives the lines of an order the savings of promotions. `baskets.price` then deducts them.
+
+An order keeps the promotions of the time at which it was placed. An offline sale keeps the savings that its till gave.
+"""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, replace
+from fractions import Fraction
+from typing import TYPE_CHECKING, NamedTuple
+
+from store_manager.database import context
+from store_manager.errors import NotFound, RequestInvalid
+from store_manager.models.locations import MAIN
+from store_manager.models.order_money import AppliedPromotion, Flag, read_pricing
+from store_manager.money import ZERO, round_amount
+from store_manager.services.common import clocks
+from store_manager.services.shop import promotions, savings, shop
+
+if TYPE_CHECKING:
+    from collections.abc import Iterator, Mapping, Sequence
+    from datetime import datetime
+    from decimal import Decimal
+    from uuid import UUID
+
+    from store_manager.models.order_money import Terms
+    from store_manager.models.orders import Order, OrderRow
+    from store_manager.models.products import Product
+    from store_manager.models.shop import Promotion
+    from store_manager.services.shop.savings import Offer
+    from store_manager.services.shop.shop import Shop
+
+PROMOTION, PROMOTION_CODE = "PROMOTION", "PROMOTION_CODE"
+"""The kinds of flags."""
+
+
+class GivenSaving(NamedTuple):
+    """What an offline till took off a line. Its `name` counts only if the promotion has been deleted."""
+
+    promotion_id: UUID
+    line: int
+    amount: Decimal
+    name: str = "Promotion"
+
+
+@dataclass(frozen=True)
+class Asked:
+    """A request for the promotions, with the typed `codes`. Only an offline sale has `given` savings."""
+
+    codes: Sequence[str] = ()
+    given: Sequence[GivenSaving] | None = None
+
+
+_ByLine = dict[int, dict[str, "Decimal"]]
+"""The savings by line, and by the id of their promotion."""
+
+
+def require_codes(codes: Sequence[str], at: datetime, location: str, settings: Shop | None = None) -> None:
+    """Raise `RequestInvalid` for a code that is not valid at this time (naive UTC), by default in the present shop."""
+    errors = promotions.find_code_errors(settings or shop.current(), at, location, codes)
+    if errors and settings is None:  # another server may just have added it
+        with context.statements(stats=None):
+            errors = promotions.find_code_errors(shop.read(), at, location, codes)
+    if errors:
+        raise RequestInvalid(f"`{errors[0].param}` {errors[0].message}.", errors)
+
+
+def apply(
+    asked: Asked | None,
+    settings: Shop,
+    head: OrderRow,
+    lines: Sequence[OrderRow],
+    terms: Terms,
+    *,
+    found: Mapping[UUID, Product],
+) -> tuple[list[OrderRow], Terms]:
+    """Return the lines and terms of an order with the savings that are asked for, in place of any others.
+
+    `head` has the order's time and currency, and `found` its products.
+    """
+    if asked is None:
+        return _with_savings(lines, {}), replace(terms, promotions=(), promotions_version=None)
+    offers = promotions.find_offers(settings, head.created_at, terms.location or MAIN, asked.codes)
+    # A valid code is named even if it saves nothing: it still counts when the items change.
+    named = {offer.promotion.promotion_id: _name(offer.promotion) for offer in offers if offer.promotion.code}
+    if asked.given is None:
+        by_line = _compute(lines, found, offers, head.currency)
+    else:
+        by_line = _add_up(asked.given, lines, head.currency)
+        named |= {one.promotion_id: AppliedPromotion(one.promotion_id, one.name) for one in asked.given if one.amount}
+    used = {key for of_line in by_line.values() for key in of_line}
+    known = [_name(one) for one in settings.promotions if one.promotion_id in named or str(one.promotion_id) in used]
+    applied = {one.promotion_id: one for one in known}
+    listed = (*known, *(one for key, one in named.items() if key not in applied))
+    return _with_savings(lines, by_line), replace(terms, promotions=listed, promotions_version=settings.version)
+
+
+def _name(promotion: Promotion) -> AppliedPromotion:
+    return AppliedPromotion(promotion.promotion_id, promotion.name, promotion.code)
+
+
+def _compute(
+    lines: Sequence[OrderRow], found: Mapping[UUID, Product], offers: Sequence[Offer], currency: str
+) -> _ByLine:
+    goods, by_line = {}, _ByLine()
+    for row in lines if offers else ():
+        if row.quantity and (product := found.get(row.product_id)):  # a gift card has no product
+            keys = savings.keys_of([product.category], [product.family], [row.product_id])
+            sold_as = read_pricing(row.pricing)
+            goods[row.line] = savings.Line(keys, row.quantity, row.unit_price, sold_as.price_per, bool(sold_as.unit))
+    for offer, amounts in savings.find_savings(goods, offers, currency):
+        for line, amount in amounts.items():
+            by_line.setdefault(line, {})[str(offer.promotion.promotion_id)] = amount
+    return by_line
+
+
+def _add_up(given: Sequence[GivenSaving], lines: Sequence[OrderRow], currency: str) -> _ByLine:
+    """Return the savings of a till, cut to what their lines cost."""
+    by_line = _ByLine()
+    for one in given:
+        row, key, of_line = lines[one.line], str(one.promotion_id), by_line.setdefault(one.line, {})
+        total = round_amount(Fraction(row.unit_price) * row.quantity / read_pricing(row.pricing).price_per, currency)
+        if amount := min(one.amount, total - sum(of_line.values())):
+            of_line[key] = of_line.get(key, ZERO) + amount
+    return by_line
+
+
+def _with_savings(lines: Sequence[OrderRow], by_line: _ByLine) -> list[OrderRow]:
+    return [
+        row
+        if (pricing := read_pricing(row.pricing)).savings == (saved := by_line.get(row.line, {}))
+        else row.replace(pricing=replace(pricing, savings=saved).encode())
+        for row in lines
+    ]
+
+
+def settings_of(order: Order) -> Shop:
+    """Return the settings whose promotions apply to an order."""
+    terms = order.terms
+    try:
+        return shop.at_version(terms.shop_version if terms.promotions_version is None else terms.promotions_version)
+    except NotFound:  # a till has brought the order back after a restore
+        return shop.current()
+
+
+def asked_by(order: Order) -> Asked | None:
+    """Return the request for promotions that an order has kept."""
+    codes = [one.code for one in order.terms.promotions if one.code]
+    return None if order.terms.promotions_version is None else Asked(list(dict.fromkeys(codes)))
+
+
+def extends_ended_promotion(before: Order, after: Order) -> bool:
+    """Tell whether a change of items would save more by a promotion that has ended or changed since."""
+    saved = {one.promotion_id: one.amount for one in before.terms.promotions}
+    grown = {one.promotion_id for one in after.terms.promotions if one.amount > saved.get(one.promotion_id, ZERO)}
+    if not grown:
+        return False
+    codes = [one.code for one in after.terms.promotions if one.code]
+    running = promotions.find_offers(shop.current(), clocks.now(), after.location, codes)
+    same = {(one.promotion.promotion_id, one) for one in running}
+    kept = ((one.promotion.promotion_id, one) for one in settings_of(after).offers)
+    return any(pair not in same for pair in kept if pair[0] in grown)
+
+
+def list_flags(
+    order: Order, found: Mapping[UUID, Product], asked: Asked | None, trusted_at: datetime
+) -> Iterator[Flag]:
+    """Yield a flag for each line of an offline sale whose savings are not the store's, and for each invalid code.
+
+    The seller chooses the time of the sale. So a promotion counts only if it also applies at `trusted_at`.
+    """
+    if asked is None:
+        return
+    settings, at, location = shop.current(), order.head.created_at, order.location
+    for code in asked.codes:
+        if promotions.find_code_errors(settings, at, location, [code]):
+            yield Flag(PROMOTION_CODE, actual=code)
+    trusted = {
+        one.promotion.promotion_id for one in promotions.find_offers(settings, trusted_at, location, asked.codes)
+    }
+    offers = promotions.find_offers(settings, at, location, asked.codes)
+    offers = [one for one in offers if one.promotion.promotion_id in trusted]
+    expected = _compute(order.lines, found, offers, order.head.currency)
+    for row in order.lines:
+        own, booked = expected.get(row.line, {}), read_pricing(row.pricing).savings
+        if own != booked:
+            yield Flag(PROMOTION, row.line, *(str(sum(one.values(), 0 * row.total)) for one in (own, booked)))

@@ -1,0 +1,279 @@
+"""The promotions of the shop. They are part of its settings, so a sale reads nothing, and each change is one write."""
+
+from __future__ import annotations
+
+import re
+from dataclasses import replace
+from datetime import datetime
+from typing import TYPE_CHECKING, Any, NamedTuple
+from uuid import uuid4
+
+import orjson
+from cassandra.cqlengine.usertype import UserType
+
+from store_manager.dao import products
+from store_manager.dao.listings import position_of
+from store_manager.errors import Conflict, FieldError, NotFound, RequestInvalid
+from store_manager.models.changes import CHANGED, CREATED, DELETED, PROMOTION, Change
+from store_manager.models.claims import ACTIVE
+from store_manager.models.locations import ALL
+from store_manager.models.shop import EACH, GROUP, SPEND, Promotion, PromotionPart
+from store_manager.services.access import callers
+from store_manager.services.common import clocks, texts, versions
+from store_manager.services.indexes import changes
+from store_manager.services.shop import locations, shop
+
+if TYPE_CHECKING:
+    from collections.abc import Iterable, Iterator, Sequence
+    from uuid import UUID
+
+    from store_manager.services.common.idempotency_keys import IdempotencyKey
+    from store_manager.services.shop.savings import Offer
+    from store_manager.services.shop.shop import Shop
+
+MAX_BYTES = 100_000
+"""Of all promotions as JSON. Each process reads them every few seconds."""
+
+STATUSES = SCHEDULED, RUNNING, ENDED = "SCHEDULED", "RUNNING", "ENDED"
+
+_CODE = re.compile(r"[A-Z0-9-]{1,32}")
+_GOODS = ("categories", "families", "products")
+_TERMS = ("percent", "amount", "price", "minimum", "discounted", "parts", *_GOODS)
+_FORMS = {
+    EACH: ({"percent"}, {"amount"}),
+    GROUP: ({"parts", "percent", "discounted"}, {"parts", "price"}),
+    SPEND: ({"minimum", "percent"}, {"minimum", "amount"}),
+}
+"""The fields that each kind needs, in its two forms."""
+
+
+class Listed(NamedTuple):
+    """A promotion, and its place in the order in which promotions apply."""
+
+    promotion: Promotion
+    position: int
+
+    @property
+    def status(self) -> str:
+        """Whether it applies now."""
+        return status_at(self.promotion, clocks.now())
+
+
+def status_at(promotion: Promotion, at: datetime) -> str:
+    """Return whether a promotion applies at a time (naive UTC)."""
+    if promotion.ends_at and promotion.ends_at <= at:
+        return ENDED
+    return SCHEDULED if promotion.starts_at and at < promotion.starts_at else RUNNING
+
+
+def clean_code(typed: str) -> str:
+    """Return a code in its stored form: letter case, accents and spaces make no difference."""
+    return texts.identity_of_category(typed).replace(" ", "")
+
+
+def find_offers(settings: Shop, at: datetime, location: str, codes: Iterable[str] = ()) -> list[Offer]:
+    """Return the promotions that apply at a time (naive UTC) and a location, with these typed codes."""
+    unlocked = {None, *map(clean_code, codes)}
+    return [
+        offer
+        for offer in settings.offers
+        if offer.promotion.code in unlocked and not _find_obstacle(offer.promotion, at, location)
+    ]
+
+
+def find_code_errors(settings: Shop, at: datetime, location: str, codes: Sequence[str]) -> list[FieldError]:
+    """Return an error for each typed code that no promotion accepts at this time and location."""
+    errors = []
+    for number, code in enumerate(map(clean_code, codes)):
+        obstacles = [_find_obstacle(one, at, location) for one in settings.promotions if one.code == code]
+        if all(obstacles):
+            message = f"is the code of a promotion that {obstacles[-1]}" if obstacles else "is no code of a promotion"
+            errors.append(FieldError(f"promotion_codes[{number}]", message))
+    return errors
+
+
+def _find_obstacle(promotion: Promotion, at: datetime, location: str) -> str | None:
+    if (status := status_at(promotion, at)) != RUNNING:
+        return "has ended" if status == ENDED else "has not begun"
+    return "applies at other locations" if promotion.locations and location not in promotion.locations else None
+
+
+def list_all(settings: Shop) -> list[Listed]:
+    """Return the promotions in their order, also those that have ended."""
+    return [Listed(one, position) for position, one in enumerate(settings.promotions)]
+
+
+def get(promotion_id: UUID, settings: Shop | None = None) -> Listed:
+    """Return a promotion. Raises `NotFound`."""
+    for one in list_all(settings or shop.read()):
+        if one.promotion.promotion_id == promotion_id:
+            return one
+    raise NotFound(f"There is no promotion {promotion_id}.")
+
+
+def create(values: dict[str, Any], key: IdempotencyKey | None = None) -> Listed:
+    """Add a promotion, once for each key. By default it starts now, and comes last.
+
+    Raises `UpgradeUnfinished`, `KeyReused`, `OperationNotAllowed`, `RequestInvalid`, and `Conflict` without room.
+    """
+    own = {"promotion_id": key.resource_id if key else uuid4(), "version": 1, "request_digest": key and key.digest}
+    new = _build({"starts_at": clocks.now()} | values | own)
+
+    def add(before: Shop) -> Shop:
+        for one in before.promotions:
+            if key and one.promotion_id == new.promotion_id:
+                key.require_same_request(one.request_digest)
+                key.mark_replayed()
+                return before
+        return _with_promotion(before, None, new, values.get("position", len(before.promotions)))
+
+    created = get(new.promotion_id, shop.update(add))
+    if not (key and key.replayed):
+        _list_change(new, CREATED, _describe({}, Listed(new, 0), leave=("name", "kind", "position")))
+    return created
+
+
+def change(promotion_id: UUID, values: dict[str, Any], version: int | None = None) -> Listed:
+    """Change, move or end a promotion. Raises `NotFound`, `VersionStale`, and as `create`."""
+    former: list[Listed] = []
+
+    def apply(before: Shop) -> Shop:
+        former.append(present := _get_own(promotion_id, before, version))
+        new, position = _build(dict(present.promotion.items()) | values), values.get("position", present.position)
+        if present == (new, min(position, len(before.promotions) - 1)):
+            return before
+        new.version += 1
+        return _with_promotion(before, present.promotion, new, position)
+
+    changed = get(promotion_id, shop.update(apply))
+    if changed != former[-1]:
+        _list_change(changed.promotion, CHANGED, _describe(_shown_values(former[-1]), changed))
+    return changed
+
+
+def delete(promotion_id: UUID, version: int | None = None) -> None:
+    """Delete a promotion. Orders and the report keep its name. Raises `NotFound`, `VersionStale`."""
+    former: list[Listed] = []
+
+    def apply(before: Shop) -> Shop:
+        former.append(_get_own(promotion_id, before, version))
+        return replace(before, promotions=tuple(one for one in before.promotions if one.promotion_id != promotion_id))
+
+    shop.update(apply)
+    _list_change(former[-1].promotion, DELETED)
+
+
+def _get_own(promotion_id: UUID, settings: Shop, version: int | None) -> Listed:
+    found = get(promotion_id, settings)
+    _require_allowed(found.promotion)
+    versions.check_version(found.promotion.version, version)
+    return found
+
+
+def _require_allowed(promotion: Promotion) -> None:
+    for location in promotion.locations or [ALL]:
+        locations.require_allowed(location)
+
+
+def _build(values: dict[str, Any]) -> Promotion:
+    """Return the promotion with these values. Raises `RequestInvalid` if they contradict each other."""
+    named = enumerate(values.get("locations", ()))
+    codes = [locations.resolve(text, f"locations[{number}]", allows_closed=True) for number, text in named]
+    promotion = Promotion(**{name: value for name, value in values.items() if name not in ("position", "parts")})
+    promotion.parts = [PromotionPart(**dict(one.items())) for one in values.get("parts", ())]
+    promotion.locations = list(dict.fromkeys(codes))
+    promotion.code = promotion.code and clean_code(promotion.code)
+    if errors := list(_find_contradictions(promotion)) or list(_find_wrong_values(promotion)):
+        raise RequestInvalid("This promotion is not valid.", errors)
+    return promotion
+
+
+def _find_contradictions(promotion: Promotion) -> Iterator[FieldError]:
+    kind, given = promotion.kind, {name for name in _TERMS if promotion[name] not in (None, [])}
+    by_percent, by_money = _FORMS[kind]
+    [money] = by_money - by_percent
+    if ("percent" in given) == (money in given):
+        yield FieldError("percent", f"or `{money}` must be given, but not both")
+        return
+    needed = by_percent if "percent" in given else by_money
+    allowed = needed if kind == GROUP else needed.union(_GOODS)
+    for name in _TERMS:
+        if name in needed - given:
+            yield FieldError(name, f"is required for the kind {kind}")
+        elif name in given - allowed:
+            advice = ": name the goods in `parts`" if name in _GOODS else ""
+            yield FieldError(name, f"does not go with this promotion of the kind {kind}{advice}")
+
+
+def _find_wrong_values(promotion: Promotion) -> Iterator[FieldError]:
+    yield from (FieldError(name, "must be more than 0") for name in ("percent", "amount") if promotion[name] == 0)
+    if (promotion.discounted or 0) > (pieces := sum(part.count for part in promotion.parts)):
+        yield FieldError("discounted", f"must be at most {pieces}")
+    if promotion.starts_at and promotion.ends_at and promotion.ends_at < promotion.starts_at:
+        yield FieldError("ends_at", "must not be before `starts_at`")
+    if promotion.code is not None and not _CODE.fullmatch(promotion.code):
+        yield FieldError("code", "must have up to 32 letters, digits and hyphens")
+
+
+def _with_promotion(settings: Shop, former: Promotion | None, new: Promotion, position: int) -> Shop:
+    _require_allowed(new)
+    known = set(_products_of(former).values()) if former else set()  # one that was retired since may stay
+    added = {param: key for param, key in _products_of(new).items() if key not in known}
+    on_sale = {key for key, one in products.find_many(set(added.values())).items() if one.state == ACTIVE}
+    if unknown := [param for param, key in added.items() if key not in on_sale]:
+        errors = [FieldError(param, f"no such product, or it is retired: {added[param]}") for param in unknown]
+        raise RequestInvalid("This promotion names products that don't exist.", errors)
+    promotions = [one for one in settings.promotions if one.promotion_id != new.promotion_id]
+    promotions.insert(position, new)
+    if _count_bytes(promotions) > MAX_BYTES:
+        raise Conflict(
+            f"The promotions would take more than {MAX_BYTES // 1000} KB. Delete those that have ended, or name "
+            "categories in place of products."
+        )
+    return replace(settings, promotions=tuple(promotions))
+
+
+def _products_of(promotion: Promotion) -> dict[str, UUID]:
+    places = {"": promotion, **{f"parts[{number}].": part for number, part in enumerate(promotion.parts)}}
+    return {f"{place}products[{at}]": key for place, one in places.items() for at, key in enumerate(one.products)}
+
+
+def _count_bytes(promotions: Sequence[Promotion]) -> int:
+    """Return the size as JSON, without what ending a promotion adds: that must always be possible."""
+
+    def write(value: Any) -> Any:
+        if isinstance(value, UserType):
+            return {name: one for name, one in value.items() if one and name not in ("ends_at", "version")}
+        return str(value)
+
+    return len(orjson.dumps(promotions, default=write))
+
+
+def _shown_values(listed: Listed) -> dict[str, Any]:
+    hidden = ("promotion_id", "version", "request_digest")
+    values = {name: value for name, value in listed.promotion.items() if name not in hidden and value != []}
+    return values | {"position": listed.position}
+
+
+def _describe(before: dict[str, Any], listed: Listed, leave: Sequence[str] = ()) -> str:
+    """Return each changed field. A list has only its name, because it can be long."""
+    after, details = _shown_values(listed), []
+    for name in after | before:
+        old, new = before.get(name), after.get(name)
+        if old == new or name in leave:
+            continue
+        if isinstance(old or new, list):
+            details.append(name)
+        else:
+            details.append(f"{name}: {_write(old)} → {_write(new)}" if before else f"{name}: {_write(new)}")
+    return "; ".join(details)
+
+
+def _write(value: object) -> str:
+    return f"{value:%Y-%m-%dT%H:%M:%SZ}" if isinstance(value, datetime) else "none" if value is None else str(value)
+
+
+def _list_change(promotion: Promotion, action: str, details: str | None = None) -> None:
+    key, by = promotion.promotion_id, callers.caller_name()
+    named = {"action": action, "made_by": by, "label": promotion.name, "details": details}
+    changes.add(Change(kind=PROMOTION, key=key, position=position_of(key, clocks.now()), **named))
