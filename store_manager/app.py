@@ -18,7 +18,15 @@ from store_manager.controllers.events import events, webhooks
 from store_manager.controllers.mail import mails
 from store_manager.controllers.money import gift_cards, receipts, till_records, tills
 from store_manager.controllers.orders import order_changes, sales
-from store_manager.controllers.reports import changes, journal_files, margins, reordering, reports, stock_reports
+from store_manager.controllers.reports import (
+    breakdowns,
+    changes,
+    journal_files,
+    margins,
+    reordering,
+    reports,
+    stock_reports,
+)
 from store_manager.controllers.reports import promotions as promotion_report
 from store_manager.controllers.shop import counter, locations, office, promotions, shop
 from store_manager.controllers.stock import stocks
@@ -58,6 +66,7 @@ NAMESPACES = (
     locations.ns,
     promotions.ns,
     reports.ns,
+    breakdowns.ns,
     margins.ns,
     promotion_report.ns,
     stock_reports.ns,

@@ -468,6 +468,8 @@ FOLDERS: dict[str, tuple[Step, ...]] = {
         Step("report_stocks", 200, query={"limit": "20"}, checks=("answer.stocks.length > 0",)),
         Step("report_low_stock", 200, query={"below": "9"}),
         Step("report_sales_by_day", 200, checks=("answer.days.length > 0",)),
+        Step("report_sales_by_hour", 200, checks=("answer.hours.length > 0",)),
+        Step("report_sales_by_clerk", 200, checks=("answer.clerks.length > 0",)),
         Step("report_takings", 200, checks=("answer.methods.length > 0",)),
         Step("report_taxes", 200, checks=("Number(answer.sales) > 0",)),
         Step("report_journal", 200, query={"per": "day"}, checks=("answer.lines.length > 1",)),

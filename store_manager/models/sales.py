@@ -23,7 +23,7 @@ class SalesSum(StoreModel):
     A sum has one row here, with 0 `parts` and a `tally`. The parts of a large one are in `LargeSalesSum`. Servers up to
     version 1.0.0 count by other rules, and never store both. So each side takes the other's sums for missing.
 
-    Partition size: at most 384 rows of `MAX_SMALL_BYTES`, one for each period and dimension.
+    Partition size: at most 96 rows of `MAX_SMALL_BYTES` for each dimension, one for each period.
     """
 
     __table_name__ = "sales_sums"

@@ -22,7 +22,7 @@ import { useScope } from "../scope.js";
 const t = texts("sales");
 
 /** @param {Order} order @param {Schema<"SaleFlag">} flag */
-function explainFlag(order, { kind, line, expected, actual }) {
+export function explainFlag(order, { kind, line, expected, actual }) {
   if (kind === "LOCKED" || kind === "BEYOND_LOCKED") {
     const { other } = readSignature(order.history[0]?.by);
     return texts("waiting")(`flag_${kind}${kind === "LOCKED" && other ? "_sent_by" : ""}`, { name: other });
