@@ -94,6 +94,8 @@ def list_reports(sales: int) -> dict[str, Callable[[Any], bool]]:
         "journal?per=day&{days}": lambda body: total(body["lines"], "debit") == paid,
         "journal?cursor=start&{days}": lambda body: total(body["lines"], "debit") == on_a_page,
         "sales-by-day?{days}": lambda body: total(body["days"], "revenue") == revenue,
+        "sales-by-hour?{days}": lambda body: total(body["hours"], "revenue") == revenue,
+        "sales-by-clerk?{days}": lambda body: total(body["clerks"], "revenue") == revenue,
         "best-sellers?{days}": lambda body: bool(body["best_sellers"]),
         "highest-spenders?{days}": lambda body: bool(body["highest_spenders"]),
         **{

@@ -174,7 +174,7 @@ def test_errand_57_an_owner_compares_the_shops_and_looks_at_one(page, site, till
     page.open("/office")
     page.see("Whole chain", "Today")
     page.screenshot("home-in-chain")
-    page.click("Compare the shops")
+    page.click("By location")
     north = next(one for one in site.get("/orders/reports/locations")["locations"] if one["location"] == "north")
     assert f"${float(north['revenue']):,.2f}" in page.row("North")
     page.check("report-comparison")

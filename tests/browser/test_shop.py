@@ -51,8 +51,7 @@ def test_an_empty_shop_leads_its_owner_to_the_first_sale(page, site, monkeypatch
         unsold.setattr(finding, "find_page", lambda *_, **__: Page([], None))
         page.open("/office")
         page.wait(lambda: page.text().count("Done") == 4, "the step of the products to be done")
-    assert page.find("a", "Import a file")
-    page.click("Add a product")
+    page.open("/office#/products/new")
     page.see("standard (GST 5% + QST 9.975%) reduced (GST 5%) zero (No tax)")
     sale = site.post("/sales", {"items": items, "payments": [{"method": "CARD"}], "till": "entree-2"})
     assert sale["total"] == "114.98"

@@ -23,7 +23,7 @@ def test_an_owner_adds_tests_resumes_and_deletes_a_webhook(page, site, monkeypat
     row = webhooks.find(UUID(site.call("GET", "/webhooks")["webhooks"][-1]["webhook_id"]))
     webhooks.change(row, is_paused=True, last_error="The endpoint responded with 410", last_error_at=clocks.now())
     page.open("/office#/webhooks", language="fr")
-    page.see("En pause après des échecs", "responded with 410")
+    page.see("En pause après des échecs", "a répondu par le code 410")
     page.check("webhooks")
     page.click(f"Reprendre {receiver.url}")
     page.see("Actif")

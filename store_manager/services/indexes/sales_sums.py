@@ -319,7 +319,14 @@ def _require_time() -> None:
 def _find(dimension: Dimension, wanted: list[Period]) -> dict[datetime, list[SalesSum]]:
     """Return the stored parts of these periods, which are of one length and month, by their start."""
     spans = sorted({period.span for period in wanted})
-    return sales_sums.find(wanted[0].length, spans, dimension, wanted[0].start, wanted[-1].end)
+    find_by = partial(sales_sums.find, wanted[0].length, spans, start=wanted[0].start, end=wanted[-1].end)
+    found = find_by(dimension)
+    if found and dimension not in tallies.FIRST_DIMENSIONS:
+        # A server of version 1.0.0 notes a change only in the dimensions that it knows. Every server does so by time.
+        for start, by_time in find_by(Dimension.TIME).items():
+            if start in found:
+                found[start][0] = found[start][0].replace(changed_at=by_time[0].changed_at)
+    return found
 
 
 def _place_of(period: Period, dimension: Dimension) -> Place:

@@ -14,7 +14,9 @@ import orjson
 
 from store_manager.models.handovers import RETURNED
 from store_manager.models.order_values import value_goods
+from store_manager.models.orders import PENDING
 from store_manager.money import round_amount
+from store_manager.services.common import signatures, texts
 from store_manager.services.indexes import periods
 
 if TYPE_CHECKING:
@@ -37,12 +39,20 @@ COSTS = 4
 
 
 class Dimension(StrEnum):
-    """By what sales are summed. The keys are the number of a quarter-hour since 1970, or an id as 32 digits."""
+    """By what sales are summed. The keys are the number of a quarter-hour since 1970, or an id as 32 digits.
+
+    The key of a clerk is the identity of their name in hex digits, and the label is the name.
+    """
 
     TIME = "time"
     PRODUCT = "product"
     CUSTOMER = "customer"
     PROMOTION = "promotion"
+    CLERK = "clerk"
+
+
+FIRST_DIMENSIONS = (Dimension.TIME, Dimension.PRODUCT, Dimension.CUSTOMER)
+"""The dimensions that servers of version 1.0.0 know."""
 
 
 Tally: TypeAlias = dict[Any, list[Any]]
@@ -113,7 +123,15 @@ def tally_order(order: Order, placed_at: datetime) -> dict[Dimension, Tally]:
         Dimension.PRODUCT: products,
         Dimension.CUSTOMER: customers,
         Dimension.PROMOTION: promotions,
+        Dimension.CLERK: _tally_clerk(order, sale),
     }
+
+
+def _tally_clerk(order: Order, sale: list[Any]) -> Tally:
+    """Count a sale for the one who made it. An imported sale was not made by the one who imported it."""
+    signature = None if order.terms.imported_number else order.name_for(PENDING)
+    name = signatures.names_in(signature)[0] if signature else None
+    return {texts.identity_of(name or "").encode().hex(): [*sale[:3], name, *sale[COSTS:]]}
 
 
 def _tally_savings(order: Order, line: OrderLine, units: int, amount: int) -> Tally:

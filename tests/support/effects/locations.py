@@ -114,6 +114,8 @@ def list_tills(shop):
 
 @shared_case(
     "report_sales_by_day",
+    "report_sales_by_hour",
+    "report_sales_by_clerk",
     "report_best_sellers",
     "report_highest_spenders",
     "report_margins",

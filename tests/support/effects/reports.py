@@ -31,6 +31,16 @@ def sales_by_day(shop):
     return report(shop, "sales-by-day", {})
 
 
+@case("report_sales_by_hour")
+def sales_by_hour(shop):
+    return report(shop, "sales-by-hour", {"?until": "00:00"})
+
+
+@case("report_sales_by_clerk")
+def sales_by_clerk(shop):
+    return report(shop, "sales-by-clerk", {})
+
+
 @case("report_takings")
 def takings(shop):
     shop.order(shop.product(9), steps=["payment"])

@@ -14,10 +14,7 @@ const PATHS = {
   reports: "M4 4v16h16M8.5 16v-4M13 16V8M17.5 16v-6",
   setup:
     "M4 7h9M18 7h2M4 17h2M11 17h9M18 7a2.5 2.5 0 1 1-5 0 2.5 2.5 0 0 1 5 0M11 17a2.5 2.5 0 1 1-5 0 2.5 2.5 0 0 1 5 0",
-  due: "M20.5 12a8.5 8.5 0 1 1-17 0 8.5 8.5 0 0 1 17 0M12 7.5V12l3 2",
-  flag: "M6 21V4M6 5h12l-2.5 4 2.5 4H6",
   warning: "M12 4l9 16H3zM12 10v4.5M12 17.2v.1",
-  done: "M5 12.5l4.5 4.5L19 7.5",
 };
 
 /** @typedef {keyof typeof PATHS} IconName */

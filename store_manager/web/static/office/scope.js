@@ -48,6 +48,7 @@ export function useScope() {
   return {
     scope: named(value),
     location: value === ALL ? undefined : named(value),
+    choose: onChange,
     select: h(LocationSelect, { value, options, onChange }),
   };
 }

@@ -2,7 +2,7 @@ import { h, useId } from "../ui/preact.js";
 
 /** @import { ComponentChildren } from "../ui/preact.js" */
 
-/** A part of a view, with its title and buttons. @param {{ title: string, buttons?: ComponentChildren, children?: ComponentChildren }} props */
+/** A part of a view, with its title and buttons. @param {{ title: ComponentChildren, buttons?: ComponentChildren, children?: ComponentChildren }} props */
 export function Section({ title, buttons, children }) {
   const id = useId();
   return h(

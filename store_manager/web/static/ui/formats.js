@@ -62,6 +62,19 @@ function formatTime(moment, options, timezone = timezoneOf()) {
 /** Return a day, or the shop's day of a moment. @param {string | number | Date} moment */
 export const date = (moment) => formatTime(moment, { dateStyle: "medium" });
 
+/** @param {string} day */
+export const longDate = (day) => formatTime(day, { weekday: "long", day: "numeric", month: "long" });
+
+/** @param {string} day */
+export const dayAndMonth = (day) => formatTime(day, { day: "numeric", month: "short" });
+
+/** @param {string} day */
+export const weekday = (day) => formatTime(day, { weekday: "long" });
+
+/** Write what a clock shows, such as 14:15. @param {string} clock @param {Intl.DateTimeFormatOptions} [options] */
+export const timeOfDay = (clock, options = { timeStyle: "short" }) =>
+  formatTime(`2000-01-01T${clock.padStart(5, "0")}Z`, options, "UTC");
+
 /** @param {string | number | Date} moment */
 export const time = (moment) => formatTime(moment, { timeStyle: "short" });
 

@@ -4,9 +4,9 @@ import { h, useEffect } from "./preact.js";
 
 /**
  * The title of a view, with the way back and the view's main buttons.
- * @param {{ title: string, back?: string[], children?: ComponentChildren }} props `back` is an address and its label.
+ * @param {{ title: string, note?: string, back?: string[], children?: ComponentChildren }} props `back` is an address and its label.
  */
-export function Heading({ title, back, children }) {
+export function Heading({ title, note, back, children }) {
   useEffect(() => {
     document.title = `${title} · Store Manager`;
   }, [title]);
@@ -14,7 +14,7 @@ export function Heading({ title, back, children }) {
     "div",
     { class: "heading" },
     back && h("a", { class: "back", href: back[0] }, h("span", { "aria-hidden": "true" }, "‹ "), back[1]),
-    h("h1", null, title),
+    note ? h("div", null, h("h1", null, title), h("div", { class: "soft" }, note)) : h("h1", null, title),
     children && h("div", { class: "buttons" }, children),
   );
 }

@@ -1,142 +1,97 @@
-// Where the back office begins: the first steps of a new shop, then today's sales and what needs attention.
+// Where the back office begins: today beside last week, and what needs attention. A new shop begins with its first steps.
 
-import { call } from "../../ui/api.js";
-import { money, today } from "../../ui/formats.js";
+import { longDate, shopClock, timezoneOf } from "../../ui/formats.js";
 import { Heading } from "../../ui/heading.js";
-import { loaded, useLoad } from "../../ui/loading.js";
-import { currentLocation, isChain, locationName } from "../../ui/locations.js";
+import { useLoad } from "../../ui/loading.js";
+import { isChain, MAIN } from "../../ui/locations.js";
 import { Notice } from "../../ui/notice.js";
-import { h } from "../../ui/preact.js";
-import { href, pageUrl } from "../../ui/routes.js";
-import { may, session, shop } from "../../ui/session.js";
+import { h, useEffect, useRef, useState } from "../../ui/preact.js";
+import { may, useSession } from "../../ui/session.js";
 import { texts } from "../../ui/texts.js";
-import { named, useScope } from "../scope.js";
+import { icon } from "../icons.js";
+import { useScope } from "../scope.js";
 import { Section } from "../section.js";
-import { judgeBackup, judgeDisk, judgeNodes, judgeSchedule, judgeSelling } from "../state/findings.js";
-import { FirstSteps } from "./first-steps.js";
+import { useFigures } from "./cards.js";
+import { compareDays } from "./days.js";
+import { FirstSteps, readProgress } from "./first-steps.js";
+import { BestSellers, Clerks, Locations } from "./rankings.js";
+import { Due, Flagged, LowStock } from "./tasks.js";
+import { Today } from "./today.js";
+import { findWarnings } from "./warnings.js";
 
-/** @import { Operation } from "../../ui/schema.js" */
-/** @typedef {{ text: string, link: string, address: string }} Task */
+/** @import { Warning } from "./warnings.js" */
 
 const t = texts("home");
-const state = texts("state");
-const restore = texts("restore");
 
-/** What may need attention, each with the operation that finds it. @type {[Operation, (location?: string) => Promise<Task[]>][]} */
-const CHECKS = [
-  [
-    "report_restore",
-    async () => {
-      const report = (await call("GET", "/restore")).restored_at && (await call("GET", "/restore/report"));
-      const isOpen = report && (report.waiting > 0 || report.tills.some((till) => till.is_awaited));
-      return isOpen ? [{ text: restore("task"), link: restore("title"), address: href("restore") }] : [];
-    },
-  ],
-  [
-    "list_flagged_sales",
-    async (location) => {
-      const { orders } = await call("GET", "/sales/flagged", { query: { limit: 1, location } });
-      return orders.map(() => task("flagged", href("sales", "flagged")));
-    },
-  ],
-  [
-    "report_low_stock",
-    async () => {
-      const location = currentLocation();
-      const { stocks } = await call("GET", "/stocks/reports/low-stock", {
-        query: { limit: 1, location: named(location) },
-      });
-      return stocks.map(() =>
-        task(isChain() ? "low_stock_at" : "low_stock", href("stock"), { location: locationName(location) }),
-      );
-    },
-  ],
-  [
-    "list_staff",
-    async () => {
-      if (!session()?.name) {
-        return [task("open", pageUrl("/sign-in"))];
-      }
-      const { staff } = await call("GET", "/staff");
-      const me = staff.find((one) => one.staff_id === session()?.staff_id);
-      return [
-        ...staff.filter((one) => one.is_locked).map(({ name }) => task("locked", href("staff"), { name })),
-        ...(me?.role === "owner" && !me.has_recovery_code ? [task("no_code", href("staff"))] : []),
-        ...(staff.some((one) => one.has_pin) ? [] : [task("no_staff", href("staff"))]),
-      ];
-    },
-  ],
-  [
-    "get_health",
-    async () => {
-      const health = await call("GET", "/health");
-      return [
-        judgeSelling(health),
-        ...judgeDisk(health),
-        judgeNodes(health),
-        judgeBackup(health),
-        ...judgeSchedule(health),
-      ]
-        .filter(({ kind }) => kind !== "good")
-        .map(({ text, values }) => ({ text: state(text, values), link: state("title"), address: href("state") }));
-    },
-  ],
-];
+const REFRESH_MS = 5 * 60 * 1000;
 
-/** @param {string} name @param {string} address @param {Record<string, string>} [values] @returns {Task} */
-const task = (name, address, values) => ({ text: t(name, values), link: t(`${name}_link`), address });
+/** Return a number that grows every few minutes while the page is seen, and when it is seen again. */
+function useRound() {
+  const [round, setRound] = useState(0);
+  useEffect(() => {
+    const advance = () => document.hidden || setRound((last) => last + 1);
+    const timer = setInterval(advance, REFRESH_MS);
+    document.addEventListener("visibilitychange", advance);
+    return () => {
+      clearInterval(timer);
+      document.removeEventListener("visibilitychange", advance);
+    };
+  }, []);
+  return round;
+}
 
 export function View() {
-  const { scope, location, select } = useScope();
-  return [
-    h(Heading, { title: shop()?.name || t("welcome") }),
-    may("change_shop") && h(FirstSteps, null),
-    select,
-    h(Today, { scope }),
-    h(Attention, { location }),
-  ];
+  const { shop } = useSession();
+  const { scope, location, select, choose } = useScope();
+  // The whole chain counts the days of its main location.
+  const days = compareDays(shopClock(Date.now(), timezoneOf(location ?? MAIN)));
+  const shown = { scope, location, ...days, round: useRound() };
+  const progress = useLoad(async () => (may("change_shop") ? readProgress() : null), []).data;
+  const warnings = useFigures({ ...shown, scope: undefined }, findWarnings).data ?? [];
+  const lesser = warnings.filter((one) => !one.isUrgent);
+  const list = useRef(/** @type {HTMLUListElement | null} */ (null));
+  const isNew = Boolean(progress && !progress.hasSold);
+  // Some shops have no tax and no till, so those steps do not keep the list open.
+  const steps = progress && shop && (isNew || !shop.name) && h(FirstSteps, { shop, ...progress });
+  return h(
+    "div",
+    { class: "dashboard stack" },
+    h(
+      Heading,
+      { title: t(isNew ? "welcome" : "today"), note: longDate(days.day) },
+      lesser.length > 0 &&
+        h(
+          "button",
+          { type: "button", class: "quiet to-warnings", onClick: () => list.current?.querySelector("a")?.focus() },
+          icon("warning"),
+          t("warnings", { count: lesser.length }),
+        ),
+      select,
+    ),
+    warnings.filter((one) => one.isUrgent).map((one) => h(Notice, { kind: "bad" }, sentenceOf(one))),
+    isNew && steps,
+    h(Today, shown),
+    h(
+      "div",
+      { class: "cards" },
+      h(BestSellers, shown),
+      h(Clerks, shown),
+      isChain() && !location && h(Locations, { ...shown, onChoose: choose }),
+    ),
+    h("div", { class: "cards" }, h(LowStock, shown), h(Due, shown), h(Flagged, shown)),
+    lesser.length > 0 &&
+      h(
+        Section,
+        { title: t("attention") },
+        h(
+          "ul",
+          { class: "warnings", ref: list },
+          lesser.map((one) => h("li", null, icon("warning"), h("span", null, sentenceOf(one)))),
+        ),
+      ),
+    !isNew && steps,
+  );
 }
 
-/** @param {{ scope?: string }} props */
-function Today({ scope }) {
-  const report = useLoad(
-    () => call("GET", "/orders/reports/sales-by-day", { query: { from: today(), to: today(), location: scope } }),
-    [scope],
-  );
-  return h(
-    Section,
-    {
-      title: t("today"),
-      buttons: [
-        isChain() &&
-          may("report_locations") &&
-          h("a", { href: href("reports", "locations") }, texts("reports")("report_locations")),
-        h("a", { href: href("reports") }, t("reports")),
-      ],
-    },
-    loaded(report, ({ days: [day] }) =>
-      day?.orders
-        ? h("p", null, h("strong", { class: "figure" }, money(day.revenue)), " ", t("sales", { count: day.orders }))
-        : h("p", { class: "soft" }, t("no_sales")),
-    ),
-  );
-}
-
-/** @param {{ location?: string }} props */
-function Attention({ location }) {
-  const tasks = useLoad(async () => {
-    const found = await Promise.all(CHECKS.filter(([operation]) => may(operation)).map(([, check]) => check(location)));
-    return found.flat();
-  }, [location]);
-  return h(
-    Section,
-    { title: t("attention") },
-    loaded(tasks, (found) =>
-      found.length
-        ? found.map(({ text, link, address }) =>
-            h(Notice, { kind: "warn" }, text, " ", h("a", { href: address }, link)),
-          )
-        : h("p", { class: "soft" }, t("all_well")),
-    ),
-  );
-}
+/** @param {Warning} warning */
+const sentenceOf = ({ text, link, address }) => [text, " ", h("a", { href: address }, link)];

@@ -7,13 +7,14 @@ import { Heading } from "../../ui/heading.js";
 import { isChain, locationName, MAIN, worksAt } from "../../ui/locations.js";
 import { Action } from "../../ui/notice.js";
 import { h, useState } from "../../ui/preact.js";
-import { href } from "../../ui/routes.js";
+import { go, href } from "../../ui/routes.js";
 import { may, shop } from "../../ui/session.js";
 import { tillLabel } from "../../ui/shop-names.js";
 import { texts } from "../../ui/texts.js";
 import { ALL, useScope } from "../scope.js";
 import { Closing, Closings, Journal, journalCursor, Takings, Taxes } from "./accounting.js";
 import { Balances } from "./balances.js";
+import { SalesByClerk, SalesByHour } from "./breakdowns.js";
 import { Comparison } from "./comparison.js";
 import { Inventory, WriteOffs } from "./goods.js";
 import { BestSellers, HighestSpenders, Margins, SalesByDay, StockValue } from "./selling.js";
@@ -54,6 +55,20 @@ const REPORTS = [
     needs: "report_sales_by_day",
     component: SalesByDay,
     path: "/orders/reports/sales-by-day",
+    covers: "period",
+  },
+  {
+    name: "hours",
+    needs: "report_sales_by_hour",
+    component: SalesByHour,
+    path: "/orders/reports/sales-by-hour",
+    covers: "period",
+  },
+  {
+    name: "clerks",
+    needs: "report_sales_by_clerk",
+    component: SalesByClerk,
+    path: "/orders/reports/sales-by-clerk",
     covers: "period",
   },
   {
@@ -139,8 +154,8 @@ const REPORTS = [
 ];
 
 /** @param {Route} route */
-export function View({ parts: [name, till, shift] }) {
-  const [period, setPeriod] = useState(periodNamed("days30"));
+export function View({ parts: [name, till, shift], query: asked }) {
+  const [period, setPeriod] = useState(periodNamed(asked.get("period") === "today" ? "today" : "days30"));
   const [day, setDay] = useState(today());
   const [options, setOptions] = useState(/** @type {Record<string, string>} */ ({}));
   const [time, setTime] = useState("");
@@ -189,10 +204,16 @@ export function View({ parts: [name, till, shift] }) {
   );
   return [
     h(Heading, { title: t("title") }),
-    h("nav", { class: "pills", "aria-label": t("title") }, links),
+    h("nav", { class: "pills report-links", "aria-label": t("title") }, links),
     h(
       "div",
       { class: "toolbar report-tools" },
+      h(Choice, {
+        label: t("report"),
+        value: report.name,
+        options: allowed.map((one) => [one.name, t(`report_${one.name}`)]),
+        onChange: (one) => go("reports", one),
+      }),
       !report.isChainWide && select,
       covers === "period" && h(PeriodFields, { period, onChange: setPeriod }),
       ["day", "moment"].includes(covers) && h(DayField, { label: t("day"), value: day, onChange: setDay }),
@@ -211,11 +232,21 @@ export function View({ parts: [name, till, shift] }) {
           options: values,
           onChange: (value) => setOptions({ ...options, [report.name]: value }),
         }),
-      (!option || chosen) && h(Action, { key: report.name, class: "quiet", run: save }, t("export")),
-      report.name === "sales" && may("list_orders") && h(Action, { class: "quiet", run: saveSales }, t("export_sales")),
     ),
-    h("h2", null, title),
-    h("p", { class: "soft" }, t(`about_${report.name}`)),
+    h(
+      "div",
+      { class: "heading report-head" },
+      h("h2", null, title),
+      h(
+        "div",
+        { class: "buttons" },
+        (!option || chosen) && h(Action, { key: report.name, class: "bare", run: save }, t("export")),
+        report.name === "sales" &&
+          may("list_orders") &&
+          h(Action, { class: "bare", run: saveSales }, t("export_sales")),
+      ),
+    ),
     h(report.component, { key: `${report.name} ${chosen} ${where}`, days, moment, option: chosen }),
+    h("p", { class: "soft small" }, t(`about_${report.name}`)),
   ];
 }

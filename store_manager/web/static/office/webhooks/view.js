@@ -19,6 +19,21 @@ const ui = texts("ui");
 
 const KINDS = /** @type {const} */ (["PRODUCT", "STOCK", "ORDER", "CUSTOMER", "TRANSFER", "PURCHASE_ORDER"]);
 
+/** The messages of the server, each with the name of its sentence. @type {[RegExp, string][]} */
+const FAILURES = [
+  [/responded with (?<status>\d+), and redirects/, "redirect"],
+  [/responded with (?<status>\d+)$/, "status"],
+  [/did not respond within (?<seconds>\d+) s$/, "late"],
+  [/^(?<host>\S+) can't be reached: its address is not public/, "private"],
+  [/^(?<host>\S+) can't be reached: (?<cause>.*)/, "unreachable"],
+];
+
+/** Say in the page's language why a message was not delivered. @param {string} message */
+function explainFailure(message) {
+  const [pattern, name] = FAILURES.find(([one]) => one.test(message)) ?? [];
+  return pattern ? t(`error_${name}`, message.match(pattern)?.groups) : message;
+}
+
 export function View() {
   const all = useLoad(async () => (await call("GET", "/webhooks")).webhooks, []);
   const [isAdding, setAdding] = useState(false);
@@ -32,7 +47,7 @@ export function View() {
     const path = { webhook_id };
     async function test() {
       const { error } = await call("POST", "/webhooks/{webhook_id}/test", { path });
-      notify(error ? t("test_failed", { error }) : t("test_delivered"));
+      notify(error ? t("test_failed", { error: explainFailure(error) }) : t("test_delivered"));
     }
     async function resume() {
       await call("POST", "/webhooks/{webhook_id}/resumption", { path });
@@ -49,7 +64,7 @@ export function View() {
     const note = [
       t(`state_${state}`),
       kinds.length === KINDS.length ? t("all_kinds") : kinds.map((kind) => t(`kind_${kind}`)).join(", "),
-      last_error && t("last_error", { at: dateTime(last_error_at ?? ""), error: last_error }),
+      last_error && t("last_error", { at: dateTime(last_error_at ?? ""), error: explainFailure(last_error) }),
     ];
     return h(
       Entry,

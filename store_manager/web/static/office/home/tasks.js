@@ -1,0 +1,151 @@
+// What is low, due or flagged, by name. Each entry leads to where one acts on it.
+
+import { CustomerName } from "../../shared/orders/labels.js";
+import { call } from "../../ui/api.js";
+import { dayAndMonth, money, shopClock, timeOfDay, timezoneOf } from "../../ui/formats.js";
+import { chooseLocation, isChain, locationName, MAIN, ownLocations } from "../../ui/locations.js";
+import { h } from "../../ui/preact.js";
+import { href, pageUrl } from "../../ui/routes.js";
+import { texts } from "../../ui/texts.js";
+import { nameOf } from "../goods/catalogue.js";
+import { showUnits } from "../goods/units.js";
+import { partiesOf } from "../purchases/list.js";
+import { explainFlag } from "../sales/flags.js";
+import { named } from "../scope.js";
+import { byUrgency } from "../stock/urgency.js";
+import { card, MAX_ROWS, nothing, useFigures } from "./cards.js";
+
+/** @import { Schema } from "../../ui/api.js" */
+/** @import { ComponentChildren } from "../../ui/preact.js" */
+/** @import { Scope } from "./cards.js" */
+/** @typedef {{ name: ComponentChildren, address: string, note?: string, mark?: string[], onClick?: () => void }} Task `mark` is a text and its kind. */
+/** @typedef {{ tasks: Task[], isPartial: boolean }} Tasks They are partial if the store has more than was read. */
+
+const t = texts("home");
+
+const PAGE = 100;
+
+/** A branch has no list of its low stock, so each request examines some hundred products. All locations share these. */
+const MAX_STOCK_REQUESTS = 8;
+
+/** @param {string} empty The name of the sentence for no tasks. @returns {(found: Tasks) => ComponentChildren} */
+const showTasks =
+  (empty) =>
+  ({ tasks, isPartial }) => {
+    const entries = tasks
+      .slice(0, MAX_ROWS)
+      .map(({ name, address, note, mark, onClick }) =>
+        h(
+          "li",
+          { key: address + note },
+          h("div", null, h("a", { href: address, onClick }, name), h("div", { class: "soft small" }, note)),
+          mark && h("span", { class: `mark ${mark[1]}` }, mark[0]),
+        ),
+      );
+    const count = tasks.length - MAX_ROWS;
+    return [
+      tasks.length > 0 ? h("ul", { class: "tasks" }, entries) : !isPartial && nothing(empty),
+      (count > 0 || isPartial) && h("p", { class: "soft small" }, isPartial ? t("partial") : t("more", { count })),
+    ];
+  };
+
+/** @param {Scope} props */
+export function LowStock(props) {
+  const load = useFigures(props, async () => {
+    const places = isChain() ? ownLocations().map((one) => one.location) : [MAIN];
+    const shown = places.filter((one) => !props.location || one === props.location);
+    const found = await Promise.all(shown.map((one) => readLow(one, MAX_STOCK_REQUESTS / shown.length)));
+    const lines = found.flatMap((one) => one.lines).sort(byUrgency);
+    const tasks = lines.map(({ location, ...line }) => ({
+      name: nameOf(line),
+      address: href("stock", line.product_id),
+      note: shown.length > 1 ? locationName(location) : line.sku,
+      mark: line.available > 0 ? [t("left", { units: showUnits(line.available, line) }), "warn"] : [t("out"), "bad"],
+      onClick: () => chooseLocation(location),
+    }));
+    return { tasks, isPartial: found.some((one) => one.isPartial) };
+  });
+  return card({ title: t("low"), address: href("stock"), load, show: showTasks("nothing_low") });
+}
+
+/** A product that was never counted at a location is not running low there. @param {string} location @param {number} maxRequests */
+async function readLow(location, maxRequests) {
+  /** @type {Schema<"StockLine">[]} */
+  const lines = [];
+  let cursor = /** @type {string | null} */ (null);
+  let requests = 0;
+  do {
+    /** @type {Schema<"StockLinePage">} */
+    const page = await call("GET", "/stocks/reports/low-stock", {
+      query: { cursor, limit: PAGE, location: named(location) },
+    });
+    lines.push(...page.stocks.filter((line) => line.counted));
+    cursor = page.next;
+  } while (cursor && ++requests < maxRequests);
+  return { lines: lines.map((line) => ({ ...line, location })), isPartial: Boolean(cursor) };
+}
+
+/** @param {Scope} props */
+export function Due(props) {
+  const load = useFigures(props, async () => {
+    const query = { location: props.location, limit: PAGE };
+    /** @param {"CONFIRMED" | "PAID"} status */
+    const readOrders = (status) => call("GET", "/orders", { query: { ...query, status, sort: "oldest" } });
+    const pages = await Promise.all([
+      readOrders("CONFIRMED"),
+      readOrders("PAID"),
+      call("GET", "/purchase-orders", { query: { ...query, status: "SENT" } }),
+      isChain() ? call("GET", "/transfers", { query: { ...query, status: "SENT" } }) : { transfers: [], next: null },
+    ]);
+    const [unpaid, paid, { purchase_orders }, { transfers }] = pages;
+    const all = [
+      ...[...unpaid.orders, ...paid.orders].map(({ order_id, number, user_id, pickup_at, location }) => ({
+        name: [h(CustomerName, { id: user_id }), " ", h("span", { class: "number" }, number)],
+        address: `${pageUrl("/counter")}${href("orders", order_id)}`,
+        note: [t("pickup"), isChain() && locationName(location)].filter(Boolean).join(" · "),
+        when: pickup_at && shopClock(pickup_at, timezoneOf(location)),
+      })),
+      ...purchase_orders.map((order) => ({
+        name: partiesOf(order),
+        address: href("purchases", order.purchase_order_id),
+        note: t("purchase", { number: order.number }),
+        when: order.expected_on,
+      })),
+      ...transfers.map(({ transfer_id, number, from, to, expected_on }) => ({
+        name: `${locationName(from)} → ${locationName(to)}`,
+        address: href("transfers", transfer_id),
+        note: t("transfer", { number }),
+        when: expected_on,
+      })),
+    ].sort((one, other) => (one.when ?? "9").localeCompare(other.when ?? "9"));
+    return {
+      tasks: all.map((task) => ({ ...task, mark: task.when ? dueMark(task.when, props.day) : undefined })),
+      isPartial: pages.some((page) => page.next),
+    };
+  });
+  return card({ title: t("due"), load, show: showTasks("nothing_due") });
+}
+
+/** @param {string} when A day, or a day with a time. @param {string} today */
+function dueMark(when, today) {
+  const [day, time] = when.split("T");
+  if (day === today) {
+    return [time ? timeOfDay(time) : t("today"), "warn"];
+  }
+  return day < today ? [t("late"), "bad"] : [dayAndMonth(day), ""];
+}
+
+/** @param {Scope} props */
+export function Flagged(props) {
+  const load = useFigures(props, async () => {
+    const query = { location: props.location, limit: MAX_ROWS + 1 };
+    const { orders, next } = await call("GET", "/sales/flagged", { query });
+    const tasks = orders.map((order) => ({
+      name: `${order.number} · ${money(order.total, order.currency)}`,
+      address: href("sales", order.order_id),
+      note: order.flags[0] && explainFlag(order, order.flags[0]),
+    }));
+    return { tasks, isPartial: Boolean(next) };
+  });
+  return card({ title: t("to_review"), address: href("sales", "flagged"), load, show: showTasks("nothing_flagged") });
+}

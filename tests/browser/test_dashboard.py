@@ -1,0 +1,88 @@
+"""The home of the back office, in a browser."""
+
+from datetime import UTC, datetime, timedelta
+
+import pytest
+
+from store_manager.errors import ReportNotReady
+from store_manager.services.catalogue import products, sample_products
+from store_manager.services.common import clocks
+from store_manager.services.common.pages import Page
+from store_manager.services.reports import breakdowns
+from tests.support import shops
+from tests.support.sites import unique_word
+from tests.support.tills import configured_shop
+
+CARD = [{"method": "CARD"}]
+
+
+@pytest.fixture
+def branch(site):
+    """A location at which no other test sells, and where it is about noon."""
+    code, zone = unique_word(), f"Etc/GMT{datetime.now(UTC).hour - 12:+}"
+    with configured_shop(preset=None, name="Centre"):
+        site.post("/locations", {"location": code, "name": "Harbour", "timezone": zone})
+        yield code
+
+
+def section(page, title):
+    script = "return [...document.querySelectorAll('section')].find((one) => one.innerText.startsWith(arguments[0]))"
+    return " ".join(page.driver.execute_script(script, title).text.split())
+
+
+def test_an_owner_sees_today_beside_last_week_and_what_to_act_on(page, site, branch, monkeypatch):
+    tea = site.product(price="10.00", cost="4.00")
+    site.put(f"/stocks/{tea['product_id']}?location={branch}", {"quantity": 17})
+    buyer = site.post("/users", {"name": f"Ines {branch}", "email": f"{branch}@example.ca"})
+
+    def basket(units):
+        return {"items": [{"product_id": tea["product_id"], "quantity": units}], "location": branch}
+
+    now = clocks.now()
+    for hours_later, units in ((-2, 4), (2, 5)):
+        with monkeypatch.context() as past:
+            past.setattr(clocks, "now", lambda later=hours_later: now + timedelta(days=-7, hours=later))
+            site.post("/sales", basket(units) | {"payments": CARD})
+    offline = {"payments": CARD, "sold_at": f"{now.isoformat()}Z", "sold_by": "Ada", "till": "gone"}
+    flagged = site.post("/sales", basket(5) | offline, Idempotency_Key=branch)
+    pickup = {"user_id": buyer["user_id"], "pickup_at": f"{(now - timedelta(days=1)).isoformat()}Z"}
+    order = site.post("/orders", basket(1) | pickup)
+
+    page.open("/office")
+    page.click("Harbour")
+    page.see("Sales before tax $60.00 +50% vs $40.00", "Number of sales 2 +100% vs 1", "Margin $36.00 +50% vs $24.00")
+    page.see("Average sale $30.00 \N{MINUS SIGN}25% vs $40.00", buyer["name"])
+    page.see_no("Loading")
+    assert "Card $50.00" in section(page, "Payments")
+    assert f"{tea['name']} $60.00 6 sold" in section(page, "Best sellers")
+    assert "Ada $50.00 1 sale No seller $10.00 1 sale" in section(page, "By clerk")
+    assert f"{tea['name']} {tea['sku']} 2 left" in section(page, "Running low")
+    assert f"{order['number']} Pick-up · Harbour Late" in section(page, "Pick-ups")
+    assert f"{flagged['number']} · $50.00 The till “gone” is unknown" in section(page, "Sales to review")
+    assert page.find("a", buyer["name"]).get_attribute("href").endswith(f"/counter?lang=en#/orders/{order['order_id']}")
+    page.check("dashboard")
+    page.click("By clerk")
+    page.see("Ada 1 $50.00 $50.00 $30.00")
+
+    def fail(*_):
+        raise ReportNotReady("No time.")
+
+    monkeypatch.setattr(breakdowns, "sum_by_hour", fail)
+    page.click("Home")
+    page.see("Try again", "Ada $50.00")
+    page.click(tea["name"], row="2 left")
+    page.wait(lambda: page.driver.current_url.endswith(f"#/stock/{tea['product_id']}"), "the product's stock")
+    site.post(f"/orders/{flagged['order_id']}/review", {"note": "Seen"})
+    site.delete(f"/orders/{order['order_id']}")
+
+
+def test_the_sample_products_are_not_the_owners_products(page, monkeypatch):
+    own = shops.new_product(None)
+    listed = [own.replace(sku=values["sku"]) for values, _ in sample_products.PRODUCTS]
+    monkeypatch.setattr(products, "find_page", lambda *_, limit, **__: Page(listed[:limit], None))
+    with configured_shop(preset=None):
+        page.open("/office")
+        assert "Done" not in page.row("Add your products")
+        listed.append(own)
+        page.open("/office")
+        assert "Done" in page.row("Add your products")
