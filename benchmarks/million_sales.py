@@ -9,7 +9,7 @@ one.
 A second table shows the hot product's partition: its rows, its size on disk, and how many SSTables and tombstones each
 kind of statement has to read.
 
-    python -m benchmarks.million_sales --json benchmarks/results/million_sales.json
+    python -m benchmarks.million_sales
     python -m benchmarks.million_sales --sales 20000 --samples 50
 """
 
