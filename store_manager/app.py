@@ -13,7 +13,7 @@ from store_manager.controllers.access import devices, keys, pin_sessions, sign_i
 from store_manager.controllers.batches import batches, spreadsheets
 from store_manager.controllers.catalogue import copies, products, suppliers
 from store_manager.controllers.consignments import purchase_orders, transfers
-from store_manager.controllers.customers import users
+from store_manager.controllers.customers import points, users
 from store_manager.controllers.events import events, webhooks
 from store_manager.controllers.mail import mails
 from store_manager.controllers.money import gift_cards, receipts, till_records, tills
@@ -72,6 +72,7 @@ NAMESPACES = (
     stock_reports.ns,
     journal_files.ns,
     users.ns,
+    points.ns,
     suppliers.ns,
     reordering.ns,
     purchase_orders.ns,

@@ -558,6 +558,8 @@ FOLDERS: dict[str, tuple[Step, ...]] = {
         Step("get_gift_card", 200, path=THE_CARD),
         Step("pay_out_gift_card", 409, name="Pay out an empty card", path=THE_CARD, body={"method": "CASH"}),
         Step("report_card_balances", 200),
+        Step("get_points", 200, path=THE_USER, checks=("answer.points >= 0",)),
+        Step("list_point_changes", 200, path=THE_USER),
         Step("replace_gift_card_code", 200, path=THE_CARD),
         Step("void_gift_card", 409, name="Void an empty card", path=THE_CARD),
         Step("get_payout_receipt", 404, name="Read the receipt of an unknown payout", path=NO_PAYOUT),

@@ -143,6 +143,14 @@ class Review(JsonValue):
 
 
 @dataclass
+class PointsRule(JsonValue):
+    """A sale earns `points` for each whole `per` that was paid for its goods, without taxes."""
+
+    points: int
+    per: Decimal
+
+
+@dataclass
 class Terms(JsonValue):
     """The terms on which an order was sold. Later changes of the shop or the customer don't affect them.
 
@@ -164,6 +172,7 @@ class Terms(JsonValue):
     promotions: tuple[AppliedPromotion, ...] = ()
     promotions_version: int | None = None
     is_sale: bool = False
+    points_rule: PointsRule | None = None
     received_at: datetime | None = None
     slip_number: str | None = None
     flags: tuple[Flag, ...] = ()

@@ -96,6 +96,14 @@ PAYMENT = Representation(
         "balance": amount("What this left on its gift card", nullable=True),
     },
 )
+POINTS = Representation(
+    "ReceiptPoints",
+    {
+        "earned": WholeField(description="What the sale has earned", example=21, required=True),
+        "taken_back": WholeField(description="What the refund has taken back", example=0, required=True),
+        "balance": WholeField(description="What the customer had then; null if no points changed", **_OR_NULL),
+    },
+)
 RECEIPT = Representation(
     "Receipt",
     {
@@ -131,6 +139,7 @@ RECEIPT = Representation(
         "payments": list_of(PAYMENT, "The payments up to this receipt, or the refunds"),
         "change": amount("The cash that the customer got back"),
         "due": amount("What was still to pay after a deposit"),
+        "points": restx.Nested(POINTS.model, description="The customer's loyalty points", required=True),
     },
 )
 PAYOUT_RECEIPT = Representation(

@@ -26,6 +26,7 @@ from store_manager.models import OrderRow
 from store_manager.models.handovers import GIVEN_UP, RETURNED
 from store_manager.models.order_money import CORRECTION, PAYMENT, REFUND
 from store_manager.models.orders import STATUSES
+from store_manager.services.money import loyalty
 from store_manager.services.orders.offline import Difference
 from store_manager.services.shop import locations
 
@@ -251,7 +252,7 @@ ENTRY = Representation(
         "taxes": _list_of(TAX_AMOUNT, "The taxes in a refund", lambda entry: _list_taxes(entry.taxes)),
         "changes_card": FlagField(
             attribute=lambda entry: entry.card_id is not None,
-            description="Whether it changed the balance of a gift card or of store credit",
+            description="Whether it changed a gift card, store credit or points",
             required=True,
         ),
         "till": TextField(description="The till", example="front", **OPTIONAL),
@@ -276,6 +277,15 @@ REVIEW = Representation(
         "note": TextField(description="Any text", **OPTIONAL),
     },
 )
+POINTS = Representation(
+    "OrderPoints",
+    {
+        "earned": WholeField(description="What it has earned when it was paid", required=True, example=59),
+        "taken_back": WholeField(description="How many of these its refunds have taken back", required=True, example=0),
+        "spent": WholeField(description="The points in its payments", required=True, example=0),
+        "refunded": WholeField(description="The points in its refunds", required=True, example=0),
+    },
+)
 ORDER = Representation(
     "Order",
     {
@@ -287,6 +297,9 @@ ORDER = Representation(
         "due": MoneyField(description="What is still to be paid", required=True, example="0.00"),
         "paid_back": MoneyField(description="All refunds, also for a cancellation", required=True, example="0.00"),
         "entries": _list_of(ENTRY, "The payments, refunds and corrections, in order"),
+        "points": restx.Nested(
+            POINTS.model, attribute=loyalty.summarise, required=True, description="Its customer's loyalty points"
+        ),
         "received_at": TimeField(
             attribute="terms.received_at", description="When an offline sale arrived, UTC", **OPTIONAL
         ),

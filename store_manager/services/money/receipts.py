@@ -7,10 +7,11 @@ from typing import TYPE_CHECKING, NamedTuple
 
 from store_manager.dao import gift_cards as card_rows
 from store_manager.errors import NotFound, OrderStateConflict
+from store_manager.models.journal import Figure
 from store_manager.models.order_money import REFUND, Discount, Entry, LinePricing, Terms, read_pricing, sum_taxes
 from store_manager.models.orders import number_of
 from store_manager.money import ZERO
-from store_manager.services.money import bookings, card_bookings, gift_cards, methods, payouts, shifts
+from store_manager.services.money import bookings, card_bookings, gift_cards, loyalty, methods, payouts, points, shifts
 from store_manager.services.money.bookings import DEPOSIT, SALE
 from store_manager.services.shop import shop
 
@@ -50,6 +51,14 @@ class ReceiptPayment(NamedTuple):
     balance: Decimal | None
 
 
+class ReceiptPoints(NamedTuple):
+    """The loyalty points that a booking has earned or taken back, and those that it has left the customer."""
+
+    earned: int = 0
+    taken_back: int = 0
+    balance: int | None = None
+
+
 @dataclass(frozen=True)
 class Receipt:
     """What a receipt shows. `payments` of a sale include its earlier deposits.
@@ -73,6 +82,7 @@ class Receipt:
     total: Decimal
     payments: list[ReceiptPayment]
     due: Decimal
+    points: ReceiptPoints
 
     @property
     def promotions(self) -> list[AppliedPromotion]:
@@ -133,6 +143,7 @@ def build(order: Order, entry: int | None = None) -> Receipt:
         total=total,
         payments=[ReceiptPayment(one, _find_balance_after(order, one)) for one in payments],
         due=total - paid,
+        points=_find_points(order, booking),
     )
 
 
@@ -160,6 +171,7 @@ def build_for_payout(card_id: UUID, payout_id: UUID, currency: str) -> Receipt:
         total=refund.amount,
         payments=[ReceiptPayment(refund, debit.balance_after if card.is_gift_card else None)],
         due=ZERO,
+        points=ReceiptPoints(),
     )
 
 
@@ -188,6 +200,12 @@ def _find_balance_after(order: Order, entry: Entry) -> Decimal | None:
         return None
     done = card_rows.find_operation(entry.card_id, gift_cards.operation_key(order.head.order_id, entry.operation))
     return done.balance_after if done else None
+
+
+def _find_points(order: Order, booking: bookings.Booking) -> ReceiptPoints:
+    currency, left = order.head.currency, points.find_balance_after(order, booking.entries)
+    earned = loyalty.count(booking.figures.of(Figure.POINTS_EARNED), currency)
+    return ReceiptPoints(max(earned, 0), max(-earned, 0), None if left is None else loyalty.count(left, currency))
 
 
 def _build_line(order: Order, kind: str, item: bookings.Item) -> ReceiptLine:

@@ -243,7 +243,7 @@ def _plan_payments(order: Order, sale: OfflineSale, stamp: entries.Stamp, flags:
         due = total - sum(payment.amount for payment in payments)
         entry = stamp.entry(order, payments, PAYMENT, due if is_last else min(amount, due))
         entry.rounding, entry.completes = collected - entry.amount, is_last
-        payments.append(_with_tender(entry, tender))
+        payments.append(entries.with_points(order, payments, _with_tender(entry, tender)))
         if tender.store_credit and not _may_spend(order, payments, tender.store_credit, sale):
             payments[-1] = replace(payments[-1], card_id=None, operation=None)
         if methods.claims_card(payments[-1].method) and payments[-1].card_id is None:

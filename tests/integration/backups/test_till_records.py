@@ -13,6 +13,7 @@ from store_manager.backups import saving
 from store_manager.dao import facts, orders
 from store_manager.errors import DatabaseUnavailable
 from store_manager.models.orders import Order
+from store_manager.models.shop import LoyaltyRule
 from store_manager.services.common import clocks, restores
 from store_manager.services.money import journal, shifts
 from store_manager.services.shop import locations, presets, shop
@@ -88,6 +89,14 @@ def work_a_day(front, side, early):
     return code, early.card["code"]
 
 
+def use_points(till, user_id):
+    """Earn points, spend them, and return the goods that had earned them."""
+    earning = till.sell(2, user_id=user_id)
+    till.sell(1, {"method": "STORE_POINTS"}, {"method": "CARD"}, user_id=user_id)
+    till.take_back(earning)
+    return till.get(f"/users/{user_id}/points/history")
+
+
 def open_a_branch(app):
     """Work at a location, at a till and with products that the backup lacks."""
     locations.create({"location": NORTH, "name": "North"})
@@ -113,6 +122,8 @@ def story(database, settings, cassandra, tmp_path_factory):
             replace(own, request_timeout_s=50, order_pending_limit_s=120), database
         )  # one sale spans the backup
         shop.change(presets.expand({"preset": "quebec", "tills": [{"till": till} for till in TILLS]}, "CAD"))
+        shop.change({"loyalty": LoyaltyRule(points=5, per=Decimal("1.00"))})
+        seen.regular = str(shops.new_user().user_id)
         front, side, busy, sly = tills = [Till(app, till) for till in TILLS[:4]]
         seen.never_restored = front.get("/restore"), front.post("/restore/uploads", {}, status=409)
         front.move_cash("FLOAT", "100.00")
@@ -133,6 +144,7 @@ def story(database, settings, cassandra, tmp_path_factory):
             patch.setattr(orders, "complete_sale", back_up_first)
             seen.half_done = side.post("/sales", half_done)
         seen.codes = work_a_day(front, side, early)
+        seen.points = use_points(side, seen.regular)
         seen.before = front.books(), side.books(), [front.balance(code) for code in seen.codes]
         busy.sell(1, {"gift_card": seen.spent_twice})
         busy.post(f"{busy.shift()}/closing", {"counted": "19.00", "left_in_drawer": "10.00"})
@@ -203,6 +215,11 @@ def test_a_promotion_and_its_savings_are_as_before_the_loss(story):
     assert story.front.get("/promotions")["promotions"] == [story.promotion]
     [row] = story.front.get("/orders/reports/promotions")["promotions"]
     assert pick(row, "name units sales cost") == ["Trio", 1, "9.00", "1.00"]
+
+
+def test_a_customer_has_the_same_points_as_before_the_loss(story):
+    assert len(story.points["changes"]) == 5
+    assert story.side.get(f"/users/{story.regular}/points/history") == story.points
 
 
 def test_the_audit_is_clean(story):

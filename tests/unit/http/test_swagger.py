@@ -94,6 +94,7 @@ def test_every_call_of_the_table_is_documented(operations: dict[str, Any]) -> No
         *("GET /tills", "GET /tills/{till}", "GET /tills/{till}/shifts", f"GET {SHIFT}", f"GET {SHIFT}/receipts"),
         *(f"GET {SHIFT}/cash-movements", f"POST {SHIFT}/cash-movements", f"POST {SHIFT}/closing"),
         *("POST /gift-cards", "POST /gift-cards/lookup"),
+        *("GET /users/{user_id}/points", "GET /users/{user_id}/points/history"),
         *("POST /gift-cards/{card_id}/code", "POST /gift-cards/{card_id}/voids", "GET /gift-cards/reports/balances"),
         *("GET /gift-cards/{card_id}", "POST /gift-cards/{card_id}/payouts", PAYOUT_RECEIPT, f"{PAYOUT_RECEIPT}.html"),
         *("POST /orders/quote", "POST /sales", "GET /sales/flagged", "POST /returns"),
