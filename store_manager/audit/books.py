@@ -153,6 +153,8 @@ def _judge_operations(order: Order) -> Iterator[Finding]:
     for credit in effects.credits_of(order):
         found = card_rows.find_operation(credit.card_id, credit.key)
         amount, held = (0, 0) if found is None or found.undone else (found.amount, found.held or 0)
+        if isinstance(credit, effects.PointsCredit):  # the balance of that moment decides how much of it is missing
+            amount, held = amount + held, 0
         is_voided = found is not None and found.kind == VOID  # before the review could release it
         if held != credit.held or (amount != credit.amount and not is_voided):
             what = f"The order changed the card by {credit.amount}, but the card does not show that"

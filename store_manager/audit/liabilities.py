@@ -1,4 +1,4 @@
-"""Audit of what the shop owes: the journal's gift cards and store credit against the cards.
+"""Audit of what the shop owes: the journal's gift cards, store credit and points against the cards.
 
 Totals of a store that is selling never agree for a moment, so each settled order is compared by itself. The other
 checks show that the journal and the cards have exactly what orders, payouts, voids and imports imply. So the totals
@@ -30,7 +30,7 @@ MAX_NAMED = 10
 
 
 def find_shortfall(order: Order, booked: list[Booking]) -> tuple[Decimal, ...]:
-    """Return how much less the bookings of an order owe than its cards got: for gift cards, and for store credit."""
+    """Return how much less the bookings of an order owe than its cards got: for gift cards, store credit and points."""
     figures = Figures()
     for booking in booked:
         figures.add_all(booking.figures)
@@ -52,8 +52,10 @@ def is_from_before_the_upgrade(order: Order) -> bool:
 
 def describe(shortfalls: Mapping[UUID, tuple[Decimal, ...]], severity: Severity = Severity.WRONG) -> Finding:
     """Return one finding for these orders."""
-    of_gift_cards, of_credit = map(sum, zip(*shortfalls.values(), strict=True))
+    of_gift_cards, of_credit, of_points = map(sum, zip(*shortfalls.values(), strict=True))
     what = f"The cards hold more than the journal owes: {of_gift_cards} on gift cards, and {of_credit} as store credit"
+    if of_points:
+        what += f", and {of_points} as points"
     if severity is Severity.NOTE:
         what += ". Before the upgrade, a payment could name a card and debit none. Correct the method of such a payment"
     more = f" and {len(shortfalls) - MAX_NAMED} more" if len(shortfalls) > MAX_NAMED else ""

@@ -142,7 +142,10 @@ class StoreCopy:
         if head.values.get("status") in (VOID, None) or (head.values.get("settled") and not self._is_recent(head)):
             return
         order = Order(tuple(row.read_as(OrderRow) for row in rows))
-        money = {(one.card_id, one.key): one.amount for one in effects.credits_of(order)}
+        money = {  # points can always be taken, so their card is never short
+            (one.card_id, one.key): abs(one.amount) if isinstance(one, effects.PointsCredit) else one.amount
+            for one in effects.credits_of(order)
+        }
         units = order.stock_demand.items()
         self._recent[key[0]] = _Needs({stock_id_of(one, order.location): wanted for one, wanted in units}, money)
         for entry in order.stored_entries:

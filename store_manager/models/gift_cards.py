@@ -1,4 +1,4 @@
-"""Gift cards and store credit. A card's balance and its operations share a partition, so that one LWT changes both."""
+"""Gift cards, store credit and points. A card's balance and operations share a partition, so one LWT changes both."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ if TYPE_CHECKING:
 HEAD = ""
 """The `operation` of the row that has the balance."""
 
-GIFT_CARD, STORE_CREDIT = "GIFT_CARD", "STORE_CREDIT"
+GIFT_CARD, STORE_CREDIT, POINTS = KINDS = "GIFT_CARD", "STORE_CREDIT", "STORE_POINTS"
 """The kinds of cards."""
 
 UNVERIFIED = "UNVERIFIED_"
@@ -41,7 +41,12 @@ class GiftCard(StoreModel):
     last4 = shown(columns.Text(), "The end of the card's code; null for store credit and a short code", example="M2XD")
     version = hidden(columns.BigInt())
     held = hidden(columns.Decimal())
-    """What offline sales have loaded without payment. It is not in `balance`, and waits for a manager."""
+    """What offline sales have loaded without payment. It is not in `balance`, and waits for a manager.
+
+    On a card of points it is negative: the value of the points that were taken back after they were spent.
+    """
+    holds_points = hidden(columns.Boolean())
+    """True if the balance is the value of a customer's loyalty points. The first credit writes it."""
     code_id = hidden(columns.UUID())
     """The digest of the card's code, once that was replaced. Until then, the digest is `card_id`."""
     leads_to = hidden(columns.UUID())
@@ -56,7 +61,9 @@ class GiftCard(StoreModel):
 
     @property
     def kind(self) -> str:
-        """GIFT_CARD or STORE_CREDIT."""
+        """GIFT_CARD, STORE_CREDIT or POINTS."""
+        if self.holds_points:
+            return POINTS
         return GIFT_CARD if self.is_gift_card else STORE_CREDIT
 
     @property

@@ -37,6 +37,8 @@ class Figure(StrEnum):
     CARDS_SOLD = auto()
     DEPOSITS = auto()
     ROUNDING = auto()
+    # The value of the points that sales have earned, less those that refunds have taken back.
+    POINTS_EARNED = auto()
     # Of the drawer of a till.
     FLOAT = auto()
     CASH_IN = auto()

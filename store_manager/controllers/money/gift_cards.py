@@ -36,7 +36,7 @@ from store_manager.http.operations import (
     path_id,
 )
 from store_manager.http.representations import Fields, Input, Query, Representation, shown_fields
-from store_manager.models.gift_cards import GIFT_CARD, NEW_CODE, OPENING, STORE_CREDIT, VOID, CardOperation, GiftCard
+from store_manager.models.gift_cards import KINDS, NEW_CODE, OPENING, VOID, CardOperation, GiftCard
 from store_manager.models.locations import ALL, MAIN
 from store_manager.money import ZERO
 from store_manager.services.access.roles import CLERK, MANAGER
@@ -67,7 +67,7 @@ def _card_fields(*, is_nested: bool = False) -> Fields:
             attribute=lambda one: card_of(one).kind,
             description="What it is",
             required=True,
-            limits={"enum": [GIFT_CARD, STORE_CREDIT]},
+            limits={"enum": list(KINDS)},
         ),
         "held": amount(
             "What offline sales have loaded without payment. It waits for a review, and is not in `balance`",
@@ -129,11 +129,13 @@ BALANCES = Representation(
         "cards": list_of(CARD, "The cards with a balance or with held money, highest amount first"),
         "gift_cards": amount("What these gift cards have, including `held`"),
         "store_credit": amount("What this store credit has"),
+        "points": amount("What the loyalty points among these cards are worth. `cards` does not list them"),
         "journal_gift_cards": amount("What the journal owes for all gift cards"),
         "journal_store_credit": amount("What the journal owes for all store credit"),
+        "journal_points": amount("What the journal owes for all points"),
         "currency": text("ISO 4217 code of the currency", "CAD", required=True),
         "next": IdField(
-            description="The `cursor` for more cards; add their `gift_cards` and `store_credit` to these",
+            description="The `cursor` for more cards; add their `gift_cards`, `store_credit` and `points` to these",
             required=True,
             nullable=True,
         ),

@@ -15,7 +15,7 @@ from typing import TYPE_CHECKING, NamedTuple
 from store_manager.models.journal import Figure, Figures
 from store_manager.models.order_money import CORRECTION, PAYMENT, REFUND, Entry, sum_taxes
 from store_manager.money import ZERO
-from store_manager.services.money import summaries
+from store_manager.services.money import loyalty, summaries
 
 if TYPE_CHECKING:
     from collections.abc import Iterable
@@ -99,6 +99,7 @@ def _build(order: Order, entries: tuple[Entry, ...]) -> Booking:
         _add_taxes(figures, order, Figure.TAX_REFUNDED, taxes, items)
     elif first.was_counted:  # the count showed the wrong method as a difference, and the drawer is right since then
         figures.add(Figure.DIFFERENCE, -summaries.cash_taken(figures))
+    figures.add(Figure.POINTS_EARNED, sum(one.amount for one in loyalty.list_changes(order) if one.entry in entries))
     figures.mark(first.location or order.location)
     position = Position(first.at, ORDER, str(order.head.order_id), str(first.number))
     return Booking(position, kind, entries, figures, order.head.order_id, tuple(items))

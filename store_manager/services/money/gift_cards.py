@@ -55,7 +55,7 @@ def replace_code(card_id: UUID) -> tuple[GiftCard, str]:
     """
     upgrades.require_finished("Replacing the code of a gift card")
     if not get(card_id).is_gift_card:
-        raise GiftCardNotFound("This is store credit, which has no code.")
+        raise GiftCardNotFound("This card holds store credit or points, so it has no code.")
     code = _make_code()
     with outcomes.nothing_follows():
         gift_cards.create(empty_card(id_of(code)).replace(leads_to=card_id))

@@ -1,9 +1,11 @@
-"""Payment methods. A method is any text; the store gives a meaning to the three that are named here."""
+"""Payment methods. A method is any text; the store gives a meaning to the four that are named here."""
 
 from store_manager.models.gift_cards import UNVERIFIED
 from store_manager.services.common import texts
 
-CASH, GIFT_CARD, STORE_CREDIT = "CASH", "GIFT_CARD", "STORE_CREDIT"
+CASH, GIFT_CARD, STORE_CREDIT, POINTS = "CASH", "GIFT_CARD", "STORE_CREDIT", "STORE_POINTS"
+
+_CARD_METHODS = {"GIFTCARD": GIFT_CARD, "STORECREDIT": STORE_CREDIT, "STOREPOINTS": POINTS}
 
 
 def key(method: str | None) -> str:
@@ -17,8 +19,8 @@ def is_cash(method: str | None) -> bool:
 
 
 def card_method(method: str | None) -> str | None:
-    """Return GIFT_CARD or STORE_CREDIT if the method is a spelling of it, such as `Store credit`."""
-    return {"GIFTCARD": GIFT_CARD, "STORECREDIT": STORE_CREDIT}.get("".join(filter(str.isalnum, key(method))))
+    """Return GIFT_CARD, STORE_CREDIT or POINTS if the method is a spelling of it, such as `Store credit`."""
+    return _CARD_METHODS.get("".join(filter(str.isalnum, key(method))))
 
 
 def without_card(method: str | None) -> str | None:
@@ -28,7 +30,7 @@ def without_card(method: str | None) -> str | None:
 
 
 def claims_card(method: str | None) -> bool:
-    """Tell whether a method says that a gift card or store credit has paid, whether or not one has."""
+    """Tell whether a method says that a gift card, store credit or points have paid, whether or not they have."""
     return _find_claimed(method) is not None
 
 

@@ -10,7 +10,7 @@ from dataclasses import dataclass
 from typing import TYPE_CHECKING, NamedTuple
 from uuid import UUID, uuid4
 
-from store_manager.errors import InsufficientBalance, KeyReused, field_error
+from store_manager.errors import GiftCardNotFound, InsufficientBalance, KeyReused, field_error
 from store_manager.models.gift_cards import CardOperation, GiftCard
 from store_manager.models.order_money import REFUND, Entry
 from store_manager.money import ZERO
@@ -56,13 +56,15 @@ def pay_out(
     Raises `ApprovalInvalid`, `GiftCardNotFound`, `InsufficientBalance`, `KeyReused`, `RequestInvalid`.
     """
     if methods.card_method(method):
-        raise field_error("method", "can't be a gift card or store credit")
+        raise field_error("method", "can't be a gift card, store credit or points")
     known = gift_cards.get(card_id)
     shift = shifts.current(till) if till else None
     step = shop.current().cash_step if methods.is_cash(method) else None
     call_id = uuid4()
 
     def build(card: GiftCard) -> CardOperation:
+        if card.holds_points:
+            raise GiftCardNotFound("This card holds loyalty points. They pay for goods, and are never paid out.")
         taken = card.balance if amount is None else amount
         if not taken:
             raise InsufficientBalance("There is nothing to pay out.", balance=str(card.balance))

@@ -32,10 +32,10 @@ def void(card_id: UUID, key: IdempotencyKey | None = None, note: str | None = No
         if first.note != note:
             raise KeyReused("This idempotency key was used for another void; use a new key.")
         key.mark_replayed()
-    elif not card.owed:
+    elif card.owed <= 0:
         raise InsufficientBalance("There is nothing to void.", balance=str(card.balance))
     else:  # the holds come first, so that what a review releases meanwhile is voided with the balance
-        loads = _list_held_loads(card_id)
+        loads = _list_held_loads(card)
         gift_cards.require_as_approved(card_id)
         for load in loads:
             _void_held(card, load, note)
@@ -57,14 +57,14 @@ def void_unpaid(card_id: UUID, order_id: UUID, note: str | None = None) -> GiftC
     card = gift_cards.get(card_id)
     if sale := orders.find(order_id):
         locations.require_allowed(sale.location)
-    ends = [_void_held(card, load, note) for load in _list_held_loads(card_id) if load.order_id == order_id]
+    ends = [_void_held(card, load, note) for load in _list_held_loads(card) if load.order_id == order_id]
     if not any(one.kind == VOID for one in ends):
         raise InsufficientBalance("The card holds no unpaid money of this sale.", balance=str(card.balance))
     return gift_cards.get(card_id)
 
 
-def _list_held_loads(card_id: UUID) -> list[CardOperation]:
-    return [one for one in gift_cards.history(card_id) if (one.held or ZERO) > 0]
+def _list_held_loads(card: GiftCard) -> list[CardOperation]:
+    return [] if card.holds_points else [one for one in gift_cards.history(card.card_id) if (one.held or ZERO) > 0]
 
 
 def _void_held(card: GiftCard, load: CardOperation, note: str | None) -> CardOperation:

@@ -16,7 +16,7 @@ from store_manager.models.order_values import value_return
 from store_manager.models.orders import CANCELLED, CONFIRMED, FULFILLED, REJECTED, SALE_STATUSES
 from store_manager.money import ZERO
 from store_manager.services.access import callers
-from store_manager.services.money import bookings, books, gift_cards
+from store_manager.services.money import bookings, books, gift_cards, loyalty, points
 from store_manager.services.orders import sold_units, unpaid_loads
 from store_manager.services.orders.baskets import FIRST_VERSION
 from store_manager.services.stock import reservations
@@ -109,6 +109,17 @@ class Credit:
         gift_cards.credit(self.card_id, self.operation, self.amount, self.order_id, self.held)
 
 
+@dataclass(frozen=True, kw_only=True)
+class PointsCredit(Credit):
+    """A credit of a customer's points that follows an `entry`. It is never refused, even if it is negative."""
+
+    entry: Entry
+
+    def apply(self) -> None:
+        """Change the card."""
+        points.add(self.card_id, self.operation, self.amount, self.order_id, self.entry)
+
+
 @dataclass(frozen=True)
 class UndoDebit:
     """A debit of a card that became no payment. It is given back, or kept out if it is still on its way."""
@@ -185,10 +196,15 @@ def _version_of_fulfilment(order: Order) -> int:
 def credits_of(order: Order) -> Iterator[Credit]:
     """Yield what a decided order adds to cards and takes from them."""
     order_id = order.head.order_id
+    # Points are taken back before a refund gives any, so that nobody can spend those in between.
+    for change in loyalty.list_changes(order):
+        version, of_points = _version_of(order, change.entry), points.card_id_of(order.head.user_id)
+        yield PointsCredit(version, order_id, of_points, points.operation_of(change), change.amount, entry=change.entry)
     for entry in order.entries:
         if entry.card_id and entry.operation:
             version = entry.version if entry.kind == REFUND else BEFORE_THE_DECISION
-            yield Credit(version, order_id, entry.card_id, entry.operation, -entry.collected)
+            values = version, order_id, entry.card_id, entry.operation, -entry.collected
+            yield PointsCredit(*values, entry=entry) if loyalty.is_in_points(entry) else Credit(*values)
         for line in order.present_lines if entry.completes else ():
             if card_id := line.pricing.card_id:
                 name, held = f"line {line.row.line}", unpaid_loads.held_of(order, line.row.line)

@@ -15,7 +15,8 @@ from store_manager.models.locations import MAIN
 from store_manager.models.order_money import PAYMENT, REFUND, Entry, sum_taxes
 from store_manager.money import ZERO, share
 from store_manager.services.access import callers
-from store_manager.services.money import gift_cards, methods, pricing, shifts
+from store_manager.services.common import upgrades
+from store_manager.services.money import gift_cards, loyalty, methods, points, pricing, shifts
 from store_manager.services.orders import store_credit, takings
 from store_manager.services.shop import shop
 
@@ -35,6 +36,7 @@ MAX_PAYMENTS = 20
 class Tender:
     """A way to pay or to pay back. `gift_card` is a code; `store_credit` is the id of a customer or of an order.
 
+    The method POINTS means the points of the order's customer.
     A payment without an `amount` covers what is due, as far as the tendered cash or the balance of the card goes.
     """
 
@@ -101,13 +103,15 @@ def _with_card(entry: Entry, card_id: UUID | None) -> Entry:
 def plan_payment(order: Order, earlier: Sequence[Entry], tender: Tender, stamp: Stamp, place: str = "") -> Entry:
     """Return the payment that follows the `earlier` ones of the same write. `place` begins the field names in errors.
 
-    Raises `RequestInvalid`, `GiftCardNotFound` and `InsufficientBalance`.
+    Raises `RequestInvalid`, `GiftCardNotFound`, `InsufficientBalance`, and `UpgradeUnfinished` for points.
     """
     due = order.due - sum(one.amount for one in earlier)
     if tender.amount is not None and (tender.amount > due or (due and not tender.amount)):
         raise field_error(f"{place}amount", f"must be more than 0 and at most {due}, which is due")
     entry = stamp.entry(order, earlier, PAYMENT, tender.amount or due)
-    if tender.store_credit:
+    if tender.method == methods.POINTS:
+        entry = _pay_in_points(order, earlier, with_tender(entry, tender), tender, place)
+    elif tender.store_credit:
         owner_id, card = store_credit.find(tender.store_credit)
         store_credit.require_owner(order, owner_id, f"{place}store_credit")
         entry = _limit_to(card.balance, with_tender(entry, replace(tender, store_credit=owner_id)), earlier, tender)
@@ -127,6 +131,29 @@ def plan_payment(order: Order, earlier: Sequence[Entry], tender: Tender, stamp: 
     if not entry.completes and len(takings.present_payments(order)) + len(earlier) + 1 >= MAX_PAYMENTS:
         raise field_error(f"{place}amount", f"must be {due}: an order has at most {MAX_PAYMENTS} payments")
     return entry
+
+
+def _pay_in_points(order: Order, earlier: Sequence[Entry], entry: Entry, tender: Tender, place: str) -> Entry:
+    upgrades.require_finished("Paying with points")
+    if order.head.user_id is None:
+        raise field_error(f"{place}method", f"can be {methods.POINTS} only if the order has a `user_id`")
+    most = _find_payable_in_points(order, earlier)
+    if not most or (tender.amount or ZERO) > most:
+        raise field_error(f"{place}amount", f"must be at most {most}: points pay for goods, and not for gift cards")
+    entry = _with_card(replace(entry, amount=min(entry.amount, most)), points.card_id_of(order.head.user_id))
+    return _limit_to(max(points.read_value(order.head.user_id), ZERO), entry, earlier, tender)
+
+
+def _find_payable_in_points(order: Order, earlier: Sequence[Entry]) -> Decimal:
+    return loyalty.price_of_goods(order) - loyalty.sum_in_points((*order.entries, *earlier), PAYMENT)
+
+
+def with_points(order: Order, earlier: Sequence[Entry], payment: Entry) -> Entry:
+    """Return a payment of an offline sale with the card of its customer's points, if it names them and they may pay."""
+    if payment.method != methods.POINTS or order.head.user_id is None:
+        return payment
+    may_pay = 0 < payment.collected <= _find_payable_in_points(order, earlier)
+    return _with_card(payment, points.card_id_of(order.head.user_id)) if may_pay else payment
 
 
 def _limit_to(balance: Decimal, entry: Entry, earlier: Sequence[Entry], tender: Tender) -> Entry:
@@ -157,12 +184,35 @@ def plan_refunds(
     handover: int | None = None,
     money: Decimal | None = None,
 ) -> list[Entry]:
-    """Return the entries of a refund. It counts against the payments, newest first, each up to its amount.
+    """Return the entries of a refund. It counts against the payments as `takings.divide` says.
 
     The `money`, by default that of `takings.money_for`, goes out by each of the `refund_methods` up to its `amount`,
     and the rest the way it was paid. Store credit goes to the order's customer, or to the order itself if it has none.
+
+    What was paid in points always goes back as points. If the customer has spent the points that the refund takes back,
+    their value goes to the points as well, from the money that no method has claimed by an `amount`.
     """
     money = takings.money_for(order, refund.amount) if money is None else money
+    chosen = [way for way in refund_methods if way.method == methods.POINTS]
+    others = [way for way in refund_methods if way.method != methods.POINTS]
+    in_points = takings.money_in_points(order, refund.amount, money) - sum(way.amount or ZERO for way in chosen)
+    ways = [*chosen, Tender(methods.POINTS, amount=in_points), *(way for way in others if way.amount is not None)]
+    for_the_rest = [way for way in others if way.amount is None]
+    planned = _divide_refund(order, refund, [*ways, *for_the_rest], stamp, handover, money)
+    if missing := points.find_missing(order, planned):
+        ways.append(Tender(methods.POINTS, amount=missing))
+        return _divide_refund(order, refund, [*ways, *for_the_rest], stamp, handover, money)
+    return planned
+
+
+def _divide_refund(
+    order: Order,
+    refund: pricing.Refund,
+    refund_methods: Sequence[Tender],
+    stamp: Stamp,
+    handover: int | None,
+    money: Decimal,
+) -> list[Entry]:
     payments, parts = takings.present_payments(order), takings.divide(order, refund.amount, money)
     planned, in_cash = list[Entry](), ZERO
     for way in (*refund_methods, None):
@@ -193,6 +243,8 @@ def plan_refunds(
 
 
 def _with_way(refund: Entry, way: Tender | None, paid: Entry | None, customer: UUID) -> Entry:
+    if way is not None and way.method == methods.POINTS:
+        return _with_card(with_tender(refund, way), points.card_id_of(customer))
     if way is not None and methods.key(way.method) == methods.STORE_CREDIT:
         way = replace(way, store_credit=customer)
     if way is not None or paid is None:

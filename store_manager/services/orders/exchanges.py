@@ -8,10 +8,11 @@ from uuid import uuid5
 
 from store_manager.errors import ReferenceInvalid, RequestInvalid, StockShort, StoreError, field_error
 from store_manager.models.handovers import RETURNED, Handover, HandoverItem
+from store_manager.models.order_money import REFUND, sum_taxes
 from store_manager.models.orders import FULFILLED, PENDING, Order
 from store_manager.money import ZERO
 from store_manager.services.common import till_notes
-from store_manager.services.money import methods, pricing
+from store_manager.services.money import loyalty, methods, points, pricing
 from store_manager.services.orders import (
     baskets,
     entries,
@@ -22,6 +23,7 @@ from store_manager.services.orders import (
     refunds,
     sales,
     settling,
+    takings,
 )
 from store_manager.services.orders.entries import Tender
 from store_manager.services.stock import balances
@@ -62,8 +64,9 @@ def exchange(
     """Take back units and sell a basket to the same customer, at a `location`: by default that of the order.
 
     `tenders` pay a higher price, `refund_methods` refund a lower one.
-    The return becomes store credit, which pays for the sale. If the process dies or the sale is refused in between,
-    the customer keeps the credit, and a request with the same key continues. Raises as `return_items` and `sell`.
+    The return becomes store credit, or points if points had paid, and these pay for the sale. If the process dies or
+    the sale is refused in between, the customer keeps them, and a request with the same key continues.
+    Raises as `return_items` and `sell`.
     """
     former = lifecycle.get(order_id, serial=True)
     customer = former.head.user_id
@@ -73,21 +76,24 @@ def exchange(
 
     def return_items(order: Order) -> Order | None:
         items, stamp = _choose_returned(order, returned), handovers.make_return_stamp(order, till, location, key)
-        amount = _check_sale(basket, items, refunds.money_for(order, items), tenders, stamp)
-        credit = Tender(methods.STORE_CREDIT, EXCHANGE, amount)
-        return handovers.add_handover(order, RETURNED, items, stamp, refund_methods=[credit, *refund_methods])
+        in_points, in_money = _find_spendable(order, items, stamp)
+        in_points = in_points if user else ZERO
+        amount = _check_sale(basket, items, in_points + in_money, tenders, stamp)
+        in_points = min(in_points, amount)
+        ways = [Tender(methods.POINTS, EXCHANGE, in_points), Tender(methods.STORE_CREDIT, EXCHANGE, amount - in_points)]
+        return handovers.add_handover(order, RETURNED, items, stamp, refund_methods=[*ways, *refund_methods])
 
     order = lifecycle.advance(order_id, None, key, return_items)
     own = [one for one in order.handovers if key is None or one.step_key.startswith(key.ids)][-1]
-    credit = sum(
-        (-one.collected for one in order.entries if (one.transfer, one.reference) == (own.number, EXCHANGE)), ZERO
-    )
-    from_credit = [Tender(amount=credit, store_credit=owner)] if credit else []
+    paying = [one for one in order.entries if (one.transfer, one.reference) == (own.number, EXCHANGE)]
+    in_points = loyalty.sum_in_points(paying, REFUND)
+    credit = sum((-one.collected for one in paying), ZERO) - in_points
+    from_return = [Tender(methods.POINTS, amount=in_points), Tender(amount=credit, store_credit=owner)]
     sale_key = key and replace(key, resource_id=uuid5(key.resource_id, "sale"), former_id=None)
     try:
         if sale_key:
             sales.skip_failed_attempts(sale_key)
-        sale = sales.sell(basket, [*from_credit, *tenders], till, sale_key)
+        sale = sales.sell(basket, [*(one for one in from_return if one.amount), *tenders], till, sale_key)
     except StoreError as error:
         error.message += f" The return was booked, with {credit} as store credit of {owner}."
         raise
@@ -101,6 +107,17 @@ def _choose_returned(order: Order, returned: Sequence[ReturnedItem]) -> list[Han
     except (ReferenceInvalid, RequestInvalid) as error:  # in this request, `items` are the new goods
         named = [replace(one, param=one.param.replace("items", "returned")) for one in error.fields]
         raise type(error)(error.message, named) from error
+
+
+def _find_spendable(order: Order, returned: list[HandoverItem], stamp: entries.Stamp) -> tuple[Decimal, Decimal]:
+    """Return what a return can pay for new goods: in points that the customer still has afterwards, and in money."""
+    refund, money = sum((item.refund for item in returned), ZERO), refunds.money_for(order, returned)
+    in_points = takings.money_in_points(order, refund, money)
+    if not in_points:
+        return ZERO, money
+    taxes = sum_taxes(item.taxes for item in returned)
+    planned = entries.plan_refunds(order, pricing.Refund(refund, taxes), [Tender(methods.STORE_CREDIT)], stamp)
+    return min(in_points, max(points.read_value_after(order, planned), ZERO)), money - in_points
 
 
 def _check_sale(

@@ -145,7 +145,7 @@ def pay(
 
     Raises as `advance` and `entries.plan_payment`.
     """
-    has_card = details.get("gift_card") or details.get("store_credit")
+    has_card = details.get("gift_card") or details.get("store_credit") or method == methods.POINTS
     tender = Tender(method if has_card else methods.without_card(method), reference, **details)
 
     def step(order: Order) -> Order | None:
@@ -165,7 +165,7 @@ def pay(
             return paid
 
     # What is due can make a payment invalid only if it has an amount or a card.
-    is_plain = tender == Tender(tender.method, reference)
+    is_plain = not has_card and tender == Tender(tender.method, reference)
     return advance(order_id, version, key, step, _read_for(PAID, order_id, version) if is_plain else None)
 
 

@@ -15,7 +15,7 @@ from typing import TYPE_CHECKING
 
 from store_manager.models.order_money import CORRECTION, PAYMENT, REFUND, Entry
 from store_manager.money import ZERO, round_amount
-from store_manager.services.money import methods
+from store_manager.services.money import loyalty, methods
 
 if TYPE_CHECKING:
     from decimal import Decimal
@@ -61,9 +61,9 @@ def is_uncovered(order: Order, payment: Entry) -> bool:
 
 
 def _find_unrefunded(order: Order) -> dict[int, Part]:
-    """Return what is left of each payment, newest first."""
-    left = {}
-    for number, payment in reversed(present_payments(order).items()):
+    """Return what is left of each payment: points first, so that they never leave as money, then newest first."""
+    left, newest_first = {}, reversed(present_payments(order).items())
+    for number, payment in sorted(newest_first, key=lambda pair: not loyalty.is_in_points(pair[1])):
         refunds = [entry for entry in order.entries if entry.kind == REFUND and entry.payment == number]
         amount = money = payment.amount - sum(one.amount for one in refunds)
         if is_uncovered(order, payment):
@@ -93,9 +93,15 @@ def scale(whole: Decimal, part: Decimal, of: Decimal, currency: str) -> Decimal:
 
 
 def divide(order: Order, amount: Decimal, money: Decimal) -> dict[int | None, Part]:
-    """Divide a refund among the payments, newest first. A return without an order has none, so its key is None."""
+    """Divide a refund among the payments, points and newest first. A return without an order has only the key None."""
     parts: dict[int | None, Part] = {}
     for number, left in _find_unrefunded(order).items():
         parts[number] = part = Part(min(amount, left.amount), min(money, max(left.money, ZERO)))
         amount, money = amount - part.amount, money - part.money
     return parts or {None: Part(amount, money)}
+
+
+def money_in_points(order: Order, amount: Decimal, money: Decimal) -> Decimal:
+    """Return the part of a refund's money that was paid in points."""
+    in_points = {entry.number for entry in order.entries if loyalty.is_in_points(entry)}
+    return sum((part.money for number, part in divide(order, amount, money).items() if number in in_points), ZERO)

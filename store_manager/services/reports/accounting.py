@@ -38,10 +38,11 @@ FIRST_PAGE = "start"
 _CURSOR = re.compile(r"\d{4}-\d\d-\d\dT([01]\d|2[0-3])(:[0-5]\d){2}\.\d{3}Z(/[^/]+){3}")
 
 CASH_ACCOUNT = f"payments:{methods.CASH}"
-_LIABILITIES = {methods.GIFT_CARD: "gift_cards", methods.STORE_CREDIT: "store_credit"}
+_LIABILITIES = {methods.GIFT_CARD: "gift_cards", methods.STORE_CREDIT: "store_credit", methods.POINTS: "loyalty_points"}
 _CREDITED = {
     Figure.SALES: "sales",
     Figure.CARDS_SOLD: "gift_cards",
+    Figure.POINTS_EARNED: "loyalty_points",
     Figure.DEPOSITS: "customer_deposits",
     Figure.ROUNDING: "cash_rounding",
     Figure.DIFFERENCE: "cash_differences",
@@ -52,6 +53,7 @@ FIXED_ACCOUNTS = (
     *_CARD_ACCOUNTS.values(),
     "store_credit",
     "returns",
+    "loyalty_costs",
     "cash_transfers",
     "payments",
 )
@@ -115,6 +117,7 @@ def debits_of(figures: Figures) -> dict[str, Decimal]:
     debits[CASH_ACCOUNT] += summaries.cash_moved(figures) + figures.of(Figure.DIFFERENCE)
     debits["cash_transfers"] -= summaries.cash_moved(figures)
     debits["returns"] += figures.of(Figure.RETURNS)
+    debits["loyalty_costs"] += figures.of(Figure.POINTS_EARNED)
     for kind, account in _CREDITED.items():
         debits[account] -= figures.of(kind)
     for kind, account in _CARD_ACCOUNTS.items():

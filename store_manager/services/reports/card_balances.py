@@ -1,4 +1,4 @@
-"""What the shop owes on gift cards and as store credit, card by card, beside what the journal says."""
+"""What the shop owes on gift cards, as store credit and as points, beside what the journal says."""
 
 from __future__ import annotations
 
@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING
 
 from store_manager.dao import gift_cards as card_rows
 from store_manager.database import context
+from store_manager.models.gift_cards import KINDS
 from store_manager.money import ZERO
 from store_manager.services.common import clocks
 from store_manager.services.indexes import periods
@@ -27,14 +28,16 @@ MAX_CARDS = 5_000
 
 @dataclass(frozen=True)
 class Balances:
-    """The cards that have money. With `next`, more cards follow, and `gift_cards` and `store_credit` are partial."""
+    """The cards that have money; points only as a sum. With `next`, more cards follow, and their sums are partial."""
 
     currency: str
     cards: list[GiftCard]
     gift_cards: Decimal
     store_credit: Decimal
+    points: Decimal
     journal_gift_cards: Decimal
     journal_store_credit: Decimal
+    journal_points: Decimal
     next: UUID | None
 
 
@@ -49,16 +52,18 @@ def read(currency: str, after: UUID | None = None) -> Balances:
         if after is None or len(cards) >= MAX_CARDS or context.require_time() < allowed_s / 4:
             break
     cards.sort(key=lambda card: card.owed, reverse=True)
-    return Balances(currency, cards, *sum_by_kind([(card, card.owed) for card in cards]), *booked, after)
+    sums = sum_by_kind([(card, card.owed) for card in cards])
+    return Balances(currency, [card for card in cards if not card.holds_points], *sums, *booked, after)
 
 
-def owed_by(figures: Figures) -> tuple[Decimal, Decimal]:
-    """Return what figures of the journal add to the gift cards and to the store credit that the shop owes."""
+def owed_by(figures: Figures) -> tuple[Decimal, Decimal, Decimal]:
+    """Return what figures of the journal add to the gift cards, the store credit and the points that the shop owes."""
     debits = accounting.debits_of(figures)
-    return ZERO - debits.get("gift_cards", ZERO), ZERO - debits.get("store_credit", ZERO)
+    cards, credit, points = (ZERO - debits.get(one, ZERO) for one in ("gift_cards", "store_credit", "loyalty_points"))
+    return cards, credit, points
 
 
-def sum_by_kind(amounts: list[tuple[GiftCard, Decimal]]) -> tuple[Decimal, Decimal]:
-    """Return the sum of the amounts that belong to gift cards, and that of the others."""
-    of_gift_cards = sum((amount for card, amount in amounts if card.is_gift_card), ZERO)
-    return of_gift_cards, sum((amount for _, amount in amounts), ZERO) - of_gift_cards
+def sum_by_kind(amounts: list[tuple[GiftCard, Decimal]]) -> tuple[Decimal, Decimal, Decimal]:
+    """Return the sums of the amounts that belong to gift cards, to store credit and to points."""
+    cards, credit, points = (sum((amount for card, amount in amounts if card.kind == kind), ZERO) for kind in KINDS)
+    return cards, credit, points

@@ -23,10 +23,10 @@ _MAX_JOURNAL_NO = 21
 
 _CLASSES = {
     "assets": ("payments", "cash_transfers"),
-    "liabilities": ("tax", "gift_cards", "store_credit", "customer_deposits"),
+    "liabilities": ("tax", "gift_cards", "store_credit", "loyalty_points", "customer_deposits"),
     "equity": ("opening_balances",),
     "revenues": ("sales", "returns", "voided_balances"),
-    "expenses": ("cash_rounding", "cash_differences"),
+    "expenses": ("cash_rounding", "cash_differences", "loyalty_costs"),
 }
 CLASS_OF = {kind: name for name, kinds in _CLASSES.items() for kind in kinds}
 """By these first parts of their names, hledger puts accounts into its balance sheet and its income statement."""

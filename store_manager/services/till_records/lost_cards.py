@@ -38,7 +38,8 @@ def is_present(card: GiftCard, operation: CardOperation | None) -> bool:
 
 def bring_back(card: GiftCard, operation: CardOperation | None, record: Record) -> set[str]:
     """Create a card, and apply and book its operation. Idempotent. Return the remarks."""
-    card_rows.create(gift_cards.empty_card(card.card_id, card.last4).replace(imported_code_id=card.imported_code_id))
+    empty = gift_cards.empty_card(card.card_id, card.last4)
+    card_rows.create(empty.replace(imported_code_id=card.imported_code_id, holds_points=card.holds_points))
     if operation is None:
         return set()
     if operation.kind == NEW_CODE:

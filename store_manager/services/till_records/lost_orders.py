@@ -184,6 +184,9 @@ def _move_cards(order: Order) -> set[str]:
     entries = {one.operation: one for one in order.entries if one.operation}
     remarks: set[str] = set()
     for credit in effects.credits_of(order):
+        if isinstance(credit, effects.PointsCredit):
+            credit.apply()
+            continue
         entry = entries.get(credit.operation) or next(one for one in order.entries if one.completes)
         card_rows.create(gift_cards.empty_card(credit.card_id, (last4.get(credit.card_id) or "")[-4:] or None))
         values = {"amount": credit.amount, "held": credit.held or None, "at": entry.at, "made_by": entry.by}

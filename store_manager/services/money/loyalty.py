@@ -1,0 +1,117 @@
+"""The points that an order earns, and those that its refunds take back. These functions read and write nothing.
+
+A point is worth one minor unit of the currency, so the amounts here are money. Entries and terms never change, so every
+process derives the same points at any time.
+
+Invariant: only money that was paid for goods earns points, and once that money is refunded, all of them are taken back.
+"""
+
+from __future__ import annotations
+
+from fractions import Fraction
+from itertools import groupby
+from operator import attrgetter
+from typing import TYPE_CHECKING, NamedTuple
+
+from store_manager.models.gift_cards import GIFT_CARD
+from store_manager.models.order_money import PAYMENT, REFUND, Entry
+from store_manager.money import ZERO, minor_unit
+from store_manager.services.money import methods
+
+if TYPE_CHECKING:
+    from collections.abc import Iterable, Sequence
+    from decimal import Decimal
+
+    from store_manager.models.orders import Order
+
+
+class Change(NamedTuple):
+    """The value of the points that a booking earns; negative if it takes them back. `entry` is its last entry."""
+
+    entry: Entry
+    amount: Decimal
+
+
+class Summary(NamedTuple):
+    """What an order has done with its customer's points, in whole points."""
+
+    earned: int = 0
+    taken_back: int = 0
+    spent: int = 0
+    refunded: int = 0
+
+
+def count(amount: Decimal, currency: str) -> int:
+    """Return how many points an amount of money is."""
+    return int(amount / minor_unit(currency))
+
+
+def is_in_points(entry: Entry) -> bool:
+    """Tell whether a payment takes points from the customer, or a refund gives points."""
+    return entry.card_id is not None and entry.method == methods.POINTS
+
+
+def sum_in_points(entries: Iterable[Entry], kind: str) -> Decimal:
+    """Return the value of the points in the payments, or in the refunds."""
+    return sum((abs(one.collected) for one in entries if one.kind == kind and is_in_points(one)), ZERO)
+
+
+def list_changes(order: Order, planned: Sequence[Entry] = ()) -> list[Change]:
+    """Return what the sale has earned, then what each refund takes back. `planned` are refunds that are not stored."""
+    rule = order.terms.points_rule
+    last_payment = next((one for one in order.entries if one.completes), None) if rule else None
+    if rule is None or last_payment is None:
+        return []
+
+    def earn(net: Fraction) -> Decimal:
+        return net // Fraction(rule.per) * rule.points * minor_unit(order.head.currency)
+
+    earning = {one.number: one for one in order.entries if _earns(one)}
+    paid, net = _find_paid_for_goods(order, earning.values())
+    earned = kept = earn(net)
+    changes, refunded, refunded_net = [Change(last_payment, earned)], ZERO, ZERO
+    refunds = (one for one in (*order.entries, *planned) if one.kind == REFUND)
+    for _, of_booking in groupby(refunds, key=attrgetter("version")):
+        for entry in of_booking:
+            if entry.payment in earning:
+                refunded += entry.amount
+                refunded_net += entry.amount - sum(entry.taxes.values())
+        left = ZERO if refunded >= paid else min(max(earned - earn(Fraction(refunded_net)), ZERO), kept)
+        changes.append(Change(entry, left - kept))
+        kept = left
+    return [one for one in changes if one.amount]
+
+
+def _earns(entry: Entry) -> bool:
+    is_unverified = entry.card_id is None and methods.claims_card(entry.method)
+    return entry.kind == PAYMENT and not is_unverified and not is_in_points(entry)
+
+
+def _find_paid_for_goods(order: Order, payments: Iterable[Entry]) -> tuple[Decimal, Fraction]:
+    """Return what these payments have paid for goods, with taxes and without. They pay for gift cards first."""
+    goods = price_of_goods(order)
+    may_differ = any(flag.kind == "TOTAL" for flag in order.terms.flags)  # an offline till may have taken less
+    taken = sum((one.collected if may_differ else one.amount for one in payments), ZERO)
+    paid = min(taken - (order.head.order_total - goods), goods)
+    if paid <= 0:
+        return ZERO, Fraction()
+    return paid, Fraction(goods - sum(order.taxes.values())) * Fraction(paid) / Fraction(goods)
+
+
+def price_of_goods(order: Order) -> Decimal:
+    """Return the total without gift cards, including those that an offline till could not load."""
+    return sum((line.payable for line in order.present_lines if line.row.sku != GIFT_CARD), ZERO)
+
+
+def summarise(order: Order) -> Summary:
+    """Return the points of an order."""
+    if order.head.user_id is None:
+        return Summary()
+    changes = [one.amount for one in list_changes(order)]
+    amounts = (
+        sum((one for one in changes if one > 0), ZERO),
+        sum((-one for one in changes if one < 0), ZERO),
+        sum_in_points(order.entries, PAYMENT),
+        sum_in_points(order.entries, REFUND),
+    )
+    return Summary(*(count(one, order.head.currency) for one in amounts))

@@ -1,0 +1,132 @@
+"""A customer's loyalty points. They are a card of `gift_cards`, whose balance is their value in money.
+
+Invariant: the balance is never negative, and what the card owes is the sum of the changes by orders and voids. Points
+that a refund takes back and the card lacks are *missing*: the card keeps them as a negative `held`, and the next points
+that arrive make up for them. So the changes of orders give the same result in any sequence, as a restore needs.
+"""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, NamedTuple
+from uuid import UUID, uuid5
+
+from store_manager.dao import gift_cards as card_rows
+from store_manager.models.gift_cards import VOID, CardOperation, GiftCard
+from store_manager.models.order_money import REFUND
+from store_manager.money import ZERO
+from store_manager.services.money import gift_cards, loyalty
+
+if TYPE_CHECKING:
+    from collections.abc import Sequence
+    from datetime import datetime
+    from decimal import Decimal
+
+    from store_manager.models.order_money import Entry
+    from store_manager.models.orders import Order
+
+EARNED, SPENT, REFUNDED, TAKEN_BACK, VOIDED = KINDS = "EARNED", "SPENT", "REFUNDED", "TAKEN_BACK", "VOIDED"
+"""The kinds of changes in a history."""
+
+_BY_RULE = "points "
+"""Begins the name of an operation that earns points or takes them back."""
+
+
+class Balance(NamedTuple):
+    """The `points` that a customer can spend, their `value`, and the points that are `missing`."""
+
+    card_id: UUID
+    points: int
+    value: Decimal
+    missing: int
+
+
+class PastChange(NamedTuple):
+    """A line of a customer's history. `points` is negative where the customer has lost some."""
+
+    at: datetime
+    kind: str
+    points: int
+    order_id: UUID | None
+    made_by: str | None
+
+
+def card_id_of(user_id: UUID) -> UUID:
+    """Return the id of the card that holds a customer's points."""
+    return uuid5(user_id, "points")
+
+
+def operation_of(change: loyalty.Change) -> str:
+    """Return the name that a change has among the operations of its order."""
+    return f"{_BY_RULE}{change.entry.number}"
+
+
+def read_value(user_id: UUID) -> Decimal:
+    """Return the value of a customer's points. It is negative if points are missing."""
+    card = card_rows.find(card_id_of(user_id))
+    return card.owed if card else ZERO
+
+
+def read_balance(user_id: UUID, currency: str) -> Balance:
+    """Return a customer's points."""
+    value = read_value(user_id)
+    points = loyalty.count(value, currency)
+    return Balance(card_id_of(user_id), max(points, 0), max(value, ZERO), max(-points, 0))
+
+
+def read_value_after(order: Order, refunds: Sequence[Entry]) -> Decimal:
+    """Return what `read_value` will return once an order has these planned refunds."""
+    changes = (one.amount for one in loyalty.list_changes(order, refunds) if one.entry in refunds)
+    return read_value(order.head.user_id) + loyalty.sum_in_points(refunds, REFUND) + sum(changes, ZERO)
+
+
+def find_missing(order: Order, refunds: Sequence[Entry]) -> Decimal:
+    """Return the value of the points that an order takes back, with these planned refunds, and its customer lacks."""
+    taken_back = sum((-one.amount for one in loyalty.list_changes(order, refunds) if one.amount < 0), ZERO)
+    return min(max(-read_value_after(order, refunds), ZERO), taken_back) if taken_back else ZERO
+
+
+def add(card_id: UUID, operation: str, amount: Decimal, order_id: UUID, entry: Entry) -> None:
+    """Add points or take them back, once for each operation of an order, at the time and in the name of its entry."""
+
+    def build(card: GiftCard) -> CardOperation:
+        added = max(card.owed + amount, ZERO) - card.balance
+        return CardOperation(
+            amount=added, held=amount - added or None, order_id=order_id, at=entry.at, made_by=entry.by
+        )
+
+    gift_cards.apply_once(card_id, gift_cards.operation_key(order_id, operation), build, holds_points=True)
+
+
+def list_history(user_id: UUID, currency: str) -> list[PastChange]:
+    """Return the changes that make up a customer's points, newest first."""
+    operations = [one for one in gift_cards.history(card_id_of(user_id)) if one.owed]
+    # A sale's debit is written a moment after the time of its entries, but it comes before what the sale earns.
+    earned_at = {one.order_id: one.at for one in operations if _kind_of(one) == EARNED}
+    changes = []
+    for one in operations:
+        kind = _kind_of(one)
+        at = min(one.at, earned_at.get(one.order_id, one.at)) if kind == SPENT else one.at
+        changes.append(PastChange(at, kind, loyalty.count(one.owed, currency), one.order_id, one.made_by))
+    return sorted(changes, key=lambda one: (one.at, one.kind in (EARNED, TAKEN_BACK)), reverse=True)
+
+
+def _kind_of(operation: CardOperation) -> str:
+    if operation.kind == VOID:
+        return VOIDED
+    if operation.operation.partition("/")[2].startswith(_BY_RULE):
+        return EARNED if operation.owed > 0 else TAKEN_BACK
+    return REFUNDED if operation.owed > 0 else SPENT
+
+
+def find_balance_after(order: Order, entries: Sequence[Entry]) -> Decimal | None:
+    """Return the value of the points that the entries of a booking have left, or None if they changed none."""
+    changes = [one for one in loyalty.list_changes(order) if one.entry in entries]
+    names = [one.operation or "" for one in entries if loyalty.is_in_points(one)]
+    # In the sequence in which they are applied: what is taken back, the entries, what is earned.
+    names = [*(operation_of(one) for one in changes if one.amount < 0), *names]
+    names += [operation_of(one) for one in changes if one.amount > 0]
+    if not names:
+        return None
+    key = gift_cards.operation_key(order.head.order_id, names[-1])
+    done = card_rows.find_operation(card_id_of(order.head.user_id), key)
+    return done.balance_after if done else None
