@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from decimal import Decimal
 from typing import Any
+from uuid import UUID, uuid4
 
 from store_manager.models.exposure import changeable_columns
 from store_manager.models.products import Product
@@ -20,6 +21,14 @@ PRODUCTS: tuple[tuple[dict[str, Any], int], ...] = (
 
 _VALUES = {values["sku"]: values for values, _ in PRODUCTS}
 
+_PICTURE_VERSION = 5
+"""The UUID version that tells a sample's own picture from an uploaded photo, whose id has version 4."""
+
+
+def new_picture_id() -> UUID:
+    """Return a `photo_id` with which a sample still counts as untouched."""
+    return UUID(int=uuid4().int, version=_PICTURE_VERSION)
+
 
 def price_of(sku: str, currency: str) -> Decimal:
     """Return the price of a sample product: the same number in each currency, rounded to its decimal places."""
@@ -30,6 +39,8 @@ def is_untouched(product: Product) -> bool:
     """Tell whether a product has exactly the values of a sample. It may be retired."""
     if product.sku not in _VALUES or not product.currency:
         return False
+    if product.photo_id and product.photo_id.version != _PICTURE_VERSION:
+        return False
     sample = Product(**_VALUES[product.sku] | {"price": price_of(product.sku, product.currency)})
-    names = (*changeable_columns(Product), "photo_id", "unit")
+    names = (*changeable_columns(Product), "unit")
     return all((getattr(product, name) or None) == (getattr(sample, name) or None) for name in names)

@@ -1,12 +1,14 @@
-"""Sample data to try the store with: products, stock, a user. Existing data is not changed."""
+"""Sample data to try the store with: products with pictures, stock, a user. Existing data is not changed."""
 
 from __future__ import annotations
 
 from typing import TYPE_CHECKING, Any
 
+from store_manager.dao import photos
+from store_manager.models.photos import ProductPhoto
 from store_manager.money import round_amount
 from store_manager.services.catalogue import products
-from store_manager.services.catalogue.sample_products import PRODUCTS
+from store_manager.services.catalogue.sample_products import PRODUCTS, new_picture_id
 from store_manager.services.customers import users
 from store_manager.services.stock import balances
 from store_manager.services.upkeep import currency_changes
@@ -39,9 +41,17 @@ def load_user(values: dict[str, str]) -> tuple[User, bool]:
 def load_product(values: dict[str, Any], quantity: int | None, currency: str) -> tuple[Product, bool]:
     """Create and count a product, unless that is done. Return it, and whether this call has counted it."""
     found = products.find_page(limit=1, cursor=None, sku=values["sku"]).items
-    price = round_amount(values["price"], currency)
-    product = found[0] if found else products.create(values | {"price": price}, currency)
+    product = found[0] if found else _create_product(values, currency)
     if quantity is None or balances.find(product.product_id) is not None:
         return product, False
     balances.count(product.product_id, quantity, None)
     return product, True
+
+
+def _create_product(values: dict[str, Any], currency: str) -> Product:
+    from store_manager.services.upkeep import sample_pictures  # noqa: PLC0415 - most processes never need Pillow
+
+    picture = ProductPhoto(photo_id=new_picture_id(), jpeg=sample_pictures.draw(values["sku"]))
+    photos.insert(picture)
+    price = round_amount(values["price"], currency)
+    return products.create(values | {"price": price, "photo_id": picture.photo_id}, currency)

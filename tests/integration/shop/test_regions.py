@@ -12,7 +12,7 @@ from store_manager.errors import DatabaseUnavailable, SettingError
 from store_manager.models.facts import CURRENCY
 from store_manager.services.catalogue import products
 from store_manager.services.shop import currencies, shop
-from store_manager.services.upkeep import currency_changes, samples
+from store_manager.services.upkeep import currency_changes, sample_pictures, samples
 from tests.support.keyspaces import clear, own_keyspace, used
 from tests.support.upgrades import unfinished_upgrade
 
@@ -62,6 +62,10 @@ def touch(api):
     return api.patch(f"/products/{id_of(api, 'MOUSE-1')}", json={"price": 30})
 
 
+def photograph(api):
+    return api.put(f"/products/{id_of(api, 'LAMP-1')}/photo", data=sample_pictures.draw("MUG"))
+
+
 def test_the_choice_takes_the_samples_along_and_outlasts_a_restart(api, own):
     retired = id_of(api, "CABLE-C")
     assert api.delete(f"/products/{retired}").status_code == 204
@@ -76,11 +80,14 @@ def test_the_choice_takes_the_samples_along_and_outlasts_a_restart(api, own):
     currency_changes.prepare(own)
     assert prices(api)["MOUSE-1"] == ("24.95", "EUR")
     assert products.restore(UUID(retired)).currency == "EUR"
+    assert {api.get(f"/products/{id_of(api, sku)}/photo").mimetype for sku in prices(api)} == {"image/jpeg"}
     assert (sell(api).json["currency"], facts.find(CURRENCY)) == ("EUR", "EUR")
     assert [api.get("/shop").json[name] for name in names] == ["EUR", 2, "PRICES", "Asia/Tokyo", "CHOICE"]
 
 
-@pytest.mark.parametrize(("act", "cause"), [(sell, "a sale"), (create, "OWN-1"), (touch, "MOUSE-1")])
+@pytest.mark.parametrize(
+    ("act", "cause"), [(sell, "a sale"), (create, "OWN-1"), (touch, "MOUSE-1"), (photograph, "LAMP-1")]
+)
 def test_a_price_between_the_check_and_the_write_keeps_the_currency(api, monkeypatch, act, cause):
     find = currency_changes._find_price
 
