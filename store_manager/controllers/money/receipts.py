@@ -43,6 +43,9 @@ POLICY = "default-src 'none'; style-src 'self'; img-src data:; base-uri 'none'; 
 """The store's own pages may put a receipt into a frame, to print it."""
 
 FRENCH_NUMBERS = str.maketrans({",": "\N{NO-BREAK SPACE}", ".": ","})
+LARGE_UNITS = {"g": "kg", "ml": "L", "mm": "m"}
+"""What a thousand of each unit are called."""
+_SAYS_TILL = re.compile(r"\b(till|caisse)\b", re.IGNORECASE)
 _OR_NULL: dict[str, Any] = {"required": True, "nullable": True}
 _FITS_BARCODE = re.compile(r"[ -~]{1,10}")
 _BARCODE_MODULES = 176
@@ -198,6 +201,15 @@ def answer_page(receipt: receipts.Receipt, query: dict[str, Any]) -> Response:
     return Response(page, headers=headers, mimetype="text/html")
 
 
+def write_quantity(units: int, unit: str | None, language: str) -> str:
+    """Return a quantity as people say it: 3, 350 g, 1.5 m."""
+    thousands, rest = divmod(units, 1000)
+    if not unit or not thousands:
+        return f"{units} {unit or ''}".strip()
+    number = f"{thousands:,}.{rest:03}".rstrip("0").removesuffix(".")
+    return f"{number.translate(FRENCH_NUMBERS if language == 'fr' else {})} {LARGE_UNITS[unit]}"
+
+
 def _draw_code(number: str) -> _Code:
     """Return an order number as Code 128, which every scanner reads. An imported number may need a QR code."""
     # A store that prints no receipts starts faster without this library.
@@ -214,6 +226,8 @@ def _render(receipt: receipts.Receipt, language: str, paper: str, buyer: str | N
     timezone = ZoneInfo(receipt.shop.timezone) if receipt.shop.timezone else store().timezone
     separators = FRENCH_NUMBERS if language == "fr" else {}
 
+    till = next((one.name for one in receipt.shop.tills if one.till == receipt.till), None) or receipt.till or ""
+
     def write_amount(value: Decimal) -> str:
         return f"{value:,.{places}f}".translate(separators)
 
@@ -225,10 +239,11 @@ def _render(receipt: receipts.Receipt, language: str, paper: str, buyer: str | N
         buyer=buyer,
         texts=texts,
         time=receipt.at.replace(tzinfo=UTC).astimezone(timezone).strftime("%Y-%m-%d %H:%M"),
-        till_name=next((one.name for one in receipt.shop.tills if one.till == receipt.till), None) or receipt.till,
+        till_name=till if _SAYS_TILL.search(till) else texts["till"].format(till=till),
         code=_draw_code(receipt.reference),
         marks={one.tax.code: mark for one, mark in zip(receipt.taxes, ascii_uppercase, strict=False)},
         money=write_amount,
+        quantity=partial(write_quantity, language=language),
         percent=lambda rate: texts["percent"].format(rate=write_rate(rate).translate(separators)),
         line_name=lambda row: texts["method_GIFT_CARD"] if read_pricing(row.pricing).card_id else row.name,
         tax_name=lambda tax: (language == "fr" and tax.name_fr) or tax.name or tax.code,

@@ -38,8 +38,14 @@ export function number(value, maxPlaces = 3) {
   return numberFormats[maxPlaces].format(/** @type {number} */ (value));
 }
 
-/** Return a number of units, with the product's unit if it has one. @param {number} units @param {string | null} [unit] */
-export const quantity = (units, unit) => (unit ? `${number(units)}\u00a0${unit}` : number(units));
+/** What a thousand of each unit are called. Scales and clerks count in these. @type {Record<string, string>} */
+export const LARGE_UNITS = { g: "kg", ml: "L", mm: "m" };
+
+/** Return a number of units, with the product's unit if it has one: 350 g, 1.5 m. @param {number} units @param {string | null} [unit] */
+export function quantity(units, unit) {
+  const large = unit && Math.abs(units) >= 1000 && LARGE_UNITS[unit];
+  return unit ? `${number(large ? units / 1000 : units)}\u00a0${large || unit}` : number(units);
+}
 
 let locationOfPage = currentLocation;
 

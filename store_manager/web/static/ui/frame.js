@@ -4,6 +4,7 @@ import { Entrance } from "../session/entrance.js";
 import { Who } from "../session/who.js";
 import { abandonCalls, hooks, ROOT } from "./api.js";
 import { confirm, Questions } from "./dialog.js";
+import { returnToChosenLanguage } from "./language.js";
 import { Empty, Messages } from "./notice.js";
 import { PAGES } from "./pages.js";
 import { Fragment, h, render } from "./preact.js";
@@ -21,6 +22,9 @@ const t = texts("ui");
  * @param {string} page @param {ComponentType} App @param {PageBar} [PageBar] The page's own bar.
  */
 export async function start(page, App, PageBar = Bar) {
+  if (returnToChosenLanguage()) {
+    return;
+  }
   addEventListener("hashchange", abandonCalls);
   hooks.bookAgain = () =>
     confirm({
