@@ -263,5 +263,7 @@ def test_a_delivery_with_a_cost_and_a_count_go_to_the_chosen_location(page, site
     page.see("Scan the first product")
     scan(page, tea)
     page.click("Book the counts")
+    page.see("1 count differs from the stock")
+    page.click("Book the counts")
     page.see("1 count was booked.")
     assert [held(site, tea), held(site, tea, "north")] == [(10, "10.00"), (1, "2.50")]

@@ -88,6 +88,14 @@ def test_errand_49_a_stocktake_keeps_what_is_sold_between_counting_and_booking(p
     items = [{"product_id": product["product_id"], "quantity": 2}]
     site.post("/sales", {"items": items, "payments": [{"method": "CARD"}]})
     page.click("Book the counts")
+    page.see("1 count differs from the stock")
+    assert f"{product['name']} 60 -2 58" in page.dialog()
+    page.check("stocktake-differences")
+    page.click("Back to the list")
+    assert on_hand(site, product) == 60
+    page.click("Book the counts")
+    page.see("1 count differs from the stock")
+    page.click("Book the counts")
     page.see("1 count was booked.")
     assert page.row(product["name"]).endswith("60 -2 58")
     assert on_hand(site, product) == 58

@@ -2,12 +2,13 @@
 
 from __future__ import annotations
 
+from functools import partial
 from typing import TYPE_CHECKING
 
 from flask import render_template
 
 from store_manager import money
-from store_manager.controllers.money.receipts import FRENCH_NUMBERS
+from store_manager.controllers.money.receipts import FRENCH_NUMBERS, write_quantity
 from store_manager.http.html import read_texts
 from store_manager.models.consignments import DISPATCH
 from store_manager.services.catalogue import suppliers
@@ -44,4 +45,5 @@ def render(order: Consignment, language: str, timezone: tzinfo) -> str:
         language=language,
         texts=TEXTS[language],
         money=write_amount,
+        quantity=partial(write_quantity, language=language),
     )

@@ -1,9 +1,20 @@
-// How prices by weight, volume or length are written.
+// How weights, volumes and lengths are typed, and how their prices are written.
 
-import { money, number } from "../ui/formats.js";
+import { decimalInput, LARGE_UNITS, money, number, parseDecimal, parseWhole } from "../ui/formats.js";
 
-/** What a thousand of each unit are called. Scales and clerks count in these. @type {Record<string, string>} */
-export const LARGE_UNITS = { g: "kg", ml: "L", mm: "m" };
+/** @typedef {{ unit?: string | null }} Measured */
+
+export { LARGE_UNITS };
+
+/** Return units as the content of a field. @param {number | null | undefined} units @param {Measured} product */
+export const unitsInput = (units, product) => decimalInput(units && product.unit ? units / 1000 : units);
+
+/** Read a typed quantity as the API's units, or return null. @param {string | number} text @param {Measured} product */
+export function parseUnits(text, product) {
+  const typed = String(text);
+  const units = parseWhole(product.unit ? (parseDecimal(typed, 3)?.replace(".", "") ?? "") : typed);
+  return units === null || units < 0 ? null : units;
+}
 
 /** @param {string} price @param {string} [unit] @param {number} [pricePer] @param {string} [currency] */
 export function priceText(price, unit, pricePer = 1, currency = undefined) {

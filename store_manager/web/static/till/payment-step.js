@@ -1,16 +1,19 @@
-// The payment step: cash with change, a bank card, gift cards and store credit, alone or together.
+// The payment step: cash with change, a bank card, gift cards, store credit and points, alone or together.
 
 import { min, sum, toDecimal, toUnits } from "../shared/amounts.js";
 import { beep } from "../shared/beep.js";
 import { likeliest } from "../shared/keystrokes.js";
+import { methodName } from "../shared/orders/labels.js";
 import { call } from "../ui/api.js";
 import { confirm } from "../ui/dialog.js";
 import { explain, Mistake } from "../ui/errors.js";
 import { money, parseMoney } from "../ui/formats.js";
 import { Keypad } from "../ui/keypad.js";
+import { useLoad } from "../ui/loading.js";
 import { Notice } from "../ui/notice.js";
 import { h, useEffect, useLayoutEffect, useRef, useState } from "../ui/preact.js";
 import { texts } from "../ui/texts.js";
+import { describeBalances } from "./balances.js";
 import { roundCash } from "./basket/pricing.js";
 import { applyTenders, MAX_TENDERS, paymentOf, roundSums } from "./basket/tenders.js";
 import { iconButton } from "./icons.js";
@@ -26,7 +29,8 @@ import { takeText } from "./scan/scan-field.js";
  * @typedef {object} Props
  * @property {import("./till.js").Till} till
  * @property {string} total What is due.
- * @property {string | null} [creditOwner] The customer whose store credit may pay.
+ * @property {string | null} [creditOwner] The customer whose store credit and points may pay.
+ * @property {{amount: string}[]} [cardsSold] The gift cards in the total, for which points can't pay.
  * @property {boolean} [allowsPart] Whether the step can end with a deposit.
  * @property {boolean} [isBlocked] Whether the total may still change.
  * @property {Tender[]} [tenders] What was put down before the step was left.
@@ -36,14 +40,15 @@ import { takeText } from "./scan/scan-field.js";
  */
 
 const t = texts("counter");
+const own = texts("payment");
 
 /** Name each tender with its amount. @param {Tender[]} tenders @param {number} places */
 export const listTenders = (tenders, places) =>
-  tenders.map((one) => `${t(one.method)} ${money(toDecimal(one.offered, places))}`).join(", ");
+  tenders.map((one) => `${methodName(one.method)} ${money(toDecimal(one.offered, places))}`).join(", ");
 
 /** Ask before money that was taken is given back. A gift card has paid nothing yet. @param {Tender[]} tenders @param {number} places */
 export async function confirmGivingBack(tenders, places) {
-  const taken = tenders.filter((one) => !one.source);
+  const taken = tenders.filter((one) => one.method === "CASH" || one.method === "CARD");
   return (
     taken.length === 0 ||
     confirm({
@@ -56,7 +61,17 @@ export async function confirmGivingBack(tenders, places) {
 }
 
 /** @param {Props} props */
-export function PaymentStep({ till, total, creditOwner, allowsPart, isBlocked, onPay, onCancel, ...kept }) {
+export function PaymentStep({
+  till,
+  total,
+  creditOwner,
+  cardsSold = [],
+  allowsPart,
+  isBlocked,
+  onPay,
+  onCancel,
+  ...kept
+}) {
   const { places } = till;
   const [tenders, showTenders] = useState(kept.tenders ?? []);
   const [text, setText] = useState("");
@@ -66,6 +81,18 @@ export function PaymentStep({ till, total, creditOwner, allowsPart, isBlocked, o
   const step = toUnits(till.shop.cash_step ?? "0", places);
   const { paid, due } = applyTenders(toUnits(total, places), tenders, step);
   const format = (/** @type {bigint} */ units) => money(toDecimal(units, places));
+  const mayUsePoints = till.isOnline && till.may("get_points");
+  const points = useLoad(
+    async () =>
+      creditOwner && mayUsePoints ? call("GET", "/users/{user_id}/points", { path: { user_id: creditOwner } }) : null,
+    [creditOwner, mayUsePoints],
+  ).data;
+  /** @param {(one: Paid) => boolean} isMeant */
+  const paidBy = (isMeant) => sum(paid.filter(isMeant).map((one) => one.amount));
+  const pointsSpent = paidBy((one) => one.method === "STORE_POINTS");
+  const pointsLeft = creditOwner && mayUsePoints && points ? toUnits(points.value, places) - pointsSpent : 0n;
+  const goodsLeft = toUnits(total, places) - sum(cardsSold.map((card) => toUnits(card.amount, places))) - pointsSpent;
+  const usablePoints = min(pointsLeft, min(goodsLeft, due));
   useLayoutEffect(() => focusField(document.getElementById("tendered")), []);
   useEffect(() => {
     if (state.failure) {
@@ -110,9 +137,15 @@ export function PaymentStep({ till, total, creditOwner, allowsPart, isBlocked, o
     return onPay(
       result.paid.map((one) => paymentOf(one, places)),
       toDecimal(result.change, places),
-      result.paid,
+      result.paid.map(withLeft),
     );
   }
+
+  /** A total that has fallen takes less from a balance than was offered. @param {Paid} one */
+  const withLeft = (one) =>
+    one.left === undefined
+      ? one
+      : { ...one, left: toDecimal(toUnits(one.left, places) + one.offered - one.amount, places) };
 
   /** The tender that clears the debt is not kept if the sale is refused: the clerk takes it again. @param {Tender} tender */
   async function put(tender) {
@@ -151,18 +184,25 @@ export function PaymentStep({ till, total, creditOwner, allowsPart, isBlocked, o
     return put({ method: "CARD", offered });
   }
 
+  async function payPoints() {
+    const offered = typedAmount() ?? usablePoints;
+    if (offered > usablePoints) {
+      throw new Mistake(own("points_at_most", { amount: format(usablePoints) }));
+    }
+    return put({ method: "STORE_POINTS", offered, left: toDecimal(pointsLeft - offered, places) });
+  }
+
   /** @param {"GIFT_CARD" | "STORE_CREDIT"} method @param {{code: string} | {user_id: string} | {order_id: string}} body */
   async function payFromBalance(method, body, typed = text) {
     const card = await call("POST", "/gift-cards/lookup", { body });
-    const used = sum(paid.filter((one) => one.cardId === card.card_id).map((one) => one.amount));
-    const balance = toUnits(card.balance ?? "0", places) - used;
+    const balance = toUnits(card.balance ?? "0", places) - paidBy((one) => one.cardId === card.card_id);
     const wanted = typedAmount(typed);
     if (balance <= 0n || balance < (wanted ?? 0n)) {
       throw new Mistake(t("balance_is", { balance: format(balance) }));
     }
     const offered = min(wanted ?? balance, due);
     const source = await usableCodeOf(card, Object.values(body)[0]);
-    return put({ method, offered, cardId: card.card_id, source });
+    return put({ method, offered, cardId: card.card_id, source, left: toDecimal(balance - offered, places) });
   }
 
   /** @param {string} code A gift card's code, or the number of a return's receipt for its store credit. */
@@ -225,11 +265,11 @@ export function PaymentStep({ till, total, creditOwner, allowsPart, isBlocked, o
           h(
             "li",
             null,
-            h("span", null, t(one.method)),
+            h("span", null, methodName(one.method), h("span", { class: "soft small" }, describeBalances([one]))),
             h("span", { class: "number" }, format(one.offered)),
             iconButton(
               "close",
-              t("remove", { name: t(one.method) }),
+              t("remove", { name: methodName(one.method) }),
               () => isOff || setTenders(tenders.filter((other) => other !== one)),
             ),
           ),
@@ -282,6 +322,8 @@ export function PaymentStep({ till, total, creditOwner, allowsPart, isBlocked, o
               run(() => payFromBalance("STORE_CREDIT", { user_id: creditOwner })),
             ),
         ),
+      usablePoints > 0n &&
+        button("pay-points", own("pay_with_points", { amount: format(usablePoints) }), () => run(payPoints)),
       allowsPart && paid.length > 0 && button("pay-part", t("take_deposit"), () => run(async () => finish(tenders))),
     ],
     h(

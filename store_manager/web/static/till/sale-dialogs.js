@@ -1,16 +1,16 @@
 // The dialogs of a sale: customer and pick-up, discount, and gift cards.
 
-import { sum, toDecimal } from "../shared/amounts.js";
+import { sum, toDecimal, toUnits } from "../shared/amounts.js";
 import { CustomerForm } from "../shared/customer-form.js";
 import { likeliest } from "../shared/keystrokes.js";
 import { call } from "../ui/api.js";
 import { Dialog } from "../ui/dialog.js";
 import { Mistake } from "../ui/errors.js";
 import { Field, Form, SearchField, useForm } from "../ui/form.js";
-import { decimalInput, fromShopClock, money, shopClock, timezoneOf } from "../ui/formats.js";
+import { decimalInput, fromShopClock, money, number, shopClock, timezoneOf } from "../ui/formats.js";
 import { loaded, useDebounced, useLoad } from "../ui/loading.js";
 import { isChain, locationName } from "../ui/locations.js";
-import { Action } from "../ui/notice.js";
+import { Action, Notice } from "../ui/notice.js";
 import { h, useState } from "../ui/preact.js";
 import { texts } from "../ui/texts.js";
 import { priceBasket, setDiscount } from "./basket/basket.js";
@@ -23,8 +23,10 @@ import { now } from "./offline/connection.js";
 /** @typedef {{till: import("./till.js").Till, onClose: () => void}} Props */
 
 const t = texts("counter");
+const own = texts("payment");
 
 const MAX_CARDS = 20;
+const USUAL_REASONS = ["damaged", "regular", "price_match"];
 
 /** Return the field of a customer that a search text belongs in. @param {string} text */
 const fieldOf = (text) => (text.includes("@") ? "email" : /^[\d\s()+.-]+$/.test(text) ? "phone" : "name");
@@ -140,10 +142,34 @@ export function DiscountDialog({ till, line, onClose }) {
     cart.set(setDiscount(cart.basket, line?.id, Number(value) ? { [kind]: value, reason } : null));
     onClose();
   }
+  const most = toDecimal(sum(left), till.places);
+  const [refusal, setRefusal] = useState("");
+  /** It becomes the same discount as a typed one, and needs the same approval. @param {import("../ui/api.js").Schema<"Shop">["saved_discounts"][number]} saved */
+  function savedButton({ name, percent, amount }) {
+    const onClick = () =>
+      amount && toUnits(amount, till.places) > sum(left)
+        ? setRefusal(own("above_goods", { name, amount: money(most) }))
+        : onSubmit({ kind: amount ? "amount" : "percent", value: String(amount ?? percent), reason: name });
+    return h(
+      "button",
+      { type: "button", class: "quiet", "aria-pressed": present?.reason === name, onClick },
+      name,
+      " ",
+      h("strong", null, amount ? money(amount) : `${number(percent ?? 0, 4)}\u00a0%`),
+    );
+  }
+  const saved = till.shop.saved_discounts ?? [];
   const kinds = ["percent", "amount"].map((kind) => [kind, t(`by_${kind}`)]);
   return h(
     Dialog,
     { title: line ? t("discount_on", { name: nameOf(line.product) }) : t("discount_on_all"), onClose },
+    saved.length > 0 &&
+      h(
+        "div",
+        { class: "saved-discounts", role: "group", "aria-label": own("saved_discounts") },
+        saved.map(savedButton),
+        refusal && h(Notice, { kind: "bad" }, refusal),
+      ),
     h(
       Form,
       { form, submit: t("apply"), onSubmit, onCancel: onClose, keypad: "decimal" },
@@ -162,9 +188,15 @@ export function DiscountDialog({ till, line, onClose }) {
             label: t("amount_off"),
             required: true,
             kind: "money",
-            max: toDecimal(sum(left), till.places),
+            max: most,
           }),
-      h(Field, { name: "reason", label: t("reason"), required: true, maxLength: 100 }),
+      h(Field, {
+        name: "reason",
+        label: t("reason"),
+        required: true,
+        maxLength: 100,
+        suggestions: USUAL_REASONS.map((name) => own(`reason_${name}`)),
+      }),
     ),
   );
 }

@@ -1,10 +1,11 @@
 // The view of the stock: what is low, or one product with its last movements and a form to receive, count or write off.
 
 import { pricedAt } from "../shared/at-location.js";
+import { LARGE_UNITS, parseUnits } from "../shared/measures.js";
 import { call, callOnce, Refused } from "../ui/api.js";
 import { confirm } from "../ui/dialog.js";
 import { explain, Mistake } from "../ui/errors.js";
-import { dateTime, money, parseWhole, quantity } from "../ui/formats.js";
+import { dateTime, money, quantity } from "../ui/formats.js";
 import { Keypad } from "../ui/keypad.js";
 import { loaded, useLoad } from "../ui/loading.js";
 import { Notice } from "../ui/notice.js";
@@ -172,9 +173,9 @@ function Booking({ till, product, stock, reload }) {
 
   /** Tell whether it was booked. @param {string} typed */
   async function book(typed) {
-    const amount = parseWhole(typed);
+    const amount = parseUnits(typed, product);
     if (amount === null || amount < (kind === "recount" ? 0 : 1)) {
-      throw new Mistake(t("not_whole"));
+      throw new Mistake(t(unit ? "not_a_measure" : "not_whole"));
     }
     const title = t("really", { quantity: quantity(amount, unit), name });
     if (!unit && amount >= UNLIKELY_PIECES && !(await confirm({ title, action: t("book") }))) {
@@ -230,7 +231,7 @@ function Booking({ till, product, stock, reload }) {
     h(
       "div",
       { class: "field" },
-      h("label", { for: "amount" }, t(`amount_${kind}`), unit && ` (${unit})`),
+      h("label", { for: "amount" }, t(`amount_${kind}`), unit && ` (${LARGE_UNITS[unit]})`),
       h(NumberInput, {
         id: "amount",
         till,
@@ -238,7 +239,7 @@ function Booking({ till, product, stock, reload }) {
         onValue: (amount) => set({ amount }),
         onEnter: submit,
       }),
-      h(Keypad, { field: "amount", hasDecimals: false }),
+      h(Keypad, { field: "amount", hasDecimals: Boolean(unit) }),
     ),
     kind === "write_off" &&
       h(

@@ -4,7 +4,7 @@ import { h, useId, useLayoutEffect, useRef, useState } from "./preact.js";
 import { texts } from "./texts.js";
 
 /** @import { ComponentChildren } from "./preact.js" */
-/** @typedef {{ title: string, text?: string, action: string, cancel?: string, isDanger?: boolean }} Question */
+/** @typedef {{ title: string, text?: string, content?: ComponentChildren, action: string, cancel?: string, isDanger?: boolean }} Question */
 
 const t = texts("ui");
 
@@ -52,6 +52,7 @@ export function Questions() {
     Dialog,
     { title: question.title, onClose: () => close(false) },
     question.text && h("p", null, question.text),
+    question.content,
     h(
       "div",
       { class: "buttons" },

@@ -96,9 +96,10 @@ export function readField({ kind, required, places = 2, min = 0, max }, typed) {
  * @param {() => void} [props.onCancel]
  * @param {"decimal" | "whole"} [props.keypad] The keypad for its numbers, which replaces the device's keyboard.
  * @param {ComponentChildren} [props.summary] It stays with the buttons, which a dialog keeps on the screen.
+ * @param {string} [props.contents] What it would send. A failure disappears when this changes, or somebody types.
  * @param {ComponentChildren} [props.children]
  */
-export function Form({ form, submit, onSubmit, onCancel, keypad, summary, children }) {
+export function Form({ form, submit, onSubmit, onCancel, keypad, summary, contents, children }) {
   const ref = useRef(/** @type {HTMLFormElement | null} */ (null));
   const isRunning = useRef(false);
   const [state, setState] = useState({ isBusy: false, failure: "" });
@@ -110,6 +111,8 @@ export function Form({ form, submit, onSubmit, onCancel, keypad, summary, childr
     invalid?.focus();
     ref.current?.querySelector(".form-end > .notice.bad")?.scrollIntoView({ block: "center" });
   }, [state]);
+  // Steppers and scans change a form without an input event.
+  useLayoutEffect(() => void (isRunning.current || setEdited(true)), [contents]);
 
   /** @param {Event} event */
   async function send(event) {

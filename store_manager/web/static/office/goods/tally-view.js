@@ -37,8 +37,11 @@ export const isMeant = async (units, product) =>
     action: t("unlikely_action"),
   });
 
-/** `area` names the texts and the stored list, of which each location has its own. @param {{ area: "delivery" | "stocktake", send: Send, children?: ComponentChildren }} props */
-export function TallyView({ area, send, children }) {
+/**
+ * `area` names the texts and the stored list, of which each location has its own. `review` tells whether to book.
+ * @param {{ area: "delivery" | "stocktake", send: Send, review?: (lines: PlacedLine[]) => Promise<boolean>, children?: ComponentChildren }} props
+ */
+export function TallyView({ area, send, review, children }) {
   const own = texts(area);
   const isCount = area === "stocktake";
   const current = useLocation();
@@ -83,12 +86,15 @@ export function TallyView({ area, send, children }) {
         return;
       }
     }
+    const place = (/** @type {Line} */ line) => ({ ...line, location, cost: costOf(line) ?? undefined });
+    if (review && !pending && !(await review(lines.map(place)))) {
+      return;
+    }
     if (JSON.stringify(tally.draft.lines) !== JSON.stringify(lines)) {
       throw new Mistake(t("list_changed"));
     }
     setBooked([]);
     setBooking(true);
-    const place = (/** @type {Line} */ line) => ({ ...line, location, cost: costOf(line) ?? undefined });
     await tally
       .book(
         (sent, ...rest) => send(sent.map(place), ...rest),

@@ -18,7 +18,7 @@ import { parseUnits, unitsInput } from "./units.js";
 /** @typedef {(lines: Line[], reference: string, key: string) => Promise<Schema<"Batch">>} Send */
 /** @typedef {{ line: Line, result: Schema<"BatchLine">, batchId: string }} Booked */
 
-const MAX_BATCH_LINES = 100;
+export const MAX_BATCH_LINES = 100;
 
 export class Tally {
   /** @param {string} name @param {Pick<Storage, "getItem" | "setItem" | "removeItem">} storage */

@@ -1,14 +1,15 @@
 // The API counts grams, millilitres and millimetres. People read and type kilograms, litres and metres.
 
-import { decimalInput, money, parseDecimal, parseMoney, parseWhole, quantity } from "../../ui/formats.js";
+import { LARGE_UNITS, money, parseMoney, quantity } from "../../ui/formats.js";
 import { texts } from "../../ui/texts.js";
+
+export { parseUnits, unitsInput } from "../../shared/measures.js";
 
 /** @typedef {{ unit?: "g" | "ml" | "mm" | null, price_per?: number | null }} Measured */
 
 const t = texts("goods");
 
 export const COST_PLACES = 4;
-const LARGE_UNITS = { g: "kg", ml: "L", mm: "m" };
 
 /** Return the unit in which people type a product's quantities; empty for pieces. @param {Measured} product */
 export const unitOf = ({ unit }) => (unit ? LARGE_UNITS[unit] : "");
@@ -18,16 +19,6 @@ export const showUnits = (units, product) => quantity(product.unit ? units / 100
 
 /** @param {number} units @param {Measured} product */
 export const showChange = (units, product) => (units > 0 ? "+" : "") + showUnits(units, product);
-
-/** Return units as the content of a field. @param {number | null | undefined} units @param {Measured} product */
-export const unitsInput = (units, product) => decimalInput(units && product.unit ? units / 1000 : units);
-
-/** Read a typed quantity as the API's units, or return null. @param {string | number} text @param {Measured} product */
-export function parseUnits(text, product) {
-  const typed = String(text);
-  const units = parseWhole(product.unit ? (parseDecimal(typed, 3)?.replace(".", "") ?? "") : typed);
-  return units === null || units < 0 ? null : units;
-}
 
 /** Return the properties of a `Field` for a quantity. @param {string} label @param {Measured} product */
 export const unitsField = (label, product) =>

@@ -16,6 +16,7 @@ import { CategorySelect } from "../goods/category-select.js";
 import { focusPicker, Picker } from "../goods/picker.js";
 import { removeButton } from "../goods/tally-view.js";
 import { showPrice } from "../goods/units.js";
+import { OwnBarcodes } from "./own-barcodes.js";
 
 /** @import { Product } from "../goods/catalogue.js" */
 /** @typedef {{ product: Product, typed: string }} Line */
@@ -54,6 +55,12 @@ function Labels({ products }) {
         { product, typed: String((line ? (copiesOf(line) ?? 0) : 0) + 1) },
       ];
     });
+
+  /** @param {Product} product */
+  const replace = (product) =>
+    setLines((before) =>
+      before.map((one) => (one.product.product_id === product.product_id ? { ...one, product } : one)),
+    );
 
   /** @param {string} chosen */
   function choosePaper(chosen) {
@@ -135,6 +142,7 @@ function Labels({ products }) {
         ? h(Empty, { title: t("empty") })
         : [
             list,
+            h(OwnBarcodes, { products: lines.map((line) => line.product), onChanged: replace }),
             h("div", { class: "toolbar" }, paperField, h(Action, { run: print }, t("print", { count }))),
             h("p", { class: "soft small" }, t("print_hint")),
           ],
@@ -164,11 +172,13 @@ function sheets(lines, paper, location) {
 /** @param {Product} product */
 function label(product) {
   const price = !product.open_price && showPrice(salePriceOf(product) ?? product.price, product);
+  // A page reuses a picture of the same address and mode. Another mode loads it again once the product has a barcode.
+  const crossOrigin = product.barcode ? "anonymous" : undefined;
   return h(
     "div",
     { class: "label" },
     h("span", { class: "label-name" }, nameOf(product)),
-    h("img", { src: url(`/products/${product.product_id}/barcode.svg`), alt: "" }),
+    h("img", { crossOrigin, src: url(`/products/${product.product_id}/barcode.svg`), alt: "" }),
     h("div", { class: "label-foot" }, h("span", null, product.barcode ?? product.sku), h("strong", null, price)),
   );
 }

@@ -1,25 +1,91 @@
 // Counts goods while the shop sells. Each count has its time, and the store adds the movements since then.
 
 import { call } from "../../ui/api.js";
+import { confirm } from "../../ui/dialog.js";
 import { h } from "../../ui/preact.js";
-import { BATCH_TIMEOUT_MS } from "../goods/batches.js";
+import { table } from "../../ui/table.js";
+import { texts } from "../../ui/texts.js";
+import { BATCH_TIMEOUT_MS, explainProblem } from "../goods/batches.js";
+import { nameOf } from "../goods/catalogue.js";
+import { MAX_BATCH_LINES } from "../goods/tally.js";
 import { TallyView } from "../goods/tally-view.js";
-import { parseUnits } from "../goods/units.js";
+import { parseUnits, showChange, showUnits } from "../goods/units.js";
 
-/** @type {import("../goods/tally-view.js").Send} */
+/** @import { PlacedLine, Send } from "../goods/tally-view.js" */
+
+const t = texts("stocktake");
+const goods = texts("goods");
+
+/** @param {PlacedLine} line */
+const countOf = ({ product, typed, at, location }) => ({
+  product_id: product.product_id,
+  quantity: Number(parseUnits(typed, product)),
+  location,
+  counted_at: at,
+});
+
+/** @type {Send} */
 const send = (lines, reference, key) =>
   call("POST", "/batches/counts", {
     key,
     timeoutMs: BATCH_TIMEOUT_MS,
-    body: {
-      reference: reference.trim() || undefined,
-      lines: lines.map(({ product, typed, at, location }) => ({
-        product_id: product.product_id,
-        quantity: Number(parseUnits(typed, product)),
-        location,
-        counted_at: at,
-      })),
-    },
+    body: { reference: reference.trim() || undefined, lines: lines.map(countOf) },
   });
 
-export const View = () => h(TallyView, { area: "stocktake", send });
+/** Return the lines that would change a stock, or be refused. @param {PlacedLine[]} lines */
+async function findDifferences(lines) {
+  const results = [];
+  for (let start = 0; start < lines.length; start += MAX_BATCH_LINES) {
+    const body = { lines: lines.slice(start, start + MAX_BATCH_LINES).map(countOf) };
+    const options = { query: { preview: true }, timeoutMs: BATCH_TIMEOUT_MS, body };
+    results.push(...(await call("POST", "/batches/counts", options)).lines);
+  }
+  return results
+    .map(({ from, to, problem }, index) => ({
+      product: lines[index].product,
+      before: Number(from?.quantity ?? 0),
+      after: Number(to?.quantity ?? 0),
+      problem,
+    }))
+    .filter(({ before, after, problem }) => problem || before !== after);
+}
+
+/** Show what the counts would change, and tell whether to book them. @param {PlacedLine[]} lines */
+async function review(lines) {
+  const rows = await findDifferences(lines);
+  const matching = lines.length - rows.length;
+  const differences = table({
+    label: t("differences"),
+    rows,
+    columns: [
+      {
+        title: goods("product"),
+        cell: ({ product, problem }) => [
+          nameOf(product),
+          problem && h("span", { class: "failure" }, explainProblem(problem)),
+        ],
+      },
+      { title: t("in_stock"), isNumber: true, cell: (row) => !row.problem && showUnits(row.before, row.product) },
+      {
+        title: goods("difference"),
+        isNumber: true,
+        cell: (row) => !row.problem && h("strong", null, showChange(row.after - row.before, row.product)),
+      },
+      {
+        title: t("afterwards"),
+        isNumber: true,
+        isWide: true,
+        cell: (row) => !row.problem && showUnits(row.after, row.product),
+      },
+    ],
+  });
+  return confirm({
+    title: rows.length > 0 ? t("differing", { count: rows.length }) : t("no_difference"),
+    text: matching > 0 ? t("matching", { count: matching }) : undefined,
+    content: rows.length > 0 && differences,
+    cancel: t("count_again"),
+    action: t("book"),
+  });
+}
+
+export const View = () => h(TallyView, { area: "stocktake", send, review });

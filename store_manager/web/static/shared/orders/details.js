@@ -83,6 +83,7 @@ function drawTotals(order) {
     row(order.prices_include_tax ? t("included", { tax: taxName(tax) }) : taxName(tax), tax.amount),
   );
   return figures([
+    ...(order.promotions ?? []).filter((one) => Number(one.amount)).map((one) => row(one.name, `-${one.amount}`)),
     ...order.discounts.map(({ reason, applied }) => row(t("discount", { reason }), `-${applied}`)),
     ...taxes,
     order.tax_exemption !== null && [t("exemption"), order.tax_exemption],

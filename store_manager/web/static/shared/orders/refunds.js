@@ -8,6 +8,8 @@ import { min, sum, toUnits } from "../amounts.js";
 /** @typedef {Schema<"OrderLine">} Line */
 /** @typedef {{ line: Line, quantity: number }} Units */
 
+const POINTS = "STORE_POINTS";
+
 /** A sold gift card has a product id of zeros. It is paid out by its balance, never returned. @param {Line} line */
 export const isGiftCard = (line) => /^[0-]+$/.test(line.product_id);
 
@@ -79,22 +81,26 @@ export const correctedEntries = ({ entries }) =>
       return { ...entry, method: (correction ?? entry).method };
     });
 
-/** Return the money that each payment can still give back, newest first. @param {Order} order @param {number} places */
+/** Return the money that each payment can still give back: points, then the newest first. @param {Order} order @param {number} places */
 function moneyLeft(order, places) {
   const differs = differsFromTotal(order);
   /** @param {Schema<"OrderEntry">} entry */
   const moneyOf = ({ amount, rounding }) => toUnits(amount, places) + (differs ? toUnits(rounding, places) : 0n);
   const payments = correctedEntries(order).filter((entry) => entry.kind === "PAYMENT");
-  return payments.reverse().map((payment) => {
+  const inPoints = (/** @type {(typeof payments)[number]} */ one) => Number(one.changes_card && one.method === POINTS);
+  payments.reverse().sort((one, other) => inPoints(other) - inPoints(one));
+  return payments.map((payment) => {
     const refunds = order.entries.filter((one) => one.kind === "REFUND" && one.payment === payment.number);
-    const claimsCard = /^(unverified)?(giftcard|storecredit)$/i.test(payment.method?.replace(/[\W_]/g, "") ?? "");
+    const claimsCard = /^(unverified)?(giftcard|storecredit|storepoints)$/i.test(
+      payment.method?.replace(/[\W_]/g, "") ?? "",
+    );
     const isUncovered = differs && claimsCard && !payment.changes_card;
     return { method: payment.method, money: isUncovered ? 0n : moneyOf(payment) - sum(refunds.map(moneyOf)) };
   });
 }
 
 /**
- * Return how much of a refund goes back by each method. It goes to the payments, newest first.
+ * Return how much of a refund goes back by each method. It goes to the payments, points and newest first.
  * @param {Order} order @param {bigint} refund @param {number} places
  * @param {bigint} [credit] What an exchange takes from the payments before the refund.
  */
@@ -112,4 +118,11 @@ export function splitByMethod(order, refund, places, credit = 0n) {
     }
   }
   return parts;
+}
+
+/** Move the parts of a refund to one method. Points never leave as money. @param {Map<string | null, bigint>} parts @param {bigint} refund @param {string} method */
+export function redirect(parts, refund, method) {
+  const inPoints = parts.get(POINTS) ?? 0n;
+  const redirected = new Map([[POINTS, inPoints]]).set(method, refund - inPoints);
+  return new Map([...redirected].filter(([, part]) => part > 0n));
 }

@@ -20,17 +20,20 @@ import { Action, Notice } from "../../ui/notice.js";
 import { h, useEffect, useState } from "../../ui/preact.js";
 import { go, href } from "../../ui/routes.js";
 import { texts } from "../../ui/texts.js";
+import { describeBalances } from "../balances.js";
 import { CartLines, useCart } from "../basket/cart-lines.js";
+import { Rewards } from "../basket/rewards.js";
 import { nameOf } from "../catalogue.js";
 import { useScanField } from "../scan/scan-field.js";
 import { drawOutcome, moneyToGive, outcomeOf } from "./outcome.js";
 import { OrderPayment } from "./payment.js";
 import { describeRefund, refundMethodField, refundNotice, summaryOf } from "./steps.js";
-import { chosenUnits, namedLine, unitFields } from "./units.js";
+import { chosenUnits, contentsOf, namedLine, UnitFields } from "./units.js";
 
 /** @import { Values } from "../../ui/form.js" */
+/** @import { ComponentChildren } from "../../ui/preact.js" */
 /** @import { Cart } from "../basket/cart.js" */
-/** @import { Payment } from "../basket/tenders.js" */
+/** @import { Paid, Payment } from "../basket/tenders.js" */
 /** @import { Till } from "../till.js" */
 /** @import { Outcome } from "./outcome.js" */
 /** @import { Order } from "../../shared/orders/refunds.js" */
@@ -89,6 +92,17 @@ const nameGoods = (cart) =>
 const drawCart = (till, cart, hint) =>
   cart.isEmpty && cart.scans.entries.length === 0 ? h("p", { class: "soft" }, t(hint)) : h(CartLines, { till, cart });
 
+/** Return a text that changes with the goods of a cart. @param {Cart} cart */
+const contentsOfCart = (cart) => [...nameGoods(cart), cart.scans.entries.length].join();
+
+/** Draw the tiles first, so that nothing that grows can move them. @param {Till} till @param {Cart} cart @param {ComponentChildren} form */
+const withTiles = (till, cart, form) =>
+  h(
+    "div",
+    { class: "goods-step" },
+    h("div", { class: "card order-step" }, form),
+  );
+
 /** @param {{ till: Till, order: Order, onEnd: (outcome: Outcome | null) => Promise<void> }} props */
 export function Exchange({ till, order, onEnd }) {
   const cart = useCart(till);
@@ -118,8 +132,8 @@ export function Exchange({ till, order, onEnd }) {
     return isChanged;
   }
 
-  /** @param {Payment[]} payments */
-  async function exchange(payments) {
+  /** @param {Payment[]} payments @param {Paid[]} [paid] */
+  async function exchange(payments, paid = []) {
     const { items, expected_total } = cart.request();
     const { restock, method } = form.values;
     const returned = chosen.map((units) => ({ ...namedLine(units), restock }));
@@ -149,7 +163,11 @@ export function Exchange({ till, order, onEnd }) {
         const entries = after.entries.slice(order.entries.length);
         await onEnd({
           kind: "good",
-          sentences: [t("exchanged", { number: sale.number }), ...moneyToGive([...entries, ...sale.entries])],
+          sentences: [
+            t("exchanged", { number: sale.number }),
+            ...moneyToGive([...entries, ...sale.entries]),
+            ...describeBalances(paid),
+          ],
           receipts: [
             { label: t("print_receipt"), orderId: sale.order_id },
             ...entries
@@ -181,30 +199,41 @@ export function Exchange({ till, order, onEnd }) {
       till,
       total: decimalOf(due),
       isBlocked: cart.isBusy,
-      onPay: exchange,
+      onPay: (/** @type {Payment[]} */ payments, /** @type {string} */ _change, /** @type {Paid[]} */ paid) =>
+        exchange(payments, paid),
       onCancel: () => cart.setPaying(false),
     };
     return h("div", { class: "card order-step" }, h(OrderPayment, { ...step, order }));
   }
-  return h(
-    "div",
-    { class: "card order-step" },
+  const summary =
+    due > 0n
+      ? h(Notice, null, h("strong", null, t("to_pay", { amount: moneyOf(due) })))
+      : refundNotice(order, -due, form.values.method, credit + due);
+  const contents = `${contentsOf(chosen)} ${contentsOfCart(cart)}`;
+  return withTiles(
+    till,
+    cart,
     h(
       Form,
-      { form, submit: t(due > 0n ? "to_payment" : "exchange_now"), onSubmit, onCancel: () => onEnd(null) },
+      {
+        form,
+        submit: t(due > 0n ? "to_payment" : "exchange_now"),
+        onSubmit,
+        onCancel: () => onEnd(null),
+        summary,
+        contents,
+      },
       h("h3", null, t("comes_back")),
-      unitFields(order, form, unitsToReturn),
+      h(UnitFields, { order, form, available: unitsToReturn }),
       h(Field, { name: "restock", label: t("restock"), kind: "checkbox" }),
       h("h3", null, t("goes_out")),
       drawCart(till, cart, "scan_new"),
+      h(Rewards, { till, cart }),
       figures([
         [nameTotal(cart, "new_value"), money(cart.total)],
         [t("returned_value"), moneyOf(-credit)],
       ]),
       due < 0n && refundMethodField(),
-      due > 0n
-        ? h(Notice, null, h("strong", null, t("to_pay", { amount: moneyOf(due) })))
-        : refundNotice(order, -due, form.values.method, credit + due),
     ),
   );
 }
@@ -251,15 +280,21 @@ export function UnlistedReturn({ till }) {
     question ??
       (outcome && cart.isEmpty && cart.scans.entries.length === 0
         ? drawOutcome(outcome)
-        : h(
-            "div",
-            { class: "card order-step" },
+        : withTiles(
+            till,
+            cart,
             h(
               Form,
-              { form, submit: t("return_now"), onSubmit, onCancel: () => go("orders") },
+              {
+                form,
+                submit: t("return_now"),
+                onSubmit,
+                onCancel: () => go("orders"),
+                summary: figures([[nameTotal(cart, "to_refund"), money(cart.total), true]]),
+                contents: contentsOfCart(cart),
+              },
               h("p", { class: "soft" }, t("unlisted_text")),
               drawCart(till, cart, "scan_returned"),
-              figures([[nameTotal(cart, "to_refund"), money(cart.total), true]]),
               h(Field, { name: "restock", label: t("restock"), kind: "checkbox" }),
               h(Field, {
                 name: "method",

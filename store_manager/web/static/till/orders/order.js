@@ -14,6 +14,7 @@ import { h, useState } from "../../ui/preact.js";
 import { go, href } from "../../ui/routes.js";
 import { may } from "../../ui/session.js";
 import { texts } from "../../ui/texts.js";
+import { describeBalances } from "../balances.js";
 import { focusField } from "../input-guards.js";
 import { useScanField } from "../scan/scan-field.js";
 import { OrderCards } from "./cards.js";
@@ -22,7 +23,7 @@ import { drawOutcome, outcomeOf } from "./outcome.js";
 import { OrderPayment } from "./payment.js";
 import { Cancellation, Correction, correctableEntries, HandOver, Notes, Refund, Return, targetOf } from "./steps.js";
 
-/** @import { Payment } from "../basket/tenders.js" */
+/** @import { Paid, Payment } from "../basket/tenders.js" */
 /** @import { Till } from "../till.js" */
 /** @import { Outcome } from "./outcome.js" */
 /** @import { Order } from "../../shared/orders/refunds.js" */
@@ -91,8 +92,8 @@ export function OrderPage({ till, id }) {
     }
   }
 
-  /** Book the payments in turn, each on the version that the one before has left. @param {Order} order @param {Payment[]} payments */
-  async function pay(order, payments) {
+  /** Book the payments in turn, each on the version that the one before has left. @param {Order} order @param {Payment[]} payments @param {Paid[]} paid */
+  async function pay(order, payments, paid) {
     let latest = order;
     try {
       for (const payment of payments.length ? payments : [{}]) {
@@ -108,7 +109,8 @@ export function OrderPage({ till, id }) {
       return end({ kind: "bad", sentences: [`${t("paid_partly")} ${explain(error)}`] });
     }
     const sentence = latest.status === "PAID" ? t("paid") : t("deposit_paid", { due: money(latest.due) });
-    await end(outcomeOf(sentence, latest, order.entries.length));
+    const outcome = outcomeOf(sentence, latest, order.entries.length);
+    await end({ ...outcome, sentences: [...outcome.sentences, ...describeBalances(paid)] });
   }
 
   /** @param {Order} order */
@@ -125,7 +127,7 @@ export function OrderPage({ till, id }) {
           total: order.due,
           creditOwner,
           allowsPart: true,
-          onPay: (payments) => pay(order, payments),
+          onPay: (payments, _change, paid) => pay(order, payments, paid),
           onCancel,
         }),
       );

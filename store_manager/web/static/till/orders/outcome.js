@@ -6,7 +6,7 @@ import { printReceipt } from "../../shared/orders/printing.js";
 import { money } from "../../ui/formats.js";
 import { Action, Notice } from "../../ui/notice.js";
 import { h } from "../../ui/preact.js";
-import { texts } from "../../ui/texts.js";
+import { hasText, texts } from "../../ui/texts.js";
 
 /** @import { Schema } from "../../ui/api.js" */
 /** @import { Order } from "../../shared/orders/refunds.js" */
@@ -27,7 +27,10 @@ export function moneyToGive(entries) {
   for (const entry of entries.filter((one) => one.kind === "REFUND" && one.reference !== "Exchange")) {
     const method = methodKey(entry.method);
     // Without a card, such a refund only reverses what an offline till accepted and never got.
-    if (collected(entry) && (entry.changes_card || !/^(UNVERIFIED_)?(GIFT_CARD|STORE_CREDIT)$/.test(method))) {
+    if (
+      collected(entry) &&
+      (entry.changes_card || !/^(UNVERIFIED_)?(GIFT_CARD|STORE_CREDIT|STORE_POINTS)$/.test(method))
+    ) {
       refunds.set(method, (refunds.get(method) ?? 0n) - collected(entry));
     }
   }
@@ -36,7 +39,7 @@ export function moneyToGive(entries) {
       .filter((one) => Number(one.change) > 0)
       .map((one) => t("give_change", { amount: money(one.change ?? 0) })),
     ...[...refunds].map(([method, units]) => {
-      const name = ["CASH", "GIFT_CARD", "STORE_CREDIT"].includes(method) ? `give_${method}` : "give_other";
+      const name = hasText("orders", `give_${method}`) ? `give_${method}` : "give_other";
       return t(name, { amount: moneyOf(units), method: methodName(method) });
     }),
   ];

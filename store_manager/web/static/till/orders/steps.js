@@ -13,6 +13,7 @@ import {
 } from "../../shared/orders/labels.js";
 import {
   correctedEntries,
+  redirect,
   refundable,
   refundFor,
   splitByMethod,
@@ -26,7 +27,7 @@ import { fromShopClock, money, parseMoney, shopClock, timezoneOf } from "../../u
 import { Notice } from "../../ui/notice.js";
 import { h } from "../../ui/preact.js";
 import { texts } from "../../ui/texts.js";
-import { chosenUnits, namedLine, typedUnits, unitFields } from "./units.js";
+import { chosenUnits, contentsOf, namedLine, typedUnits, UnitFields } from "./units.js";
 
 /** @import { Order, Units } from "../../shared/orders/refunds.js" */
 /** @import { Values } from "../../ui/form.js" */
@@ -58,7 +59,8 @@ export const refundMethodField = () =>
  * @param {Order} order @param {bigint} refund @param {string} method @param {bigint} [credit] As in `splitByMethod`.
  */
 export function describeRefund(order, refund, method, credit) {
-  const parts = method ? new Map([[method, refund]]) : splitByMethod(order, refund, places(), credit);
+  const asPaid = splitByMethod(order, refund, places(), credit);
+  const parts = method ? redirect(asPaid, refund, method) : asPaid;
   return refund > 0n
     ? [...parts].map(([way, part]) => t("to_pay_back", { amount: moneyOf(part), method: methodName(way) }))
     : [t("nothing_to_pay_back")];
@@ -86,9 +88,8 @@ export const summaryOf = (order, chosen, sentences) => [
 /** @param {StepProps} props */
 export function HandOver({ order, finish, onCancel }) {
   const form = useForm(typedUnits(order, unitsToHandOver));
-  /** @param {Values} values */
-  function onSubmit(values) {
-    const chosen = chosenUnits(order, values, unitsToHandOver);
+  const chosen = chosenUnits(order, form.values, unitsToHandOver);
+  function onSubmit() {
     if (chosen.length === 0) {
       throw new Mistake(t("no_units"));
     }
@@ -101,7 +102,11 @@ export function HandOver({ order, finish, onCancel }) {
     });
     return finish(request, t(isAll ? "handed_over" : "handed_over_partly"));
   }
-  return h(Form, { form, submit: t("hand_over_now"), onSubmit, onCancel }, unitFields(order, form, unitsToHandOver));
+  return h(
+    Form,
+    { form, submit: t("hand_over_now"), onSubmit, onCancel, contents: contentsOf(chosen) },
+    h(UnitFields, { order, form, available: unitsToHandOver }),
+  );
 }
 
 /** @param {StepProps} props */
@@ -121,12 +126,18 @@ export function Return({ order, till, location, finish, onCancel }) {
   }
   return h(
     Form,
-    { form, submit: t("return_now"), onSubmit, onCancel },
-    unitFields(order, form, unitsToReturn),
+    {
+      form,
+      submit: t("return_now"),
+      onSubmit,
+      onCancel,
+      contents: contentsOf(chosen),
+      summary: refundNotice(order, refund, form.values.method),
+    },
+    h(UnitFields, { order, form, available: unitsToReturn }),
     h(Field, { name: "restock", label: t("restock"), kind: "checkbox" }),
     refundMethodField(),
     h(Field, { name: "note", label: t("reason"), maxLength: 500 }),
-    refundNotice(order, refund, form.values.method),
   );
 }
 
@@ -142,14 +153,14 @@ export function Refund({ order, till, location, finish, onCancel }) {
     const summary = summaryOf(order, [], describeRefund(order, unitsOf(refund), method));
     return finish(callOnce("POST", "/orders/{order_id}/returns", { ...targetOf(order), body, summary }), t("refunded"));
   }
+  const notice = refundNotice(order, refund <= most ? refund : 0n, form.values.method);
   const limits = { min: decimalOf(1n), max: decimalOf(most), hint: t("at_most", { amount: moneyOf(most) }) };
   return h(
     Form,
-    { form, submit: t("refund_now"), onSubmit, onCancel, keypad: "decimal" },
+    { form, submit: t("refund_now"), onSubmit, onCancel, keypad: "decimal", summary: notice },
     h(Field, { name: "refund", label: t("amount"), kind: "money", required: true, ...limits }),
     refundMethodField(),
     h(Field, { name: "note", label: t("reason"), maxLength: 500 }),
-    refundNotice(order, refund <= most ? refund : 0n, form.values.method),
   );
 }
 
@@ -175,11 +186,16 @@ export function Cancellation({ order, till, finish, onCancel }) {
   // The focus starts on the text, so that a scanner's Enter cancels nothing.
   return h(
     Form,
-    { form, submit: t(isWhole ? "cancel_now" : "cancel_units"), onSubmit },
+    {
+      form,
+      submit: t(isWhole ? "cancel_now" : "cancel_units"),
+      onSubmit,
+      contents: contentsOf(chosen),
+      summary: refundNotice(order, refund, form.values.method),
+    },
     h("p", { tabIndex: -1, autofocus: true, class: "lead irreversible" }, t("cancel_warning")),
-    order.status === "PAID" && unitFields(order, form, unitsToHandOver),
+    order.status === "PAID" && h(UnitFields, { order, form, available: unitsToHandOver }),
     Number(order.paid) > 0 && refundMethodField(),
-    refundNotice(order, refund, form.values.method),
     h("div", { class: "buttons" }, h("button", { type: "button", class: "quiet", onClick: onCancel }, t("keep_order"))),
   );
 }

@@ -1,9 +1,12 @@
-// The fields in which people say how many units of each line are handed over, returned or cancelled.
+// The steppers with which people say how many units of each line are handed over, returned or cancelled.
 
+import { LARGE_UNITS, parseUnits, unitsInput } from "../../shared/measures.js";
 import { Field } from "../../ui/form.js";
-import { money, parseWhole, quantity } from "../../ui/formats.js";
-import { h } from "../../ui/preact.js";
+import { money, quantity } from "../../ui/formats.js";
+import { Keypad } from "../../ui/keypad.js";
+import { h, useState } from "../../ui/preact.js";
 import { texts } from "../../ui/texts.js";
+import { iconButton } from "../icons.js";
 
 /** @import { FormState, Values } from "../../ui/form.js" */
 /** @import { Line, Order, Units } from "../../shared/orders/refunds.js" */
@@ -14,19 +17,25 @@ const t = texts("orders");
 /** @param {Line} line */
 const nameOf = (line) => `units_${line.line}`;
 
+/** A wrong number counts as none; the form refuses it when it is sent. @param {Line} line @param {Values} values */
+const unitsOf = (line, values) => parseUnits(values[nameOf(line)] ?? "", line) ?? 0;
+
 /** Return the values of a form in which all available units are chosen. @param {Order} order @param {Available} available */
 export const typedUnits = (order, available) =>
-  Object.fromEntries(order.lines.map((line) => [nameOf(line), String(available(line))]));
+  Object.fromEntries(order.lines.map((line) => [nameOf(line), unitsInput(available(line), line)]));
 
 /**
- * Return the units that a form's values choose. A wrong number counts as none; the form refuses it when it is sent.
+ * Return the units that a form's values choose.
  * @param {Order} order @param {Values} values @param {Available} available
  * @returns {Units[]}
  */
 export const chosenUnits = (order, values, available) =>
   order.lines
-    .map((line) => ({ line, quantity: parseWhole(String(values[nameOf(line)] ?? "")) ?? 0 }))
+    .map((line) => ({ line, quantity: unitsOf(line, values) }))
     .filter(({ line, quantity }) => quantity > 0 && quantity <= available(line));
+
+/** Return a text that changes with the chosen units. @param {Units[]} chosen */
+export const contentsOf = (chosen) => chosen.map(({ line, quantity }) => `${line.line}:${quantity}`).join();
 
 /** Return units as an item of a request. A product may have lines at different prices. @param {Units} units */
 export const namedLine = ({ line, quantity }) => ({
@@ -36,26 +45,55 @@ export const namedLine = ({ line, quantity }) => ({
   unit: line.unit,
 });
 
-/** @param {Order} order @param {FormState} form @param {Available} available */
-export function unitFields(order, form, available) {
+/** A tap on a quantity opens the keypad below it. @param {{ order: Order, form: FormState, available: Available }} props */
+export function UnitFields({ order, form, available }) {
+  const [typing, setTyping] = useState({ name: "", field: "" });
   const lines = order.lines.filter((line) => available(line) > 0);
-  const fields = lines.map((line) => {
+
+  /** @param {Line} line @param {number} index */
+  function drawLine(line, index) {
+    const [name, most, units] = [nameOf(line), available(line), unitsOf(line, form.values)];
     const hasTwin = lines.some((other) => other !== line && other.product_id === line.product_id);
-    const hint = t(hasTwin ? "available_at" : "available", {
-      units: quantity(available(line), line.unit),
-      price: money(line.unit_price),
-    });
-    const onFocus = (/** @type {Event} */ event) => /** @type {HTMLInputElement} */ (event.target).select();
-    const label = line.unit ? `${line.name} (${line.unit})` : line.name;
-    const options = { name: nameOf(line), label, hint, max: available(line), placeholder: "0", onFocus };
-    return h(Field, { key: line.line, kind: "whole", ...options });
-  });
-  const isAll = lines.every((line) => form.values[nameOf(line)] === String(available(line)));
+    const field = {
+      name,
+      label: line.unit ? `${line.name} (${LARGE_UNITS[line.unit]})` : line.name,
+      hint: t(hasTwin ? "available_at" : "available", {
+        units: quantity(most, line.unit),
+        price: money(line.unit_price),
+      }),
+      max: line.unit ? most / 1000 : most,
+      placeholder: "0",
+      inputMode: "none",
+      autofocus: index === 0,
+      onFocus: (/** @type {{ currentTarget: HTMLInputElement }} */ event) => event.currentTarget.select(),
+      onClick(/** @type {{ currentTarget: HTMLInputElement }} */ { currentTarget }) {
+        currentTarget.select();
+        setTyping({ name, field: currentTarget.id });
+      },
+    };
+    // What was weighed mostly comes back whole.
+    const step = line.unit ? most : 1;
+    /** @param {"minus" | "plus"} sign @param {string} label @param {number} next */
+    const button = (sign, label, next) =>
+      iconButton(sign, t(label, { name: line.name }), () =>
+        form.set({ [name]: unitsInput(Math.max(0, Math.min(most, next)), line) }),
+      );
+    return h(
+      "div",
+      { key: name, class: units > 0 ? "unit-line chosen" : "unit-line" },
+      h(Field, { kind: line.unit ? "decimal" : "whole", places: 3, ...field }),
+      button("minus", line.unit ? "none_of" : "one_less", units - step),
+      button("plus", line.unit ? "all_of" : "one_more", units + step),
+      typing.name === name && h(Keypad, { field: typing.field, hasDecimals: Boolean(line.unit) }),
+    );
+  }
+
+  const isAll = lines.every((line) => unitsOf(line, form.values) === available(line));
   const toggle = () => form.set(typedUnits(order, isAll ? () => 0 : available));
   return h(
     "div",
     { class: "unit-fields" },
-    fields,
     h("button", { type: "button", class: "bare", onClick: toggle }, t(isAll ? "choose_none" : "choose_all")),
+    lines.map(drawLine),
   );
 }
