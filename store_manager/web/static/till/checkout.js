@@ -18,7 +18,6 @@ import { now } from "./offline/connection.js";
 import { DuplicateSale } from "./offline/outbox.js";
 import { numberOfSlip } from "./offline/slip-numbers.js";
 import { orderRequestOf, saleRequestsOf, slipOf } from "./offline/slips.js";
-import { countSold } from "./picks.js";
 
 /**
  * @import {Sale} from "./offline/outbox.js"
@@ -202,7 +201,6 @@ async function submit(till, content, body) {
     refusal = headers ? await store(till, sale, body, headers) : refusal;
   }
   if (!refusal) {
-    countSold(till.cart.basket);
     return till.endSale(sale.id);
   }
   const location = sale.slip.pickupLocation ?? till.location;

@@ -7,6 +7,7 @@ import { start } from "../ui/frame.js";
 import { h, render } from "../ui/preact.js";
 import { useSession } from "../ui/session.js";
 import { texts } from "../ui/texts.js";
+import { TillBar } from "./bar.js";
 import { guardDoubleTaps, guardScans } from "./input-guards.js";
 import { Waiting } from "./notices.js";
 import { LockedOffer } from "./offline/locked-offer.js";
@@ -52,7 +53,11 @@ async function install() {
 guardDoubleTaps();
 guardScans(till.keys, (text) => till.say(t("scan_missed", { text }), "bad"));
 await till.open();
-await start("counter", () => h(Shell, { till }));
+await start(
+  "counter",
+  () => h(Shell, { till }),
+  () => h(TillBar, { till }),
+);
 render(h(WaitingOutside, null), /** @type {HTMLElement} */ (document.body.appendChild(document.createElement("div"))));
 if (navigator.serviceWorker) {
   install();

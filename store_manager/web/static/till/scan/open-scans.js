@@ -13,9 +13,10 @@ import { taxClassName } from "../../ui/shop-names.js";
 import { texts } from "../../ui/texts.js";
 import { MAX_QUANTITY } from "../basket/basket.js";
 import { compact, nameOf } from "../catalogue.js";
+import { Choice } from "../choices.js";
 import { iconButton } from "../icons.js";
 import { focusField } from "../input-guards.js";
-import { productButton, shelfPrice } from "../product-text.js";
+import { shelfPrice } from "../product-text.js";
 import { NumberInput } from "./number-input.js";
 import { interpret, meaningOfPick } from "./scans.js";
 
@@ -57,16 +58,8 @@ export function OpenScan({ till, cart, entry }) {
         : `${nameOf(pick.product)} · ${shelfPrice(pick.product)}`;
       return row("ask", title, h(MissingNumber, { key: pick.quantity, till, pick, settle }));
     }
-    case "several": {
-      const choices = entry.products.map((product) =>
-        h(
-          "li",
-          null,
-          productButton(product, () => settle(meaningOfPick({ product }, entry.count))),
-        ),
-      );
-      return row("ask", t("choose", { text: entry.text }), h("ul", { class: "products" }, choices));
-    }
+    case "several":
+      return h(Choice, { till, entry, settle, dismiss });
     case "unknown":
     case "unreachable": {
       const title = t(entry.state === "unknown" ? "unknown_code" : "unreachable_code", { text: entry.code });

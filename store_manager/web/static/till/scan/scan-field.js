@@ -4,9 +4,10 @@ import { hasCamera } from "../../shared/camera.js";
 import { likeliest } from "../../shared/keystrokes.js";
 import { h, useEffect, useLayoutEffect, useRef, useState } from "../../ui/preact.js";
 import { texts } from "../../ui/texts.js";
+import { foldFamilies } from "../grid/tiles.js";
 import { icon } from "../icons.js";
 import { focusField } from "../input-guards.js";
-import { productButton } from "../product-text.js";
+import { tileButton } from "../product-text.js";
 import { Camera } from "./camera.js";
 import { readCount } from "./codes.js";
 import { interpret } from "./scans.js";
@@ -120,12 +121,21 @@ export function ScanField({ till }) {
 
   const counted = words.includes("*") ? readCount(words) : null;
   const wanted = counted?.rest ?? words;
-  const suggestions = wanted.length < 2 || target?.onText ? [] : till.copy.catalogue.search(wanted, MAX_SUGGESTIONS);
-  /** @param {import("../catalogue.js").Product} product */
-  function choose(product) {
+  const found = wanted.length < 2 || target?.onText ? [] : till.copy.catalogue.search(wanted, MAX_SUGGESTIONS);
+  // A view that shows one product lists each variant. For a basket, a family is one row.
+  const groups = target?.onProduct ? found.slice(0, MAX_SUGGESTIONS).map((product) => [product]) : [found];
+  const suggestions = groups.flatMap((products) => [...foldFamilies(products).values()]);
+  /** @param {import("../grid/tiles.js").Tile} tile */
+  function choose({ name, products }) {
     takeOut();
     focusField();
-    return target?.onProduct ? target.onProduct(product.product_id) : cartOf(till).pick({ product }, counted?.count);
+    if (target?.onProduct) {
+      target.onProduct(products[0].product_id);
+    } else if (products.length > 1) {
+      cartOf(till).offer(name, products, counted?.count);
+    } else {
+      cartOf(till).pick({ product: products[0] }, counted?.count);
+    }
   }
 
   return h(
@@ -153,11 +163,11 @@ export function ScanField({ till }) {
         h(
           "ul",
           { class: "suggestions products", "aria-label": t("suggestions") },
-          suggestions.map((product) =>
+          suggestions.map((tile) =>
             h(
               "li",
-              { key: product.product_id },
-              productButton(product, () => choose(product)),
+              { key: tile.products[0].product_id },
+              tileButton(tile, () => choose(tile)),
             ),
           ),
         ),
