@@ -20,7 +20,7 @@ from store_manager.models.stocks import HEAD, NO_OPERATION
 from store_manager.services.catalogue.products import SOURCE
 
 if TYPE_CHECKING:
-    from collections.abc import Collection, Iterable, Iterator
+    from collections.abc import Callable, Collection, Iterable, Iterator
 
     from store_manager.dao.listings import ListingTable
     from store_manager.database.connections import Database
@@ -47,12 +47,17 @@ class Catalogue:
 
 
 def write(
-    database: Database, *, number: int, a_day: int, findable_by: Collection[str] = (), has_barcodes: bool = False
+    database: Database,
+    *,
+    number: int,
+    a_day: int,
+    findable_by: Collection[str] = (),
+    adjust: Callable[[Product, int], None] | None = None,
 ) -> Catalogue:
     """Write so many products with their stock, so many of them new each day until today, and its users with orders.
 
     Searches find products by those of their words that begin with one of `findable_by`, typed in full: all beginnings
-    would be ten times as many rows as all others.
+    would be ten times as many rows as all others. `adjust` may change each product, given its place.
     """
     writer = Writer(database)
     today = datetime.now(UTC).replace(tzinfo=None, microsecond=0)
@@ -60,7 +65,6 @@ def write(
         Product(
             product_id=uuid4(),
             sku=f"SKU-{place:06}",
-            barcode=barcode_of(place) if has_barcodes else None,
             name=f"Product {place:06}",
             price=Decimal("29.99"),
             currency="CAD",
@@ -74,6 +78,9 @@ def write(
         )
         for place in range(number)
     ]
+    if adjust:
+        for place, row in enumerate(made):
+            adjust(row, place)
     writer.write(products.ROWS.insert_query, (products.ROWS.insert_query.bind(row) for row in made))
     heads = (
         Stock(
@@ -97,11 +104,6 @@ def write(
     return Catalogue(
         [row.product_id for row in made], *(_write_user(writer, made[0], today, apart) for apart in days_apart)
     )
-
-
-def barcode_of(place: int) -> str:
-    """Return the barcode of a product. It has no claim, so only a copy of the catalogue finds it."""
-    return f"952{place:010}"
 
 
 def _list_words(made: list[Product], findable_by: tuple[str, ...]) -> Iterator[Any]:

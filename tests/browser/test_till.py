@@ -5,7 +5,18 @@ from uuid import uuid4
 
 from selenium.webdriver import ActionChains, Keys
 
-from tests.support.clerks import booked, change_price, items, open_counter, orders_of, pay, scan, stock_of, total_is
+from tests.support.clerks import (
+    booked,
+    change_price,
+    items,
+    open_counter,
+    open_line,
+    orders_of,
+    pay,
+    scan,
+    stock_of,
+    total_is,
+)
 from tests.support.order_pages import printed
 from tests.support.sites import unique_barcode, unique_word
 from tests.support.tills import configured_shop
@@ -19,10 +30,10 @@ def test_errand_26_a_clerk_scans_and_takes_a_card_without_a_mouse(page, site):
     open_counter(page)
     scan(page, tea["barcode"], tea["sku"].lower())
     total_is(page, "$8.70")
-    assert not {"Discount", "Reports"} & set(page.text().split())
+    assert "Discount" not in page.text()
     page.type(Keys.ENTER)
     page.wait(lambda: page.driver.switch_to.active_element.get_attribute("id") == "tendered", "the payment step")
-    page.type(Keys.TAB, Keys.TAB, Keys.ENTER)
+    page.type(Keys.ENTER, Keys.TAB, Keys.ENTER)
     page.see(SOLD, tea["name"])
 
     order = booked(site, tea)
@@ -152,6 +163,7 @@ def test_errand_18_discounts_are_booked_as_the_basket_shows_them(page, site):
     with configured_shop():
         open_counter(page)
         scan(page, tea["barcode"], cup["barcode"])
+        open_line(page, cup)
         page.click(f"Discount on {cup['name']}")
         page.click("Amount")
         page.fill("Amount off", "5")
@@ -263,6 +275,7 @@ def test_errand_32_an_unknown_barcode_beeps_stays_visible_and_is_sold_on_the_spo
     page.fill("Price", "3")
     page.click("Create and add")
     total_is(page, "$9.85")
+    page.click("Basket")
     page.see("The stock count says 0")
     page.click("Pay")
     page.click("Sell anyway")
@@ -285,6 +298,7 @@ def test_errand_33_goods_are_sold_by_weight_and_by_scale_label(page, site):
     page.type(Keys.ENTER)
     total_is(page, "$26.21")
 
+    open_line(page, tea)
     page.fill(f"Quantity: {tea['name']}", "1.5")
     page.type(Keys.ENTER)
     page.see("Enter a whole number")
@@ -302,11 +316,11 @@ def test_errand_34_a_service_and_a_variant_are_sold_from_tiles(page, site):
     for size, price in (("S", 10), ("M", 11)):
         site.product(name=family, family=family, options={"Size": size}, price=price, category=category)
     open_counter(page)
-    page.fill("Category", category)
+    page.click(category)
     page.click(repair["name"])
     page.click(family)
     page.screenshot("till-variants")
-    page.click(f"{family} · M")
+    page.click("M $11.00")
     total_is(page, "$36.00")
     pay(page, "Cash")
     page.see(SOLD)

@@ -53,3 +53,13 @@ def change_price(site, product, price):
 
 def items(product, quantity=1, **more):
     return [{"product_id": product["product_id"], "quantity": quantity, **more}]
+
+
+def open_line(page, product):
+    """Tap the basket's line of a product, so that its buttons show."""
+
+    def tap():
+        rows = page.driver.find_elements("css selector", ".line > button")
+        return [row.click() for row in rows if product["name"] in row.text][:1]
+
+    page.wait(tap, f"the line of {product['name']}")

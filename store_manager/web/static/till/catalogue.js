@@ -16,6 +16,7 @@ import { quantityFor, readGs1Quantity, readScaleLabel } from "./scan/scale-label
  * @property {string} [barcode]
  * @property {string[]} [barcodes]
  * @property {string} [category]
+ * @property {string} [photo_id]
  * @property {string} [tax_class]
  * @property {string} [family]
  * @property {Record<string, string>} [options]
@@ -35,6 +36,7 @@ import { quantityFor, readGs1Quantity, readScaleLabel } from "./scan/scale-label
 const KEPT = new Set([
   ...["product_id", "sku", "name", "price", "barcode", "barcodes", "category", "tax_class", "family", "options"],
   ...["unit", "price_per", "tracked", "open_price", "scale_code", "sale_price", "sale_from", "sale_until", "prices"],
+  "photo_id",
 ]);
 
 /**
@@ -103,6 +105,15 @@ export class Catalogue {
 
   get products() {
     return [...this.#byId.values()];
+  }
+
+  get size() {
+    return this.#byId.size;
+  }
+
+  /** @param {string} family */
+  variantsOf(family) {
+    return this.products.filter((product) => product.family === family);
   }
 
   /** @param {string} id */
@@ -201,7 +212,7 @@ export class Catalogue {
   /**
    * Return the products with words that begin like those of a text. Whole words of the name come first.
    * @param {string} text
-   * @param {number} limit
+   * @param {number} limit The variants of a family count as one.
    */
   search(text, limit) {
     const words = wordsOf(text);
@@ -218,7 +229,13 @@ export class Catalogue {
     found.sort(
       (one, other) => other.score - one.score || Number(one.name > other.name) - Number(one.name < other.name),
     );
-    return found.slice(0, limit).map(({ product }) => product);
+    const first = new Set();
+    return found.flatMap(({ product }) => {
+      if (first.size < limit) {
+        first.add(product.family ?? product);
+      }
+      return first.has(product.family ?? product) ? [product] : [];
+    });
   }
 
   /**

@@ -7,6 +7,8 @@ import { locationName } from "../ui/locations.js";
 import { Action } from "../ui/notice.js";
 import { Fragment, h } from "../ui/preact.js";
 import { language, texts } from "../ui/texts.js";
+import { PointsEarned } from "./basket/rewards.js";
+import { icon } from "./icons.js";
 import { focusField } from "./input-guards.js";
 import { MailLastReceipt } from "./mail.js";
 
@@ -40,12 +42,14 @@ export function SlipLines({ till, sale: { slip } }) {
       ),
     ),
     slip.cards.map(({ code, amount }) => figure(`${t("GIFT_CARD")} ${code}`, amount)),
+    slip.promotions?.map(({ name, amount }) => figure(name, `-${amount}`)),
     slip.discounts.map(({ reason, amount }) => figure(t("discount_for", { reason }), `-${amount}`)),
     taxFigures(till, slip),
     h("p", { class: "figure total" }, h("span", null, t("total")), h("span", { class: "number" }, money(slip.total))),
     slip.rounding && figure(t("rounding"), slip.rounding),
     slip.payments.map(({ method, amount }) => figure(t(method), amount)),
     slip.change && h("div", { class: "printed" }, figure(t("change"), slip.change)),
+    h(PointsEarned, { slip }),
   );
 }
 
@@ -53,6 +57,7 @@ export function SlipLines({ till, sale: { slip } }) {
 export function LastSale({ till, sale }) {
   const { order, slip } = sale;
   const { name, address, phone, business_number, taxes, receipt_footer } = till.shop;
+  const slipNumber = order?.number ?? sale.number;
   const isPaid = sale.path === "/sales";
   const hasReceipt = order && isPaid && till.isOnline;
   const title = order ? t(isPaid ? "sold" : "reserved") : t(sale.state === "refused" ? "not_booked" : "kept");
@@ -82,8 +87,8 @@ export function LastSale({ till, sale }) {
     ),
     h(
       "div",
-      { class: "unprinted", role: "status" },
-      h("h2", { id: "sale-title", class: order ? "good" : "" }, title),
+      { class: "outcome unprinted", role: "status" },
+      h("h2", { id: "sale-title", class: order ? "good" : "" }, sale.state !== "refused" && icon("check"), title),
       slip.change &&
         h(
           "p",
@@ -95,7 +100,7 @@ export function LastSale({ till, sale }) {
     h(
       "p",
       { class: "soft small" },
-      order && h("span", { class: "order-number" }, order.number, " · "),
+      slipNumber && h("span", { class: "order-number" }, slipNumber, " · "),
       dateTime(sale.at),
     ),
     slip.pickupLocation &&
@@ -114,10 +119,10 @@ export function LastSale({ till, sale }) {
       h("p", { class: "soft small unprinted" }, t(isPaid ? "kept_text" : "kept_order_text")),
     h(
       "div",
-      { class: "buttons unprinted" },
+      { class: "buttons after-sale unprinted" },
       slip.cards.length > 0 &&
         h(Action, { class: sale.isUnprinted ? "" : "quiet", run: printCards }, t("print_gift_card")),
-      h("button", { type: "button", class: sale.isUnprinted ? "quiet" : "", onClick: next }, t("next_sale")),
+      h("button", { type: "button", class: sale.isUnprinted ? "quiet next" : "next", onClick: next }, t("next_sale")),
       hasReceipt && h(Action, { class: "quiet", run: () => printReceipt(order.order_id) }, t("print_receipt")),
       !hasReceipt &&
         slip.cards.length === 0 &&

@@ -7,11 +7,12 @@ import { Action, Notice } from "../ui/notice.js";
 import { h } from "../ui/preact.js";
 import { go, href, pageUrl } from "../ui/routes.js";
 import { useSession } from "../ui/session.js";
-import { tillLabel, tillName } from "../ui/shop-names.js";
+import { tillLabel } from "../ui/shop-names.js";
 import { texts } from "../ui/texts.js";
 import { ClockNotice } from "./clock-notice.js";
 import { SlipLines } from "./last-sale.js";
 import { RefusedMails } from "./mail.js";
+import { WaitingSales } from "./offline/waiting-sales.js";
 import { confirmGivingBack, listTenders } from "./payment-step.js";
 
 /** @typedef {{till: import("./till.js").Till}} Props */
@@ -39,6 +40,7 @@ export function Waiting({ till }) {
       (isLocked && till.isOnline
         ? h("a", { class: "button quiet", href: pageUrl("/sign-in") }, t("sign_in"))
         : h(Action, { class: "quiet", run: () => till.sync({ isForced: true }) }, t("try_now"))),
+    h(WaitingSales, { till }),
   );
 }
 
@@ -110,18 +112,11 @@ function Unprinted({ till, sale }) {
   );
 }
 
-/** Says where this device works, and warns if the caller can't sell there. @param {Props} props */
-export function Whereabouts({ till }) {
-  const { code, location } = till;
-  const name = locationName(location);
+/** Warns if the caller can't sell where this device stands. @param {Props} props */
+function WrongLocation({ till: { location } }) {
   const isOpen = openLocations().some((one) => one.location === location);
   const obstacle = isOpen ? !worksAt(location) && "not_your_location" : "location_closed";
-  return (
-    isChain() && [
-      h("p", { class: "whereabouts soft small unprinted" }, [name, code && tillName(code)].filter(Boolean).join(" · ")),
-      obstacle && h(Notice, { kind: "bad" }, t(obstacle, { location: name })),
-    ]
-  );
+  return isChain() && obstacle && h(Notice, { kind: "bad" }, t(obstacle, { location: locationName(location) }));
 }
 
 /** @param {Props} props */
@@ -130,10 +125,14 @@ export function Notices({ till }) {
   return h(
     "div",
     { class: "notices" },
+    h(WrongLocation, { till }),
     h(Waiting, { till }),
-    h(RefusedMails, { till }),
-    [...till.outbox.refused, ...till.outbox.differing].map((sale) => h(Unsettled, { key: sale.id, till, sale })),
+    !till.isLocked && [
+      h(RefusedMails, { till }),
+      [...till.outbox.refused, ...till.outbox.differing].map((sale) => h(Unsettled, { key: sale.id, till, sale })),
+    ],
     till.may("make_sale") &&
+      !till.isLocked &&
       !till.cart.isPaying && [
         till.partPayments.unfinished.map((payment) => h(Unfinished, { key: payment.id, till, payment })),
         till.outbox.sales

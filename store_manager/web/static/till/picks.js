@@ -1,119 +1,129 @@
-// Tiles for products without a barcode at hand: those sold most on this device, or those of a category.
+// The grid of the till: tabs for the favourites, all products and each category, and their tiles.
 
-import { ROOT } from "../ui/api.js";
 import { Empty } from "../ui/notice.js";
-import { h, useMemo, useState } from "../ui/preact.js";
+import { h, useMemo, useRef, useState } from "../ui/preact.js";
 import { pageUrl } from "../ui/routes.js";
-import { language, texts } from "../ui/texts.js";
-import { nameOf } from "./catalogue.js";
+import { texts } from "../ui/texts.js";
+import { Arranging, useArrangement } from "./grid/favourites.js";
+import { TileGrid } from "./grid/tile-grid.js";
+import { Shelf, tileKeyOf } from "./grid/tiles.js";
+import { iconButton } from "./icons.js";
 import { focusField } from "./input-guards.js";
-import { shelfPrice } from "./product-text.js";
 
-/** @import {Product} from "./catalogue.js" */
+/**
+ * @import {Cart} from "./basket/cart.js"
+ * @import {Tile} from "./grid/tiles.js"
+ */
 
-const t = texts("counter");
+const t = texts("grid");
 
-const PLACE = `${ROOT}/till/sold`;
-const PICKS = 12;
-const MAX_TILES = 60;
-const MAX_COUNTED = 300;
-const { compare } = new Intl.Collator(language, { numeric: true });
+/** The other tabs have the names of their categories, which never begin with a space. */
+const FAVOURITES = " favourites";
+const ALL = "";
 
-/** @returns {Map<string, number>} */
-const readCounts = () => new Map(JSON.parse(localStorage.getItem(PLACE) ?? "[]"));
+/** A page has one catalogue, and its tiles keep their places from view to view. @type {Shelf | undefined} */
+let pageShelf;
 
-/** Read once, so that the tiles keep their places while the page is open. */
-const countsAtStart = readCounts();
-
-/** @param {import("./basket/basket.js").Basket} basket */
-export function countSold({ lines }) {
-  const counts = readCounts();
-  for (const { product } of lines) {
-    const count = counts.get(product.product_id) ?? 0;
-    counts.delete(product.product_id);
-    counts.set(product.product_id, count + 1);
+/** Count the basket's pieces and weighings by tile. @param {Cart} cart */
+function countByTile({ basket }) {
+  /** @type {Map<string, number>} */
+  const counts = new Map();
+  for (const { product, quantity } of basket.lines) {
+    const key = tileKeyOf(product);
+    counts.set(key, (counts.get(key) ?? 0) + (product.unit ? 1 : quantity));
   }
-  try {
-    localStorage.setItem(PLACE, JSON.stringify([...counts].slice(-MAX_COUNTED)));
-  } catch {
-    // The sale is made; only the order of the tiles is lost.
+  return counts;
+}
+
+/** @param {Cart} cart @param {Tile} tile */
+function addTile(cart, { name, products }) {
+  focusField();
+  if (products.length === 1) {
+    cart.pick({ product: products[0] });
+  } else if (!cart.scans.entries.some((entry) => entry.state === "several" && entry.text === name)) {
+    cart.offer(name, products);
   }
 }
 
-/** Return a tile for each product or family, in the order of their names. @param {Product[]} all @param {string} category */
-function tilesOf(all, category) {
-  const countOf = (/** @type {Product} */ product) => countsAtStart.get(product.product_id) ?? 0;
-  const often = all.filter(countOf).sort((one, other) => countOf(other) - countOf(one));
-  const shown = category ? all.filter((one) => one.category === category) : [...often, ...all.slice(0, 10 * PICKS)];
-  const firsts = [...new Map(shown.map((product) => [product.family ?? product.product_id, product])).values()];
-  const tiles = (category ? firsts : firsts.slice(0, PICKS)).map((product) => ({
-    name: product.family ?? nameOf(product),
-    product,
-  }));
-  return tiles.sort((one, other) => compare(one.name, other.name));
+/** A mouse has no other way to reach the tabs beyond the edge. @param {WheelEvent & {currentTarget: HTMLElement}} event */
+function onWheel({ currentTarget, deltaY }) {
+  currentTarget.scrollLeft += deltaY;
 }
 
-/** @param {{till: import("./till.js").Till}} props */
-export function Picks({ till }) {
+/** @param {{till: import("./till.js").Till, cart?: Cart}} props */
+export function Picks({ till, cart = till.cart }) {
   const { catalogue, hasAllProducts } = till.copy;
-  const [category, setCategory] = useState("");
-  const { tiles, categories } = useMemo(() => {
-    const all = catalogue.products;
-    const names = new Set(all.map((product) => product.category ?? ""));
-    return { tiles: tilesOf(all, category), categories: [...names].filter(Boolean).sort(compare) };
-  }, [catalogue.revision, category]);
-  if (tiles.length === 0 && !category) {
+  pageShelf ??= new Shelf(catalogue);
+  const shelf = pageShelf;
+  shelf.update(hasAllProducts);
+  const [chosenTab, setTab] = useState(/** @type {string | null} */ (null));
+  const arrangement = useArrangement(till, shelf);
+
+  // What another device has arranged waits for the end of the sale.
+  const saved = useRef(till.shop.favourites ?? []);
+  if (cart.isEmpty || arrangement.isOpen) {
+    saved.current = till.shop.favourites ?? [];
+  }
+  const favourites = arrangement.ids ?? saved.current;
+  const hasFavourites = arrangement.isOpen || favourites.some((id) => catalogue.get(id));
+  const tabs = [...(hasFavourites ? [FAVOURITES] : []), ALL, ...shelf.hues.keys()];
+  const tab = chosenTab !== null && tabs.includes(chosenTab) ? chosenTab : tabs[0];
+  const tiles = useMemo(
+    () => (tab === FAVOURITES ? [...new Set(favourites.map((id) => shelf.tileOf(id)))] : shelf.tilesOf(tab)),
+    [catalogue.revision, hasAllProducts, tab, favourites],
+  );
+  if (hasAllProducts && catalogue.size === 0) {
     const link =
       till.may("create_product") &&
       h("a", { class: "button", href: `${pageUrl("/office")}#/products` }, t("add_products"));
-    return h("div", { class: "picks" }, hasAllProducts && h(Empty, { title: t("no_products") }, link));
+    return h("div", { class: "picks" }, h(Empty, { title: t("no_products") }, link));
   }
 
-  /** @param {Product} product */
-  function choose(product) {
-    focusField();
-    const variants = product.family ? catalogue.products.filter((one) => one.family === product.family) : [];
-    if (product.family && variants.length > 1) {
-      till.cart.offer(
-        product.family,
-        variants.sort((one, other) => compare(nameOf(one), nameOf(other))),
-      );
-    } else {
-      till.cart.pick({ product });
-    }
+  const counts = countByTile(cart);
+  const mayArrange = cart === till.cart && till.may("arrange_favourites") && till.isOnline && !arrangement.isOpen;
+  function arrange() {
+    setTab(tab);
+    arrangement.open();
   }
+  /** @param {string} name */
+  const tabButton = (name) =>
+    h(
+      "button",
+      {
+        key: name,
+        type: "button",
+        class: shelf.hues.has(name) ? "category" : "",
+        style: { "--hue": shelf.hues.get(name) },
+        "aria-pressed": name === tab,
+        onClick(event) {
+          setTab(name);
+          event.currentTarget.scrollIntoView({ block: "nearest", inline: "nearest" });
+          if (event.detail > 0) {
+            focusField(); // so that Enter still pays
+          }
+        },
+      },
+      name === FAVOURITES ? t("favourites") : name || t("all"),
+    );
+  const isOrdering = tab === FAVOURITES;
   return h(
     "section",
-    { class: "picks stack", "aria-label": t("products") },
+    { class: "picks", "aria-label": t("products") },
     h(
-      "select",
-      {
-        "aria-label": t("category"),
-        value: category,
-        onChange: (/** @type {{currentTarget: HTMLSelectElement}} */ event) => setCategory(event.currentTarget.value),
-      },
-      h("option", { value: "" }, t("quick_picks")),
-      categories.map((name) => h("option", { value: name }, name)),
+      "div",
+      { class: "picks-head" },
+      h("div", { class: "categories", role: "group", "aria-label": t("categories"), onWheel }, tabs.map(tabButton)),
+      mayArrange && iconButton("star", t("arrange"), arrange),
     ),
-    h(
-      "ul",
-      null,
-      tiles
-        .slice(0, MAX_TILES)
-        .map(({ name, product }) =>
-          h(
-            "li",
-            { key: product.product_id },
-            h(
-              "button",
-              { type: "button", class: "quiet", onClick: () => choose(product) },
-              h("span", { class: "name" }, name),
-              h("span", { class: "number soft" }, product.family ? t("variants") : shelfPrice(product)),
-            ),
-          ),
-        ),
-    ),
-    tiles.length > MAX_TILES && h("p", { class: "soft" }, t("more_tiles", { count: tiles.length - MAX_TILES })),
-    !hasAllProducts && h("p", { class: "soft small" }, t("loading_catalogue")),
+    h(TileGrid, {
+      key: tab,
+      tiles,
+      hues: shelf.hues,
+      isOnline: till.isOnline,
+      marksOf: (tile) => (arrangement.isOpen ? arrangement.marksOf(tile, isOrdering) : { count: counts.get(tile.key) }),
+      onChoose: (tile) => (arrangement.isOpen ? arrangement.choose(tile, isOrdering) : addTile(cart, tile)),
+    }),
+    arrangement.isOpen && h(Arranging, { till, arrangement, isOrdering, onSaved: () => setTab(null) }),
+    !hasAllProducts && h("p", { class: "soft small" }, t("loading")),
   );
 }

@@ -6,7 +6,10 @@ import { texts } from "../ui/texts.js";
 import { nameOf, priceAt } from "./catalogue.js";
 import { now } from "./offline/connection.js";
 
-/** @import {Product} from "./catalogue.js" */
+/**
+ * @import {Product} from "./catalogue.js"
+ * @import {Tile} from "./grid/tiles.js"
+ */
 
 const t = texts("counter");
 
@@ -23,3 +26,23 @@ export const productButton = (product, onClick) =>
     h("span", { class: "sku" }, product.sku),
     h("span", { class: "number" }, shelfPrice(product)),
   );
+
+/** Return the price of a product, or the lowest one of a family. @param {Tile} tile */
+export function tilePrice({ products }) {
+  const at = now();
+  const lowest = products.reduce((one, other) => (Number(priceAt(other, at)) < Number(priceAt(one, at)) ? other : one));
+  const isOnlyPrice = lowest.open_price || products.every((one) => priceAt(one, at) === priceAt(lowest, at));
+  return isOnlyPrice ? shelfPrice(lowest) : t("from_price", { price: shelfPrice(lowest) });
+}
+
+/** A product or a whole family, as a row of a list. @param {Tile} tile @param {() => unknown} onClick */
+export const tileButton = (tile, onClick) =>
+  tile.products.length === 1
+    ? productButton(tile.products[0], onClick)
+    : h(
+        "button",
+        { type: "button", onClick },
+        h("span", { class: "name" }, tile.name),
+        h("span", { class: "sku" }, t("variants", { count: tile.products.length })),
+        h("span", { class: "number" }, tilePrice(tile)),
+      );

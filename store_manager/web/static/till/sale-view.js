@@ -8,9 +8,10 @@ import { Fragment, h, useCallback, useLayoutEffect, useRef, useState } from "../
 import { texts } from "../ui/texts.js";
 import { setDiscount } from "./basket/basket.js";
 import { CartLines } from "./basket/cart-lines.js";
+import { Rewards } from "./basket/rewards.js";
 import { nameOf } from "./catalogue.js";
 import { keepForPickUp, needsApproval, prepare, saveOrder, sell } from "./checkout.js";
-import { iconButton } from "./icons.js";
+import { icon, iconButton } from "./icons.js";
 import { focusField } from "./input-guards.js";
 import { figure, LastSale, taxFigures } from "./last-sale.js";
 import { slipOf } from "./offline/slips.js";
@@ -34,8 +35,9 @@ export function SaleView({ till }) {
   const [dialog, setDialog] = useState(/** @type {OpenDialog | null} */ (null));
   useScanField(till, { label: t("scan"), cart });
   const { isPaying } = cart;
+  const [isSheetOpen, setSheetOpen] = useState(false);
+  useLayoutEffect(() => setSheetOpen(Boolean(order)), [cart.isEmpty, order?.order_id]);
   useLayoutEffect(() => {
-    document.getElementById("main")?.scrollTo(0, 0);
     if (!isPaying && !dialog) {
       focusField();
     }
@@ -56,13 +58,15 @@ export function SaleView({ till }) {
   }, [goods]);
   useLeaveQuestion(Boolean(lastSale?.isUnprinted), () => till.mayLeaveSlip());
   const onClose = () => setDialog(null);
+  // On a narrow screen, this says how much of the basket's sheet shows.
+  const sheet = isPaying ? "paying" : last ? "sold" : isSheetOpen ? "opened" : "closed";
   return h(
     "div",
-    { class: isPaying ? "sale paying" : "sale" },
+    { class: `sale ${sheet}` },
     isPaying &&
       h(
         "div",
-        { class: "payment-side stack" },
+        { class: "payment-side" },
         needsApproval(till) && h(Notice, { kind: "warn" }, t("approval_first")),
         h(PaymentStep, {
           key: cart.basket.id,
@@ -81,17 +85,15 @@ export function SaleView({ till }) {
       { class: "till", "aria-labelledby": "sale-title" },
       h(
         "div",
-        { class: "paper", inert: cart.isHeld },
-        h(
-          "div",
-          { id: "slip", class: "slip" },
-          last ? h(LastSale, { till, sale: last }) : h(Basket, { till, open: setDialog }),
-        ),
+        { id: "slip", class: "slip", inert: cart.isHeld },
+        last
+          ? h(LastSale, { till, sale: last })
+          : h(Basket, { till, open: setDialog, onFold: () => setSheetOpen(false) }),
       ),
       h(Parked, { till }),
-      !cart.isEmpty && !last && h(PayBar, { till }),
+      !last && h(PayBar, { till, onUnfold: () => setSheetOpen(true) }),
     ),
-    !isPaying && h(Picks, { till }),
+    h(Picks, { till }),
     dialog?.name === "customer" && h(CustomerDialog, { till, onClose }),
     dialog?.name === "pickup" &&
       h(CustomerDialog, {
@@ -107,16 +109,13 @@ export function SaleView({ till }) {
   );
 }
 
-/** @param {{till: Till, open: (dialog: OpenDialog) => void}} props */
-function Basket({ till, open }) {
+/** @param {{till: Till, open: (dialog: OpenDialog) => void, onFold: () => void}} props */
+function Basket({ till, open, onFold }) {
   const { cart } = till;
   const { basket } = cart;
-  const { order, customer, note, cards } = basket;
+  const { order, customer, note } = basket;
   const slip = slipOf(basket, cart.priced, [], till.places);
-  const isOpen = !order && !cart.isPaying;
-  const mayDiscount = isOpen && till.mayAsk("batch_prices");
-  const mayReserve = isOpen && !cart.isEmpty && cards.length === 0 && till.may("place_order");
-  const showOtherShops = async () => (await prepare(till, { needsOwnStock: false })) && open({ name: "other-shops" });
+  const mayDiscount = !order && !cart.isPaying && till.mayAsk("batch_prices");
   const discountLine = useCallback(
     (/** @type {OpenDialog["line"]} */ line) => open({ name: "discount", line }),
     [open],
@@ -132,8 +131,6 @@ function Basket({ till, open }) {
       focusField();
     }
   }
-  /** @param {string} label @param {() => unknown} run */
-  const link = (label, run) => h(Action, { key: label, class: "bare", run }, label);
   const discounts = basket.discounts.map(({ lineId, percent, reason }, index) => {
     const line = basket.lines.find(({ id }) => id === lineId);
     const label = t("discount_for", {
@@ -143,6 +140,7 @@ function Basket({ till, open }) {
       !order && iconButton("close", t("remove", { name: label }), () => cart.set(setDiscount(basket, lineId, null)));
     return figure(label, `-${slip.discounts[index].amount}`, remove);
   });
+  const about = [customer?.name, note].filter(Boolean).join(" · ");
   return h(
     Fragment,
     null,
@@ -150,27 +148,58 @@ function Basket({ till, open }) {
       "div",
       { class: "slip-head" },
       h("h2", { id: "sale-title" }, order ? t("changing", { number: order.number }) : t("basket")),
-      (order || !cart.isEmpty) && !cart.isPaying && link(t(order ? "drop_changes" : "empty"), discard),
+      h("span", { class: "soft small" }, !cart.isEmpty && !order && t("articles", { count: countArticles(basket) })),
+      (order || !cart.isEmpty) && !cart.isPaying && iconButton("bin", t(order ? "drop_changes" : "empty"), discard),
+      h("span", { class: "fold" }, iconButton("down", t("fold_basket"), onFold)),
     ),
-    cart.isEmpty && cart.scans.entries.length === 0 && h("p", { class: "soft" }, t("empty_basket")),
-    h(CartLines, { till, cart, onDiscount: mayDiscount ? discountLine : undefined }),
-    discounts,
-    taxFigures(till, slip),
-    !order &&
+    about &&
+      !order &&
       h(
-        "div",
-        { class: "options" },
-        link([customer?.name, note].filter(Boolean).join(" · ") || t("customer"), () => open({ name: "customer" })),
-        mayDiscount && basket.lines.length > 0 && link(t("discount"), () => open({ name: "discount" })),
-        isOpen &&
-          till.isOnline &&
-          till.may("issue_gift_card") &&
-          link(t("sell_gift_card"), () => open({ name: "gift-card" })),
-        isOpen && !cart.isEmpty && link(t("park"), () => till.park().then(() => focusField())),
-        mayReserve && link(t("keep_for_pickup"), async () => (await prepare(till)) && open({ name: "pickup" })),
-        mayReserve && till.isOnline && otherLocations(till).length > 0 && link(t("other_shops"), showOtherShops),
+        "button",
+        { type: "button", class: "customer", onClick: () => open({ name: "customer" }) },
+        icon("person"),
+        about,
       ),
+    h(
+      "div",
+      { class: "goods" },
+      cart.isEmpty &&
+        cart.scans.entries.length === 0 &&
+        h("p", { class: "nothing soft" }, icon("orders"), t("empty_basket")),
+      h(CartLines, { till, cart, onDiscount: mayDiscount ? discountLine : undefined }),
+    ),
+    h("div", { class: "sums" }, h(Rewards, { till }), discounts, taxFigures(till, slip)),
+    !order && h(Options, { till, open }),
   );
+}
+
+/** @param {import("./basket/basket.js").Basket} basket */
+const countArticles = ({ lines, cards }) =>
+  lines.reduce((units, line) => units + (line.product.unit ? 1 : line.quantity), cards.length);
+
+/** What else can become of the basket. A button that does not apply now keeps its place. @param {{till: Till, open: (dialog: OpenDialog) => void}} props */
+function Options({ till, open }) {
+  const { cart, isOnline } = till;
+  const { lines, cards } = cart.basket;
+  const canReserve = lines.length > 0 && cards.length === 0;
+  const showOtherShops = async () => (await prepare(till, { needsOwnStock: false })) && open({ name: "other-shops" });
+  const reserve = async () => (await prepare(till)) && open({ name: "pickup" });
+  /** @param {import("./icons.js").IconName} picture @param {string} name @param {boolean} applies @param {() => unknown} run */
+  const option = (picture, name, applies, run) =>
+    h(Action, { key: name, class: "bare", disabled: !applies, run }, icon(picture), t(name));
+  const options = [
+    !till.isLocked && option("person", "customer", true, () => open({ name: "customer" })),
+    !cart.isPaying && [
+      till.mayAsk("batch_prices") && option("percent", "discount", lines.length > 0, () => open({ name: "discount" })),
+      option("pause", "park", !cart.isEmpty, () => till.park().then(() => focusField())),
+      till.may("issue_gift_card") && option("gift", "sell_gift_card", isOnline, () => open({ name: "gift-card" })),
+      till.may("place_order") && option("clock", "keep_for_pickup", canReserve, reserve),
+      till.may("place_order") &&
+        otherLocations(till).length > 0 &&
+        option("shops", "other_shops", canReserve && isOnline, showOtherShops),
+    ],
+  ];
+  return h("div", { class: "options" }, options);
 }
 
 /** @param {{till: Till}} props */
@@ -186,11 +215,10 @@ function Parked({ till }) {
   return h("div", { class: "parked buttons" }, buttons);
 }
 
-/** @param {{till: Till}} props */
-function PayBar({ till }) {
+/** @param {{till: Till, onUnfold: () => void}} props */
+function PayBar({ till, onUnfold }) {
   const { cart } = till;
-  const { lines, cards, order } = cart.basket;
-  const count = lines.reduce((units, line) => units + (line.product.unit ? 1 : line.quantity), cards.length);
+  const { order } = cart.basket;
   async function goOn() {
     if (!order && !till.code && till.choices.length > 0) {
       till.say(t("choose_till"), "bad");
@@ -199,16 +227,23 @@ function PayBar({ till }) {
       await (order ? cart.hold(() => saveOrder(till, order)) : cart.setPaying(true));
     }
   }
-  const action = { id: "pay", class: "large", run: goOn };
+  const sum = h("strong", { id: "sum", class: "number" }, money(cart.total));
+  if (cart.isPaying) {
+    return h("p", { class: "sum" }, h("span", null, t("total")), sum);
+  }
+  const content =
+    cart.isEmpty && till.parked.length > 0
+      ? t("parked", { count: till.parked.length })
+      : t("articles", { count: countArticles(cart.basket) });
   return h(
     "div",
     { class: "pay" },
     h(
-      "p",
-      { class: "sum" },
-      h("span", { class: "soft" }, t("articles", { count })),
-      h("strong", { id: "sum", class: "number" }, money(cart.total)),
+      "button",
+      { type: "button", class: "quiet unfold", onClick: onUnfold },
+      h("span", null, t("basket"), h("span", { class: "soft" }, content)),
+      icon("up"),
     ),
-    !cart.isPaying && h(Action, action, t(order ? "save_order" : "pay")),
+    h(Action, { id: "pay", class: "large", disabled: cart.isEmpty, run: goOn }, t(order ? "save_order" : "pay"), sum),
   );
 }

@@ -1,15 +1,14 @@
-// The counter's layout: the tabs, the single scan field, and the view that the address names.
+// The till below its bar: the single scan field, the notices, and the view that the address names.
 
 import { useLocation } from "../ui/locations.js";
 import { Empty } from "../ui/notice.js";
 import { h, useLayoutEffect, useState } from "../ui/preact.js";
-import { href, pageUrl, useRoute } from "../ui/routes.js";
+import { useRoute } from "../ui/routes.js";
 import { loadShop, useSession } from "../ui/session.js";
 import { texts } from "../ui/texts.js";
-import { icon } from "./icons.js";
 import { focusField } from "./input-guards.js";
 import { NewCode } from "./new-code.js";
-import { Notices, Whereabouts } from "./notices.js";
+import { Notices } from "./notices.js";
 import { OrdersView } from "./orders/view.js";
 import { SaleView } from "./sale-view.js";
 import { ScanField } from "./scan/scan-field.js";
@@ -42,14 +41,19 @@ export function useTill(till) {
   }, []);
 }
 
+/** Return the views that the caller may use, and the one that the address names. @param {Till} till */
+export function useViews(till) {
+  const [name, ...path] = useRoute().parts;
+  const allowed = VIEWS.filter((view) => till.may(view.needs));
+  return { allowed, current: allowed.find((view) => view.name === name) ?? allowed[0], path };
+}
+
 /** @param {{till: Till}} props */
 export function Shell({ till }) {
   useTill(till);
   const { session, shop, mustSignIn } = useSession();
   useLocation();
-  const [name, ...path] = useRoute().parts;
-  const allowed = VIEWS.filter((view) => till.may(view.needs));
-  const current = allowed.find((view) => view.name === name) ?? allowed[0];
+  const { current, path } = useViews(till);
   useLayoutEffect(() => void till.sync(), [session?.name, session?.role, mustSignIn]);
   useLayoutEffect(() => {
     document.getElementById("main")?.scrollTo(0, 0);
@@ -67,36 +71,14 @@ export function Shell({ till }) {
       h(Empty, { title: t(current ? "no_shop" : "no_view") }, current && retry),
     );
   }
-  const tabs = allowed.map((view) =>
-    h(
-      "a",
-      {
-        id: `tab-${view.name}`,
-        href: href(view.name),
-        "aria-current": view === current ? "page" : undefined,
-        onClick: () => till.say(""),
-      },
-      icon(view.name),
-      t(`tab_${view.name}`),
-    ),
-  );
-  const reports =
-    till.may("report_sales_by_day") &&
-    h("a", { href: `${pageUrl("/office")}#/reports` }, icon("reports"), t("tab_reports"));
   return h(
     "div",
-    { class: "counter" },
-    h(
-      "div",
-      { class: "dock" },
-      h("nav", { class: "tabs", "aria-label": t("views") }, tabs, reports),
-      h(ScanField, { till }),
-    ),
+    { class: current.name === "sale" ? "counter selling" : "counter" },
+    h(ScanField, { till }),
     h(
       "main",
       { id: "main" },
       title,
-      h(Whereabouts, { till }),
       h(Notices, { till }),
       h("div", { class: `view view-${current.name}` }, h(current.View, { key: current.name, till, path })),
     ),

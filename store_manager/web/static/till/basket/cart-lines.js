@@ -2,11 +2,12 @@
 
 import { toDecimal, toUnits } from "../../shared/amounts.js";
 import { LARGE_UNITS, priceText } from "../../shared/measures.js";
-import { decimalInput, money, parseDecimal, quantity as quantityText } from "../../ui/formats.js";
-import { h, useLayoutEffect, useMemo, useRef, useState } from "../../ui/preact.js";
+import { decimalInput, money, parseDecimal, parseMoney, quantity as quantityText } from "../../ui/formats.js";
+import { Keypad } from "../../ui/keypad.js";
+import { h, useId, useLayoutEffect, useMemo, useRef, useState } from "../../ui/preact.js";
 import { texts } from "../../ui/texts.js";
 import { nameOf } from "../catalogue.js";
-import { iconButton } from "../icons.js";
+import { icon, iconButton } from "../icons.js";
 import { focusField } from "../input-guards.js";
 import { now } from "../offline/connection.js";
 import { NumberInput } from "../scan/number-input.js";
@@ -19,7 +20,8 @@ import { Cart } from "./cart.js";
  * @import {Line} from "./basket.js"
  * @import {Till} from "../till.js"
  * @typedef {{till: Till, cart: Cart, onDiscount?: ((line: Line) => void) | undefined}} Props
- * @typedef {Props & {line: Line, total: string, available: number | undefined, isNewest: boolean, isRetired: boolean}} LineProps
+ * @typedef {Props & {line: Line, total: string, available: number | undefined, isNewest: boolean, isRetired: boolean,
+ *   isOpen: boolean, onOpen: (lineId: number | undefined) => void}} LineProps
  */
 
 const t = texts("counter");
@@ -38,6 +40,9 @@ export function useCart(till) {
 export function CartLines({ till, cart, onDiscount }) {
   const list = useRef(/** @type {HTMLUListElement | null} */ (null));
   const { basket, priced, scans } = cart;
+  const [openId, onOpen] = useState(/** @type {number | undefined} */ (undefined));
+  // The id of a removed line is given again, so the next line must not inherit its state.
+  useLayoutEffect(() => onOpen(undefined), [basket.id, basket.lines.length, cart.isPaying]);
   useLayoutEffect(() => {
     list.current
       ?.querySelector(scans.entries.length ? "li.open-scan:last-child" : ".newest")
@@ -60,19 +65,17 @@ export function CartLines({ till, cart, onDiscount }) {
         available: available.get(line.product.product_id),
         isNewest: line.id === cart.newestLineId,
         isRetired: !line.orderTaxes && till.copy.retired.has(line.product.product_id),
+        isOpen: line.id === openId,
+        onOpen,
       }),
     ),
     basket.cards.map(({ code, amount }, index) =>
       h(
         "li",
-        { key: `card ${index}` },
+        { key: `card ${index}`, class: "line card-line" },
         h("span", { class: "name" }, t("gift_card_ending", { ending: code.slice(-4) })),
+        iconButton("close", t("remove", { name: t("GIFT_CARD") }), () => removeCard(index)),
         h("span", { class: "number total" }, money(amount)),
-        h(
-          "span",
-          { class: "stepper" },
-          iconButton("close", t("remove", { name: t("GIFT_CARD") }), () => removeCard(index)),
-        ),
       ),
     ),
     scans.entries.map((entry) => h(OpenScan, { key: `scan ${entry.id}`, till, cart, entry })),
@@ -82,81 +85,138 @@ export function CartLines({ till, cart, onDiscount }) {
 /** Draw a line again only when its properties change, so that a scan costs the same in a long basket. @param {LineProps} props */
 const KeptLine = (props) => useMemo(() => h(CartLine, props), Object.values(props));
 
-/** @param {LineProps} props */
-function CartLine({ till, cart, line, total, available, isNewest, isRetired, onDiscount }) {
-  const [draft, setDraft] = useState(/** @type {string | null} */ (null));
-  const [isRefused, setRefused] = useState(false);
+/** One row, which a tap opens. @param {LineProps} props */
+function CartLine({ till, cart, line, total, available, isNewest, isRetired, isOpen, onOpen, onDiscount }) {
   const { product, quantity } = line;
+  const notes = [
+    line.priceBefore && t("price_changed", { before: money(line.priceBefore) }),
+    isRetired && t("retired"),
+    available !== undefined && t("only_in_stock", { quantity: quantityText(available, product.unit) }),
+  ];
+  return h(
+    "li",
+    { class: isOpen ? "line open" : isNewest ? "line newest" : "line" },
+    h(
+      "button",
+      { type: "button", class: "row", "aria-expanded": isOpen, onClick: () => onOpen(isOpen ? undefined : line.id) },
+      h("span", { class: "number quantity" }, quantityText(quantity, product.unit)),
+      h("span", { class: "name" }, nameOf(product)),
+      h("span", { class: "number total" }, money(total)),
+    ),
+    notes.filter(Boolean).map((note) => h("span", { class: "line-note" }, note)),
+    isOpen && h(LineControls, { till, cart, line, onDiscount }),
+  );
+}
+
+/** @param {Props & {line: Line}} props */
+function LineControls({ till, cart, line, onDiscount }) {
+  const id = useId();
+  const box = useRef(/** @type {HTMLDivElement | null} */ (null));
+  const [draft, setDraft] = useState({ field: "", text: "" });
+  /** The field for which the keypad is drawn. It stays after the focus has left, so that no button moves under a press. */
+  const [keypadField, setKeypadField] = useState("");
+  const [failure, setFailure] = useState("");
+  useLayoutEffect(() => box.current?.parentElement?.scrollIntoView({ block: "nearest" }), [keypadField]);
+  const { product } = line;
   const { unit } = product;
   const name = nameOf(product);
   const places = unit ? 3 : 0;
 
   /** @param {number} units */
   function set(units) {
-    setRefused(false);
+    setFailure("");
     cart.set(setQuantity(cart.basket, line.id, units, now()));
     if (!units) {
       focusField();
     }
   }
 
-  /** @param {string | null} text */
-  function commit(text) {
-    setDraft(null);
-    if (text?.trim()) {
-      const decimal = parseDecimal(text, places);
-      const units = decimal === null ? -1 : Number(toUnits(decimal, places));
-      if (units >= 0 && units <= MAX_QUANTITY) {
-        set(units);
-      } else {
-        setRefused(true);
-        till.say(t("quantity_unchanged", { name }), "bad");
-      }
+  /** @param {string} text */
+  function takeQuantity(text) {
+    const decimal = parseDecimal(text, places);
+    const units = decimal === null ? -1 : Number(toUnits(decimal, places));
+    if (units >= 0 && units <= MAX_QUANTITY) {
+      set(units);
+    } else {
+      setFailure(t(unit ? "not_a_measure" : "not_whole"));
+      till.say(t("quantity_unchanged", { name }), "bad");
     }
   }
 
-  const notes = [
-    isRefused && t(unit ? "not_a_measure" : "not_whole"),
-    line.priceBefore && t("price_changed", { before: money(line.priceBefore) }),
-    isRetired && t("retired"),
-    available !== undefined && t("only_in_stock", { quantity: quantityText(available, unit) }),
-  ];
+  /** @param {string} text */
+  function takePrice(text) {
+    const price = parseMoney(text);
+    if (price !== null && Number(price) > 0 && Number(price) <= MAX_QUANTITY) {
+      setFailure("");
+      cart.setPrice(line.id, price);
+    } else {
+      setFailure(t("not_a_price"));
+      till.say(t("price_unchanged", { name }), "bad");
+    }
+  }
+
+  function finish() {
+    leave();
+    setKeypadField("");
+  }
+
+  /** @param {"quantity" | "price"} field @param {string} value @param {(text: string) => void} take */
+  const input = (field, value, take) =>
+    h(NumberInput, {
+      till,
+      id: `${id}-${field}`,
+      "aria-label": t(`${field}_of`, { name }),
+      value: draft.field === field ? draft.text : decimalInput(value),
+      onValue: (text) => setDraft({ field, text }),
+      onFocus: (/** @type {{currentTarget: HTMLInputElement}} */ event) => event.currentTarget.select(),
+      onClick: () => setKeypadField(field),
+      onBlur(/** @type {{currentTarget: HTMLInputElement}} */ event) {
+        const text = event.currentTarget.value;
+        setDraft({ field: "", text: "" });
+        if (draft.field === field && text.trim()) {
+          take(text);
+        }
+      },
+      onEnter: finish,
+      onScan(text) {
+        finish();
+        takeText(till, text);
+      },
+    });
+  /** @param {import("../icons.js").IconName} picture @param {string} label @param {string} text @param {() => void} onClick */
+  const button = (picture, label, text, onClick) =>
+    h("button", { type: "button", class: "quiet", "aria-label": label, onClick }, icon(picture), text);
+  const hasOwnPrice = product.open_price && !cart.basket.order;
+  const price = priceText(line.price, unit, product.price_per);
   return h(
-    "li",
-    { class: isNewest ? "newest" : "" },
-    h("span", { class: "name" }, name),
-    h("span", { class: "number total" }, money(total)),
-    h("span", { class: "number soft unit" }, priceText(line.price, unit, product.price_per)),
+    "div",
+    { ref: box, class: "line-controls" },
     h(
-      "span",
+      "div",
       { class: "stepper" },
-      onDiscount && iconButton("percent", t("discount_on", { name }), () => onDiscount(line)),
-      !unit && iconButton("minus", t("one_less", { name }), () => set(quantity - 1)),
-      h(NumberInput, {
-        till,
-        class: unit ? "units measure" : "units",
-        "aria-label": t("quantity_of", { name }),
-        value: draft ?? decimalInput(toDecimal(BigInt(quantity), places)),
-        onValue: setDraft,
-        onFocus: (/** @type {{currentTarget: HTMLInputElement}} */ event) => event.currentTarget.select(),
-        onBlur: (/** @type {{currentTarget: HTMLInputElement}} */ event) =>
-          draft !== null && commit(event.currentTarget.value),
-        onEnter: leave,
-        onScan(text) {
-          leave();
-          takeText(till, text);
-        },
-      }),
-      unit && h("span", { class: "soft" }, LARGE_UNITS[unit]),
-      unit
-        ? iconButton("close", t("remove", { name }), () => set(0))
-        : iconButton("plus", t("one_more", { name }), () => set(quantity + 1)),
+      !unit && iconButton("minus", t("one_less", { name }), () => set(line.quantity - 1)),
+      input("quantity", toDecimal(BigInt(line.quantity), places), takeQuantity),
+      unit ? LARGE_UNITS[unit] : iconButton("plus", t("one_more", { name }), () => set(line.quantity + 1)),
+      h("span", { class: "number soft unit" }, hasOwnPrice ? "×" : `× ${price}`),
+      hasOwnPrice && input("price", line.price, takePrice),
     ),
-    notes.filter(Boolean).map((note) => h("span", { class: "line-note" }, note)),
+    failure && h("span", { class: "failure" }, failure),
+    keypadField &&
+      h(
+        Keypad,
+        { field: `${id}-${keypadField}`, hasDecimals: Boolean(unit) || keypadField === "price" },
+        h("button", { type: "button", onClick: finish }, t("done")),
+      ),
+    h(
+      "div",
+      { class: "line-actions" },
+      onDiscount && button("percent", t("discount_on", { name }), t("discount"), () => onDiscount(line)),
+      button("bin", t("remove", { name }), t("remove_line"), () => set(0)),
+    ),
   );
 }
 
-/** Leaving a quantity's field applies what it has. */
+/** Leaving a line's field applies what it has. */
 function leave() {
   /** @type {HTMLElement | null} */ (document.activeElement)?.blur();
   focusField();

@@ -106,6 +106,11 @@ export class Cart {
     this.set({ ...this.basket, customer });
   }
 
+  /** Correct the price of a line whose product has an open price. @param {number} lineId @param {string} price */
+  setPrice(lineId, price) {
+    this.set({ ...this.basket, lines: this.basket.lines.map((one) => (one.id === lineId ? { ...one, price } : one)) });
+  }
+
   /** Empty the basket. Scans that are not in it yet stay. */
   clear() {
     this.isPaying = false;
@@ -163,9 +168,9 @@ export class Cart {
     this.#push(nameOf(pick.product), () => meaningOfPick(pick, count));
   }
 
-  /** Let the clerk choose one of these. @param {string} text @param {Picked["product"][]} products */
-  offer(text, products) {
-    this.#push(text, () => ({ state: "several", products }));
+  /** Let the clerk choose one of these. @param {string} text @param {Picked["product"][]} products @param {number} [count] */
+  offer(text, products, count) {
+    this.#push(text, () => ({ state: "several", products, count }));
   }
 
   /** @param {number} id */

@@ -1,0 +1,105 @@
+// The till's one bar: where it stands, its views, its connection, who sells, the language and the lock.
+
+import { signOut, Who } from "../session/who.js";
+import { ROOT } from "../ui/api.js";
+import { focusMain } from "../ui/frame.js";
+import { isChain, locationName, useLocation } from "../ui/locations.js";
+import { Action } from "../ui/notice.js";
+import { h, useState } from "../ui/preact.js";
+import { href, pageUrl } from "../ui/routes.js";
+import { useSession } from "../ui/session.js";
+import { tillName } from "../ui/shop-names.js";
+import { language, texts } from "../ui/texts.js";
+import { icon } from "./icons.js";
+import { WaitingDialog } from "./offline/waiting-sales.js";
+import { useTill, useViews } from "./shell.js";
+
+/** @typedef {{till: import("./till.js").Till}} Props */
+
+const t = texts("counter");
+const ui = texts("ui");
+
+/** @param {Props} props */
+export function TillBar({ till }) {
+  useTill(till);
+  useLocation();
+  const { session, shop, mustSignIn } = useSession();
+  const place = session && shop ? [isChain() && locationName(till.location), till.code && tillName(till.code)] : [];
+  const other = language === "en" ? "fr" : "en";
+  /** @param {Event} event */
+  function keepView(event) {
+    /** @type {HTMLAnchorElement} */ (event.currentTarget).hash = location.hash;
+  }
+  const lock = texts("session")("lock");
+  return h(
+    "header",
+    { class: "bar till-bar" },
+    h("button", { type: "button", class: "skip quiet", onClick: focusMain }, ui("skip")),
+    h(
+      "a",
+      { class: "home", href: pageUrl("/") },
+      h("img", { src: `${ROOT}/static/shop/icon.svg`, alt: "", width: 28, height: 28 }),
+      h(
+        "span",
+        null,
+        h("span", null, shop?.name || "Store Manager"),
+        h("span", { class: "whereabouts" }, place.filter(Boolean).join(" · ")),
+      ),
+    ),
+    session && shop && h(Tabs, { till }),
+    session && h(Connection, { till }),
+    h(Who, null),
+    h(
+      "a",
+      {
+        class: "tool",
+        href: `?lang=${other}`,
+        lang: other,
+        hreflang: other,
+        onClick: keepView,
+      },
+      h("span", { class: "unseen" }, other === "en" ? "English" : "Français"),
+    ),
+    session?.staff_id &&
+      !mustSignIn &&
+      h(Action, { class: "tool", "aria-label": lock, disabled: !till.isOnline, run: signOut }, icon("lock")),
+  );
+}
+
+/** @param {Props} props */
+function Tabs({ till }) {
+  const { allowed, current } = useViews(till);
+  const tabs = allowed.map((view) =>
+    h(
+      "a",
+      {
+        id: `tab-${view.name}`,
+        href: href(view.name),
+        "aria-current": view === current ? "page" : undefined,
+        onClick: () => till.say(""),
+      },
+      icon(view.name),
+      t(`tab_${view.name}`),
+    ),
+  );
+  const office = till.may("list_products") && h("a", { href: pageUrl("/office") }, icon("office"), ui("page_office"));
+  return h("nav", { class: "tabs", "aria-label": t("views") }, tabs, office);
+}
+
+/** Says whether the server responds, and opens the list of the waiting sales. @param {Props} props */
+function Connection({ till }) {
+  const [isOpen, setOpen] = useState(false);
+  const count = till.waitingSales;
+  const look = till.isOnline && count === 0 ? "connection" : "connection warn";
+  return [
+    h(
+      "button",
+      { type: "button", class: look, "aria-haspopup": "dialog", onClick: () => setOpen(true) },
+      count > 0 && h("span", { class: "unseen" }, texts("waiting")("open_list", { count })),
+      icon(till.isOnline ? "online" : "offline"),
+      h("span", { class: "state" }, t(till.isOnline ? "is_online" : "is_offline")),
+      count > 0 && h("span", { class: "count", "aria-hidden": "true" }, count),
+    ),
+    isOpen && h(WaitingDialog, { till, onClose: () => setOpen(false) }),
+  ];
+}

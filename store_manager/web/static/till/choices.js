@@ -1,0 +1,112 @@
+// Lets the clerk choose among products: the variants of a family by their options, other products from a list.
+
+import { Fragment, h, useState } from "../ui/preact.js";
+import { texts } from "../ui/texts.js";
+import { foldFamilies } from "./grid/tiles.js";
+import { matching, optionsOf, sharedBy } from "./grid/variants.js";
+import { iconButton } from "./icons.js";
+import { productButton, shelfPrice, tileButton } from "./product-text.js";
+import { meaningOfPick } from "./scan/scans.js";
+
+/**
+ * @import {Product} from "./catalogue.js"
+ * @import {Entry, Meaning} from "./scan/scans.js"
+ */
+
+const t = texts("counter");
+
+/**
+ * The line of a scan that several products match.
+ * @param {{till: import("./till.js").Till, entry: Entry & {state: "several"}, settle: (meaning: Meaning) => void, dismiss: () => void}} props
+ */
+export function Choice({ till, entry: { text, products, count }, settle, dismiss }) {
+  const tiles = [...foldFamilies(products).values()];
+  const family = tiles.length === 1 && products.length > 1 ? products[0].family : undefined;
+  /** @param {Product[]} some */
+  const choose = (some) =>
+    settle(
+      some.length === 1 ? meaningOfPick({ product: some[0] }, count) : { state: "several", products: some, count },
+    );
+  return h(
+    "li",
+    { class: "open-scan choice" },
+    h("span", { class: "name" }, family ?? t("choose", { text })),
+    iconButton("close", t("remove", { name: text }), dismiss),
+    family
+      ? h(Variants, {
+          variants: till.copy.catalogue.variantsOf(family),
+          found: products,
+          onChoose: (product) => choose([product]),
+        })
+      : h(
+          "ul",
+          { class: "products" },
+          tiles.map((tile) =>
+            h(
+              "li",
+              { key: tile.key },
+              tileButton(tile, () => choose(tile.products)),
+            ),
+          ),
+        ),
+  );
+}
+
+/**
+ * A row of buttons for each option. The tap that completes the choice adds the variant.
+ * @param {{variants: Product[], found: Product[], onChoose: (product: Product) => void}} props
+ */
+function Variants({ variants, found, onChoose }) {
+  const [chosen, setChosen] = useState(() => sharedBy(found));
+  const options = optionsOf(variants);
+  const isComplete = (/** @type {typeof chosen} */ some) => options.every(({ name }) => name in some);
+  const hasOnePrice = new Set(variants.map(shelfPrice)).size === 1;
+
+  /** @param {string} name @param {string} value */
+  function button(name, value) {
+    const next = { ...chosen, [name]: value };
+    const left = matching(variants, next);
+    const prices = new Set(left.map(shelfPrice));
+    function onClick() {
+      if (chosen[name] === value) {
+        const { [name]: _, ...others } = chosen;
+        setChosen({ ...sharedBy(variants), ...others });
+      } else if (left.length === 1 && isComplete(next)) {
+        onChoose(left[0]);
+      } else {
+        setChosen(next);
+      }
+    }
+    return h(
+      "button",
+      { type: "button", class: "quiet", disabled: left.length === 0, "aria-pressed": chosen[name] === value, onClick },
+      value || "–",
+      !hasOnePrice && h("span", { class: "number" }, prices.size === 1 ? [...prices] : "\u00a0"),
+    );
+  }
+  // Options may not tell all variants apart.
+  const alike = isComplete(chosen) ? matching(variants, chosen) : [];
+  return h(
+    Fragment,
+    null,
+    options.map(({ name, values }) =>
+      h(
+        "fieldset",
+        { key: name, class: "variants" },
+        h("legend", null, name),
+        values.map((value) => button(name, value)),
+      ),
+    ),
+    h(
+      "ul",
+      { class: "products" },
+      alike.map((product) =>
+        h(
+          "li",
+          { key: product.product_id },
+          productButton(product, () => onChoose(product)),
+        ),
+      ),
+    ),
+  );
+}

@@ -1,0 +1,110 @@
+// What the grid shows: one tile for each product or family, in an order that stays.
+
+import { language } from "../../ui/texts.js";
+import { nameOf } from "../catalogue.js";
+
+/**
+ * @import {Catalogue, Product} from "../catalogue.js"
+ * @typedef {{key: string, name: string, products: Product[]}} Tile Without products, it is the gap that a retired one left.
+ */
+
+export const { compare } = new Intl.Collator(language, { numeric: true });
+
+const HUES = [14, 36, 52, 95, 145, 172, 200, 222, 255, 285, 320, 345];
+
+/** @param {Product} product */
+export const tileKeyOf = ({ family, product_id }) => (family ? `family ${family}` : product_id);
+
+/** Return a tile for each family and each other product, in the order of the products. @param {Product[]} products */
+export function foldFamilies(products) {
+  /** @type {Map<string, Tile>} */
+  const tiles = new Map();
+  for (const product of products) {
+    const key = tileKeyOf(product);
+    const tile = tiles.get(key);
+    if (tile) {
+      tile.name = product.family ?? tile.name;
+      tile.products.push(product);
+    } else {
+      tiles.set(key, { key, name: nameOf(product), products: [product] });
+    }
+  }
+  return tiles;
+}
+
+/** Give each category a hue by its name. Up to 12 categories share none. @param {string[]} categories */
+function huesOf(categories) {
+  /** @type {Map<string, number>} */
+  const hues = new Map();
+  let free = [...HUES];
+  for (const category of categories) {
+    const start = [...category].reduce((hash, letter) => (hash * 31 + letter.charCodeAt(0)) % 9973, 0) % HUES.length;
+    const hue = free.find((one) => one >= HUES[start]) ?? free[0];
+    hues.set(category, hue);
+    free = free.length > 1 ? free.filter((one) => one !== hue) : [...HUES];
+  }
+  return hues;
+}
+
+/**
+ * The tiles of a catalogue, by name.
+ *
+ * Invariant: once the catalogue is complete, a tile keeps its place until the page is loaded again. A new product
+ * comes last, and a retired one leaves a gap.
+ */
+export class Shelf {
+  /** @type {Map<string, Tile>} */
+  #tiles = new Map();
+  /** The categories of each tile. A gap keeps those that it had. @type {Map<string, string[]>} */
+  #categories = new Map();
+  #revision = -1;
+  #isComplete = false;
+  /** The hue of each category, in the order of their names. @type {Map<string, number>} */
+  hues = new Map();
+  #catalogue;
+
+  /** @param {Catalogue} catalogue */
+  constructor(catalogue) {
+    this.#catalogue = catalogue;
+  }
+
+  /** Follow the changes of the catalogue. @param {boolean} isComplete */
+  update(isComplete) {
+    if (isComplete !== this.#isComplete) {
+      this.#tiles.clear();
+    } else if (this.#revision === this.#catalogue.revision) {
+      return;
+    }
+    [this.#revision, this.#isComplete] = [this.#catalogue.revision, isComplete];
+    const present = foldFamilies(this.#catalogue.products);
+    for (const [key, tile] of this.#tiles) {
+      this.#tiles.set(key, present.get(key) ?? { ...tile, products: [] });
+    }
+    const added = [...present.values()].filter(({ key }) => !this.#tiles.has(key));
+    for (const tile of added.sort((one, other) => compare(one.name, other.name) || compare(one.key, other.key))) {
+      this.#tiles.set(tile.key, tile);
+    }
+    /** @type {Set<string>} */
+    const names = new Set();
+    for (const { key, products } of present.values()) {
+      const categories = products.map(({ category = "" }) => category);
+      this.#categories.set(key, categories);
+      for (const name of categories) {
+        names.add(name);
+      }
+    }
+    this.hues = huesOf([...names].filter(Boolean).sort(compare));
+  }
+
+  /** Return the tiles of a category, or without one all tiles. @param {string} [category] */
+  tilesOf(category) {
+    const all = [...this.#tiles.values()];
+    return category ? all.filter(({ key }) => this.#categories.get(key)?.includes(category)) : all;
+  }
+
+  /** Return the tile of a product, which may be that of its family. @param {string} productId @returns {Tile} */
+  tileOf(productId) {
+    const product = this.#catalogue.get(productId);
+    return (product && this.#tiles.get(tileKeyOf(product))) ?? { key: productId, name: "", products: [] };
+  }
+}

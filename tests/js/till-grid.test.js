@@ -1,0 +1,77 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { Catalogue } from "../../store_manager/web/static/till/catalogue.js";
+import { Shelf } from "../../store_manager/web/static/till/grid/tiles.js";
+import { compareValues, matching, optionsOf, sharedBy } from "../../store_manager/web/static/till/grid/variants.js";
+
+const product = (name, more) => ({ product_id: name, sku: name, name, price: "1.00", ...more });
+const shirt = (Size, Colour) => product(`Shirt ${Size} ${Colour}`, { family: "Shirt", options: { Size, Colour } });
+const names = (tiles) => tiles.map((tile) => (tile.products.length ? tile.name : "gap"));
+
+function shelfOf(products) {
+  const catalogue = new Catalogue();
+  catalogue.update(products);
+  const shelf = new Shelf(catalogue);
+  shelf.update(true);
+  return { catalogue, shelf };
+}
+
+test("tiles are in the order of their names, and a family is one tile", () => {
+  const { shelf } = shelfOf([
+    product("Tea 10"),
+    shirt("S", "Red"),
+    product("Éclair"),
+    shirt("M", "Red"),
+    product("Tea 2"),
+  ]);
+  assert.deepEqual(names(shelf.tilesOf()), ["Éclair", "Shirt", "Tea 2", "Tea 10"]);
+  assert.equal(shelf.tileOf("Shirt M Red"), shelf.tileOf("Shirt S Red"));
+});
+
+test("no tile moves when products are added, renamed or retired", () => {
+  const category = "Fruit";
+  const { catalogue, shelf } = shelfOf(["Fig", "Kiwi", "Pear"].map((name) => product(name, { category })));
+  catalogue.update([product("Apple", { category }), product("Pear", { name: "Bosc", category })], ["Fig"]);
+  shelf.update(true);
+  assert.deepEqual(names(shelf.tilesOf()), ["gap", "Kiwi", "Bosc", "Apple"]);
+  assert.deepEqual(shelf.tilesOf(category), shelf.tilesOf());
+});
+
+test("twelve categories have twelve colours", () => {
+  const { shelf } = shelfOf(
+    [..."abcdefghijklm"].map((name) => product(name, { category: `Aisle ${name.repeat(12)}` })),
+  );
+  assert.equal(new Set([...shelf.hues.values()].slice(0, 12)).size, 12);
+  assert.ok([...shelf.hues.values()].every(Number.isInteger));
+});
+
+test("sizes are in their natural order", () => {
+  for (const sizes of [
+    ["XXS", "xs", "S", "M", "L", "XL", "2XL", "XXXL", "4XL", "One size"],
+    ["TP", "P", "M", "G", "TG", "TTG"],
+    ["Extra small", "Small", "Medium", "Large", "X-Large"],
+    ["Petit", "Moyen", "Grand", "Très grand"],
+    ["9", "9,5", "10", "10.25", "10.5", "42"],
+    ["250 g", "500g", "1 kg", "2.5 kg"],
+    ["33 cl", "750 ml", "1 L", "2 L"],
+    ["Blue", "Écru", "Green"],
+  ]) {
+    assert.deepEqual([...sizes].reverse().sort(compareValues), sizes);
+  }
+});
+
+test("a choice of options leaves the variants that have them", () => {
+  const shirts = [shirt("L", "Red"), shirt("S", "Red"), shirt("S", "Blue")];
+  assert.deepEqual(optionsOf(shirts), [
+    { name: "Colour", values: ["Blue", "Red"] },
+    { name: "Size", values: ["S", "L"] },
+  ]);
+  assert.deepEqual(matching(shirts, { Size: "L", Colour: "Blue" }), []);
+  assert.deepEqual(sharedBy(matching(shirts, { Size: "S" })), { Size: "S" });
+});
+
+test("a large family does not crowd other products out of a search", () => {
+  const { catalogue } = shelfOf([..."123456789"].map((size) => shirt(size, "Red")).concat(product("Shirt tag")));
+  assert.equal(catalogue.search("shirt", 2).length, 10);
+  assert.equal(catalogue.search("shirt", 1).length, 9);
+});
