@@ -20,7 +20,7 @@ from store_manager.models.base import MAX_QUANTITY
 from store_manager.models.claims import ACTIVE
 from store_manager.models.locations import MAIN
 from store_manager.models.order_money import LinePricing, PointsRule, Terms, read_pricing, sum_taxes
-from store_manager.models.orders import PENDING, Order, OrderRow
+from store_manager.models.orders import CARD_NOT_LOADED, PENDING, Order, OrderRow
 from store_manager.models.products import RETIRED
 from store_manager.money import ZERO, line_total
 from store_manager.services.access import callers
@@ -44,9 +44,6 @@ FIRST_VERSION = 1
 
 NO_PRODUCT = UUID(int=0)
 """The `product_id` of a line that loads a gift card."""
-
-CARD_NOT_LOADED = UUID("ca4d0000-0000-0000-0000-000000000000")
-"""The `product_id` of a line for money that an offline till took for an unknown gift card. A return pays it back."""
 
 _WORD = re.compile(r"\w+(?:['\N{RIGHT SINGLE QUOTATION MARK}.-]\w+)*")
 """An apostrophe or a hyphen does not end a word, so `Men's T-shirt` names neither the size S nor T."""

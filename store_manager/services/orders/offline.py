@@ -15,7 +15,7 @@ from store_manager.dao import orders as order_rows
 from store_manager.errors import GiftCardNotFound, OperationNotAllowed, RequestInvalid
 from store_manager.models.locations import MAIN
 from store_manager.models.order_money import PAYMENT, Entry, Flag
-from store_manager.models.orders import PENDING
+from store_manager.models.orders import CARD_NOT_LOADED, PENDING
 from store_manager.models.products import Product
 from store_manager.money import ZERO, round_amount, round_to_step
 from store_manager.services.catalogue.products import is_on_sale
@@ -105,7 +105,7 @@ def draft(sale: OfflineSale, order_id: UUID, now: datetime) -> baskets.Draft:
     flags += [
         Flag(Difference.CARD, row.line, actual=str(row.total))
         for row in order.lines
-        if row.product_id == baskets.CARD_NOT_LOADED
+        if row.product_id == CARD_NOT_LOADED
     ]
     flags += _compare_discounts(order, sale)
     flags += promoting.list_flags(order, found, basket.promotions, stamp.at if sale.may_discount else now)

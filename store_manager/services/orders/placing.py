@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING, Any
 from store_manager.dao import orders as order_rows
 from store_manager.dao import products
 from store_manager.errors import ReferenceInvalid
-from store_manager.models.orders import CONFIRMED, PENDING, Order
+from store_manager.models.orders import CARD_NOT_LOADED, CONFIRMED, PENDING, Order
 from store_manager.services.common import clocks, outcomes, parallel
 from store_manager.services.indexes import order_listings, sales_sums
 from store_manager.services.orders import baskets, lifecycle, pending, promoting
@@ -48,7 +48,7 @@ def repeat(order_id: UUID, currency: str, key: IdempotencyKey | None = None, tim
     promotions, the new one gets the present ones, without codes.
     """
     former = lifecycle.get(order_id)
-    of_cards = (baskets.NO_PRODUCT, baskets.CARD_NOT_LOADED)
+    of_cards = (baskets.NO_PRODUCT, CARD_NOT_LOADED)
     lines = [one for one in former.present_lines if one.row.quantity > 0 and one.row.product_id not in of_cards]
     if not lines:
         raise ReferenceInvalid("The order has sold no products.", [])

@@ -36,6 +36,7 @@ const VIEWS = [
   { name: "purchases", group: "stock", needs: "list_purchase_orders", load: () => import("./purchases/view.js") },
   { name: "suppliers", group: "stock", needs: "create_supplier", load: () => import("./suppliers/view.js") },
   { name: "sales", group: "sales", needs: "list_orders", load: () => import("./sales/view.js") },
+  { name: "promotions", group: "sales", needs: "create_promotion", load: () => import("./promotions/view.js") },
   { name: "gift-cards", group: "sales", needs: "find_gift_card", load: () => import("./gift-cards/view.js") },
   { name: "customers", group: "customers", needs: "list_users", load: () => import("./customers/view.js") },
   { name: "reports", group: "reports", needs: "report_sales_by_day", load: () => import("./reports/view.js") },

@@ -33,12 +33,19 @@ export function Balances() {
     const cards = pages.flatMap((page) => page.cards).sort((one, other) => Number(other.balance) - Number(one.balance));
     const giftCards = total(pages, (page) => page.gift_cards);
     const credit = total(pages, (page) => page.store_credit);
-    const [{ journal_gift_cards, journal_store_credit }] = pages;
+    const points = total(pages, (page) => page.points);
+    const [{ journal_gift_cards, journal_store_credit, journal_points }] = pages;
     const agrees =
       unitsOf(giftCards) === unitsOf(journal_gift_cards) && unitsOf(credit) === unitsOf(journal_store_credit);
     const journal = { gift_cards: money(journal_gift_cards), store_credit: money(journal_store_credit) };
     return [
-      tiles({ account_gift_cards: money(giftCards), account_store_credit: money(credit) }),
+      tiles({
+        account_gift_cards: money(giftCards),
+        account_store_credit: money(credit),
+        ...(Number(points) !== 0 && { account_loyalty_points: money(points) }),
+      }),
+      unitsOf(points) !== unitsOf(journal_points) &&
+        h(Notice, { kind: "warn" }, texts("points")("journal_differs", { amount: money(journal_points) })),
       h(Notice, { kind: agrees ? "good" : "warn" }, t(agrees ? "journal_agrees" : "journal_differs", journal)),
       cards.length === 0
         ? h(Empty, { title: t("none_owed") })
