@@ -6,6 +6,7 @@ from dataclasses import dataclass
 from decimal import Decimal
 from functools import cached_property
 from typing import TYPE_CHECKING, Any, NamedTuple
+from uuid import UUID
 
 from cassandra.cqlengine import columns
 
@@ -28,7 +29,6 @@ from store_manager.models.order_money import (
 
 if TYPE_CHECKING:
     from datetime import datetime
-    from uuid import UUID
 
 PENDING, CONFIRMED, PAID, FULFILLED = "PENDING", "CONFIRMED", "PAID", "FULFILLED"
 REJECTED, CANCELLED = "REJECTED", "CANCELLED"
@@ -51,6 +51,9 @@ STATUSES_LISTED_APART = (*OPEN_STATUSES, REJECTED, CANCELLED)
 
 FULFILMENT = 0
 """Stands for the version that fulfilled an order, which is not stored."""
+
+CARD_NOT_LOADED = UUID("ca4d0000-0000-0000-0000-000000000000")
+"""The `product_id` of a line for money that an offline till took for an unknown gift card. A return pays it back."""
 
 NUMBER_DIGITS = "0123456789ABCDEFGHJKMNPQRSTVWXYZ"
 """The digits of order numbers (Crockford's base 32): without I, L, O and U, which are misread."""

@@ -13,8 +13,8 @@ from itertools import groupby
 from operator import attrgetter
 from typing import TYPE_CHECKING, NamedTuple
 
-from store_manager.models.gift_cards import GIFT_CARD
 from store_manager.models.order_money import PAYMENT, REFUND, Entry
+from store_manager.models.orders import CARD_NOT_LOADED
 from store_manager.money import ZERO, minor_unit
 from store_manager.services.money import methods
 
@@ -100,7 +100,8 @@ def _find_paid_for_goods(order: Order, payments: Iterable[Entry]) -> tuple[Decim
 
 def price_of_goods(order: Order) -> Decimal:
     """Return the total without gift cards, including those that an offline till could not load."""
-    return sum((line.payable for line in order.present_lines if line.row.sku != GIFT_CARD), ZERO)
+    goods = (one for one in order.present_lines if not one.pricing.card_id and one.row.product_id != CARD_NOT_LOADED)
+    return sum((line.payable for line in goods), ZERO)
 
 
 def summarise(order: Order) -> Summary:

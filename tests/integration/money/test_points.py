@@ -166,6 +166,9 @@ def test_an_offline_sale_earns_on_what_it_took_and_spends_only_what_is_there(reg
     underpaid = regular.buy(100, CARD | {"amount": "11.50"}, sold_at=a_moment_ago())
     assert [one["points"]["earned"] for one in (paid, underpaid)] == [200, 100]
 
+    unknown_card = {"gift_cards": [{"code": "unknown", "amount": "50.00"}], "items": []}
+    assert regular.buy(**unknown_card, sold_at=a_moment_ago())["points"]["earned"] == 0
+
     greedy = regular.buy(1, POINTS, sold_at=a_moment_ago())
 
     assert [pick(one, "method amount") for one in greedy["entries"]] == [

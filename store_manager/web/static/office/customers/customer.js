@@ -1,4 +1,4 @@
-// One customer, with store credit and orders.
+// One customer, with store credit, loyalty points and orders.
 
 import { CustomerForm } from "../../shared/customer-form.js";
 import { OrderList } from "../../shared/orders/list.js";
@@ -10,8 +10,9 @@ import { loaded, useLoad } from "../../ui/loading.js";
 import { Action, Empty, notify } from "../../ui/notice.js";
 import { h, useState } from "../../ui/preact.js";
 import { go, href } from "../../ui/routes.js";
-import { may } from "../../ui/session.js";
+import { may, shop } from "../../ui/session.js";
 import { texts } from "../../ui/texts.js";
+import { describePoints, PointsHistory } from "./points.js";
 
 /** @import { User } from "../../shared/customer-form.js" */
 
@@ -32,14 +33,22 @@ async function findCredit(user_id) {
 /** @param {{ id: string }} props */
 export function Customer({ id }) {
   const path = { user_id: id };
-  const load = useLoad(() => Promise.all([call("GET", "/users/{user_id}", { path }), findCredit(id)]), [id]);
+  const findPoints = () => (may("get_points") ? call("GET", "/users/{user_id}/points", { path }) : null);
+  const load = useLoad(
+    () => Promise.all([call("GET", "/users/{user_id}", { path }), findCredit(id), findPoints()]),
+    [id],
+  );
   const [isEditing, setEditing] = useState(false);
-  const [user, credit] = load.data ?? [];
+  const [user, credit, points] = load.data ?? [];
   const balance = credit?.balance ?? "0";
 
   /** @param {User} shown */
   async function erase(shown) {
-    const text = [t("erase_text"), Number(balance) > 0 && t("erase_credit", { amount: money(balance) })];
+    const text = [
+      t("erase_text"),
+      Number(balance) > 0 && t("erase_credit", { amount: money(balance) }),
+      points?.points && texts("points")("erase"),
+    ];
     const question = { title: t("erase_title", { name: shown.name }), text: text.filter(Boolean).join(" ") };
     if (await confirm({ ...question, action: t("erase_now"), isDanger: true })) {
       await call("DELETE", "/users/{user_id}", { path, version: versionOf(shown) }).catch((error) => {
@@ -78,8 +87,10 @@ export function Customer({ id }) {
         fact("email", shown.email),
         fact("exempt", shown.tax_exemption && [shown.tax_exemption, shown.exempt_from && ` (${shown.exempt_from})`]),
         may("find_gift_card") && fact("credit", creditLink || money(balance)),
+        points && Boolean(points.points || shop()?.loyalty) && fact("points", describePoints(points)),
         fact("since", date(shown.created_at)),
       ),
+      points && may("list_point_changes") && h(PointsHistory, { userId: id, balance: points, onVoided: load.reload }),
       may("list_orders") && [
         h("h2", null, t("orders")),
         h(OrderList, {

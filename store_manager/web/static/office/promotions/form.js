@@ -1,0 +1,250 @@
+// One form for every sort of promotion. A change sends only what differs, so a colleague's other changes stay.
+
+import { call, callOnce } from "../../ui/api.js";
+import { Field, Form, readField, useForm } from "../../ui/form.js";
+import { decimalInput, fromShopClock } from "../../ui/formats.js";
+import { allLocations, isChain, openLocations, worksAt } from "../../ui/locations.js";
+import { notify } from "../../ui/notice.js";
+import { h, useState } from "../../ui/preact.js";
+import { go } from "../../ui/routes.js";
+import { shop } from "../../ui/session.js";
+import { texts } from "../../ui/texts.js";
+import { opener, Section } from "../section.js";
+import { Chosen, GoodsDialog } from "./goods.js";
+import { ALL_GOODS, dealOf, firstParts, goodsOf, SORTS, termsOf } from "./sorts.js";
+import { clockOf, describe, describeDates, describeLimits, leastAmount, useProductNames } from "./words.js";
+
+/** @import { Schema } from "../../ui/api.js" */
+/** @import { FieldOptions, Values } from "../../ui/form.js" */
+/** @import { Deal, Goods, Part, Sort } from "./sorts.js" */
+/** @typedef {Schema<"Promotion">} Promotion */
+
+const t = texts("promotions");
+
+const DAY_MS = 86400000;
+const MAX_PARTS = 10;
+
+/** @type {Record<string, Omit<FieldOptions, "name" | "label">>} */
+const NUMBERS = {
+  percent: { kind: "percent", required: true, min: "0.01", max: 100 },
+  amount: { kind: "money", required: true },
+  price: { kind: "money", required: true },
+  minimum: { kind: "money", required: true },
+  paid: { kind: "whole", required: true, min: 1 },
+  count: { kind: "whole", required: true, min: 1, max: 1000 },
+};
+
+/** @param {Part[]} parts */
+const countsOf = (parts) => Object.fromEntries(parts.map((part, index) => [`count${index}`, part.count]));
+
+/** @param {Promotion | undefined} promotion @param {Deal | undefined} deal @returns {Values} */
+function valuesOf(promotion, deal) {
+  const { starts_at, ends_at } = promotion ?? {};
+  return {
+    ...Object.fromEntries(allLocations().map(({ location }) => [`at_${location}`, isAt(promotion, location)])),
+    ...countsOf(deal?.parts ?? []),
+    name: promotion?.name,
+    code: promotion?.code,
+    sort: deal?.sort ?? "each",
+    by: deal?.amount ? "amount" : "percent",
+    percent: decimalInput(deal?.percent),
+    amount: decimalInput(deal?.amount),
+    price: decimalInput(deal?.price),
+    minimum: decimalInput(deal?.minimum),
+    paid: deal?.paid ?? 2,
+    first_day: starts_at ? clockOf(starts_at).slice(0, 10) : "",
+    last_day: ends_at ? clockOf(Date.parse(ends_at) - 1).slice(0, 10) : "",
+  };
+}
+
+/** @param {Promotion | undefined} promotion @param {string} location */
+const isAt = (promotion, location) =>
+  promotion ? promotion.locations.length === 0 || promotion.locations.includes(location) : worksAt(location);
+
+/** Return what is typed so far as a deal, or null while a number is missing. @param {Values} values @param {Part[]} parts @returns {Deal | null} */
+function readDeal(values, parts) {
+  const { sort, by } = values;
+  const needed = { each: [by], spend: [by, "minimum"], multi: ["paid"], get: ["percent"], bundle: ["price"] };
+  /** @param {string} name @param {unknown} typed @returns {any} */
+  const read = (name, typed) => readField({ name, label: "", ...NUMBERS[name] }, typed).value ?? null;
+  const numbers = Object.fromEntries(needed[/** @type {Sort} */ (sort)].map((one) => [one, read(one, values[one])]));
+  const isGroup = sort !== "each" && sort !== "spend";
+  const counted = parts.map((part, at) => ({ ...part, count: isGroup ? read("count", values[`count${at}`]) : 1 }));
+  if ([...Object.values(numbers), ...counted.map((part) => part.count)].includes(null)) {
+    return null;
+  }
+  const percent = numbers.percent ? Number(numbers.percent) : null;
+  return { amount: null, price: null, minimum: null, paid: null, ...numbers, percent, sort, parts: counted };
+}
+
+/** Return the dates, locations and code. A day that was not changed keeps its time. @param {Values} values @param {Promotion} [before] */
+function readLimits(values, before) {
+  const opened = valuesOf(before, undefined);
+  /** @param {string} name @param {string | null | undefined} stored @param {number} laterMs */
+  function momentOf(name, stored, laterMs) {
+    const day = new Date(Date.parse(values[name]) + laterMs).toJSON()?.slice(0, 10);
+    if (!day || !/^\d{4}-/.test(day)) {
+      return null;
+    }
+    return values[name] === opened[name] && stored ? stored : fromShopClock(`${day}T00:00`, shop()?.timezone);
+  }
+  const codes = allLocations().map((one) => one.location);
+  const locations = codes.filter((code) => values[`at_${code}`]);
+  const isAsBefore = before && codes.every((code) => values[`at_${code}`] === opened[`at_${code}`]);
+  return {
+    starts_at: momentOf("first_day", before?.starts_at, 0),
+    ends_at: momentOf("last_day", before?.ends_at, DAY_MS),
+    locations: isAsBefore ? before.locations : locations.length < codes.length ? locations : [],
+    code: /** @type {string | null} */ (values.code?.trim().toUpperCase() || null),
+  };
+}
+
+/** Return the name of a field whose value contradicts another one, with the name of its message. @param {Values} values */
+function findContradiction(values) {
+  if (values.sort === "multi" && values.paid >= values.count0) {
+    return ["paid", "pay_less"];
+  }
+  if (values.first_day && values.last_day && values.last_day < values.first_day) {
+    return ["last_day", "ends_early"];
+  }
+  const boxes = openLocations().map((one) => `at_${one.location}`);
+  return isChain() && !boxes.some((name) => values[name]) ? [boxes[0], "no_location"] : null;
+}
+
+/** @param {{ promotion: Promotion | undefined }} props */
+export function PromotionForm({ promotion }) {
+  const stored = promotion && dealOf(promotion);
+  const form = useForm(valuesOf(promotion, stored));
+  const [parts, setParts] = useState(stored?.parts ?? firstParts("each", ALL_GOODS));
+  const [choosing, setChoosing] = useState(/** @type {number | null} */ (null));
+  useProductNames(parts.flatMap((part) => part.products));
+  const { sort, by } = form.values;
+
+  /** @param {Part[]} changed */
+  function arrange(changed) {
+    setParts(changed);
+    form.set(countsOf(changed));
+  }
+  const typedParts = parts.map((part, index) => ({ ...part, count: form.values[`count${index}`] }));
+
+  /** @param {{ currentTarget: HTMLInputElement }} event */
+  function changeSort({ currentTarget }) {
+    const chosen = /** @type {Sort} */ (currentTarget.value);
+    form.set({ sort: chosen, percent: chosen === "get" ? "100" : sort === "get" ? "" : form.values.percent });
+    arrange(firstParts(chosen, parts[0]));
+  }
+
+  /** What the customer gets follows what the customer buys, until it is chosen. @param {number} index @returns {(goods: Goods) => void} */
+  const changeGoods = (index) => (goods) =>
+    setParts((all) => {
+      const former = JSON.stringify(goodsOf(all[index]));
+      const follows = (/** @type {Part} */ part) => part.isReduced && JSON.stringify(goodsOf(part)) === former;
+      return all.map((part, at) => (at === index || follows(part) ? { ...part, ...goodsOf(goods) } : part));
+    });
+
+  /** @param {Values} values */
+  async function onSubmit(values) {
+    const [deal, contradiction] = [readDeal(form.values, parts), findContradiction(values)];
+    if (contradiction || !deal) {
+      return contradiction && form.fail(contradiction[0], t(contradiction[1]));
+    }
+    const wanted = Object.entries({ name: values.name, ...termsOf(deal), ...readLimits(values, promotion) });
+    const before = /** @type {Values} */ (stored ? { ...promotion, ...termsOf(stored) } : {});
+    const changed = wanted.filter(([name, value]) => JSON.stringify(value) !== JSON.stringify(before[name] ?? null));
+    // The fields of a deal make sense only together.
+    const terms = Object.entries(termsOf(deal));
+    const isNewDeal = stored && terms.some(([name]) => changed.some(([other]) => other === name));
+    const body = /** @type {Schema<"PromotionNew">} */ (Object.fromEntries([...changed, ...(isNewDeal ? terms : [])]));
+    if (!promotion) {
+      await callOnce("POST", "/promotions", { body });
+    } else if (changed.length > 0) {
+      await call("PATCH", "/promotions/{promotion_id}", { path: { promotion_id: promotion.promotion_id }, body });
+    }
+    notify(t("saved", { name: values.name }));
+    go("promotions");
+  }
+
+  /** @param {string} name @param {{ label?: string } & Record<string, unknown>} [options] */
+  const field = (name, { label, ...more } = {}) =>
+    h(Field, { key: name, name, label: label ?? t(name), ...NUMBERS[name], ...more });
+
+  /** @param {Part} part @param {number} index */
+  function drawPart(part, index) {
+    const title = { get: part.isReduced ? "part_got" : "part_bought", bundle: "part_of_set" }[String(sort)] ?? "goods";
+    const legend = t(title, { number: index + 1 });
+    const remove = () => arrange(typedParts.filter((_, at) => at !== index));
+    return h(
+      "fieldset",
+      { class: "deal-part" },
+      h("legend", null, legend),
+      ["get", "bundle"].includes(sort) && field(`count${index}`, { ...NUMBERS.count, label: t("count") }),
+      h(
+        Chosen,
+        { goods: part, onChange: changeGoods(index) },
+        opener(t("choose"), () => setChoosing(index), `${t("choose")}: ${legend}`),
+        sort === "bundle" &&
+          parts.length > 1 &&
+          h("button", { type: "button", class: "bare", onClick: remove }, t("remove_part")),
+      ),
+    );
+  }
+
+  const saving = [
+    field("by", { kind: "radio", options: ["percent", "amount"].map((one) => [one, t(`by_${one}`)]) }),
+    field(by, by === "amount" ? { min: leastAmount() } : {}),
+  ];
+  const numbers = {
+    each: saving,
+    spend: [field("minimum"), ...saving],
+    multi: [field("count0", { ...NUMBERS.count, label: t("bought"), min: 2 }), field("paid", { hint: t("paid_hint") })],
+    get: [field("percent", { hint: t("percent_hint") })],
+    bundle: [field("price")],
+  }[/** @type {Sort} */ (sort)];
+  const addPart = () => arrange([...typedParts, ...firstParts("bundle", ALL_GOODS)]);
+  const [deal, limits] = [readDeal(form.values, parts), readLimits(form.values, promotion)];
+  const preview = h(
+    "p",
+    { class: "notice deal-preview", role: "status" },
+    deal ? [h("strong", null, describe(deal)), ` ${describeDates(limits)}. ${describeLimits(limits)}`] : t("preview"),
+  );
+  const submit = promotion ? texts("ui")("save") : t("create");
+  return h(
+    "div",
+    { class: "promotion-form" },
+    h(
+      Form,
+      { form, submit, onSubmit, onCancel: () => go("promotions"), summary: preview },
+      h(
+        Section,
+        { title: t("what") },
+        field("name", { required: true, maxLength: 60, hint: t("name_hint") }),
+        field("sort", { kind: "radio", options: SORTS.map((one) => [one, t(`sort_${one}`)]), onInput: changeSort }),
+        parts.map(drawPart),
+        sort === "bundle" && parts.length < MAX_PARTS && h("div", null, opener(t("add_part"), addPart)),
+        h("div", { class: "columns deal-numbers" }, numbers),
+      ),
+      h(
+        Section,
+        { title: t(isChain() ? "when_where" : "when") },
+        h(
+          "div",
+          { class: "columns" },
+          field("first_day", { kind: "date", hint: t("first_day_hint") }),
+          field("last_day", { kind: "date", hint: t("last_day_hint") }),
+          field("code", { maxLength: 32, autocapitalize: "characters", hint: t("code_hint") }),
+        ),
+        isChain() &&
+          h(
+            "fieldset",
+            { class: "deal-part" },
+            h("legend", null, t("locations")),
+            openLocations().map(({ location, name }) =>
+              h(Field, { name: `at_${location}`, label: name || location, kind: "checkbox" }),
+            ),
+          ),
+      ),
+    ),
+    choosing !== null &&
+      h(GoodsDialog, { goods: parts[choosing], onChange: changeGoods(choosing), onClose: () => setChoosing(null) }),
+  );
+}

@@ -1,0 +1,131 @@
+"""An owner sets up promotions, loyalty points and saved discounts in the back office, in a real browser."""
+
+import pytest
+from selenium.webdriver.common.keys import Keys
+
+from tests.support.locations import chain_of_shops
+from tests.support.sites import unique_word
+from tests.support.tills import configured_shop, pick
+
+
+@pytest.fixture(autouse=True)
+def _shop(site):  # noqa: ARG001
+    with configured_shop():
+        yield
+
+
+def sell(site, product, quantity, *payments, **more):
+    items = [{"product_id": product["product_id"], "quantity": quantity}]
+    return site.post("/sales", {"items": items, "payments": [*payments, {"method": "CARD"}], **more})
+
+
+def choose(page, part, product):
+    page.click(f"Choose: {part}")
+    page.fill("Scan a barcode, or type a name", product["barcode"] + Keys.ENTER)
+    page.wait(lambda: product["name"] in page.dialog(), "the chosen product")
+
+
+def test_an_owner_creates_three_for_two_reads_what_it_cost_and_ends_it(page, site):
+    family = f"Tea {unique_word()}"
+    tea = site.product(family=family, options={"Size": "Small"}, price="4.00", quantity=12)
+    page.open("/office#/promotions")
+    page.see("No promotions yet")
+    page.check("promotions-empty")
+    page.click("New promotion")
+    page.fill("Name", "Tea time")
+    page.click("3 for 2")
+    choose(page, "Applies to", tea)
+    page.click(f"Take all variants of {family}")
+    page.check("promotion-goods")
+    page.click("Done")
+    page.fill("Items paid", "3")
+    page.click("Create the promotion")
+    page.see("Must be fewer than the items taken")
+    page.fill("Items paid", "2")
+    page.see(f"3 for the price of 2 on {family}.")
+    page.click("Create the promotion")
+    assert "Running" in page.row("Tea time")
+
+    assert sell(site, tea, 3, apply_promotions=True)["discount"] == "4.00"
+
+    page.open("/office#/promotions")
+    page.see("Tea time 1 3 $8.00 $4.00")
+    page.check()
+    site.post("/promotions", {"name": "Half", "kind": "each", "percent": 50})
+    page.open("/office#/promotions")
+    page.click("Move Half up")
+    page.wait(lambda: page.find("button", "Move Tea time up"), "the new order")
+    assert sell(site, tea, 3, apply_promotions=True)["discount"] == "6.00"
+    page.click("Half")
+    page.click("Delete")
+    page.click("Delete")
+    page.see("Running and planned")
+    page.click("Tea time")
+    page.click("End now")
+    page.click("End now")
+    page.see("1 promotion has ended")
+    assert sell(site, tea, 3, apply_promotions=True)["discount"] == "0.00"
+
+
+def test_the_form_changes_the_sort_and_keeps_days_on_the_clock_of_the_shop(page, site):
+    soup, bread = site.product(), site.product(category=unique_word())
+    site.patch("/shop", {"timezone": "America/Toronto"})
+    body = {"name": "Lunch", "kind": "each", "percent": 10, "products": [soup["product_id"]]}
+    path = f"/promotions/{site.post('/promotions', body)['promotion_id']}"
+    with chain_of_shops():
+        page.open(f"/office#{path}")
+        page.see(f"10% off {soup['name']}.")
+        page.click("Set price or meal deal")
+        page.click("Add a part")
+        page.click("Choose: Part 2")
+        page.click(bread["category"])
+        page.click("Done")
+        page.fill("Price for all of it", "6,5")
+        page.fill("First day", "2099-07-01")
+        page.fill("Last day", "2099-07-31")
+        page.fill("Code", "noon")
+        page.click("South")
+        page.see(f"Get 1 × {soup['name']} and 1 × {bread['category']} for $6.50.", "From Jul 1, 2099 to Jul 31, 2099")  # noqa: RUF001
+        page.check()
+        site.patch(path, {"name": "Lunch deal"})  # a colleague's change stays
+        page.click("Save")
+        assert "Planned" in page.row("Lunch deal")
+
+        saved = site.get(path)
+    assert pick(saved, "kind price percent products code") == ["group", "6.50", None, [], "NOON"]
+    assert [one["products"] + one["categories"] for one in saved["parts"]] == [
+        [soup["product_id"]],
+        [bread["category"]],
+    ]
+    assert [saved["starts_at"][:16], saved["ends_at"][:16]] == ["2099-07-01T04:00", "2099-08-01T04:00"]
+    assert sorted(saved["locations"]) == ["main", "north"]
+
+
+def test_an_owner_offers_points_and_a_discount_and_sees_the_points_of_a_customer(page, site):
+    page.open("/office#/promotions")
+    page.click("Offer points")
+    page.fill("Points earned", "100")
+    page.click("Save")
+    page.see("worth as much as the sale")
+    page.fill("Points earned", "5")
+    page.see("That gives 5% back")
+    page.check("loyalty-rule")
+    page.click("Save")
+    page.click("Add a discount")
+    page.fill("Name", "Staff")
+    page.fill("Percent off", "12,5")
+    page.click("Save")
+    assert "12.5%" in page.row("Staff")
+    assert site.get("/shop")["saved_discounts"] == [{"name": "Staff", "percent": 12.5, "amount": None}]
+    user_id, tea = site.post("/users", {"name": "Zoé"})["user_id"], site.product(price="10.00")
+    first = sell(site, tea, 4, user_id=user_id)
+    sell(site, tea, 1, {"method": "STORE_POINTS", "amount": "1.15"}, user_id=user_id)
+
+    page.open(f"/office#/customers/{user_id}")
+
+    page.see("130 points, worth $1.30", f"{first['number']} +200")
+    assert "-115" in page.row("Spent")
+    page.check()
+    page.click("Void the points")
+    page.click("Void the points")
+    page.see("0 points, worth $0.00", "Voided")
