@@ -14,6 +14,7 @@ job_drills() {
     say 'The documentation as a site'
     make --no-print-directory docs
     say 'The drills'
+    command -v firefox-esr >/dev/null || install_packages firefox-esr
     interruptible make --no-print-directory drill ARGS=--fail-on-skip
 }
 

@@ -1,21 +1,18 @@
-"""A real S3 server for drills: SeaweedFS on loopback, without telemetry. It comes from conda-forge if it is missing."""
+"""A real S3 server for drills: SeaweedFS on loopback, without telemetry."""
 
 import json
-import shutil
 import socket
 import subprocess
 from contextlib import ExitStack, contextmanager, suppress
 from dataclasses import dataclass
 
-import pytest
 from obstore.exceptions import BaseError
 from obstore.store import S3Store
 
-from tests.support.operators import ROOT
+from tests.support.programs import find_program
 from tests.support.waiting import eventually
 
 BUCKET, ACCESS_KEY, SECRET = "backups", "shop", "secret-of-the-drill"
-INSTALLED = ROOT / "build" / "seaweedfs"
 PORTS = [f"-{server}.port{kind}" for server in ("master", "volume", "filer", "s3") for kind in ("", ".grpc")]
 
 
@@ -44,15 +41,6 @@ class Storage:
         return sorted(one["path"] for one in self.client.list().collect())
 
 
-def find_weed():
-    if found := shutil.which("weed") or shutil.which("weed", path=INSTALLED / "bin"):
-        return found
-    if not shutil.which("micromamba"):
-        pytest.skip("needs `weed` of SeaweedFS, or micromamba to install it")
-    subprocess.run(["micromamba", "create", "-qy", "-p", INSTALLED, "-c", "conda-forge", "seaweedfs"], check=True)
-    return INSTALLED / "bin" / "weed"
-
-
 @contextmanager
 def s3_server(folder):
     """Yield a `Storage` with an empty bucket, whose data are in this new folder."""
@@ -62,7 +50,14 @@ def s3_server(folder):
     login = {"name": "shop", "credentials": [{"accessKey": ACCESS_KEY, "secretKey": SECRET}], "actions": ["Admin"]}
     (folder / "s3.json").write_text(json.dumps({"identities": [login]}))
     command = [
-        *(find_weed(), "server", "-dir=.", "-ip=127.0.0.1", "-ip.bind=127.0.0.1", "-master.telemetry=false"),
+        *(
+            find_program("weed", "seaweedfs"),
+            "server",
+            "-dir=.",
+            "-ip=127.0.0.1",
+            "-ip.bind=127.0.0.1",
+            "-master.telemetry=false",
+        ),
         *("-s3", "-s3.config=s3.json", "-s3.port.iceberg=0", "-s3.localSocket=s3.sock", "-filer.localSocket=f.sock"),
         *("-master.volumeSizeLimitMB=64", "-volume.max=30", "-master.electionTimeout=1s"),
         *(f"{option}={port}" for option, port in zip(PORTS, ports, strict=True)),

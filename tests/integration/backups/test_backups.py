@@ -366,7 +366,7 @@ def a_product_is_renamed_between_its_row_and_its_index(shop):
 
 @story
 def a_variant_keeps_its_options_and_its_prices_by_location(_shop):
-    details = {"family": new_key(), "options": {"Size": "M", "Colour": "Red"}, "prices": {"north": Decimal("4.95")}}
+    details = {"family": "T-shirt", "options": {"Size": "M", "Colour": "Red"}, "prices": {"north": Decimal("4.95")}}
     product_id = shops.new_product(**details).product_id
     yield RESTORED
     product = products.get(product_id)
