@@ -143,6 +143,11 @@ function ChangePinDialog({ onClose }) {
   return h(
     Dialog,
     { title: t("change_pin"), onClose },
-    h(Form, { form, submit: ui("save"), onSubmit, onCancel: onClose }, pinField("pin", t("old_pin")), newPinFields()),
+    h(
+      Form,
+      { form, submit: ui("save"), onSubmit, onCancel: onClose, keypad: "whole" },
+      pinField("pin", t("old_pin")),
+      newPinFields(),
+    ),
   );
 }

@@ -7,6 +7,7 @@ import { locationName } from "../ui/locations.js";
 import { Action } from "../ui/notice.js";
 import { Fragment, h } from "../ui/preact.js";
 import { language, texts } from "../ui/texts.js";
+import { describeBalances } from "./balances.js";
 import { PointsEarned } from "./basket/rewards.js";
 import { icon } from "./icons.js";
 import { focusField } from "./input-guards.js";
@@ -48,6 +49,7 @@ export function SlipLines({ till, sale: { slip } }) {
     h("p", { class: "figure total" }, h("span", null, t("total")), h("span", { class: "number" }, money(slip.total))),
     slip.rounding && figure(t("rounding"), slip.rounding),
     slip.payments.map(({ method, amount }) => figure(t(method), amount)),
+    describeBalances(slip.payments).map((sentence) => h("p", { class: "notice" }, sentence)),
     slip.change && h("div", { class: "printed" }, figure(t("change"), slip.change)),
     h(PointsEarned, { slip }),
   );

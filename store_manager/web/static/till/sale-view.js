@@ -73,6 +73,7 @@ export function SaleView({ till }) {
           till,
           total: cart.total,
           creditOwner: customer?.user_id,
+          cardsSold: cart.basket.cards,
           isBlocked: cart.scans.entries.length > 0 && !cart.isHeld,
           tenders: cart.tenders,
           onTenders: (tenders) => cart.setPaying(true, tenders),

@@ -43,7 +43,7 @@ export const LARGE_UNITS = { g: "kg", ml: "L", mm: "m" };
 
 /** Return a number of units, with the product's unit if it has one: 350 g, 1.5 m. @param {number} units @param {string | null} [unit] */
 export function quantity(units, unit) {
-  const large = unit && Math.abs(units) >= 1000 && LARGE_UNITS[unit];
+  const large = unit && (units === 0 || Math.abs(units) >= 1000) && LARGE_UNITS[unit];
   return unit ? `${number(large ? units / 1000 : units)}\u00a0${large || unit}` : number(units);
 }
 
