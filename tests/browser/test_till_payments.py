@@ -7,6 +7,7 @@ from contextlib import contextmanager
 import pytest
 
 from tests.support.clerks import booked, items, open_counter, orders_of, pay, scan, total_is
+from tests.support.sites import unique_word
 
 SOLD = "Paid and handed over"
 OFFER = "is not finished"
@@ -147,3 +148,51 @@ def test_leaving_a_half_paid_sale_names_what_each_button_does(page, site):
     reopen_with(page, "null")
     page.see("Basket")
     assert OFFER not in page.text()
+
+
+def test_points_pay_a_part_and_come_back_as_points(page, site, seller):
+    site.patch("/shop", {"loyalty": {"points": 2, "per": "1.00"}})
+    customer = site.post("/users", {"name": unique_word()})
+    seller.sell(site.product(price="100.00"), user_id=customer["user_id"])
+    tea = site.product(price="10.00")
+    open_counter(page, width=1024)
+    scan(page, tea["barcode"])
+    page.click("Customer")
+    page.fill("Customer", customer["name"])
+    page.click(customer["name"])
+    page.click("Done")
+    pay(page, "Points · $2.00", "3")
+    page.see("Points can pay at most $2.00.")
+    page.fill("Amount given", "1.50")
+    page.click("Points · $2.00")
+    page.see("$0.50 in points remains.", "Still to pay $10.00")
+    page.check("payment-points")
+    page.click("Card")
+    page.see(SOLD)
+    order = booked(site, tea)
+    assert [(one["method"], one["amount"]) for one in order["entries"]] == [("STORE_POINTS", "1.50"), ("CARD", "10.00")]
+
+    page.open(f"/counter#/orders/{order['order_id']}")
+    page.click("Return items")
+    page.click("All")
+    page.fill("Pay back by", "Cash")
+    page.see("To pay back: $1.50 (Points)", "To pay back: $10.00 (Cash)")
+    page.click("Book the return")
+    page.see("$1.50 went back into the customer", "Give back $10.00 in cash.")
+
+
+def test_a_second_click_on_pay_books_no_payment(page, site):
+    tea = site.product()
+    open_counter(page)
+    scan(page, tea["barcode"])
+    button = page.wait(lambda: page.find("button", "Pay"), "Pay").rect
+    point, at_s = {"x": button["x"] + button["width"] - 20, "y": button["y"] + button["height"] / 2}, time.time()
+    click_at(page, point, at_s)
+    page.see("To pay")
+    assert (
+        page.driver.execute_script("return document.elementFromPoint(...arguments).id", *point.values()) == "pay-card"
+    )
+    click_at(page, point, at_s + 0.2)
+    page.driver.execute_script("document.getElementById('pay-cash')?.click()")
+    page.see(SOLD)
+    assert booked(site, tea)["payment_method"] == "CASH"

@@ -42,6 +42,18 @@ export class Keystrokes {
     return isScan ? { text: keys.map((key) => key.typed).join(""), before: keys[0].before } : null;
   }
 
+  /** Return the end of a field's text that keys have typed, after what the keypad has entered. @param {string} text */
+  endOf(text) {
+    let before = text;
+    for (const key of [...this.#keys].reverse()) {
+      if (key.before + key.typed !== before) {
+        break;
+      }
+      before = key.before;
+    }
+    return text.slice(before.length);
+  }
+
   /** Forget the keys, so that the next scan does not begin with this one. */
   clear() {
     this.#keys = [];

@@ -239,7 +239,6 @@ function Booking({ till, product, stock, reload }) {
         onValue: (amount) => set({ amount }),
         onEnter: submit,
       }),
-      h(Keypad, { field: "amount", hasDecimals: Boolean(unit) }),
     ),
     kind === "write_off" &&
       h(
@@ -268,6 +267,10 @@ function Booking({ till, product, stock, reload }) {
         }),
       ),
     values.failure && h(Notice, { kind: "bad" }, values.failure),
-    h("button", { type: "button", "data-once": "", onClick: () => submit(values.amount) }, t("book")),
+    h(
+      Keypad,
+      { field: "amount", hasDecimals: Boolean(unit) },
+      h("button", { type: "button", "data-once": "", onClick: () => submit(values.amount) }, t("book")),
+    ),
   );
 }

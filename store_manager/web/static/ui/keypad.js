@@ -51,6 +51,7 @@ export function Keypad({ field, hasDecimals, children }) {
       input.focus({ preventScroll: true });
       const isSelected = input.selectionStart !== input.selectionEnd;
       input.value = afterKey(isSelected ? "" : input.value, key);
+      input.setSelectionRange(input.value.length, input.value.length); // an unchanged value would stay selected
       input.dispatchEvent(new Event("input", { bubbles: true }));
     }
   }

@@ -24,6 +24,7 @@ import { describeBalances } from "../balances.js";
 import { CartLines, useCart } from "../basket/cart-lines.js";
 import { Rewards } from "../basket/rewards.js";
 import { nameOf } from "../catalogue.js";
+import { Picks } from "../picks.js";
 import { useScanField } from "../scan/scan-field.js";
 import { drawOutcome, moneyToGive, outcomeOf } from "./outcome.js";
 import { OrderPayment } from "./payment.js";
@@ -100,6 +101,7 @@ const withTiles = (till, cart, form) =>
   h(
     "div",
     { class: "goods-step" },
+    h("div", { class: "goods-tiles" }, h(Picks, { till, cart })),
     h("div", { class: "card order-step" }, form),
   );
 

@@ -58,7 +58,7 @@ export function UnitFields({ order, form, available }) {
       name,
       label: line.unit ? `${line.name} (${LARGE_UNITS[line.unit]})` : line.name,
       hint: t(hasTwin ? "available_at" : "available", {
-        units: quantity(most, line.unit),
+        units: line.unit ? quantity(most / 1000, LARGE_UNITS[line.unit]) : quantity(most),
         price: money(line.unit_price),
       }),
       max: line.unit ? most / 1000 : most,

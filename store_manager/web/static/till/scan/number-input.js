@@ -14,11 +14,12 @@ const isScanned = (till, text) =>
 
 /** Split a field's text into a code and the number that a hand typed before it. @param {Till} till @param {string} text @param {number} atMs */
 function splitScan(till, text, atMs) {
-  const scan = till.keys.scanBefore(atMs);
-  const code = scan && text.endsWith(scan.text) ? likeliest(till.keys.readings(scan.text)) : "";
   // A wireless scanner may pause within a code, so only a known code is split off.
-  const isKnown = code && (isGiftCardCode(code) || till.copy.catalogue.identify(code, till.places));
-  return scan && isKnown ? { text: scan.text, typed: text.slice(0, -scan.text.length) } : { text, typed: "" };
+  const scanned = [till.keys.scanBefore(atMs)?.text, till.keys.endOf(text)].find((end) => {
+    const code = end && text.endsWith(end) ? likeliest(till.keys.readings(end)) : "";
+    return code && (isGiftCardCode(code) || till.copy.catalogue.identify(code, till.places));
+  });
+  return scanned ? { text: scanned, typed: text.slice(0, -scanned.length) } : { text, typed: "" };
 }
 
 /**

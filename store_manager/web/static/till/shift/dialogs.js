@@ -54,7 +54,7 @@ export function CashDialog({ kind, shift: { till, shift }, onClose }) {
       }),
       h(Field, {
         name: "note",
-        label: t("reason"),
+        label: t(kind === "FLOAT" ? "remark" : "reason"),
         required: kind !== "FLOAT",
         maxLength: 200,
         suggestions: USUAL_REASONS[kind]?.map((name) => t(`reason_${name}`)),
