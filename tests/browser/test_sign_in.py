@@ -236,7 +236,7 @@ def test_a_link_signs_a_guest_in_and_leads_on(page, team):
     link = team.owner.post("/keys/links", json={"name": "Guest", "role": "clerk"}).json["url"]
     page.open(f"/sign-in#{link.partition('#')[2]}")
     page.click("Sign in")
-    page.see("You are signed in as Guest (Clerk)", "Go to the counter")
+    page.see("You are signed in as Guest (Clerk)", "Go to the till")
     page.check("signed-in")
     page.click("Sign out")
     page.see("it is not enrolled")

@@ -7,6 +7,7 @@ import { SearchField } from "../../ui/form.js";
 import { dateTime, money, today } from "../../ui/formats.js";
 import { Heading } from "../../ui/heading.js";
 import { useDebounced, usePages } from "../../ui/loading.js";
+import { locationName } from "../../ui/locations.js";
 import { Action, Empty } from "../../ui/notice.js";
 import { h, useId, useState } from "../../ui/preact.js";
 import { href } from "../../ui/routes.js";
@@ -21,7 +22,17 @@ import { hasText, texts } from "../../ui/texts.js";
 
 const t = texts("changes");
 
-const KINDS = /** @type {const} */ (["ORDER", "TILL", "GIFT_CARD", "PRODUCT", "PROMOTION", "STOCK", "USER", "STAFF", "ACCESS_KEY"]);
+const KINDS = /** @type {const} */ ([
+  "ORDER",
+  "TILL",
+  "GIFT_CARD",
+  "PRODUCT",
+  "PROMOTION",
+  "STOCK",
+  "USER",
+  "STAFF",
+  "ACCESS_KEY",
+]);
 const SELECTIONS = /** @type {const} */ (["discounts", "refunds"]);
 const MONEY_FIELDS = ["expected", "counted", "left_in_drawer", "discount"];
 
@@ -132,7 +143,7 @@ function describeAmount({ action, amount }) {
 
 /** Return `price: 5.00 -> 4.50` in the page's language. @param {string} text */
 function describeField(text) {
-  const [, name, values] = text.match(/^(\w+)(?:: (.*))?$/s) ?? [];
+  const [, name, location, values] = text.match(/^(\w+)(?: at ([\w-]+))?(?:: (.*))?$/s) ?? [];
   if (name === "kind") {
     return translate(`key_${values}`, values);
   }
@@ -141,5 +152,6 @@ function describeField(text) {
   }
   const write = name === "role" ? roleName : MONEY_FIELDS.includes(name) ? money : String;
   const shown = values.split(/ (?:->|→) /).map((value) => write(value));
-  return t("field", { name: translate(`field_${name}`, name), values: shown.join(" → ") });
+  const label = translate(`field_${name}`, name) + (location ? ` (${locationName(location)})` : "");
+  return t("field", { name: label, values: shown.join(" → ") });
 }
