@@ -1,10 +1,12 @@
 """The home of the back office, in a browser."""
 
+import re
 from datetime import UTC, datetime, timedelta
 
 import pytest
 
 from store_manager.errors import ReportNotReady
+from store_manager.services.access import keys
 from store_manager.services.catalogue import products, sample_products
 from store_manager.services.common import clocks
 from store_manager.services.common.pages import Page
@@ -57,7 +59,7 @@ def test_an_owner_sees_today_beside_last_week_and_what_to_act_on(page, site, bra
     assert f"{tea['name']} $60.00 6 sold" in section(page, "Best sellers")
     assert "Ada $50.00 1 sale No seller $10.00 1 sale" in section(page, "By clerk")
     assert f"{tea['name']} {tea['sku']} 2 left" in section(page, "Running low")
-    assert f"{order['number']} Pick-up · Harbour Late" in section(page, "Pick-ups")
+    assert f"{order['number']} Pick-up · Harbour Late" in section(page, "Due and expected")
     assert f"{flagged['number']} · $50.00 The till “gone” is unknown" in section(page, "Sales to review")
     assert page.find("a", buyer["name"]).get_attribute("href").endswith(f"/counter?lang=en#/orders/{order['order_id']}")
     page.check("dashboard")
@@ -67,11 +69,21 @@ def test_an_owner_sees_today_beside_last_week_and_what_to_act_on(page, site, bra
     def fail(*_):
         raise ReportNotReady("No time.")
 
-    monkeypatch.setattr(breakdowns, "sum_by_hour", fail)
-    page.click("Home")
-    page.see("Try again", "Ada $50.00")
+    with monkeypatch.context() as failing:
+        failing.setattr(breakdowns, "sum_by_hour", fail)
+        page.click("Home")
+        page.see("Try again", "Ada $50.00")
     page.click(tea["name"], row="2 left")
     page.wait(lambda: page.driver.current_url.endswith(f"#/stock/{tea['product_id']}"), "the product's stock")
+
+    site.sign_in("owner", "Marie")
+    session = keys.sign_in(keys.create_link("Nora", "manager", [branch]).key.key_id, hours=1)
+    cookie = {"name": "store_session", "value": session.secret, "url": site.address}
+    page.driver.execute_cdp_cmd("Network.setCookie", cookie)
+    page.open("/office", language="fr", width=390, dark=True)
+    page.see("Nora", "Ventes hors taxes 60,00 $", flagged["number"], order["number"], "Reste 2")
+    assert not re.search("Toute la chaîne|Par emplacement|Réessayer|pas pu être vérifié", page.text())
+    page.check("dashboard-phone")
     site.post(f"/orders/{flagged['order_id']}/review", {"note": "Seen"})
     site.delete(f"/orders/{order['order_id']}")
 

@@ -38,7 +38,8 @@ const showTasks =
         h(
           "li",
           { key: address + note },
-          h("div", null, h("a", { href: address, onClick }, name), h("div", { class: "soft small" }, note)),
+          h("a", { href: address, onClick }, name),
+          h("span", { class: "soft small" }, note),
           mark && h("span", { class: `mark ${mark[1]}` }, mark[0]),
         ),
       );

@@ -42,12 +42,20 @@ export function Today(props) {
         address: `${href("reports", "hours")}?period=today`,
         load,
         show: ({ now, wholeDay }) =>
-          now.length + wholeDay.length ? hourPlot(now, { hours: wholeDay, legend }) : nothing("no_sales"),
+          now.length + wholeDay.length ? hourPlot(now, { hours: wholeDay, legend }) : [sketch(), nothing("no_sales")],
       }),
       h(Takings, props),
     ),
   ];
 }
+
+/** The outline of a plot, which stands in its place until there are sales. */
+const sketch = () =>
+  h(
+    "div",
+    { class: "sketch" },
+    [20, 35, 55, 85, 70, 45, 60, 75, 40].map((percent) => h("span", { style: { height: `${percent}%` } })),
+  );
 
 /** A margin is null while no sale has a cost. @param {Hour[]} hours */
 function sumUp(hours) {
@@ -84,7 +92,7 @@ function mainFigures(hours) {
   }
   return h(
     "dl",
-    { class: "main-figures" },
+    { class: "main-figures", style: { "--letters": String(money(now?.revenue ?? 0).length) } },
     figure("revenue", money),
     figure("orders", number),
     figure("average", money),

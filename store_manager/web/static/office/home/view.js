@@ -3,13 +3,13 @@
 import { longDate, shopClock, timezoneOf } from "../../ui/formats.js";
 import { Heading } from "../../ui/heading.js";
 import { useLoad } from "../../ui/loading.js";
-import { isChain, MAIN } from "../../ui/locations.js";
+import { isChain, MAIN, ownLocations, worksAt } from "../../ui/locations.js";
 import { Notice } from "../../ui/notice.js";
 import { h, useEffect, useRef, useState } from "../../ui/preact.js";
 import { may, useSession } from "../../ui/session.js";
 import { texts } from "../../ui/texts.js";
 import { icon } from "../icons.js";
-import { useScope } from "../scope.js";
+import { ALL, useScope } from "../scope.js";
 import { Section } from "../section.js";
 import { useFigures } from "./cards.js";
 import { compareDays } from "./days.js";
@@ -50,6 +50,8 @@ export function View() {
   const warnings = useFigures({ ...shown, scope: undefined }, findWarnings).data ?? [];
   const lesser = warnings.filter((one) => !one.isUrgent);
   const list = useRef(/** @type {HTMLUListElement | null} */ (null));
+  // Somebody who is limited to several locations can't choose all of them, so they always see them side by side.
+  const comparesLocations = isChain() && (worksAt(ALL) ? !location : ownLocations().length > 1);
   const isNew = Boolean(progress && !progress.hasSold);
   // Some shops have no tax and no till, so those steps do not keep the list open.
   const steps = progress && shop && (isNew || !shop.name) && h(FirstSteps, { shop, ...progress });
@@ -76,7 +78,7 @@ export function View() {
       { class: "cards" },
       h(BestSellers, shown),
       h(Clerks, shown),
-      isChain() && !location && h(Locations, { ...shown, onChoose: choose }),
+      comparesLocations && h(Locations, { ...shown, onChoose: choose }),
     ),
     h("div", { class: "cards" }, h(LowStock, shown), h(Due, shown), h(Flagged, shown)),
     lesser.length > 0 &&

@@ -49,7 +49,11 @@ export function Suggestions() {
     ),
     loaded(load, ({ groups, drafts }) =>
       groups.length === 0
-        ? h(Empty, { title: t("nothing_to_order"), text: t("nothing_to_order_text") })
+        ? h(
+            Empty,
+            { title: t("nothing_to_order"), text: t("nothing_to_order_text") },
+            h("a", { href: href("stock") }, t("see_low")),
+          )
         : groups.map(([key, rows]) =>
             h(Group, {
               key,

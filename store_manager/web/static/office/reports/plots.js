@@ -40,7 +40,9 @@ function figure(label, points, height, content, legend) {
       h(
         "p",
         { class: "legend soft small" },
-        legend.map((name, place) => h("span", null, h("span", { class: place ? "swatch before" : "swatch" }), name)),
+        legend.map((name, place) =>
+          h("span", null, h("span", { class: place ? "swatch before" : "swatch" }), h("span", { class: "name" }, name)),
+        ),
       ),
   );
 }
