@@ -134,6 +134,8 @@ def test_settings_win_and_a_refused_request_changes_nothing(api, own, database):
     api.patch("/shop", json={"cash_step": "0.05", "timezone": "Asia/Tokyo"})
     for body, param in (({"currency": "JPY"}, "cash_step"), ({"currency": "EURO"}, "currency")):
         assert api.patch("/shop", json=body).json["errors"][0]["param"] == param
+    in_cents = {"currency": "JPY", "cash_step": None, "saved_discounts": [{"name": "Dent", "amount": "0.50"}]}
+    assert "0.50" in api.patch("/shop", json=in_cents).json["errors"][0]["message"]
     assert api.patch("/shop", json={"currency": "EUR"}, headers={"If-Match": '"7"'}).status_code == 412
     assert prices(api)["MOUSE-1"][1] == "CAD"
 
