@@ -111,7 +111,7 @@ BOUNDS = {
     "till_records": Bound(75_000, "three days of 25,000 bookings at tills", 1_200),
     "restored_tills": Bound(1_000, "1,000 tills", 500),
     "gift_cards": Bound(100_000, "100,000 uses of one card"),
-    "shop_versions": Bound(10_000, "10,000 changes of the settings"),
+    "shop_versions": Bound(10_000, "10,000 changes of the settings, without promotions"),
     "staff": Bound(10_000, "10,000 people", 1_000),
     "approvals": Bound(1, "one request", 1_000_000),
     "webhooks": Bound(20, "20 webhooks", 2_500),

@@ -12,6 +12,7 @@ from store_manager.models.shop import ShopVersion
 SCOPE, CURRENCY = "shop", "currency"
 
 _NEWEST = prepare(ShopVersion.objects.filter(scope=param()).limit(1))
+_NEWEST_NUMBER = prepare(ShopVersion.objects.filter(scope=param()).only(["version"]).limit(1))
 _FIND = prepare(ShopVersion.objects.filter(scope=param(), version=param()))
 _INSERT = prepare(ShopVersion.objects.if_not_exists().insert())
 
@@ -22,6 +23,15 @@ def find_newest(*, serial: bool = False, scope: str = SCOPE) -> ShopVersion | No
     Consistency: the read level, or SERIAL when asked. Idempotent. Partition: (scope).
     """
     return _NEWEST.one(scope=scope, level=conditional.SERIAL if serial else None)
+
+
+def find_newest_number() -> int:
+    """Return the number of the newest version of the settings, or 0.
+
+    Consistency: the read level. Idempotent. Partition: (scope).
+    """
+    row = _NEWEST_NUMBER.one(scope=SCOPE)
+    return row.version if row else 0
 
 
 def find(version: int) -> ShopVersion | None:

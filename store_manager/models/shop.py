@@ -23,6 +23,12 @@ class PromotionPart(UserType):
     products = columns.List(columns.UUID)
 
 
+class _SharedPart(columns.UserDefinedType):
+    def to_python(self, value: PromotionPart) -> PromotionPart:
+        """Return the part itself, which never changes. cqlengine's deep copy would take half a millisecond."""
+        return value
+
+
 class Promotion(UserType):
     """A saving that the till gives by itself. `store_manager.services.shop.savings` says what each kind does.
 
@@ -37,7 +43,7 @@ class Promotion(UserType):
     price = columns.Decimal()
     minimum = columns.Decimal()
     discounted = columns.Integer()
-    parts = columns.List(columns.UserDefinedType(PromotionPart))
+    parts = columns.List(_SharedPart(PromotionPart))
     categories = columns.List(columns.Text)
     families = columns.List(columns.Text)
     products = columns.List(columns.UUID)

@@ -28,7 +28,9 @@ def sum_promotions(days: DayRange) -> list[PromotionSales]:
     """Return the promotions that were used on these days, the highest cost first. A deleted one has its last name."""
     names = {one.promotion_id.hex: one.name for one in shop.current().promotions}
     found = [
-        PromotionSales(UUID(key), names.get(key, sold[3][0]), *sold[:2], to_money(sold[2]), to_money(sold[COSTS]))
+        PromotionSales(
+            UUID(key), names.get(key, sold[3][0]), sold[0], sold[1], to_money(sold[2]), to_money(sold[COSTS])
+        )
         for key, sold in sum_sales(Dimension.PROMOTION, days).items()
     ]
     return sorted(found, key=lambda one: (-one.cost, one.name))

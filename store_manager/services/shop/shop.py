@@ -261,6 +261,9 @@ def require_known(values: dict[str, Any]) -> None:
 
 def read(*, serial: bool = False) -> Shop:
     """Read the newest settings from the database."""
+    known = remembered()
+    if known.promotions and not serial and shop_versions.find_newest_number() == known.version:
+        return known  # a version never changes, and promotions can make it large
     row = shop_versions.find_newest(serial=serial)
     return _remember(_from_row(row) if row else Shop())
 

@@ -8,6 +8,7 @@ from uuid import UUID, uuid4
 import pytest
 
 from store_manager.audit.order_money import find_wrong_money
+from store_manager.dao.keyspaces import current_keyspace
 from store_manager.services.common import clocks
 from store_manager.services.orders import lifecycle
 from store_manager.services.shop import promotions, shop
@@ -113,6 +114,11 @@ def test_a_promotion_applies_only_when_asked_in_its_time_at_its_locations_and_wi
         [error] = quote(promotion_codes=["tea", code], status=400)["errors"]
         assert (error["param"], cause in error["message"]) == ("promotion_codes[1]", True)
     quote(promotion_codes=["tea"], apply_promotions=False, status=400)
+
+    stale = shop.read()
+    promote(api, name="New", code="NEW")
+    monkeypatch.setitem(shop._newest, current_keyspace(), stale)  # as in another process
+    assert saved_by(quote(promotion_codes=["new"]))[-1] == ("New", "1.00")
 
     limit_caller(monkeypatch, "north")
     own = promote(api, locations=["north"])

@@ -22,7 +22,7 @@ from store_manager.controllers.batches.batches import BATCH_LINE
 from store_manager.controllers.orders import orders as orders_controller
 from store_manager.errors import ProductNotFound
 from store_manager.http import fields, marshalling, masks, origins
-from store_manager.http.column_types import MapField
+from store_manager.http.column_types import MapField, UserTypeField
 from store_manager.http.representations import Representation
 from store_manager.services.catalogue import products
 from store_manager.services.common.pages import Page
@@ -45,8 +45,9 @@ def make_value(field, dice):
         return None
     if type(field) is type(BATCH_LINE.model["problem"]):
         return ProductNotFound(str(number))
-    if isinstance(field, MapField):
-        return {"main": make_value(field.parts[1], dice)}
+    if isinstance(field, MapField | UserTypeField):
+        members = {"main": field.parts[1]} if isinstance(field, MapField) else field.members
+        return {name: make_value(member, dice) for name, member in members.items()}
     values = {
         "uuid": UUID(int=number),
         "decimal": Decimal(number).scaleb(-dice.randrange(4)),

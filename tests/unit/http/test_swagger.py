@@ -229,7 +229,8 @@ def test_every_change_of_a_resource_with_versions_takes_if_match_and_documents_4
     }
 
     assert conditional == {
-        *("PATCH /shop", f"POST {SHIFT}/closing"),
+        *("PATCH /shop", "PUT /shop/favourites", f"POST {SHIFT}/closing"),
+        *(f"{method} /promotions/{{promotion_id}}" for method in ("PATCH", "DELETE")),
         *(f"{method} /products/{{product_id}}" for method in ("PATCH", "DELETE")),
         *(f"{method} /users/{{user_id}}" for method in ("PATCH", "DELETE")),
         *(f"{method} /suppliers/{{supplier_id}}" for method in ("PATCH", "DELETE")),

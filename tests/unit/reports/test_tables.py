@@ -153,6 +153,8 @@ def test_swagger_says_which_calls_answer_csv(client: Any) -> None:
         "/restore/report",
         "/reorder-suggestions",
         "/locations",
+        "/promotions",
+        "/users/{user_id}/points/history",
         "/staff",
         "/devices",
         "/changes",
