@@ -13,7 +13,7 @@ def url_of(product):
     return f"/products/{product['product_id']}"
 
 
-def test_errand_28_an_owner_creates_a_product_and_then_a_variant_of_it(page, site):
+def test_errand_28_an_owner_creates_a_product_and_then_a_copy_of_it(page, site):
     word, barcode, taken = unique_word(), unique_barcode(), site.product(quantity=None)
     page.open("/office#/products")
     page.click("New product")
@@ -24,9 +24,6 @@ def test_errand_28_an_owner_creates_a_product_and_then_a_variant_of_it(page, sit
     page.fill("In stock now", "7")
     page.click("Cost and supplier")
     page.fill("Cost", "4")
-    page.click("Sizes and colours")
-    page.fill("Family", word)
-    page.fill("Options", "Size: M")
     page.click("Create the product")
     page.see("Enter an amount")
     page.wait(lambda: page.driver.switch_to.active_element == page.field("Price"), "the focus on the price")
@@ -36,17 +33,16 @@ def test_errand_28_an_owner_creates_a_product_and_then_a_variant_of_it(page, sit
     page.see("Another product has this barcode.")
     page.fill("Barcode", barcode)
     page.click("Create the product")
-    page.see(f"Shirt <b>{word}</b>, M", "7 available")
+    page.see(f"Shirt <b>{word}</b>", "7 available")
 
-    page.click("Add a variant")
+    page.click("Duplicate")
     page.fill("SKU", f"{word}-L")
-    page.fill("Options", "Size: L")
     page.click("Create the product")
-    page.see("0 available", "Variants", "L $12.50")
+    page.see("0 available")
 
-    large, medium = site.get(f"/products?family={word}")["products"]
-    assert [medium[name] for name in ("price", "cost", "barcode")] == ["12.50", "4.00", barcode]
-    assert [large[name] for name in ("price", "options", "barcode")] == ["12.50", {"Size": "L"}, None]
+    [first], [copy] = (site.get(f"/products?sku={sku}")["products"] for sku in (word, f"{word}-L"))
+    assert [first[name] for name in ("price", "cost", "barcode")] == ["12.50", "4.00", barcode]
+    assert [copy[name] for name in ("price", "cost", "barcode")] == ["12.50", "4.00", None]
 
 
 def test_errand_29_a_price_changes_without_undoing_what_a_colleague_changed(page, site):
@@ -123,16 +119,16 @@ def test_errand_30_a_product_is_retired_after_a_question_and_can_be_restored(pag
 
 def test_errand_31_a_clerk_browses_a_category_and_can_change_nothing(page, site):
     category = unique_word()
-    lamp, other = site.product(quantity=None, category=category, sale_price="3.00"), site.product(quantity=None)
+    lamp = site.product(quantity=None, category=category, sale_price="3.00", cost="1.00")
+    site.product(quantity=None)
     page.sign_in("clerk")
     page.open("/office#/products")
-    page.see(other["name"])
     page.fill("Category", category)
-    page.see_no(other["name"])
-    assert "$3.00 $4.35" in page.row(lamp["name"])
+    page.see("1 product Name")
+    assert page.row(lamp["name"]).endswith("$3.00 $4.35")
     page.check("products")
-    assert "New product" not in page.text()
-    assert "Stocktake" not in page.text()
+    assert not any(text in page.text() for text in ("New product", "Stocktake", "Margin"))
+    assert not page.find("input", "Select all")
     page.click(lamp["name"])
     page.see("Not counted")
     assert not page.find("button", "Save")

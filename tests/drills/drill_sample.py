@@ -10,7 +10,8 @@ from store_manager.errors import Conflict
 from store_manager.models.consignments import PURCHASE_ORDER
 from store_manager.services.catalogue import products
 from store_manager.services.consignments import finding, transit
-from store_manager.services.shop import shop
+from store_manager.services.money import points
+from store_manager.services.shop import promotions, shop
 from store_manager.services.stock import balances
 from store_manager.services.upkeep import sample_catalogue, sample_shop
 from tests.support import audits, backups, shops
@@ -38,8 +39,17 @@ def test_the_full_sample_is_loaded_once_and_never_into_a_real_shop(database, set
         for values, stock in sample_catalogue.list_articles():
             [product] = products.find_page(limit=1, cursor=None, sku=values["sku"]).items
             assert getattr(balances.find(product.product_id), "on_hand", None) == stock
+        assert len({order.name_for("PENDING") for order in orders}) == 3
+        assert {one.name for order in orders for one in order.terms.promotions} == {
+            "Gel pens, 3 for 2",
+            "Tea and honey",
+        }
+        assert all(points.read_value(order.head.user_id) > 0 for order in orders if order.head.user_id)
+        assert not any(one.categories or one.families for one in shop.read().promotions)
         assert audits.find_wrong() == []
 
+        shop.change({"loyalty": None})
+        promotions.delete(shop.read().promotions[0].promotion_id)
         before = backups.dump(database, own, TABLES)
         assert "exist already" in backups.run(own, "sample", "--full")
         assert backups.dump(database, own, TABLES) == before
@@ -61,3 +71,11 @@ def test_the_full_sample_is_loaded_once_and_never_into_a_real_shop(database, set
         before = backups.dump(database, own, TABLES)
         assert "exist already" in backups.run(own, "sample", "--full", "--chain")
         assert backups.dump(database, own, TABLES) == before
+
+
+def test_a_sample_that_is_finished_later_offers_nothing_beside_an_owners_product(database, settings, cassandra):
+    with own_keyspace(database, settings, kept=cassandra.temporary) as own, used(own):
+        next(sample_shop.load("CAD", UTC))
+        shops.new_product(1)
+        next(line for line in sample_shop.load("CAD", UTC) if "supplier" in line)
+        assert (shop.read().loyalty, shop.read().promotions) == (None, ())

@@ -65,11 +65,13 @@ from store_manager.models.batches import (
     UNCHANGED,
     UNKNOWN,
 )
+from store_manager.models.exposure import RARELY_SET
 from store_manager.models.locations import MAIN
 from store_manager.services.access.roles import CLERK, MANAGER, OWNER
 from store_manager.services.batches import runs
 from store_manager.services.batches.balance_lines import CREDIT, has_balances
 from store_manager.services.batches.previews import EXPECTED, HIDDEN
+from store_manager.services.batches.retirement_lines import RETIRED_FIELD
 from store_manager.services.batches.stock_lines import OTHER_STOCKS
 from store_manager.services.catalogue import products
 from store_manager.services.common.pages import Page
@@ -245,6 +247,9 @@ PRODUCT_BATCH = input_of(
             example={"north": 12},
         ),
         "counted_at": _COUNTED_AT,
+        RETIRED_FIELD: FlagField(
+            description="True retires the product. The line has no other values", limits=RARELY_SET
+        ),
         **EXPECTED_FIELD,
     },
     example={"sku": "MOUSE-7", "name": "Gamer mouse", "price": "29.99", "initial_quantity": 42},
@@ -402,11 +407,14 @@ class ProductBatches(StoreResource):
 
     @operation(ns, contract_of("batch_products", PRODUCT_BATCH, MANAGER, UpgradeUnfinished))
     def post(self, body: dict[str, Any], query: dict[str, Any], key: IdempotencyKey | None) -> Response:
-        """Create or change up to 100 products.
+        """Create, change or retire up to 100 products.
 
         A line whose `sku` exists changes the other fields that it names; any other line creates a product, which needs
-        a name and a price. To set the stock too, the caller's role needs `batch_counts`.
+        a name and a price. To set the stock too, the caller's role needs `batch_counts`. To retire, it needs
+        `retire_product`.
         """
+        if any(RETIRED_FIELD in line for line in body["lines"]):
+            require_operation("retire_product")
         _check_stock_fields(body["lines"])
         return run_batch(PRODUCTS, body, query, key, store().currency)
 
@@ -568,6 +576,9 @@ class OneBatch(StoreResource):
         them. A balance is taken off unless it was used, which needs `batch_balances`. Purchased goods go back to their
         supplier, and a new purchase order is closed. A repeated request finishes the rest.
         """
-        if has_balances(runs.get(batch_id)):
+        batch = runs.get(batch_id)
+        if has_balances(batch):
             require_operation("batch_balances")
+        if any(RETIRED_FIELD in (line.after or {}) for line in batch.lines):
+            require_operation("restore_product")
         return answer(BATCH, runs.undo(batch_id), status=207)

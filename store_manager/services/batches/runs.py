@@ -52,9 +52,10 @@ from store_manager.services.batches.history_lines import HistoryKind
 from store_manager.services.batches.kinds import Batch, Kind
 from store_manager.services.batches.lines import Line, Problem
 from store_manager.services.batches.previews import EXPECTED
-from store_manager.services.batches.product_lines import PriceKind, ProductKind
+from store_manager.services.batches.product_lines import PriceKind
 from store_manager.services.batches.purchase_lines import ArrivalKind, PurchaseKind
 from store_manager.services.batches.records import scopes_of
+from store_manager.services.batches.retirement_lines import ProductWithRetirementKind
 from store_manager.services.batches.stock_lines import StockKind
 from store_manager.services.batches.supplier_lines import SupplierKind
 from store_manager.services.common import clocks, upgrades
@@ -300,7 +301,7 @@ def undo(batch_id: UUID) -> Batch:
 KINDS: dict[str, Kind] = {
     ADJUSTMENTS: StockKind(),
     COUNTS: StockKind(),
-    PRODUCTS: ProductKind(),
+    PRODUCTS: ProductWithRetirementKind(),
     PRICES: PriceKind(),
     CUSTOMERS: CustomerWithCreditKind(),
     HISTORY: HistoryKind(),

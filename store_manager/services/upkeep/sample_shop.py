@@ -1,4 +1,4 @@
-"""A whole sample shop: taxes, a till, some 60 products, customers, four weeks of sales, and a purchase order.
+"""A whole sample shop: taxes, a till, some 60 products, customers, offers, four weeks of sales, a purchase order.
 
 Each step first looks whether it is done, and each sale has a fixed id. So a second run changes nothing, also on another
 day, and it finishes a run that was interrupted.
@@ -18,20 +18,21 @@ from store_manager.errors import Conflict
 from store_manager.models.locations import MAIN
 from store_manager.models.orders import FULFILLED
 from store_manager.money import round_amount
+from store_manager.services.access import callers
 from store_manager.services.catalogue import products
-from store_manager.services.catalogue.sample_products import PRODUCTS
+from store_manager.services.catalogue.sample_products import PRODUCTS, is_untouched
 from store_manager.services.common import clocks, parallel, upgrades
 from store_manager.services.common.idempotency_keys import IdempotencyKey, derive_id
-from store_manager.services.orders import sales
+from store_manager.services.orders import promoting, sales
 from store_manager.services.orders.baskets import Basket, Item
 from store_manager.services.orders.entries import Tender
 from store_manager.services.orders.offline import OfflineSale
 from store_manager.services.shop import presets, shop
-from store_manager.services.upkeep import sample_supply, samples
+from store_manager.services.upkeep import sample_offers, sample_supply, samples
 from store_manager.services.upkeep.sample_catalogue import CUSTOMERS, Article, list_articles
 
 if TYPE_CHECKING:
-    from collections.abc import Iterator
+    from collections.abc import Iterable, Iterator
     from datetime import datetime, tzinfo
     from uuid import UUID
 
@@ -51,6 +52,18 @@ SETTINGS = {
 }
 
 OPENS_AT, OPEN_FOR = timedelta(hours=9), timedelta(hours=9)
+BUSYNESS = (2, 3, 4, 7, 5, 3, 4, 6, 4)
+"""How busy each opening hour is, compared with the others."""
+MIN_OPEN_FOR = timedelta(hours=4)
+"""Early in the morning, today's sales reach back before the opening hours."""
+SALES_ON = {0: 21, 7: 18}
+"""By days ago. The back office's home compares these two days hour by hour."""
+CLERKS = ("Camille", "Camille", "Noah", "Noah", "Priya")
+"""Who sells, as often as they are named here."""
+ON_OFFER = ({"GEL-BLACK": 2, "GEL-BLUE": 1}, {"TEA-EARL": 1, "HONEY": 1})
+"""Baskets that a promotion applies to."""
+FIRST_PRODUCTS = {"MOUSE-1": "13.50", "KEYS-FR": "72.00", "SCREEN-27": "255.00", "CABLE-C": "3.20", "LAMP-1": "24.00"}
+"""The costs of the products of a first start."""
 AT_ONCE = 4
 
 
@@ -63,6 +76,7 @@ class PlannedSale(NamedTuple):
     units: dict[str, int]
     method: str
     customer: int | None
+    clerk: str
     location: str = MAIN
 
 
@@ -75,6 +89,7 @@ def load(currency: str, timezone: tzinfo, *, is_chain: bool = False) -> Iterator
         upgrades.require_finished("A sample chain")
     yield _set_up_shop(currency)
     yield from samples.load(currency)
+    _stock_electronics(currency)
     articles = list_articles()
     planned = plan_sales(articles)
     sold = sum((Counter(sale.units) for sale in planned), Counter[str]())
@@ -85,6 +100,10 @@ def load(currency: str, timezone: tzinfo, *, is_chain: bool = False) -> Iterator
     yield f"catalogue of {len(found) + len(PRODUCTS)} products"
     customers = [samples.load_user(values)[0].user_id for values in CUSTOMERS]
     yield f"{len(customers) + 1} customers"
+    now = clocks.now()
+    # Points would also apply to an owner's products. After the first sale, what the owner switches off stays off.
+    if upgrades.is_finished() and not _has_own_data(found):
+        yield sample_offers.switch_on(found, currency, now - timedelta(days=DAYS + 1))
     if is_chain:
         at_branches = plan_branch_sales(planned)
         yield sample_supply.open_branches(_plan_branch_stocks(articles, at_branches), found)
@@ -92,7 +111,9 @@ def load(currency: str, timezone: tzinfo, *, is_chain: bool = False) -> Iterator
         planned += at_branches
     if upgrades.is_finished():
         yield sample_supply.order_goods(found, currency)
-    book, now, booked = partial(_book, found, customers, currency, timezone), clocks.now(), 0
+    if orders.find(derive_id("sample", "0")):  # version 1.0.0 has booked other sales, and counted the stock for those
+        planned = [sale for sale in planned if sale.location != MAIN]
+    book, booked = partial(_book, found, customers, currency, timezone), 0
     for start in range(0, len(planned), AT_ONCE):
         bookings = (partial(book, sale, now) for sale in planned[start : start + AT_ONCE])
         booked += sum(parallel.run(*bookings, pool="sample"))
@@ -105,14 +126,16 @@ def plan_sales(articles: list[Article]) -> list[PlannedSale]:
     on_offer = [one.values for one in articles if not one.values.get("open_price")]
     weights = [1 / float(values["price"] + 10) for values in on_offer]
     for days_ago in range(DAYS, -1, -1):
-        for progress in sorted(random.random() for _ in range(random.randint(3, 7))):
+        hours = random.sample(range(len(BUSYNESS)), SALES_ON.get(days_ago) or random.randint(7, 13), counts=BUSYNESS)
+        for progress in sorted((hour + random.random()) / len(BUSYNESS) for hour in hours):
             units = {
                 values["sku"]: 250 * random.randint(1, 3) if "unit" in values else random.choice((1, 1, 1, 2, 3))
                 for values in random.choices(on_offer, weights, k=random.randint(1, 4))
             }
+            units |= random.choice(ON_OFFER) if random.randrange(8) == 0 else {}
             customer = random.randrange(len(CUSTOMERS)) if random.randrange(4) == 0 else None
-            method = random.choice(("CARD", "CARD", "CASH"))
-            planned.append(PlannedSale(len(planned), days_ago, progress, units, method, customer))
+            method, clerk = random.choice(("CARD", "CARD", "CASH")), random.choice(CLERKS)
+            planned.append(PlannedSale(len(planned), days_ago, progress, units, method, customer, clerk))
     return planned
 
 
@@ -150,8 +173,17 @@ def _set_up_shop(currency: str) -> str:
     return f"shop {SETTINGS['name']}, with the taxes of Quebec and one till"
 
 
-def _has_own_data() -> bool:
-    skus = {values["sku"] for values, _ in PRODUCTS}
+def _stock_electronics(currency: str) -> None:
+    """Give the untouched products of a first start one category and a cost, as the others have."""
+    for sku, cost in FIRST_PRODUCTS.items():
+        for product in filter(is_untouched, products.find_page(limit=1, cursor=None, sku=sku).items):
+            values = {"category": "Electronics", "cost": round_amount(Decimal(cost), currency)}
+            products.change(product.product_id, values, product.version)
+
+
+def _has_own_data(sample_skus: Iterable[str] = ()) -> bool:
+    """Tell whether the store has an order, or a product that is no sample."""
+    skus = {*FIRST_PRODUCTS, *sample_skus}
     own_products = (one for page in scans.scan_products() for one in page.items if one.sku not in skus)
     return any(map(products.is_on_sale, own_products)) or any(page.items for page in scans.scan_orders())
 
@@ -169,21 +201,28 @@ def _book(
     found: dict[str, Product], customers: list[UUID], currency: str, timezone: tzinfo, sale: PlannedSale, now: datetime
 ) -> bool:
     """Book a sale on its day; return False if an earlier run has done so."""
-    key = IdempotencyKey(derive_id("sample", str(sale.number)), "sample", timedelta(0))
+    key = IdempotencyKey(derive_id("sample", f"sale {sale.number}"), "sample", timedelta(0))
     first = orders.find(key.resource_id)
     if first and first.head.status == FULFILLED and first.head.settled:
         return False
     items = [Item(found[sku].product_id, units, unit=found[sku].unit) for sku, units in sale.units.items()]
-    basket = Basket(items, currency, timezone, None if sale.customer is None else customers[sale.customer])
+    user_id = None if sale.customer is None else customers[sale.customer]
+    basket = Basket(items, currency, timezone, user_id, promotions=promoting.Asked())
     sold_at = _time_of(sale, now, timezone)
     location = None if sale.location == MAIN else sale.location
-    sales.book_offline(OfflineSale(basket, [Tender(sale.method)], sold_at, may_discount=True, location=location), key)
+    with callers.as_service():  # restores the caller afterwards
+        callers.set_caller(callers.SERVICE._replace(name=sale.clerk))
+        sales.book_offline(
+            OfflineSale(basket, [Tender(sale.method)], sold_at, may_discount=True, location=location), key
+        )
     return True
 
 
 def _time_of(sale: PlannedSale, now: datetime, timezone: tzinfo) -> datetime:
-    """Return a time in the opening hours of the sale's day. Today's sales are moved before the present time."""
+    """Return a time in the opening hours of the sale's day. Today, and a week ago, it is before the present hour."""
     midnight, _ = clocks.bounds_of_day(clocks.day_of(now, timezone) - timedelta(days=sale.days_ago), timezone)
-    end = min(midnight + OPENS_AT + OPEN_FOR, now)
-    start = midnight + OPENS_AT if midnight + OPENS_AT < end else midnight
+    end = midnight + OPENS_AT + OPEN_FOR
+    if sale.days_ago in SALES_ON:
+        end = max(midnight, min(end, now - timedelta(days=sale.days_ago)))
+    start = max(midnight, min(midnight + OPENS_AT, end - MIN_OPEN_FOR))
     return (start + (end - start) * sale.progress).replace(microsecond=0)

@@ -70,6 +70,13 @@ def products_with_a_count(shop):
     return Call("/batches/products", body, in_lines({"quantity": 2, "counted_at": counted_at}), read=url)
 
 
+@case("batch_products")
+def retirement(shop):
+    shop.product()
+    body = {"lines": [{"sku": f"{shop.word}-1"}]}
+    return Call("/batches/products", body, {"lines.retired": True}, read=f"/products?sku={shop.word}-1")
+
+
 @case("batch_customers")
 def customers(shop):
     email = f"ada@{shop.word}.example"

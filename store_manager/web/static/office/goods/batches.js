@@ -1,9 +1,12 @@
 // What the views share that book batches.
 
-import { call, Refused, Unanswered } from "../../ui/api.js";
+import { call, newKey, Refused, Unanswered } from "../../ui/api.js";
 import { explain } from "../../ui/errors.js";
 
 /** @import { Schema } from "../../ui/api.js" */
+/** @typedef {{ note: string, title: string, batches: Schema<"BatchHead">[] }} Change */
+
+const MAX_LISTED = 10;
 
 /** A batch of 100 lines may take the server's whole time limit. */
 export const BATCH_TIMEOUT_MS = 60000;
@@ -25,4 +28,26 @@ export async function undoBatches(batchIds) {
     kept.push(...lines.filter((line) => line.taken_back === "refused"));
   }
   return kept;
+}
+
+/** Return the note that the batches of one change share. @param {string} title */
+export const noteOf = (title) => `${title} #${newKey().slice(0, 8)}`;
+
+/** Return the latest changes, each with all its batches. @param {string} reference @returns {Promise<Change[]>} */
+export async function listChanges(reference) {
+  /** @type {Map<string, Schema<"BatchHead">[]>} */
+  const byNote = new Map();
+  /** @type {string | null} */
+  let cursor = null;
+  do {
+    /** @type {Schema<"BatchPage">} */
+    const page = await call("GET", "/batches", { query: { reference, cursor, limit: 100 } });
+    for (const batch of page.batches.filter((one) => ["prices", "products"].includes(String(one.kind)))) {
+      byNote.set(batch.note ?? "", [...(byNote.get(batch.note ?? "") ?? []), batch]);
+    }
+    cursor = page.next;
+  } while (cursor && byNote.size <= MAX_LISTED);
+  return [...byNote]
+    .slice(0, MAX_LISTED)
+    .map(([note, batches]) => ({ note, title: note.replace(/ #\w+$/, ""), batches }));
 }

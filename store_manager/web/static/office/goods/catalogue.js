@@ -1,8 +1,7 @@
 // What several views need to know of the catalogue.
 
 import { call, serverNow } from "../../ui/api.js";
-import { useLoad } from "../../ui/loading.js";
-import { h, useState } from "../../ui/preact.js";
+import { h } from "../../ui/preact.js";
 import { href } from "../../ui/routes.js";
 import { language } from "../../ui/texts.js";
 
@@ -45,52 +44,4 @@ export async function listAll(filter) {
     cursor = page.next;
   } while (cursor);
   return products.sort((a, b) => nameOf(a).localeCompare(nameOf(b), language, { numeric: true }));
-}
-
-/** The categories by their names in lower case, and the products that were read for them. */
-const known = { categories: /** @type {Map<string, string>} */ (new Map()), productIds: new Set() };
-
-/** @param {string | null} category */
-export function noteCategory(category) {
-  if (category && !known.categories.has(category.toLowerCase())) {
-    known.categories.set(category.toLowerCase(), category);
-  }
-}
-
-/** The API has no list of categories. So this reads all products once, and later only the new ones, which come first. */
-async function readCategories() {
-  const headers = { "X-Fields": "products{product_id,category}" };
-  const ids = [];
-  /** @type {string | null} */
-  let cursor = null;
-  do {
-    /** @type {Schema<"ProductPage">} */
-    const page = await call("GET", "/products", { query: { cursor, limit: 100 }, headers, quiet: true });
-    for (const { product_id, category } of page.products) {
-      noteCategory(category);
-      ids.push(product_id);
-    }
-    onRead();
-    cursor = page.products.some((product) => known.productIds.has(product.product_id)) ? null : page.next;
-  } while (cursor);
-  known.productIds = new Set([...known.productIds, ...ids]);
-}
-
-/** Draws the component that shows the categories. */
-let onRead = () => {};
-
-/** @type {Promise<void> | null} */
-let reading = null;
-
-/** Return the categories that are known so far, in alphabetical order, and draw the component again as more arrive. */
-export function useCategories() {
-  const [, redraw] = useState({});
-  onRead = () => redraw({});
-  const load = useLoad(() => {
-    reading ??= readCategories().finally(() => {
-      reading = null;
-    });
-    return reading;
-  }, []);
-  return { ...load, data: [...known.categories.values()].sort((a, b) => a.localeCompare(b, language)) };
 }

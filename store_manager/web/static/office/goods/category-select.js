@@ -1,7 +1,7 @@
 import { explain } from "../../ui/errors.js";
 import { h, useId } from "../../ui/preact.js";
 import { texts } from "../../ui/texts.js";
-import { useCategories } from "./catalogue.js";
+import { useCategories } from "./catalogue-copy.js";
 
 const t = texts("goods");
 

@@ -52,7 +52,7 @@ async function untilKnown(request, onProgress) {
 /**
  * Send the lines of a file, and return what becomes of them. A preview leaves out the lines that were done before.
  * With `preview`, this is the import: a line is refused if somebody has changed its values since that preview.
- * @param {Sheet} sheet @param {{ preview?: Outcomes, onProgress: OnProgress }} options
+ * @param {Sheet & { note?: string }} sheet @param {{ preview?: Outcomes, onProgress: OnProgress }} options
  */
 export async function sendLines(sheet, { preview, onProgress }) {
   const path = /** @type {"/batches/products"} */ (`/batches/${sheet.batch}`);
@@ -68,8 +68,8 @@ export async function sendLines(sheet, { preview, onProgress }) {
       continue;
     }
     onProgress({ done: start, all: sheet.lines.length });
-    const sent = lines.map(({ values }, place) => ({ ...values, expected: seen[index]?.[place] }));
-    const body = /** @type {any} */ ({ reference: sheet.reference, lines: sent });
+    const sent = lines.map(({ values }, place) => ({ expected: seen[index]?.[place], ...values }));
+    const body = /** @type {any} */ ({ reference: sheet.reference, note: sheet.note, lines: sent });
     const options = preview ? { key: `${sheet.key}-${index}` } : { query: { preview: true } };
     const batch = await untilKnown(() => call("POST", path, { body, timeoutMs: TIMEOUT_MS, ...options }), onProgress);
     outcomes.seen[index] = batch.lines.map((line) => line.from);

@@ -5,7 +5,7 @@ import { toDecimal, toUnits } from "../../shared/amounts.js";
 import { pricedAt } from "../../shared/at-location.js";
 import { places } from "../../shared/orders/labels.js";
 import { call, newKey, Unanswered } from "../../ui/api.js";
-import { BATCH_TIMEOUT_MS as timeoutMs } from "../goods/batches.js";
+import { noteOf, BATCH_TIMEOUT_MS as timeoutMs } from "../goods/batches.js";
 import { listAll } from "../goods/catalogue.js";
 
 /** @import { Schema } from "../../ui/api.js" */
@@ -13,8 +13,7 @@ import { listAll } from "../goods/catalogue.js";
 /** @typedef {{ product: Product, from: string, to: string, line?: Schema<"ProductLine"> }} Row `line` sets the price of one location. */
 /** @typedef {{ note: string, parts: { key: string, rows: Row[] }[], refused: Schema<"BatchLine">[] }} Plan */
 
-const REFERENCE = "Prices of a category";
-const MAX_LISTED = 10;
+export const REFERENCE = "Prices of a category";
 const MAX_LINES = 100;
 
 /** @param {string} category @param {number} percent @param {string} title @returns {Promise<Plan>} */
@@ -69,9 +68,6 @@ export async function previewAt(location, category, percent, title) {
   return { note: noteOf(title), parts, refused: [] };
 }
 
-/** @param {string} title */
-const noteOf = (title) => `${title} #${newKey().slice(0, 8)}`;
-
 /** Book a plan, and return its refused lines. It may be repeated. @param {Plan} plan */
 export async function apply({ note, parts }) {
   const refused = [];
@@ -88,21 +84,4 @@ export async function apply({ note, parts }) {
     refused.push(...rows.filter((_, index) => batch.lines[index].outcome === "refused"));
   }
   return refused;
-}
-
-/** Return the latest changes, each with all its batches. */
-export async function listChanges() {
-  /** @type {Map<string, Schema<"BatchHead">[]>} */
-  const byNote = new Map();
-  /** @type {string | null} */
-  let cursor = null;
-  do {
-    /** @type {Schema<"BatchPage">} */
-    const page = await call("GET", "/batches", { query: { reference: REFERENCE, cursor, limit: 100 } });
-    for (const batch of page.batches.filter((one) => ["prices", "products"].includes(String(one.kind)))) {
-      byNote.set(batch.note ?? "", [...(byNote.get(batch.note ?? "") ?? []), batch]);
-    }
-    cursor = page.next;
-  } while (cursor && byNote.size <= MAX_LISTED);
-  return [...byNote].slice(0, MAX_LISTED).map(([note, batches]) => ({ title: note.replace(/ #\w+$/, ""), batches }));
 }

@@ -3,24 +3,23 @@
 import { confirm } from "../../ui/dialog.js";
 import { Mistake } from "../../ui/errors.js";
 import { Field, Form, useForm } from "../../ui/form.js";
-import { dateTime, number } from "../../ui/formats.js";
+import { number } from "../../ui/formats.js";
 import { Heading } from "../../ui/heading.js";
 import { loaded, useLoad } from "../../ui/loading.js";
 import { isChain, LocationSelect, locationName, MAIN, useLocation } from "../../ui/locations.js";
 import { Action, Notice } from "../../ui/notice.js";
 import { h, useState } from "../../ui/preact.js";
-import { may } from "../../ui/session.js";
-import { signedBy } from "../../ui/shop-names.js";
 import { table } from "../../ui/table.js";
 import { texts } from "../../ui/texts.js";
-import { explainProblem, undoBatches } from "../goods/batches.js";
+import { explainProblem, listChanges, undoBatches } from "../goods/batches.js";
 import { nameCell, nameOf, salePriceOf } from "../goods/catalogue.js";
 import { CategorySelect } from "../goods/category-select.js";
+import { changeTable } from "../goods/change-table.js";
 import { showPrice } from "../goods/units.js";
-import { apply, listChanges, preview, previewAt } from "./changes.js";
+import { apply, preview, previewAt, REFERENCE } from "./changes.js";
 
 /** @import { Plan, Row } from "./changes.js" */
-/** @typedef {Awaited<ReturnType<typeof listChanges>>[number]} Change */
+/** @import { Change } from "../goods/batches.js" */
 
 const t = texts("prices");
 
@@ -31,7 +30,7 @@ export function View() {
   );
   const [outcome, setOutcome] = useState({ good: "", warn: "" });
   const location = useLocation();
-  const changes = useLoad(listChanges, []);
+  const changes = useLoad(() => listChanges(REFERENCE), []);
   // A preview holds only for what was typed when it was made.
   const plan = previewed?.typed === form.values && previewed.location === location ? previewed.plan : null;
 
@@ -133,29 +132,4 @@ function Preview({ plan, book }) {
       }),
     ],
   ];
-}
-
-/** @param {Change[]} rows @param {(change: Change) => Promise<void>} undo */
-function changeTable(rows, undo) {
-  // An undo that was cut short can be repeated, so the button stays.
-  /** @param {Change} change */
-  const undoCell = (change) =>
-    may("take_back_batch") && h(Action, { run: () => undo(change), class: "quiet" }, t("undo"));
-  /** @param {Change} change */
-  const titleCell = ({ title, batches }) => [
-    title,
-    " ",
-    batches.some((one) => one.taken_back_at) && h("span", { class: "mark" }, t("was_undone")),
-  ];
-  return table({
-    label: t("latest"),
-    rows,
-    keyOf: (change) => change.batches[0].batch_id,
-    columns: [
-      { title: t("change"), cell: titleCell },
-      { title: t("when"), cell: ({ batches }) => dateTime(String(batches[0].created_at)) },
-      { title: t("who"), isWide: true, cell: ({ batches }) => signedBy(batches[0].created_by) },
-      { title: t("undo"), hasHiddenTitle: true, isNumber: true, cell: undoCell },
-    ],
-  });
 }

@@ -7,7 +7,6 @@ import { notify } from "../../ui/notice.js";
 import { h, useRef } from "../../ui/preact.js";
 import { signedBy } from "../../ui/shop-names.js";
 import { texts } from "../../ui/texts.js";
-import { noteCategory } from "../goods/catalogue.js";
 import { fitTogether, ProductFields } from "./fields.js";
 import { changedNames, findConflicts, toBody, toForm, toMaps } from "./values.js";
 
@@ -35,7 +34,6 @@ export function EditForm({ product, onSaved }) {
     if (saved) {
       seen.current = saved;
       form.set(toForm(saved));
-      noteCategory(saved.category);
       notify(t(names.length ? "saved" : "unchanged"));
       onSaved();
     }

@@ -7,7 +7,7 @@ import { h, useId, useState } from "../../ui/preact.js";
 import { may, shop } from "../../ui/session.js";
 import { taxClassName } from "../../ui/shop-names.js";
 import { texts } from "../../ui/texts.js";
-import { useCategories } from "../goods/catalogue.js";
+import { useCategories } from "../goods/catalogue-copy.js";
 import { COST_PLACES, priceUnitOf, unitsField } from "../goods/units.js";
 import { listSuppliers } from "../suppliers/form.js";
 import { parseOptions } from "./values.js";
@@ -45,7 +45,6 @@ export function ProductFields({ values, measured, isNew }) {
     h(Field, { name: `${map}.${location}`, ...unitsField(isChain() ? `${t(map)}, ${name}` : t(map), measured) });
   const quantityLabel = isChain() ? `${t("quantity")}, ${locationName(currentLocation())}` : t("quantity");
   const units = ["piece", "g", "ml", "mm"].map((unit) => [unit === "piece" ? "" : unit, t(`unit_${unit}`)]);
-  const classes = [["", t("usual_tax_class")], ...taxClasses.map((one) => [one.name, taxClassName(one)])];
   return [
     field("name", { required: true, maxLength: 200 }),
     columns(amount("price", { required: true }), field("category", { maxLength: 64, list: categoriesId })),
@@ -57,7 +56,7 @@ export function ProductFields({ values, measured, isNew }) {
     columns(
       field("barcode", { maxLength: 200, onKeyDown: ignoreEnter }),
       isNew && field("sku", { maxLength: 64, hint: t("sku_hint"), onKeyDown: ignoreEnter }),
-      taxClasses.length > 0 && field("tax_class", { kind: "select", options: classes }),
+      taxClasses.length > 0 && field("tax_class", { kind: "select", options: taxClassOptions() }),
     ),
     columns(
       isNew && field("unit", { kind: "select", options: units }),
@@ -114,14 +113,15 @@ export function ProductFields({ values, measured, isNew }) {
       amount("sale_price", { hint: t("sale_hint") }),
       columns(field("sale_from", { kind: "datetime-local" }), field("sale_until", { kind: "datetime-local" })),
     ),
-    section(
-      "variant",
-      ["family"],
-      columns(
-        field("family", { maxLength: 200, hint: t("family_hint") }),
-        field("options", { kind: "textarea", rows: 2, hint: t("options_hint") }),
+    !isNew &&
+      section(
+        "variant",
+        ["family"],
+        columns(
+          field("family", { maxLength: 200, hint: t("family_hint") }),
+          field("options", { kind: "textarea", rows: 2, hint: t("options_hint") }),
+        ),
       ),
-    ),
     section(
       "more",
       ["description", "barcodes", "scale_code", "open_price"],
@@ -135,6 +135,11 @@ export function ProductFields({ values, measured, isNew }) {
     ),
   ];
 }
+
+export const taxClassOptions = () => [
+  ["", t("usual_tax_class")],
+  ...(shop()?.tax_classes ?? []).map((one) => [one.name, taxClassName(one)]),
+];
 
 /** Check what no single field can, and tell whether the values fit together. @param {FormState} form @param {Values} values */
 export function fitTogether(form, values) {
@@ -170,7 +175,7 @@ function Section({ title, startsOpen, children }) {
 }
 
 /** A scanner ends with Enter, which would save a half-filled form. @param {KeyboardEvent} event */
-function ignoreEnter(event) {
+export function ignoreEnter(event) {
   if (event.key === "Enter") {
     event.preventDefault();
   }

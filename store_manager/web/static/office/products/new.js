@@ -7,8 +7,8 @@ import { currentLocation } from "../../ui/locations.js";
 import { notify } from "../../ui/notice.js";
 import { h, useState } from "../../ui/preact.js";
 import { go, href } from "../../ui/routes.js";
+import { may } from "../../ui/session.js";
 import { texts } from "../../ui/texts.js";
-import { noteCategory } from "../goods/catalogue.js";
 import { isMeant } from "../goods/tally-view.js";
 import { parseUnits } from "../goods/units.js";
 import { fitTogether, ProductFields } from "./fields.js";
@@ -27,10 +27,29 @@ export function NewProduct({ likeId, barcode }) {
   );
   return [
     h(Heading, { title: t("new"), back: [href("products"), t("title")] }),
+    !likeId && may("batch_products") && h(KindTabs, { isFamily: false }),
     loaded(like, (product) =>
-      h(NewForm, { like: { ...product, barcode, barcodes: null, scale_code: null, supplier_sku: null } }),
+      h(NewForm, {
+        like: {
+          ...product,
+          barcode,
+          barcodes: null,
+          scale_code: null,
+          supplier_sku: null,
+          family: null,
+          options: null,
+        },
+      }),
     ),
   ];
+}
+
+/** Leads between the two forms for a new product. @param {{ isFamily: boolean }} props */
+export function KindTabs({ isFamily }) {
+  /** @param {string} part @param {boolean} isCurrent */
+  const tab = (part, isCurrent) =>
+    h("a", { href: href("products", part), "aria-current": isCurrent ? "page" : undefined }, t(`kind_${part}`));
+  return h("nav", { class: "subviews", "aria-label": t("new") }, tab("new", !isFamily), tab("family", isFamily));
 }
 
 /** @param {{ like: Partial<Product> }} props */
@@ -67,8 +86,7 @@ function NewForm({ like }) {
     if (quantity && !(await isMeant(quantity, { ...body, product_id: "" }))) {
       return;
     }
-    const { product_id, name, category } = await callOnce("POST", "/products", { body });
-    noteCategory(category);
+    const { product_id, name } = await callOnce("POST", "/products", { body });
     const isCounted = quantity === null || (await count(product_id, quantity));
     notify(t("created", { name }));
     location.replace(href("products", product_id) + (isCounted ? "" : "?uncounted"));

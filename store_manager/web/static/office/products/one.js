@@ -11,9 +11,11 @@ import { table } from "../../ui/table.js";
 import { texts } from "../../ui/texts.js";
 import { listAll, nameOf } from "../goods/catalogue.js";
 import { readStock, Units } from "../stock/one.js";
+import { familyUrl } from "./combinations.js";
 import { EditForm } from "./edit.js";
-import { priceCell } from "./list.js";
+import { priceCell } from "./list-table.js";
 import { Photo } from "./photo.js";
+import { byOptions } from "./rows.js";
 
 /** @import { Product } from "../goods/catalogue.js" */
 
@@ -46,12 +48,10 @@ export function OneProduct({ productId, isUncounted }) {
       "div",
       { class: "buttons" },
       h("a", { class: "button quiet", href: href("labels", productId) }, t("print_label")),
-      may("create_product") &&
-        h(
-          "a",
-          { class: "button quiet", href: `${href("products", "new")}?like=${productId}` },
-          t(product.family ? "add_variant" : "copy"),
-        ),
+      product.family
+        ? may("batch_products") && h("a", { class: "button quiet", href: familyUrl(product.family) }, t("add_variant"))
+        : may("create_product") &&
+            h("a", { class: "button quiet", href: `${href("products", "new")}?like=${productId}` }, t("copy")),
       may("retire_product") && h(Action, { run: retire, class: "danger" }, t("retire")),
     );
 
@@ -125,6 +125,6 @@ function Variants({ product }) {
     "section",
     { class: "card stack" },
     h("h2", null, t("variants")),
-    loaded(load, (rows) => table({ label: t("variants"), rows, columns })),
+    loaded(load, (rows) => table({ label: t("variants"), rows: rows.sort(byOptions), columns })),
   );
 }

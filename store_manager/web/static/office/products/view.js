@@ -1,6 +1,8 @@
-// The products: the list, a new one, one of them, and the retired ones.
+// The products: the list, a new one or a family, one of them, the latest edits, and the retired ones.
 
 import { h } from "../../ui/preact.js";
+import { Edits } from "./edits.js";
+import { Family } from "./family.js";
 import { List } from "./list.js";
 import { NewProduct } from "./new.js";
 import { OneProduct } from "./one.js";
@@ -10,6 +12,12 @@ import { Retired } from "./retired.js";
 export function View({ parts: [part], query }) {
   if (part === "new") {
     return h(NewProduct, { key: String(query), likeId: query.get("like"), barcode: query.get("barcode") });
+  }
+  if (part === "family") {
+    return h(Family, { key: String(query), name: query.get("name") });
+  }
+  if (part === "edits") {
+    return h(Edits, null);
   }
   if (part === "retired") {
     return h(Retired, null);

@@ -1,0 +1,38 @@
+// The latest changes that batches have made, each with its undo.
+
+import { dateTime } from "../../ui/formats.js";
+import { Action } from "../../ui/notice.js";
+import { h } from "../../ui/preact.js";
+import { may } from "../../ui/session.js";
+import { signedBy } from "../../ui/shop-names.js";
+import { table } from "../../ui/table.js";
+import { texts } from "../../ui/texts.js";
+
+/** @import { Change } from "./batches.js" */
+
+const t = texts("prices");
+
+/** @param {Change[]} rows @param {(change: Change) => Promise<void>} undo */
+export function changeTable(rows, undo) {
+  // An undo that was cut short can be repeated, so the button stays.
+  /** @param {Change} change */
+  const undoCell = (change) =>
+    may("take_back_batch") && h(Action, { run: () => undo(change), class: "quiet" }, t("undo"));
+  /** @param {Change} change */
+  const titleCell = ({ title, batches }) => [
+    title,
+    " ",
+    batches.some((one) => one.taken_back_at) && h("span", { class: "mark" }, t("was_undone")),
+  ];
+  return table({
+    label: t("latest"),
+    rows,
+    keyOf: (change) => change.batches[0].batch_id,
+    columns: [
+      { title: t("change"), cell: titleCell },
+      { title: t("when"), cell: ({ batches }) => dateTime(String(batches[0].created_at)) },
+      { title: t("who"), isWide: true, cell: ({ batches }) => signedBy(batches[0].created_by) },
+      { title: t("undo"), hasHiddenTitle: true, isNumber: true, cell: undoCell },
+    ],
+  });
+}

@@ -1,0 +1,62 @@
+// Turns one edit of many products into the lines of batches. A line has the new value and not a percentage, so a
+// repeated request changes nothing twice.
+
+import { toDecimal, toUnits } from "../../shared/amounts.js";
+import { pricedAt } from "../../shared/at-location.js";
+import { MAIN } from "../../ui/locations.js";
+import { parseUnits } from "../goods/units.js";
+
+/** @import { Product } from "../goods/catalogue.js" */
+/** @typedef {Record<string, any>} Values */
+/**
+ * @typedef {object} Edit
+ * @property {string} field A field of a product, or `retired`.
+ * @property {string} how `set`, or for an amount also `raise` and `lower`.
+ * @property {string | null} value The new value or the percentage. Null clears the field.
+ * @property {string} location Where a price changes.
+ * @property {number} places The decimal places of the currency.
+ */
+
+/** Return an amount after an edit, rounded half up. @param {string} amount @param {Edit} edit */
+function amountAfter(amount, { how, value, places }) {
+  if (how === "set") {
+    return value;
+  }
+  const factor = 10000n + (how === "lower" ? -1n : 1n) * toUnits(String(value), 2);
+  return toDecimal((toUnits(amount, places) * factor + 5000n) / 10000n, places);
+}
+
+/** Return the new values of a product, or null if the edit does not apply to it. @param {Product} product @param {Edit} edit @returns {Values | null} */
+function valuesOf(product, edit) {
+  const { field, how, value, location } = edit;
+  if (field === "price" || field === "sale_price") {
+    const price = amountAfter(pricedAt(product, location).price, edit);
+    if (product.open_price) {
+      return null;
+    }
+    if (field === "sale_price") {
+      return { sale_price: amountAfter(product.price, edit), sale_from: null, sale_until: null };
+    }
+    const isSame = Number(price) === Number(pricedAt(product, location).price);
+    return location === MAIN ? { price } : isSame ? null : { prices: { ...product.prices, [location]: price } };
+  }
+  if (field === "cost") {
+    return how === "set" || product.cost ? { cost: amountAfter(product.cost ?? "0", edit) } : null;
+  }
+  if (field === "low_stock_at") {
+    return product.tracked === false ? null : { low_stock_at: parseUnits(value ?? "", product) };
+  }
+  return { [field]: value };
+}
+
+/** Return a line for each product that the edit applies to. It expects the values that it was made from. @param {Product[]} products @param {Edit} edit */
+export function linesOf(products, edit) {
+  return products.flatMap((/** @type {Product & Values} */ product) => {
+    if (edit.field === "retired") {
+      return [{ product, values: /** @type {Values} */ ({ sku: product.sku, retired: true }) }];
+    }
+    const values = valuesOf(product, edit);
+    const expected = Object.fromEntries(Object.keys(values ?? {}).map((name) => [name, product[name] ?? null]));
+    return values ? [{ product, values: { sku: product.sku, ...values, expected } }] : [];
+  });
+}

@@ -1,0 +1,284 @@
+// Edits or retires the selected products by batches: a preview first, and a way back afterwards.
+
+import { newKey } from "../../ui/api.js";
+import { Dialog } from "../../ui/dialog.js";
+import { Field, Form, useForm } from "../../ui/form.js";
+import { money, number } from "../../ui/formats.js";
+import { currentLocation, isChain, locationName } from "../../ui/locations.js";
+import { Action, Notice } from "../../ui/notice.js";
+import { h, useId, useState } from "../../ui/preact.js";
+import { may, shop } from "../../ui/session.js";
+import { taxClassName } from "../../ui/shop-names.js";
+import { table } from "../../ui/table.js";
+import { texts } from "../../ui/texts.js";
+import { explainProblem, listChanges, noteOf } from "../goods/batches.js";
+import { nameOf } from "../goods/catalogue.js";
+import { refreshCatalogue, useCatalogue } from "../goods/catalogue-copy.js";
+import { showPrice, showUnits } from "../goods/units.js";
+import { sendLines } from "../import/batches.js";
+import { useProgress } from "../import/progress.js";
+import { linesOf } from "./edit-lines.js";
+import { REFERENCE, undoEdit } from "./edits.js";
+import { taxClassOptions } from "./fields.js";
+
+/** @import { Product } from "../goods/catalogue.js" */
+/** @import { Outcomes, Row } from "../import/batches.js" */
+/** @import { Edit, Values } from "./edit-lines.js" */
+/** @typedef {{ edit: Edit, title: string, sheet: any, preview: Outcomes }} Plan */
+/** @typedef {{ text: string, warning?: string, note?: string }} Result An edit that can be undone has its `note`. */
+
+const t = texts("edits");
+const label = texts("products");
+const AMOUNTS = ["price", "sale_price", "cost"];
+const MAX_NAMED = 10;
+
+/** The bar under the list, for the selected products and then for what became of them. @param {{ selected: Set<string>, onClear: () => void, onChanged: () => Promise<void> }} props */
+export function Selection({ selected, onClear, onChanged }) {
+  const [field, open] = useState("");
+  const [result, setResult] = useState(/** @type {Result | null} */ (null));
+  /** @param {string} text @param {string} look @param {() => void} onClick */
+  const button = (text, look, onClick) => h("button", { type: "button", class: look, onClick }, text);
+
+  /** @param {Result} [outcome] */
+  async function close(outcome) {
+    await onChanged();
+    open("");
+    setResult(outcome ?? null);
+    if (outcome) {
+      onClear();
+    }
+  }
+
+  async function undo() {
+    const change = (await listChanges(REFERENCE)).find((one) => one.note === result?.note);
+    const outcome = change ? await undoEdit(change) : { text: t("undo_elsewhere") };
+    await onChanged();
+    setResult(outcome);
+  }
+
+  if (selected.size > 0) {
+    return h(
+      "div",
+      { class: "selection" },
+      h("strong", { class: "count", role: "status" }, t("selected", { count: selected.size })),
+      h(
+        "div",
+        { class: "buttons" },
+        button(t("edit"), "", () => open("category")),
+        may("retire_product") && button(label("retire"), "danger", () => open("retired")),
+        h("button", { type: "button", class: "bare cross", "aria-label": t("clear"), onClick: onClear }, "×"),
+      ),
+      field && h(EditDialog, { selected, field, onClose: close }),
+    );
+  }
+  return (
+    result &&
+    h(
+      "div",
+      { class: "selection" },
+      h(
+        "div",
+        { role: "status" },
+        h("strong", null, result.text),
+        result.warning && h("p", { class: "failure" }, result.warning),
+      ),
+      h(
+        "div",
+        { class: "buttons" },
+        result.note && may("take_back_batch") && h(Action, { run: undo, class: "quiet" }, t("undo")),
+        button(t("close"), "bare", () => setResult(null)),
+      ),
+    )
+  );
+}
+
+/** @param {{ selected: Set<string>, field: string, onClose: (result?: Result) => Promise<void> }} props */
+function EditDialog({ selected, field, onClose }) {
+  const form = useForm({ field, how: "set", value: "" });
+  const [plan, setPlan] = useState(/** @type {Plan | null} */ (null));
+  const progress = useProgress();
+  const isRetiring = field === "retired";
+
+  /** @param {Values} values */
+  async function onSubmit(values) {
+    const how = AMOUNTS.includes(values.field) ? values.how : "set";
+    const value = values.value === null ? null : String(values.value);
+    const edit = { field: values.field, how, value, location: currentLocation(), places: shop()?.decimal_places ?? 2 };
+    const products = await refreshCatalogue();
+    const chosen = [...selected].flatMap((id) => products.get(id) ?? []);
+    const title = titleOf(edit, chosen.length);
+    const lines = linesOf(chosen, edit);
+    /** @type {any} */
+    const sheet = { batch: "products", reference: REFERENCE, note: noteOf(title), key: newKey(), lines, begun: [] };
+    const preview = await progress.run("previewing", (onProgress) => sendLines(sheet, { onProgress }));
+    setPlan({ edit, title, sheet, preview });
+  }
+
+  /** @param {Plan} chosen */
+  async function apply({ sheet, preview }) {
+    const { counts, refused } = await progress.run("saving", (onProgress) => sendLines(sheet, { preview, onProgress }));
+    const count = counts.changed ?? 0;
+    await onClose({
+      text: t(isRetiring ? "retired" : "changed", { count }),
+      warning: counts.refused ? describeRefused(counts.refused, refused) : "",
+      note: count ? sheet.note : "",
+    });
+  }
+
+  const cancel = () => void (progress.isRunning || onClose());
+  return h(
+    Dialog,
+    { title: plan?.title ?? t(isRetiring ? "retire_title" : "edit_title", { count: selected.size }), onClose: cancel },
+    progress.bar,
+    plan
+      ? h(Preview, {
+          plan,
+          selected: selected.size,
+          onApply: () => apply(plan),
+          onBack: () => progress.isRunning || setPlan(null),
+        })
+      : h(
+          Form,
+          { form, submit: t("preview"), onSubmit, onCancel: cancel },
+          isRetiring ? h("p", null, t("retire_text")) : h(EditFields, { form }),
+        ),
+  );
+}
+
+/** @param {{ form: import("../../ui/form.js").FormState }} props */
+function EditFields({ form }) {
+  const { field, how } = form.values;
+  const listId = useId();
+  const products = /** @type {Values[]} */ (useCatalogue().data);
+  const fields = [
+    ...["category", "price", "sale_price"],
+    ...(may("report_margins") ? ["cost", "supplier"] : []),
+    ...(shop()?.tax_classes.length ? ["tax_class"] : []),
+    "low_stock_at",
+  ];
+  const ways = ["set", "lower", ...(field === "sale_price" ? [] : ["raise"])];
+  const hint = field === "price" ? undefined : t(`hint_${field}`);
+  /** @param {string} name */
+  const restart = (name) => (/** @type {{ currentTarget: HTMLInputElement }} */ event) =>
+    form.set({ how: "set", value: "", [name]: event.currentTarget.value });
+  /** @type {Record<string, Values>} */
+  const inputs = {
+    category: { maxLength: 64, list: listId },
+    supplier: { maxLength: 200, list: listId },
+    tax_class: { kind: "select", options: taxClassOptions() },
+    low_stock_at: { kind: "whole" },
+  };
+  const input =
+    how === "set"
+      ? { label: label(field), hint, ...(inputs[field] ?? { kind: "money", required: field === "price" }) }
+      : { label: t("percent"), kind: "percent", required: true, min: "0.01", max: how === "lower" ? 100 : 1000 };
+  const known = inputs[field]?.list ? [...new Set(products.map((product) => product[field]))].filter(Boolean) : [];
+  return [
+    h(Field, {
+      name: "field",
+      label: t("field"),
+      kind: "select",
+      options: fields.map((name) => [name, fieldName(name, currentLocation())]),
+      onInput: restart("field"),
+    }),
+    AMOUNTS.includes(field) &&
+      h(Field, {
+        name: "how",
+        label: t("how"),
+        kind: "radio",
+        options: ways.map((way) => [way, t(field === "sale_price" && way === "lower" ? "below_price" : way)]),
+        onInput: restart("how"),
+      }),
+    h(Field, { key: `${field} ${how}`, name: "value", .../** @type {any} */ (input) }),
+    h(
+      "datalist",
+      { id: listId },
+      known.sort().map((value) => h("option", { value })),
+    ),
+  ];
+}
+
+/** @param {{ plan: Plan, selected: number, onApply: () => Promise<void>, onBack: () => void }} props */
+function Preview({ plan: { edit, preview }, selected, onApply, onBack }) {
+  const { changed: count = 0, refused = 0 } = preview.counts;
+  const isRetiring = edit.field === "retired";
+  const kept = selected - count - refused;
+  /** @param {Row} row @param {Values | null} values */
+  function show(row, values) {
+    const product = { ...productOf(row), ...values };
+    const value =
+      edit.field === "price"
+        ? (product.prices?.[edit.location] ?? product.price)
+        : /** @type {Values} */ (product)[edit.field];
+    return showValue(edit.field, value, product);
+  }
+  return h(
+    "div",
+    { class: "stack edit-preview" },
+    kept > 0 && h(Notice, null, t("kept", { count: kept })),
+    refused > 0 && h(Notice, { kind: "warn" }, describeRefused(refused, preview.refused)),
+    count > 0 &&
+      table({
+        label: t("preview"),
+        rows: preview.changed,
+        columns: [
+          { title: t("product"), cell: (row) => nameOf(productOf(row)) },
+          !isRetiring && { title: t("before"), cell: (row) => h("span", { class: "soft" }, show(row, row.from)) },
+          !isRetiring && { title: t("after"), cell: (row) => h("strong", null, show(row, row.to)) },
+        ],
+      }),
+    count > preview.changed.length &&
+      h("p", { class: "soft" }, t("and_more", { count: count - preview.changed.length })),
+    h(
+      "div",
+      { class: "buttons" },
+      h("button", { type: "button", class: "quiet", onClick: onBack, ref: focusOnce }, t("back")),
+      count > 0 &&
+        h(Action, { run: onApply, class: isRetiring ? "danger" : "" }, t(isRetiring ? "retire" : "apply", { count })),
+    ),
+  );
+}
+
+/** The button that had the focus has gone with the form. @param {HTMLElement | null} button */
+const focusOnce = (button) => button?.focus();
+
+/** @param {Row} row @returns {Product} */
+const productOf = (row) => /** @type {any} */ (row).product;
+
+/** @param {string} field @param {string} location */
+const fieldName = (field, location) =>
+  field === "price" && isChain() ? `${label(field)}, ${locationName(location)}` : label(field);
+
+/** @param {string} field @param {any} value @param {Product} [product] */
+function showValue(field, value, product) {
+  if (value === null || value === undefined) {
+    return field === "tax_class" ? label("usual_tax_class") : t("none");
+  }
+  if (AMOUNTS.includes(field)) {
+    return product ? showPrice(value, product) : money(value);
+  }
+  if (field === "tax_class") {
+    return taxClassName(shop()?.tax_classes.find((one) => one.name === value) ?? { name: value, taxes: [] });
+  }
+  return field === "low_stock_at" ? showUnits(Number(value), product ?? {}) : value;
+}
+
+/** @param {Edit} edit @param {number} count */
+function titleOf({ field, how, value, location }, count) {
+  if (field === "retired") {
+    return t("retire", { count });
+  }
+  const percent = `${how === "lower" ? "−" : "+"}${label("percent", { value: number(value ?? 0) })}`;
+  return t("title_of", {
+    field: fieldName(field, location),
+    value: how === "set" ? showValue(field, value) : percent,
+    count,
+  });
+}
+
+/** @param {number} count @param {Row[]} rows */
+function describeRefused(count, rows) {
+  const names = rows.slice(0, MAX_NAMED).map((row) => nameOf(productOf(row)));
+  const reasons = [...new Set(rows.map((row) => explainProblem(row.problem)))].slice(0, 3);
+  return [t("refused", { count, names: names.join("; ") + (count > names.length ? "…" : "") }), ...reasons].join(" ");
+}

@@ -1,0 +1,317 @@
+// Creates all sizes and colours of a product by one batch, or adds some to a family. Each line expects that its SKU is
+// free, so it changes no other product.
+
+import { call, newKey, Unanswered } from "../../ui/api.js";
+import { Mistake } from "../../ui/errors.js";
+import { Field, Form, useForm } from "../../ui/form.js";
+import { decimalInput } from "../../ui/formats.js";
+import { Heading } from "../../ui/heading.js";
+import { useLeaveQuestion } from "../../ui/leaving.js";
+import { loaded, useDebounced, useLoad } from "../../ui/loading.js";
+import { currentLocation, isChain, locationName, worksAt } from "../../ui/locations.js";
+import { Notice, notify } from "../../ui/notice.js";
+import { h, useId, useMemo, useRef } from "../../ui/preact.js";
+import { go, href } from "../../ui/routes.js";
+import { may, shop } from "../../ui/session.js";
+import { texts } from "../../ui/texts.js";
+import { BATCH_TIMEOUT_MS, explainProblem, noteOf } from "../goods/batches.js";
+import { listAll } from "../goods/catalogue.js";
+import { categoriesOf, useCatalogue } from "../goods/catalogue-copy.js";
+import { isMeant } from "../goods/tally-view.js";
+import { parseUnits, priceUnitOf, unitsField } from "../goods/units.js";
+import { BATCH_LINES } from "../import/batches.js";
+import { combine, keyOf, makeSkus, optionsOf, parseValues } from "./combinations.js";
+import { REFERENCE } from "./edits.js";
+import { ignoreEnter, taxClassOptions } from "./fields.js";
+import { showFamily } from "./list.js";
+import { KindTabs } from "./new.js";
+import { byOptions } from "./rows.js";
+
+/** @import { Schema } from "../../ui/api.js" */
+/** @import { FormState, Values } from "../../ui/form.js" */
+/** @import { Product } from "../goods/catalogue.js" */
+/** @import { Combination } from "./combinations.js" */
+/** @typedef {{ key: string, options: Combination, text: string, sku: string, isChosen: boolean }} Variant */
+
+const t = texts("family");
+const label = texts("products");
+const MAX_OPTIONS = 3;
+
+/** @param {string} family */
+const readVariants = async (family) =>
+  /[\p{L}\p{N}]/u.test(family) ? (await listAll({ family })).sort(byOptions) : [];
+
+/** `name` is that of a family that gets more variants. @param {{ name: string | null }} props */
+export function Family({ name }) {
+  const load = useLoad(() => readVariants(name ?? ""), []);
+  return [
+    h(Heading, { title: name ? t("add_to", { name }) : label("new"), back: [href("products"), label("title")] }),
+    !name && h(KindTabs, { isFamily: true }),
+    loaded(load, (variants) => h(FamilyForm, { name: name ?? "", variants })),
+  ];
+}
+
+/** @param {string} name @param {Product[]} variants @returns {Values} */
+function initialValues(name, variants) {
+  /** @type {Partial<Product>} */
+  const like = variants[0] ?? {};
+  const options = variants.length
+    ? optionsOf(variants)
+    : ["size", "colour"].map((one) => ({ name: t(one), values: [] }));
+  return {
+    name,
+    price: decimalInput(like.price),
+    cost: decimalInput(like.cost),
+    category: like.category ?? "",
+    supplier: like.supplier ?? "",
+    tax_class: like.tax_class ?? "",
+    tracked: like.tracked !== false,
+    optionCount: options.length,
+    ...Object.fromEntries(
+      options.flatMap((option, place) => [
+        [`option.${place}`, option.name],
+        [`values.${place}`, option.values.join(option.values.some((one) => one.includes(",")) ? "; " : ", ")],
+      ]),
+    ),
+  };
+}
+
+/** @param {Values} values */
+const typedOptions = (values) =>
+  Array.from({ length: values.optionCount }, (_, place) => ({
+    place,
+    name: String(values[`option.${place}`] ?? "").trim(),
+    values: parseValues(values[`values.${place}`] ?? ""),
+  })).filter((option) => option.values.length > 0);
+
+/** @param {{ name: string, variants: Product[] }} props */
+function FamilyForm({ name, variants }) {
+  const initial = useMemo(() => initialValues(name, variants), []);
+  const form = useForm(initial);
+  const { values } = form;
+  useLeaveQuestion(values !== initial);
+  const family = String(values.name).replace(/\s+/g, " ").trim();
+  const settled = useDebounced(family);
+  const present = useLoad(() => readVariants(settled), [settled]);
+  const existing = present.data ?? variants;
+  /** @type {Partial<Product>} */
+  const like = variants[0] ?? {};
+  const catalogue = useCatalogue().data;
+  const taken = useMemo(() => new Set(catalogue.map((product) => product.sku.toUpperCase())), [catalogue]);
+  const categories = useMemo(() => categoriesOf(catalogue), [catalogue]);
+  const options = typedOptions(values);
+  const isTooMany = options.reduce((count, option) => count * option.values.length, 1) > existing.length + BATCH_LINES;
+  const offered = isTooMany ? [] : listMissing(values, existing, taken);
+  const chosen = offered.filter((variant) => variant.isChosen);
+  const hasStock = values.tracked && may("batch_counts");
+  /** The request that got no answer. It is sent again with its key, and then does only what is left. */
+  const unanswered = useRef(/** @type {{ lines: string, key: string, note: string } | null} */ (null));
+
+  /** @param {Values} read */
+  async function onSubmit(read) {
+    const twice = options.find(
+      (one, place) => options.findIndex((other) => other.name.toLowerCase() === one.name.toLowerCase()) < place,
+    );
+    if (twice) {
+      return form.fail(`option.${twice.place}`, t("option_twice"));
+    }
+    if (chosen.length === 0) {
+      throw new Mistake(isTooMany ? t("too_many", { count: BATCH_LINES }) : t(options.length ? "none_new" : "none"));
+    }
+    const lines = chosen.map((variant) => lineOf(variant, { ...read, name: family }, like, hasStock));
+    for (const line of lines) {
+      if (
+        line.initial_quantity &&
+        !(await isMeant(line.initial_quantity, /** @type {any} */ ({ ...line, product_id: "" })))
+      ) {
+        return;
+      }
+    }
+    /** @param {{ key: string } | { query: { preview: boolean } }} how @param {string} [note] */
+    async function send(how, note) {
+      const body = /** @type {Schema<"ProductBatch">} */ ({ reference: REFERENCE, note, lines });
+      const batch = await call("POST", "/batches/products", { body, timeoutMs: BATCH_TIMEOUT_MS, ...how });
+      if (batch.lines.some((line) => line.outcome === "unknown")) {
+        throw new Unanswered();
+      }
+      return batch.lines.filter((line) => line.outcome === "refused");
+    }
+    let refused = /** @type {Schema<"BatchLine">[]} */ ([]);
+    if (unanswered.current?.lines !== JSON.stringify(lines)) {
+      refused = await send({ query: { preview: true } });
+      const note = noteOf(t("note", { name: family, count: lines.length }));
+      unanswered.current = { lines: JSON.stringify(lines), key: newKey(), note };
+    }
+    if (refused.length === 0) {
+      refused = await send({ key: unanswered.current.key }, unanswered.current.note);
+    }
+    unanswered.current = null;
+    if (refused.length > 0) {
+      await present.reload();
+      return placeRefusals(form, chosen, refused);
+    }
+    notify(t("created", { name: family, count: lines.length }));
+    showFamily(family);
+  }
+
+  const categoriesId = useId();
+  const per = priceUnitOf(like);
+  /** @param {string} field @param {Values} [more] */
+  const shared = (field, more) => h(Field, { name: field, label: label(field), ...more });
+  /** @param {string} field @param {Values} [more] */
+  const amount = (field, more) =>
+    shared(field, { kind: "money", ...(per && { label: `${label(field)} / ${per}` }), ...more });
+  /** @param {number} place */
+  const optionFields = (place) =>
+    h(
+      "div",
+      { key: place, class: variants.length ? "" : "option-fields" },
+      variants.length === 0 &&
+        h(Field, {
+          name: `option.${place}`,
+          label: t("option", { number: place + 1 }),
+          maxLength: 200,
+          required: options.some((option) => option.place === place),
+        }),
+      h(Field, {
+        name: `values.${place}`,
+        label: variants.length ? values[`option.${place}`] : t("values", { number: place + 1 }),
+        placeholder: t(`example_${Math.min(place, 2)}`),
+        required: variants.length > 0,
+        onKeyDown: ignoreEnter,
+      }),
+    );
+  const addOption = {
+    type: "button",
+    class: "bare add-option",
+    onClick: () => form.set({ optionCount: values.optionCount + 1 }),
+  };
+  const sharedFields = [
+    h(
+      "div",
+      { class: "columns" },
+      amount("price", { required: true }),
+      shared("category", { maxLength: 64, list: categoriesId }),
+      Boolean(shop()?.tax_classes.length) && shared("tax_class", { kind: "select", options: taxClassOptions() }),
+    ),
+    h(
+      "datalist",
+      { id: categoriesId },
+      categories.map((value) => h("option", { value })),
+    ),
+    may("report_margins") && h("div", { class: "columns" }, amount("cost"), shared("supplier", { maxLength: 200 })),
+    shared("tracked", { kind: "checkbox" }),
+  ];
+  return h(
+    "div",
+    { class: "card product-form family-form" },
+    h(
+      Form,
+      {
+        form,
+        submit: chosen.length ? t("create", { count: chosen.length }) : t("create_none"),
+        onSubmit,
+        onCancel: () => go("products"),
+      },
+      variants.length === 0 && shared("name", { required: true, maxLength: 150 }),
+      variants.length === 0 && [sharedFields, h("h2", { class: "section" }, label("variant"))],
+      h("p", { class: "soft small" }, t(variants.length ? "add_hint" : "values_hint")),
+      Array.from({ length: values.optionCount }, (_, place) => optionFields(place)),
+      variants.length === 0 && values.optionCount < MAX_OPTIONS && h("button", addOption, t("add_option")),
+      variants.length > 0 && [h("h2", { class: "section" }, t("new_ones")), sharedFields],
+      variants.length === 0 &&
+        existing.length > 0 &&
+        h(Notice, null, t("existing", { name: family, count: existing.length })),
+      isTooMany && h(Notice, { kind: "warn" }, t("too_many", { count: BATCH_LINES })),
+      offered.length > 0 &&
+        h(
+          "ul",
+          { class: "new-variants", "aria-label": label("variants") },
+          offered.map((variant) => variantFields(variant, form, hasStock ? like : null)),
+        ),
+    ),
+  );
+}
+
+/** Return the combinations that a family lacks. Those of its present values were left out before, and stay so by default. @param {Values} values @param {Product[]} existing @param {Set<string>} taken @returns {Variant[]} */
+function listMissing(values, existing, taken) {
+  const present = new Set(existing.map((variant) => keyOf(variant.options)));
+  const known = new Set(optionsOf(existing).flatMap((one) => one.values.map((value) => keyOf({ [one.name]: value }))));
+  const missing = combine(typedOptions(values)).filter((options) => !present.has(keyOf(options)));
+  const stem = existing[0]?.sku.match(/^([a-z]+)-/i)?.[1] ?? values.name;
+  const skus = makeSkus(stem, missing, taken);
+  return missing.map((options, place) => {
+    const key = keyOf(options);
+    const hasNewValue = Object.entries(options).some(([name, value]) => !known.has(keyOf({ [name]: value })));
+    const text = Object.values(options).join(", ");
+    return { key, options, text, sku: skus[place], isChosen: values[`chosen.${key}`] ?? hasNewValue };
+  });
+}
+
+/** `measured` is null without stock. @param {Variant} variant @param {FormState} form @param {Partial<Product> | null} measured */
+function variantFields({ key, text, sku, isChosen }, form, measured) {
+  /** @param {string} name @param {Values} more */
+  function field(name, more) {
+    const title = more.label ?? label(name);
+    return h(Field, {
+      name: `${name}.${key}`,
+      label: title,
+      "aria-label": `${title}, ${text}`,
+      onKeyDown: ignoreEnter,
+      ...more,
+    });
+  }
+  const stock = isChain() ? `${label("stock")}, ${locationName(currentLocation())}` : label("stock");
+  const onChange = () => form.set({ [`chosen.${key}`]: !isChosen });
+  return h(
+    "li",
+    { key },
+    h("label", { class: "check" }, h("input", { type: "checkbox", checked: isChosen, onChange }), text),
+    isChosen && [
+      field("price", { kind: "money", placeholder: form.values.price }),
+      measured && field("quantity", { ...unitsField(stock, measured), placeholder: "0" }),
+      field("sku", { maxLength: 64, placeholder: sku }),
+      field("barcode", { maxLength: 48 }),
+    ],
+  );
+}
+
+/** A new variant takes over what the form does not ask from the family's first one. @param {Variant} variant @param {Values} values @param {Partial<Product>} like @param {boolean} hasStock @returns {Values} */
+function lineOf({ key, options, text, sku }, values, like, hasStock) {
+  const { name, category, tax_class, cost, supplier, tracked } = values;
+  const { unit, price_per, description, low_stock_at, open_price } = like;
+  const price = values[`price.${key}`] ?? values.price;
+  const prices = Object.entries(like.prices ?? {}).filter(([location]) => worksAt(location));
+  const given = {
+    ...{ sku: values[`sku.${key}`] ?? sku, name: `${name}, ${text}`, family: name, options, price },
+    ...{ category, tax_class, cost, supplier, tracked, unit, price_per, description, low_stock_at, open_price },
+    barcode: values[`barcode.${key}`],
+    prices: prices.length > 0 && Number(price) === Number(like.price) ? Object.fromEntries(prices) : null,
+    ...(hasStock && {
+      initial_quantity: parseUnits(values[`quantity.${key}`] ?? 0, like),
+      location: currentLocation(),
+    }),
+  };
+  return { ...Object.fromEntries(Object.entries(given).filter(([, value]) => (value ?? "") !== "")), expected: null };
+}
+
+/** Put each refusal at its variant, and throw the first that has no field. @param {FormState} form @param {Variant[]} variants @param {Schema<"BatchLine">[]} refused */
+function placeRefusals(form, variants, refused) {
+  const others = [];
+  for (const line of refused) {
+    const { key, text } = variants[line.line];
+    const { code, errors } = /** @type {Schema<"Problem">} */ (line.problem);
+    if (code === "VERSION_STALE" || code === "SKU_TAKEN") {
+      form.fail(`sku.${key}`, texts("errors")("SKU_TAKEN"));
+    } else if (code === "BARCODE_TAKEN") {
+      form.fail(`barcode.${key}`, texts("errors")(code));
+    } else if (errors?.[0].param === "line") {
+      others.push(t("code_twice", { name: text }));
+    } else {
+      others.push(`${text} — ${explainProblem(line.problem)}`);
+    }
+  }
+  if (others.length > 0) {
+    throw new Mistake(others[0]);
+  }
+}

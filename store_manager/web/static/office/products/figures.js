@@ -1,0 +1,86 @@
+// The numbers of the product list at one location: price, margin and stock.
+
+import { pricedAt, settingsAt } from "../../shared/at-location.js";
+import { call } from "../../ui/api.js";
+import { today } from "../../ui/formats.js";
+import { useLoad } from "../../ui/loading.js";
+import { allLocations } from "../../ui/locations.js";
+import { shop } from "../../ui/session.js";
+import { salePriceOf } from "../goods/catalogue.js";
+import { marginOf, plain } from "./rows.js";
+
+/** @import { Product } from "../goods/catalogue.js" */
+/** @typedef {(product: Product) => number | null} Figure */
+/** @typedef {ReturnType<typeof figuresAt>} Figures */
+
+const IDS_IN_A_REQUEST = 100;
+const REQUESTS_AT_ONCE = 3;
+
+/** The ids that the newest reading has left. An older reading stops. @type {WeakMap<object, string[]>} */
+const turns = new WeakMap();
+
+/** Return the percent of tax in the prices of each class, by its plain name. The default class is also "". @param {string} location */
+function includedTaxes(location) {
+  const settings = shop();
+  if (!settings?.prices_include_tax) {
+    return new Map();
+  }
+  const place = allLocations().find((one) => one.location === location);
+  const day = today();
+  /** @param {string} code */
+  const rateOf = (code) =>
+    settings.taxes
+      .find((tax) => tax.code === code)
+      ?.rates?.filter((rate) => (rate.from ?? "") <= day)
+      .sort((one, other) => (other.from ?? "").localeCompare(one.from ?? ""))[0]?.percent ?? 0;
+  const percents = new Map(
+    settingsAt(settings, place).tax_classes.map(({ name, taxes }) => [
+      plain(name),
+      taxes.reduce((sum, code) => sum + Number(rateOf(code)), 0),
+    ]),
+  );
+  return percents.set("", percents.get(plain(settings.default_tax_class)) ?? 0);
+}
+
+/** A figure is null where a product has none. @param {string} location @param {Map<string, number | null>} stocks */
+export function figuresAt(location, stocks) {
+  const taxes = includedTaxes(location);
+  /** @type {Figure} */
+  function price(product) {
+    const local = pricedAt(product, location);
+    return product.open_price ? null : Number(salePriceOf(local) ?? local.price);
+  }
+  return {
+    price,
+    /** @type {Figure} */
+    margin: (product) => marginOf(price(product) ?? 0, product.cost, taxes.get(plain(product.tax_class)) ?? 0),
+    /** @type {Figure} */
+    stock: (product) => stocks.get(product.product_id) ?? null,
+  };
+}
+
+/**
+ * Read the available units of those products that `stocks` lacks, and put them there.
+ * @param {Map<string, number | null>} stocks @param {Product[]} products @param {string} location
+ */
+export function useStocks(stocks, products, location) {
+  const ids = products.filter((one) => one.tracked !== false).map((one) => one.product_id);
+  return useLoad(async () => {
+    const missing = ids.filter((id) => !stocks.has(id));
+    turns.set(stocks, missing);
+    async function readOn() {
+      while (missing.length > 0 && turns.get(stocks) === missing) {
+        const product_ids = missing.splice(0, IDS_IN_A_REQUEST);
+        const found = await call("POST", "/catalogue/availability", {
+          body: { product_ids, location },
+          headers: { "X-Fields": "stocks" },
+        });
+        for (const id of product_ids) {
+          stocks.set(id, found.stocks.find((one) => one.product_id === id)?.available ?? null);
+        }
+      }
+    }
+    await Promise.all(Array.from({ length: REQUESTS_AT_ONCE }, readOn));
+    return stocks.size;
+  }, [stocks, ids.join()]);
+}

@@ -1,0 +1,89 @@
+// The rows of the product list: which products match, how variants fold into one row, and the order of the rows.
+
+import { language } from "../../ui/texts.js";
+import { nameOf } from "../goods/catalogue.js";
+
+/** @import { Product } from "../goods/catalogue.js" */
+/** @typedef {{ key: string, name: string, products: Product[] }} Row One product, or several variants of a family. */
+/** @typedef {(row: Row) => string | number | null | undefined} SortValue */
+
+const SIZES = ["xxs", "xs", "s", "m", "l", "xl", "xxl", "2xl", "xxxl", "3xl", "4xl"];
+const collator = new Intl.Collator(language, { numeric: true });
+
+/** Return a text without letter case, accents and surplus spaces. @param {string | null | undefined} text */
+export const plain = (text) =>
+  (text ?? "").normalize("NFKD").replace(/\p{M}/gu, "").toLowerCase().replace(/\s+/g, " ").trim();
+
+/** @type {WeakMap<Product, string>} */
+const searchTexts = new WeakMap();
+
+/** Return the test for products that have each typed word in a name or code. @param {string} search */
+export function matcherOf(search) {
+  const words = plain(search).split(" ").filter(Boolean);
+  return (/** @type {Product} */ product) =>
+    words.every((word) => {
+      if (!searchTexts.has(product)) {
+        const { family, sku, barcode, barcodes, category, supplier } = product;
+        searchTexts.set(
+          product,
+          plain([nameOf(product), family, sku, barcode, barcodes, category, supplier].join(" ")),
+        );
+      }
+      return searchTexts.get(product)?.includes(word);
+    });
+}
+
+/** Compare two values of an option, so that S comes before M. @param {string} one @param {string} other */
+function compareValues(one, other) {
+  const [first, second] = [one, other].map((value) => SIZES.indexOf(value.toLowerCase()));
+  return first >= 0 && second >= 0 ? first - second : collator.compare(one, other);
+}
+
+/** @param {Product} one @param {Product} other */
+export const byOptions = (one, other) =>
+  Object.entries(one.options ?? {})
+    .map(([name, value]) => compareValues(String(value), String(other.options?.[name] ?? "")))
+    .find(Boolean) ?? 0;
+
+/** @param {string} family */
+export const familyKey = (family) => `family ${family.toLowerCase()}`;
+
+/** Return a row for each family and for each other product, by name. @param {Product[]} products @returns {Row[]} */
+export function foldVariants(products) {
+  /** @type {Map<string, Product[]>} */
+  const groups = new Map();
+  for (const product of products) {
+    const key = product.family ? familyKey(product.family) : product.product_id;
+    groups.get(key)?.push(product) ?? groups.set(key, [product]);
+  }
+  return [...groups]
+    .map(([key, group]) =>
+      group.length > 1 ? { key, name: String(group[0].family), products: group.sort(byOptions) } : rowOf(group[0]),
+    )
+    .sort((one, other) => collator.compare(one.name, other.name));
+}
+
+/** @param {Product} product @returns {Row} */
+export const rowOf = (product) => ({ key: product.product_id, name: nameOf(product), products: [product] });
+
+/** Rows without a value come last in both directions, and equal rows keep their order. @param {Row[]} rows @param {SortValue} sortValue @param {boolean} isDescending */
+export function sortRows(rows, sortValue, isDescending) {
+  const valued = rows.map((row) => ({ row, value: sortValue(row) ?? null }));
+  valued.sort(({ value: one }, { value: other }) => {
+    if (one === null || other === null) {
+      return Number(one === null) - Number(other === null);
+    }
+    const order = typeof one === "number" ? one - Number(other) : collator.compare(one, String(other));
+    return isDescending ? -order : order;
+  });
+  return valued.map(({ row }) => row);
+}
+
+/**
+ * Return the share of a price that the shop keeps, in percent, or null if it is unknown.
+ * @param {number} price @param {string | null | undefined} cost @param {number} includedTaxPercent
+ */
+export function marginOf(price, cost, includedTaxPercent) {
+  const net = price / (1 + includedTaxPercent / 100);
+  return cost && net > 0 ? (100 * (net - Number(cost))) / net : null;
+}

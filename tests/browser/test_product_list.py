@@ -1,0 +1,124 @@
+"""The product list, its edits of several products, and the form for sizes and colours, in a real browser."""
+
+from tests.support.sites import unique_barcode, unique_word
+
+NAMES = "return [...document.querySelectorAll('tbody .named > :is(a, button)')].map((one) => one.innerText)"
+
+
+def see_names(page, *names):
+    page.wait(lambda: page.driver.execute_script(NAMES)[: len(names)] == list(names), f"the rows {names}")
+
+
+def read(site, product):
+    return site.get(f"/products/{product['product_id']}")
+
+
+def test_the_list_sorts_more_than_it_shows_and_folds_variants(page, site):
+    word = unique_word()
+    lines = [{"name": f"Pen {number}", "price": 5, "cost": 2, "initial_quantity": 20} for number in range(1, 51)]
+    lines += [
+        {"name": "Shirt", "price": price, "family": f"Shirt {word}", "options": {"Size": size}, "initial_quantity": 30}
+        for size, price in (("L", 30), ("S", 28))
+    ]
+    lines.append({"name": "Zester", "price": 4, "cost": 3, "initial_quantity": 3})
+    lines = [line | {"sku": f"{word}-{number}", "category": word} for number, line in enumerate(lines)]
+    site.post("/batches/products", {"lines": lines})
+    page.open("/office#/products")
+    page.fill("Category", word)
+    page.see("53 products")
+    see_names(page, "Pen 1", "Pen 2")
+    assert "Zester" not in page.text()
+
+    for column in ("Stock", "Margin", "Price"):
+        page.click("Name")
+        see_names(page, "Pen 1" if column != "Stock" else "Zester")
+        page.click(column, row="Name Category")
+        see_names(page, "Zester", "Pen 1")
+    assert page.row("Zester").endswith("Low 3 $4.00 25%")
+    page.click("Reverse the order")
+    page.click(f"Shirt {word}")
+    see_names(page, f"Shirt {word}", "S", "L", "Pen 1")
+    assert page.row("2 variants").endswith("60 from $28.00")
+    page.fill("Name, SKU or barcode", "shirt")
+    page.see("2 products")
+    page.resize(390, dark=True)
+    page.see("60 in stock")
+    page.check("product-list-phone")
+
+
+def test_several_products_are_edited_and_retired_with_a_preview_and_a_way_back(page, site):
+    category = unique_word()
+    products = [site.product(quantity=None, category=category, price=price) for price in ("10.00", "4.35", "2.00")]
+    page.open("/office#/products")
+    page.fill("Category", category)
+    page.see("3 products")
+    page.click("Select all")
+    page.click("Edit")
+    page.fill("What to change", "Price")
+    page.click("Raise")
+    page.fill("By how many percent", "10")
+    page.click("Preview")
+    page.see("$4.35 $4.79")
+    page.check("product-edits-preview")
+    site.patch(f"/products/{products[2]['product_id']}", {"price": "3.00"})
+    page.click("Change 3 products")
+    page.see("2 products were changed.", f"1 product is left out: {products[2]['name']}.", "$11.00")
+    assert [read(site, one)["price"] for one in products] == ["11.00", "4.79", "3.00"]
+
+    page.click(f"Select {products[0]['name']}")
+    page.click("Retire")
+    page.click("Preview")
+    page.click("Retire 1 product")
+    page.see("1 product was retired.")
+    page.see_no(products[0]["name"])
+    page.click("Undo")
+    page.see("The edit was undone.", products[0]["name"])
+
+    page.click("Latest edits")
+    page.click("Undo", row="Price: +10% (3 products)")
+    page.see("What somebody has changed since stays")
+    page.click("Undo")
+    page.see("The edit was undone.")
+    assert [read(site, one)["price"] for one in products] == ["10.00", "4.35", "3.00"]
+
+
+def test_one_form_creates_all_sizes_and_colours_once_and_later_adds_a_size(page, site):
+    name, barcode, other = unique_word(), unique_barcode(), site.product(quantity=None)
+
+    def variants():
+        found = site.get(f"/products?family={name}")["products"]
+        return {" ".join(one["options"].values()): one for one in found}
+
+    page.open("/office#/products/new")
+    page.click("With sizes or colours")
+    page.fill("Values of option 1", "S, M")
+    page.fill("Values of option 2", "Navy,White")
+    page.fill("Name", name)
+    page.fill("Price", "28")
+    page.fill("Cost", "11")
+    page.click("S, White")
+    page.fill("Price, M, Navy", "30,5")
+    page.fill("Stock, M, Navy", "7")
+    page.fill("Barcode, M, Navy", barcode)
+    page.fill("SKU, S, Navy", other["sku"])
+    page.click("Create 3 variants")
+    page.see("Another product has this SKU.")
+    assert (variants(), read(site, other)) == ({}, other)
+    page.check("product-family")
+    page.fill("SKU, S, Navy", "")
+    site.line.is_cut_by = "/batches/products"
+    page.click("Create 3 variants")
+    page.see("may or may not be saved")
+    site.line.mend()
+    page.click("Create 3 variants")
+    page.see(f"3 variants of {name} were created.", "from $28.00")
+    made = variants()["M Navy"]
+    assert [made[field] for field in ("sku", "price", "barcode")] == [f"{name[:8].upper()}-M-NAV", "30.50", barcode]
+    assert site.get(f"/stocks/{made['product_id']}")["quantity"] == 7
+
+    page.click("Add a size or colour")
+    page.fill("Size", "S, m, L")
+    page.click("Create 2 variants")
+    page.see("5 variants")
+    assert sorted(variants()) == ["L Navy", "L White", "M Navy", "M White", "S Navy"]
+    assert [variants()["L White"][field] for field in ("price", "cost")] == ["28.00", "11.00"]
