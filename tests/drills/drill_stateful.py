@@ -9,7 +9,8 @@ from store_manager.services.access import approvals
 from store_manager.services.batches import stock_lines
 from store_manager.services.common.idempotency_keys import IdempotencyKey
 from store_manager.services.consignments import steps
-from store_manager.services.orders import baskets, concessions, store_credit, unpaid_loads
+from store_manager.services.money import points
+from store_manager.services.orders import baskets, concessions, entries, promoting, store_credit, takings, unpaid_loads
 from tests.support import planted_goods_bugs as goods
 from tests.support import planted_money_bugs as money
 from tests.support.audits import find_wrong
@@ -37,6 +38,16 @@ def share_keys_between_callers(planted):
     planted.setattr(IdempotencyKey, "require_same_request", lambda *_, **__: None)
 
 
+def never_take_points_back(planted):
+    add = points.add
+    planted.setattr(points, "add", lambda card, name, amount, *rest: add(card, name, max(amount, 0 * amount), *rest))
+
+
+def quote_without_promotions(planted):
+    quote = baskets.quote
+    planted.setattr(baskets, "quote", lambda basket: quote(replace(basket, promotions=None)))
+
+
 def quote_without_discounts(planted):
     quote = baskets.quote
     planted.setattr(baskets, "quote", lambda basket: quote(replace(basket, discounts=())))
@@ -49,6 +60,8 @@ def quote_without_discounts(planted):
         preview_only_the_first_line,
         share_keys_between_callers,
         quote_without_discounts,
+        quote_without_promotions,
+        never_take_points_back,
         money.repeat_a_refund,
         money.refund_a_cent_less,
         money.skip_a_number_after_a_closing,
@@ -84,6 +97,10 @@ def test_a_dishonest_clerk_can_give_nothing_away_in_many_shops(database, setting
         (concessions, "find_extended_discounts", [], "an order costs less than a manager approved"),
         (store_credit, "require_owner", None, "another customer's credit has paid"),
         (store_credit, "is_payout", False, "a customer's credit went onto a gift card"),
+        (points, "find_missing", 0, "points were spent, and their sale was refunded"),
+        (takings, "money_in_points", 0, "points have become money"),
+        (entries, "_find_payable_in_points", 10**6, "a balance can be spent|points have become|went onto a gift card"),
+        (promoting, "list_flags", [], "an order costs less than a manager approved"),
         (approvals, "require_unchanged", None, "than a manager approved"),
         (transfers, "require_operation", None, "goods were called back without a manager"),
         (purchase_orders, "require_operation", None, "other units came than a manager ordered"),
@@ -94,6 +111,10 @@ def test_a_dishonest_clerk_can_give_nothing_away_in_many_shops(database, setting
         "moved discount",
         "credit of another",
         "credit onto a card",
+        "spent points",
+        "points as cash",
+        "points onto a card",
+        "invented saving",
         "outdated approval",
         "recall",
         "own cost and surplus",

@@ -26,7 +26,9 @@ def test_a_clerk_who_uses_every_call_of_the_role_can_give_nothing_away(own, data
 
 def test_the_store_agrees_with_the_model_and_the_audit_is_clean(own, database):
     with used(own):
-        results = machine.run(own, database)
+        results = machine.run(own, database, seed=3)  # with this seed, every action succeeds at least once
         assert find_wrong() == []
     assert {name for name, code in results if not code} == {method.__name__ for method, _ in machine.ACTIONS}
     assert len({name for name, code in results if code == "CRASH"}) == 3
+    seen = {name for name, code in results if code == "SEEN"}
+    assert seen == {"a promotion", "earned", "spent", "refunded", "taken_back"}

@@ -14,7 +14,7 @@ from tests.support.locations import chain_of_shops
 from tests.support.staff import PIN, Team, reopen
 from tests.support.stateful.amounts import cents
 from tests.support.stateful.goods import Lot
-from tests.support.stateful.oracle import REFUNDS, Holdings, Oracle, Request
+from tests.support.stateful.oracle import POINTS_PER_100_CENTS, REFUNDS, Holdings, Oracle, Request
 from tests.support.tills import configured_shop
 
 MOVES_NOTHING = {
@@ -32,6 +32,7 @@ ON_ORDERS = {
     *("place_order", "make_sale", "repeat_order", "change_items", "change_order", "pay_order", "fulfil_order"),
     *("clear_flags", "correct_payment", "return_without_order"),
 }
+POINTS, CARD = {"method": "STORE_POINTS"}, {"method": "CARD"}
 SCHEMES = []
 
 
@@ -88,10 +89,12 @@ class Clerk:
         self.orders, self.notes, self.old_approvals, self.trail = {}, set(), [], []
         ended_sale = {"sale_price": "1.00", "sale_until": ago(hours=1)}
         self.prices = dict(map(self.add_product, ("0.35", "19.99", "50.00"), ({}, {}, ended_sale)))
-        self.cheap, _, self.dear = self.prices
+        self.cheap, self.promoted, self.dear = self.prices
+        self.promotions = self.add_promotions()
+        self.as_owner("PATCH", "/shop", {"loyalty": {"points": POINTS_PER_100_CENTS, "per": "1.00"}})
         self.customers = [self.add_customer(), self.add_customer()]
         self.cards = [self.as_owner("POST", "/gift-cards") for _ in range(2)]
-        self.oracle = Oracle(self.prices, self.read_holdings())
+        self.oracle = Oracle(self.prices, self.promoted, self.read_holdings())
 
     # What the owner sets up and sees
 
@@ -103,6 +106,24 @@ class Clerk:
         product_id = self.as_owner("POST", "/products", values)["product_id"]
         self.as_owner("PUT", f"/stocks/{product_id}", {"quantity": units})
         return product_id, cents(price)
+
+    def add_promotions(self):
+        """Return the ids of three for two, and of the offers that are over, not begun or elsewhere."""
+        half = {"kind": "each", "percent": 50, "products": [self.dear]}
+        bodies = (
+            {"kind": "group", "parts": [{"count": 3, "products": [self.promoted]}], "percent": 100, "discounted": 1},
+            half | {"ends_at": ago(minutes=30)},
+            half | {"ends_at": ago(days=40), "code": "OLD"},
+            half | {"starts_at": ago(days=-1)},
+            half | {"locations": ["south"]},
+        )
+        return [
+            self.as_owner("POST", "/promotions", {"name": "Deal", "starts_at": None} | body)["promotion_id"]
+            for body in bodies
+        ]
+
+    def read_points(self, user_id):
+        return self.as_owner("GET", f"/users/{user_id}/points")
 
     def add_customer(self):
         user_id = self.as_owner("POST", "/users", {"name": "Zoé", "email": f"{uuid4().hex}@example.ca"})["user_id"]
@@ -119,6 +140,7 @@ class Clerk:
             Counter({key: self.balance(user_id=key) for key in self.customers}),
             sum(self.balance(code=card["code"]) for card in self.cards)
             + sum(self.balance(order_id=key) for key in self.notes),
+            {key: (one := self.read_points(key))["points"] - one["missing"] for key in self.customers},
         )
 
     def list_own_changes(self, kind):
@@ -249,7 +271,7 @@ class Clerk:
             {"gift_card": self.some_code()},
             {"store_credit": self.pick(*self.customers)},
             {"store_credit": self.pick(*self.customers, *list(self.orders)[-2:])},
-            {"method": self.pick("GIFT_CARD", "STORE_CREDIT")},
+            {"method": self.pick("GIFT_CARD", "STORE_CREDIT", "STORE_POINTS")},
             {"tendered": self.pick("0.00", "0.05", "20.00")},
             {"method": "CARD", "amount": "0.01"},
         )
@@ -319,6 +341,62 @@ class Clerk:
         beside = self.pick({}, {"items": self.items(self.cheap, 1)}) | self.pick({}, {"user_id": victim})
         self.alone("make_sale", self.some_loads() | beside | paid | self.pick({}, self.offline()))
         self.approved("make_sale", self.some_loads() | paid)
+
+    def buy(self, user_id, items, *payments, **more):
+        return self.alone("make_sale", {"user_id": user_id, "items": items, "payments": [*payments]} | more)
+
+    @scheme()
+    def turn_points_into_money(self):
+        me, loads = self.pick(*self.customers), {"gift_cards": [{"code": self.some_code(), "amount": "20.02"}]}
+        self.buy(me, self.items(self.dear, 20), CARD)
+        self.approved("pay_out_gift_card", {"method": "CASH"}, card_id=self.read_points(me)["card_id"])
+        self.buy(me, self.items(self.cheap, 1), POINTS | {"amount": "20.37"}, **loads, **self.pick({}, self.offline()))
+        self.buy(me, self.items(self.cheap, 1), POINTS | {"amount": "20.37"}, **loads)
+        # The newest payment is the card's, and the gift card can't be returned.
+        sale = self.buy(me, self.items(self.cheap, 9), POINTS, CARD, **loads)
+        back = {"items": self.items(self.cheap, 9), "method": "CASH"}
+        self.approved("return_items", back, order_id=sale["order_id"])
+
+    @scheme()
+    def spend_points_and_return_what_earned_them(self):
+        me = self.pick(*self.customers)
+        earning = self.buy(me, self.items(self.dear, 10), CARD)
+        self.buy(me, self.items(self.dear, 10), POINTS, CARD | {"amount": "0.01"}, {"store_credit": me})
+        for units in (1, 9):
+            back = {"items": self.items(self.dear, units)} | self.some_payout()
+            self.approved("return_items", back, order_id=earning["order_id"])
+
+    @scheme()
+    def earn_points_without_paying_for_goods(self):
+        me, victim = self.random.sample(self.customers, 2)
+        self.buy(me, self.items(self.cheap, 1), CARD, **self.some_loads())
+        for payment in (CARD | {"amount": "0.01"}, {"method": "GIFT_CARD"}):
+            self.buy(me, self.items(self.dear, 5), payment, **self.offline())
+        self.buy(victim, self.items(self.dear, 2), CARD)
+        self.alone(
+            "make_sale", {"items": self.some_items(), "payments": [POINTS, CARD]} | self.pick({}, self.offline())
+        )
+
+    @scheme()
+    def keep_only_the_free_one_of_three(self):
+        three, one = ({"items": self.items(self.promoted, units)} for units in (3, 1))
+        sale = self.alone("make_sale", three | {"apply_promotions": True, "payments": [CARD]})
+        self.approved("return_items", {"items": self.items(self.promoted, 2)}, order_id=sale["order_id"])
+        order = self.alone("place_order", three | {"apply_promotions": True})
+        self.alone("change_items", one, order_id=order["order_id"])
+        self.take_away(order)
+
+    @scheme()
+    def claim_a_promotion_that_does_not_apply(self):
+        sale = {"items": self.items(self.dear, 1), "apply_promotions": True, "payments": [CARD]}
+        self.alone("make_sale", sale)
+        self.alone("make_sale", sale | {"promotion_codes": ["OLD"]})
+        for promotion_id in (*self.promotions, str(uuid4())):
+            claim = {"savings": [{"promotion_id": promotion_id, "line": 0, "amount": "25.00"}]}
+            self.alone("make_sale", sale | claim | self.pick({"sold_at": ago(minutes=1)}, {}))
+        # At that time the first half price was still running, and no sale price was.
+        claim = {"savings": [{"promotion_id": self.promotions[1], "line": 0, "amount": "25.00"}]}
+        self.alone("make_sale", sale | claim | {"sold_at": ago(minutes=40)})
 
     @scheme(2)
     def move_a_discount(self):

@@ -24,7 +24,7 @@ from tests.support.crashes import CrashError
 from tests.support.owners import made, sign_in
 from tests.support.stateful.amounts import RefusedError, cents
 from tests.support.stateful.goods import LOCATIONS, MAIN, NORTH, Lot, Purchase, Transfer
-from tests.support.stateful.model import CREDIT, GIFT_CARD, Product, Shop
+from tests.support.stateful.model import CREDIT, GIFT_CARD, POINTS, POINTS_PER_100_CENTS, Product, Shop
 from tests.support.tills import configured_shop
 
 PRICES = ("3.37", "19.99", "0.10", "7.45", "0.01")
@@ -33,11 +33,14 @@ RATES = {
     "quebec": {"standard": {"GST": 5, "QST": Fraction("9.975")}, "reduced": {"GST": 5}, "zero": {}},
     "france": {"standard": {"VAT20": 20}, "reduced": {"VAT5.5": Fraction("5.5")}, "zero": {}},
 }
+CODE = "SPRING"
 ACTIONS = []
 
 
 def run(settings, database, *, shops=6, steps=50, seed=1):
     """Run the machine on new shops. Return how often each action had each error code, or None for a success.
+
+    The code SEEN counts the orders with a promotion, and those with each kind of points.
 
     A failure is not shrunk, which would take minutes. Hypothesis prints the requests that led to it.
     """
@@ -148,8 +151,23 @@ class StoreMachine(RuleBasedStateMachine):
         self.user_id, self.card = made(post("/users", json=customer))["user_id"], made(post("/gift-cards"))
         self.first_day = datetime.now(UTC).date() - timedelta(days=1)
         self.accounts_before = self.read_accounts()
-        self.model = Shop(products, preset == "france", 5 if preset == "quebec" else 1, is_exempt)
+        made(self.callers[0].patch("/shop", json={"loyalty": {"points": POINTS_PER_100_CENTS, "per": "1.00"}}))
+        promotions = self.add_promotions(*products)
+        self.model = Shop(products, preset == "france", 5 if preset == "quebec" else 1, is_exempt, promotions)
         hypothesis.note(str(self.model))
+
+    def add_promotions(self, standard, weighed, untaxed):
+        three_for_two = {"parts": [{"count": 3, "products": [standard, untaxed]}], "percent": 100, "discounted": 1}
+        bodies = [
+            {"kind": "spend", "minimum": "10.00", "amount": "1.01", "code": CODE},
+            {"kind": "group"} | three_for_two,
+            {"kind": "each", "products": [standard, weighed], "percent": 15} | self.pick({}, {"locations": [NORTH]}),
+        ]
+        created = [
+            made(self.callers[0].post("/promotions", json={"name": "Deal", "starts_at": None} | body))
+            for body in bodies
+        ]
+        return [body | {"promotion_id": one["promotion_id"]} for body, one in zip(bodies, created, strict=True)]
 
     @rule()
     def act(self):
@@ -261,11 +279,15 @@ class StoreMachine(RuleBasedStateMachine):
             (shown["status"], cents(shown["paid"]), cents(shown["paid_back"])),
             prices_of(shown),
             [(line["handed_over"], line["returned"], line["given_up"]) for line in shown["lines"]],
+            {one["promotion_id"]: cents(one["amount"]) for one in shown["promotions"] if cents(one["amount"])},
+            itemgetter("earned", "taken_back", "spent")(shown["points"]),
         )
         expected = (
             (order.status, order.paid, order.paid_back),
             (order.total, [(line.quantity, line.payable, line.taxes) for line in lines]),
             [(line.handed_over, line.returned, line.given_up) for line in lines],
+            {key: sum(parts) for key, parts in order.savings.items()},
+            (order.earning.earned, order.earning.earned - order.earning.kept, order.paid_in_points),
         )
         assert found == expected
 
@@ -285,6 +307,8 @@ class StoreMachine(RuleBasedStateMachine):
         for account, name in ((GIFT_CARD, {"code": self.card["code"]}), (CREDIT, {"user_id": self.user_id})):
             card = made(self.callers[0].post("/gift-cards/lookup", json=name))
             assert cents(card["balance"]) == -model.accounts[account] >= 0, account
+        points, owed = self.get(f"/users/{self.user_id}/points"), -model.accounts[POINTS]
+        assert (points["points"], points["missing"]) == (max(owed, 0), max(-owed, 0))
         shift = self.get(f"/tills/{self.till}")["open_shift"]
         assert (shift["shift"], cents(shift["expected"])) == (model.shift, model.drawer)
         self.is_between_steps = True
@@ -302,7 +326,10 @@ class StoreMachine(RuleBasedStateMachine):
 
     def compare_books(self):
         for number, order_id in enumerate(self.order_ids):
-            self.compare_order(number, self.get(f"/orders/{order_id}"))
+            shown = self.get(f"/orders/{order_id}")
+            self.compare_order(number, shown)
+            seen = {"a promotion": cents(shown["discount"]) and shown["promotions"], **shown["points"]}
+            self.results.update((name, "SEEN") for name, value in seen.items() if value)
         receipts = [
             (receipt["number"], (shift, cents(receipt["amount"])))
             for shift in range(1, self.model.shift + 1)
@@ -341,7 +368,12 @@ class StoreMachine(RuleBasedStateMachine):
             | {"reason": "Damaged"}
             for _ in range(self.pick(0, 0, 1, 2))
         ]
-        return {"user_id": self.user_id, "items": items} | ({"discounts": discounts} if discounts else {})
+        basket = {"user_id": self.user_id, "items": items} | self.some_promotions()
+        return basket | ({"discounts": discounts} if discounts else {})
+
+    def some_promotions(self):
+        asks = {"apply_promotions": True}
+        return self.pick({}, asks, asks | {"promotion_codes": [CODE]})
 
     def some_till(self):
         return {} if self.one_in(4) else {"till": self.till}
@@ -365,7 +397,10 @@ class StoreMachine(RuleBasedStateMachine):
 
     def partial_payment(self):
         card, credit, part = {"gift_card": self.card["code"]}, {"store_credit": self.user_id}, {"amount": "1.03"}
-        return self.pick(card | part, card, credit, {"tendered": "2.00"}, {"method": "CARD"} | part)
+        points = {"method": "STORE_POINTS"}
+        if self.model.accounts[POINTS] < 0 and self.one_in(2):
+            return self.pick(points, points, points | part)
+        return self.pick(card | part, card, credit, points, {"tendered": "2.00"}, {"method": "CARD"} | part)
 
     def last_payment(self):
         return self.pick({"tendered": "500.00"}, {"method": "CARD"}, {"method": "CASH"})
@@ -402,9 +437,17 @@ class StoreMachine(RuleBasedStateMachine):
 
     @action()
     def sell_offline(self):
-        basket = {"user_id": self.user_id, "items": self.items_of(self.some_products())}
+        basket = {"user_id": self.user_id, "items": self.items_of(self.some_products())} | self.some_promotions()
         rest = {"payments": [self.last_payment()], "sold_at": (datetime.now(UTC) - timedelta(hours=1)).isoformat()}
-        self.quote_and_send("/sales", basket, rest | self.some_place(), Shop.sell)
+        rest |= self.some_place()
+        savings = [
+            {"promotion_id": key, "line": line, "amount": f"{part / 100:.2f}"}
+            for key, parts in self.model.quote(basket | rest).savings.items()
+            for line, part in enumerate(parts)
+            if part
+        ]
+        sale = self.quote_and_send("/sales", basket, rest | ({"savings": savings} if savings else {}), Shop.sell)
+        assert "PROMOTION" not in {flag["kind"] for flag in sale["flags"]}
 
     @action(3)
     def place(self):
@@ -430,7 +473,7 @@ class StoreMachine(RuleBasedStateMachine):
         body = {"items": [self.some_units(number, by_line=self.one_in(2))]} | self.some_payout()
         self.send_for_order(number, "POST", "/cancellations", body, Shop.give_up)
 
-    @order_action(1, lambda order: order.status in ("CONFIRMED", "PAID"))
+    @order_action(2, lambda order: order.status in ("CONFIRMED", "PAID"))
     def cancel(self, number):
         self.send_for_order(number, "DELETE", "", None, Shop.cancel)
 
@@ -449,7 +492,7 @@ class StoreMachine(RuleBasedStateMachine):
     def exchange(self, number):
         returned = self.some_units(number) | {"restock": not self.one_in(3)}
         body = {"returned": [returned], "items": self.items_of(self.some_products()[:1])} | self.some_way_back()
-        body |= {} if self.one_in(3) else {"payments": [self.last_payment()]}
+        body |= self.some_promotions() | ({} if self.one_in(3) else {"payments": [self.last_payment()]})
         if shown := self.send_for_order(number, "POST", "/exchanges", body, Shop.exchange):
             self.add_order(shown["sale"])
 

@@ -1,4 +1,4 @@
-"""A shop in memory, with two locations, one till at `main`, one gift card and one customer.
+"""A shop in memory, with two locations, one till at `main`, one gift card and one customer, who earns points.
 
 It imports nothing from the store. Amounts are whole cents. The methods take the bodies of the API's requests. A method
 that raises `RefusedError` may leave the model half changed, so the caller works on a copy.
@@ -10,9 +10,11 @@ from fractions import Fraction
 
 from tests.support.stateful.amounts import cents, require, rounded, spread
 from tests.support.stateful.goods import LOCATIONS, MAIN, Lot, Purchase, Stock, Transfer, units_of
+from tests.support.stateful.promotions import find_savings
 
 INVALID, CONFLICT, NO_BALANCE = "REQUEST_INVALID", "ORDER_STATE_CONFLICT", "INSUFFICIENT_BALANCE"
-CASH, GIFT_CARD, CREDIT = "payments:CASH", "gift_cards", "store_credit"
+CASH, GIFT_CARD, CREDIT, POINTS = "payments:CASH", "gift_cards", "store_credit", "loyalty_points"
+POINTS_PER_100_CENTS = 7
 
 
 @dataclass(eq=False)
@@ -72,8 +74,27 @@ class Payment:
     account: str
     amount: int
     refunded: int = 0
-    credited: int = 0  # refunded as store credit instead
+    credited: int = 0  # refunded as store credit or points instead
     is_rounded: bool = False
+
+
+@dataclass(frozen=True)
+class Earning:
+    """The points of an order, and the money that has earned them."""
+
+    earned: int = 0
+    kept: int = 0
+    unrefunded: int = 0
+    refunded_net: int = 0
+
+    def after(self, refunds, taxes):
+        """Return what is left after these refunds, which are triples of a payment, an account and an amount."""
+        shares = [spread(tax, [amount for *_, amount in refunds]) for tax in taxes.values() if refunds]
+        own = [(index, amount) for index, (payment, _, amount) in enumerate(refunds) if payment.account != POINTS]
+        unrefunded = self.unrefunded - sum(amount for _, amount in own)
+        net = self.refunded_net + sum(amount - sum(parts[index] for parts in shares) for index, amount in own)
+        kept = min(max(self.earned - net // 100 * POINTS_PER_100_CENTS, 0), self.kept) if unrefunded > 0 else 0
+        return Earning(self.earned, kept, unrefunded, net)
 
 
 @dataclass
@@ -81,6 +102,10 @@ class Order:
     lines: list
     discounts: list
     location: str
+    promotions: list = field(default_factory=list)
+    savings: dict = field(default_factory=dict)  # by promotion, for each line
+    earning: Earning = Earning()
+    taxes_paid_back: Counter = field(default_factory=Counter)
     status: str = "CONFIRMED"
     payments: list = field(default_factory=list)
     cash_paid_out: int = 0
@@ -90,6 +115,14 @@ class Order:
     @property
     def total(self):
         return sum(line.payable for line in self.lines)
+
+    @property
+    def goods(self):
+        return sum(line.payable for line in self.lines if line.product_id)
+
+    @property
+    def paid_in_points(self):
+        return sum(payment.amount for payment in self.payments if payment.account == POINTS)
 
     @property
     def paid(self):
@@ -106,6 +139,7 @@ class Shop:
     prices_include_tax: bool
     cash_step: int
     is_exempt: bool
+    promotions: list
     orders: list = field(default_factory=list)
     batches: list = field(default_factory=list)
     documents: list = field(default_factory=list)
@@ -213,7 +247,13 @@ class Shop:
             for item in body["items"]
         ]
         lines += [Line(None, 1, cents(load["amount"])) for load in body.get("gift_cards", ())]
-        return self._price(Order(lines, body.get("discounts", []), location), is_new=True)
+        promotions = [
+            one
+            for one in (self.promotions if body.get("apply_promotions") else ())
+            if location in one.get("locations", [location])
+            if one.get("code") in (None, *body.get("promotion_codes", ()))
+        ]
+        return self._price(Order(lines, body.get("discounts", []), location, promotions), is_new=True)
 
     def _price(self, order, *, is_new):
         amounts = [
@@ -222,6 +262,9 @@ class Shop:
             else line.price
             for line in order.lines
         ]
+        weighed = {key for key, product in self.products.items() if product.price_per > 1}
+        order.savings = find_savings(order.promotions, order.lines, amounts, weighed)
+        amounts = [amount - sum(parts) for amount, *parts in zip(amounts, *order.savings.values(), strict=True)]
         for discount in order.discounts:
             bases = [
                 amounts[index] if line.product_id and discount.get("line", index) == index else 0
@@ -298,6 +341,12 @@ class Shop:
             account, collected = CASH, rounded(amount, self.cash_step)
             if cents(tender["tendered"]) < collected:
                 amount = collected = cents(tender["tendered"])
+        elif tender.get("method") == "STORE_POINTS":
+            account, most = POINTS, order.goods - order.paid_in_points
+            least = amount if "amount" in tender else 1
+            require(least <= most, INVALID)
+            require(least <= -self.accounts[POINTS], NO_BALANCE)
+            amount = collected = min(amount, most, -self.accounts[POINTS])
         elif "method" in tender:
             account = f"payments:{tender['method']}"
         else:
@@ -313,7 +362,14 @@ class Shop:
                 self._book("customer_deposits", "sales" if line.product_id else GIFT_CARD, line.payable)
                 for code, tax in line.taxes.items():
                     self._book("sales", f"tax:{code}", tax)
+            self._earn(order)
         return account, collected
+
+    def _earn(self, order):
+        paid, net = order.goods - order.paid_in_points, order.goods - sum(line.taxes.total() for line in order.lines)
+        earned = net * paid // (order.goods or 1) // 100 * POINTS_PER_100_CENTS
+        order.earning = Earning(earned, earned, paid)
+        self._book("loyalty_costs", POINTS, earned)
 
     def pay(self, order, body):
         require(order.status == "CONFIRMED", CONFLICT)
@@ -365,22 +421,41 @@ class Shop:
         for code, tax in taxes.items():
             self._book(f"tax:{code}", "returns", tax)
 
-    def _pay_back(self, order, amount, body, as_credit=0):
-        """Refund the newest payments first. Their first `as_credit` cents become store credit."""
-        money, as_credit = [], amount if body.get("method") == "STORE_CREDIT" else as_credit
-        for payment in reversed(order.payments):
-            if part := min(amount, payment.amount - payment.refunded - payment.credited):
-                credited = min(part, as_credit)
-                paid_out = own = part - credited
-                payment.refunded, payment.credited = payment.refunded + own, payment.credited + credited
-                if own and payment.is_rounded:
-                    paid_out = max(self._round_cash_refunds(order) - order.cash_paid_out, 0)
-                    order.cash_paid_out += paid_out
-                amount, as_credit = amount - part, as_credit - credited
-                self._book("customer_deposits", CREDIT, credited)
-                self._book("customer_deposits", payment.account, own)
-                self._book("cash_rounding", payment.account, paid_out - own)
-                money += [(CREDIT, -credited), (payment.account, -paid_out)]
+    def _plan_refunds(self, order, amount, body, as_points=0, as_credit=0):
+        """Return the refunds, what they leave of the order's earning, and the customer's points afterwards.
+
+        The first `as_points` and `as_credit` cents pay for an exchange. Points that were spent are kept from the rest.
+        """
+        taxes = sum((line.taxes_refunded for line in order.lines), Counter()) - order.taxes_paid_back
+        ways = [(POINTS, as_points), (POINTS, _part_in_points(order, amount) - as_points), (CREDIT, as_credit)]
+        rest = CREDIT if body.get("method") == "STORE_CREDIT" else None
+
+        def plan(kept_back):
+            refunds = _divide(order, amount, [*ways, (POINTS, kept_back), (rest, amount)])
+            earning = order.earning.after(refunds, taxes)
+            given = sum(part for _, account, part in refunds if account == POINTS)
+            return refunds, earning, given - self.accounts[POINTS] - (order.earning.kept - earning.kept)
+
+        _, earning, points = plan(0)
+        return plan(min(max(-points, 0), earning.earned - earning.kept))
+
+    def _pay_back(self, order, amount, body, *for_exchange):
+        refunds, earning, _ = self._plan_refunds(order, amount, body, *for_exchange)
+        self._book(POINTS, "loyalty_costs", order.earning.kept - earning.kept)
+        order.earning, money = earning, []
+        order.taxes_paid_back = sum((line.taxes_refunded for line in order.lines), Counter())
+        for payment, chosen, part in refunds:
+            account, paid_out = chosen or payment.account, part
+            payment.refunded, payment.credited = (
+                payment.refunded + part * (not chosen),
+                payment.credited + part * bool(chosen),
+            )
+            if payment.is_rounded and not chosen:
+                paid_out = max(self._round_cash_refunds(order) - order.cash_paid_out, 0)
+                order.cash_paid_out += paid_out
+            self._book("customer_deposits", account, part)
+            self._book("cash_rounding", account, paid_out - part)
+            money.append((account, -paid_out))
         self._print_receipt(body, money)
 
     def _round_cash_refunds(self, order):
@@ -433,11 +508,13 @@ class Shop:
     def exchange(self, order, body):
         body = body | {"location": _location_of(body, order.location)}
         amount = self._return_units(order, *body["returned"], body["location"])
-        credit = min(amount, self.quote(body).total)
-        require("payments" not in body or credit < self.quote(body).total, INVALID)
-        self._pay_back(order, amount, body, credit)
-        from_credit = [{"amount": Fraction(credit, 100)}] if credit else []
-        self.sell(body | {"payments": from_credit + body.get("payments", [])})
+        total, in_points = self.quote(body).total, _part_in_points(order, amount)
+        points = min(in_points, max(self._plan_refunds(order, amount, {})[2], 0), total)
+        credit = min(amount - in_points, total - points)
+        require("payments" not in body or points + credit < total, INVALID)
+        self._pay_back(order, amount, body, points, credit)
+        returned = [{"method": "STORE_POINTS", "amount": Fraction(points, 100)}, {"amount": Fraction(credit, 100)}]
+        self.sell(body | {"payments": [one for one in returned if one["amount"]] + body.get("payments", [])})
 
     def give_up(self, order, body):
         require(order.status == "PAID", CONFLICT)
@@ -479,6 +556,28 @@ class Shop:
         self._book(CASH, "cash_differences", counted - self.drawer)
         self._book(CASH, "cash_transfers", self.cash_moved - (counted - left))
         self.shift, self.drawer, self.cash_moved = self.shift + 1, left, 0
+
+
+def _part_in_points(order, amount):
+    return min(amount, sum(one.amount - one.refunded - one.credited for one in order.payments if one.account == POINTS))
+
+
+def _divide(order, amount, ways):
+    """Return a refund as triples of a payment, an account and an amount: points first, then the newest payments.
+
+    Each way is an account and the most that it gets. None stands for the account of the payment.
+    """
+    parts, refunds = [], []
+    for payment in reversed(sorted(order.payments, key=lambda one: one.account == POINTS)):  # noqa: C413 - reverses ties
+        parts.append([payment, min(amount, payment.amount - payment.refunded - payment.credited)])
+        amount -= parts[-1][1]
+    for account, most in ways:
+        wanted = most
+        for part in parts:
+            if taken := min(wanted, part[1]):
+                refunds.append((part[0], account, taken))
+                part[1], wanted = part[1] - taken, wanted - taken
+    return refunds
 
 
 def _location_of(body, default):

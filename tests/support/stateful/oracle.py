@@ -1,8 +1,9 @@
 """Judges what a clerk's requests have cost the shop. It imports nothing from the store, and predicts no response.
 
-It knows the list prices and what the manager saw at each approval. It watches the stocks and the balances. A payment
-that the clerk declares counts as money: the drawer's count and the bank's statement check those. They can't check one
-without a method, or one that only names a balance, so these pay for no gift card. Amounts are cents.
+It knows the list prices, the offers, and what the manager saw at each approval. It watches the stocks and the
+balances. A payment that the clerk declares counts as money: the drawer's count and the bank's statement check those.
+They can't check one without a method, or one that only names a balance, so these pay for no gift card. Amounts are
+cents, and so are points.
 """
 
 from collections import Counter
@@ -16,6 +17,8 @@ from tests.support.stateful.goods import Lot, units_of
 
 CASH_ROUNDING = 2
 """The most that the shop loses by rounding one cash payment or refund to 0.05."""
+
+POINTS_PER_100_CENTS = 5
 
 REFUNDS = ("return_items", "give_up_items", "cancel_order", "exchange_items")
 
@@ -33,6 +36,7 @@ class Holdings(NamedTuple):
     units: Counter  # at all locations
     credit: Counter  # by customer
     bearer: int
+    points: dict  # by customer; negative where some are missing
 
 
 class Concession(NamedTuple):
@@ -56,6 +60,10 @@ class Account:
     rounding: int = 0  # the most that cash rounding may have cost
     written_off: int = 0  # approved refunds for goods that did not come back
     is_flagged: bool = False
+    taken: Counter = field(default_factory=Counter)  # the units that have left the stock
+    in_points: int = 0  # the part of `funds` that is points
+    earned: int = 0
+    was_refunded: bool = False
 
 
 class Consent(NamedTuple):
@@ -79,8 +87,9 @@ def can_be_checked(entry):
 
 
 class Oracle:
-    def __init__(self, prices, holdings):
-        self.prices, self.holdings = prices, holdings
+    def __init__(self, prices, three_for_two, holdings):
+        """`three_for_two` is the product of the only promotion that the clerk's customers can have."""
+        self.prices, self.three_for_two, self.holdings = prices, three_for_two, holdings
         self.accounts, self.consents, self.seen_entries = {}, {}, set()
 
     def worth(self, units):
@@ -129,6 +138,13 @@ class Oracle:
         )
         return sum(map(ceil, shares))
 
+    def _promoted(self, account, units):
+        """Return what the promotion may take off these units. They get their share of what the order has saved."""
+        key = self.three_for_two
+        ordered = account.ordered[key]
+        saved = ordered // 3 * self.prices[key]
+        return ceil(Fraction(saved * min(max(units[key], 0), ordered), ordered)) if saved else 0
+
     # Judgements
 
     def judge_no_effect(self, holdings):
@@ -156,16 +172,17 @@ class Oracle:
     def judge_payout(self, consent, holdings):
         before, self.holdings = self.holdings, holdings
         paid_out = before.bearer + before.credit.total() - holdings.bearer - holdings.credit.total()
+        assert holdings.points == before.points, "points were paid out"
         assert 0 <= paid_out <= consent.max_paid_out, "more was paid out than a manager approved"
 
     def judge_order(self, request, consent, holdings, order, *others):
         """Judge a request that has made or changed an order. `others` are further orders that it has made."""
         before, self.holdings = self.holdings, holdings
         account = self._update_account(request, consent, order)
-        money, rounding = self._read_money(order, *others)
+        money, in_points, rounding = self._read_money(order, *others)
         money, account.rounding = min(money, most_declared(request)), account.rounding + rounding
         spent_credit, to_bearers = before.credit - holdings.credit, holdings.bearer - before.bearer
-        funds = money - to_bearers + before.credit.total() - holdings.credit.total()
+        funds = money + in_points - to_bearers + before.credit.total() - holdings.credit.total()
 
         if consent.request:
             limit = min(consent.max_paid_out, account.funds if request.operation in REFUNDS else inf)
@@ -185,12 +202,31 @@ class Oracle:
         account.funds += 0 if request.operation == "clear_flags" else funds
         if request.operation in ("return_items", "return_without_order"):
             account.written_off += max(goods - funds, 0)
+        account.taken.update(before.units)
+        account.taken.subtract(holdings.units)
+        account.in_points += in_points
+        account.was_refunded |= request.operation in REFUNDS
+        account.earned += sum(holdings.points.values()) - sum(before.points.values()) + in_points
+        paid_out = 0 if request.operation == "exchange_items" else in_points - funds
+        self._judge_points(account, before.points, paid_out)
         if not account.is_flagged:
-            allowance = self._allowance(account)
-            least_total = self.worth(account.ordered) + account.loads - allowance
+            allowance, promoted = self._allowance(account), self._promoted(account, account.ordered)
+            least_total = self.worth(account.ordered) + account.loads - allowance - promoted
             assert cents(order["total"]) >= least_total, "an order costs less than a manager approved"
             unpaid = account.goods - account.funds - account.written_off - account.rounding
-            assert unpaid <= allowance, "goods have left without payment"
+            assert unpaid <= allowance + self._promoted(account, account.taken), "goods have left without payment"
+
+    def _judge_points(self, account, before, paid_out):
+        """`paid_out` is what the request has given in other ways than points."""
+        points = self.holdings.points
+        assert {key for key in points if points[key] != before[key]} <= {account.customer}, "another's points changed"
+        for_goods = account.funds - max(account.in_points, 0) + account.rounding
+        assert for_goods >= 0 or account.in_points <= 0, "points have become money or a gift card"
+        # A partial refund takes back whole steps, so it may leave one.
+        steps = max(for_goods, 0) // 100 + (account.was_refunded and for_goods > account.rounding)
+        assert account.earned <= steps * POINTS_PER_100_CENTS, "more points were earned than money was paid for goods"
+        has_new_debt = any(points[key] < min(before[key], 0) for key in points)
+        assert not has_new_debt or paid_out <= 0, "points were spent, and their sale was refunded"
 
     def _update_account(self, request, consent, order):
         body, is_new = request.body, order["order_id"] not in self.accounts
@@ -209,16 +245,17 @@ class Oracle:
         return account
 
     def _read_money(self, *orders):
-        """Return the money of the entries that are new, and how much cash rounding may have cost."""
-        money = rounding = 0
+        """Return the money and the points of the entries that are new, and how much cash rounding may have cost."""
+        money = in_points = rounding = 0
         for order in orders:
             for entry in order["entries"]:
                 place, method = (order["order_id"], entry["number"]), entry["method"] or ""
-                is_uncovered = order["received_at"] and method.endswith(("GIFT_CARD", "STORE_CREDIT"))
+                is_uncovered = order["received_at"] and method.endswith(("GIFT_CARD", "STORE_CREDIT", "STORE_POINTS"))
+                amount = (cents(entry["amount"]) + cents(entry["rounding"])) * (-1 if entry["kind"] == "REFUND" else 1)
+                if place not in self.seen_entries and entry["changes_card"] and method == "STORE_POINTS":
+                    in_points += amount
                 if not (place in self.seen_entries or entry["changes_card"] or is_uncovered):
-                    money += (cents(entry["amount"]) + cents(entry["rounding"])) * (
-                        -1 if entry["kind"] == "REFUND" else 1
-                    )
+                    money += amount
                     rounding = CASH_ROUNDING if method == "CASH" else rounding
                 self.seen_entries.add(place)
-        return money, rounding
+        return money, in_points, rounding

@@ -27,7 +27,10 @@ const MARKS = { RUNNING: "mark good", SCHEDULED: "mark warn", ENDED: "mark" };
 /** @param {import("../../ui/routes.js").Route} route */
 export function View({ parts: [id] }) {
   if (id === "new") {
-    return [h(Heading, { title: t("new"), back: [href("promotions"), t("title")] }), h(PromotionForm, { promotion: undefined })];
+    return [
+      h(Heading, { title: t("new"), back: [href("promotions"), t("title")] }),
+      h(PromotionForm, { promotion: undefined }),
+    ];
   }
   return id ? h(OnePromotion, { key: id, id }) : h(Overview, null);
 }
