@@ -75,6 +75,8 @@ def test_an_owner_sees_today_beside_last_week_and_what_to_act_on(page, site, bra
         page.see("Try again", "Ada $50.00")
     page.click(tea["name"], row="2 left")
     page.wait(lambda: page.driver.current_url.endswith(f"#/stock/{tea['product_id']}"), "the product's stock")
+    page.click("Who did what")
+    page.see("Quantity (Harbour): 0 → 17")
 
     site.sign_in("owner", "Marie")
     session = keys.sign_in(keys.create_link("Nora", "manager", [branch]).key.key_id, hours=1)

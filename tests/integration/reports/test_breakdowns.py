@@ -10,8 +10,11 @@ from zoneinfo import ZoneInfo
 import pytest
 
 from store_manager.dao import sales_sums as sum_rows
+from store_manager.models.order_money import Terms
 from store_manager.services.access import callers
 from store_manager.services.common import clocks
+from store_manager.services.indexes import tallies
+from store_manager.services.orders import lifecycle
 from store_manager.services.shop import locations
 from tests.support.counters import Counter, new_item, one, pick
 from tests.support.locations import NORTH, limit_caller
@@ -86,10 +89,22 @@ def test_a_sale_counts_for_its_clerk_and_at_its_location(shop, monkeypatch):
 
     assert report("main") == [("zoé/caisse", 2, "50.00"), ("Bob", 1, "20.00"), (None, 1, "10.00")]
     assert report("all") == [("Bob", 2, "90.00"), ("zoé/caisse", 2, "50.00"), (None, 2, "30.00")]
+    table = shop.app.test_client().get(
+        "/orders/reports/sales-by-clerk?from=2022-03-09&to=2022-03-09", headers={"Accept": "text/csv"}
+    )
+    assert "Bob,1,2,20.00" in table.text
     limit_caller(monkeypatch, NORTH)
     assert report(NORTH) == [("Bob", 1, "70.00"), (None, 1, "20.00")]
     for name in ("hour", "clerk"):
         shop.call("GET", f"/orders/reports/sales-by-{name}?location=all", status=403)
+
+
+def test_an_imported_sale_does_not_count_for_the_one_who_imported_it(shop):
+    sale = shop.sell_at(datetime(2022, 4, 9, 12), new_item(), by=manager("Ada"))
+    own = lifecycle.get(UUID(sale["order_id"]))
+    imported = own.replace(terms=Terms(imported_number="1001").encode())
+    sold = [tallies.tally_order(order, shop.now)[tallies.Dimension.CLERK] for order in (own, imported)]
+    assert [entry[3] for tally in sold for entry in tally.values()] == ["Ada", None]
 
 
 def test_a_return_that_a_server_of_the_first_release_books_changes_the_sums_by_clerk(shop, monkeypatch):
