@@ -143,8 +143,8 @@ class Review(JsonValue):
 
 
 @dataclass
-class PointsRule(JsonValue):
-    """A sale earns `points` for each whole `per` that was paid for its goods, without taxes."""
+class AppliedLoyaltyRule(JsonValue):
+    """The shop's `LoyaltyRule` as it was when an order was placed. That is a column type, and this its JSON copy."""
 
     points: int
     per: Decimal
@@ -172,7 +172,7 @@ class Terms(JsonValue):
     promotions: tuple[AppliedPromotion, ...] = ()
     promotions_version: int | None = None
     is_sale: bool = False
-    points_rule: PointsRule | None = None
+    points_rule: AppliedLoyaltyRule | None = None
     received_at: datetime | None = None
     slip_number: str | None = None
     flags: tuple[Flag, ...] = ()
