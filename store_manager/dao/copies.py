@@ -17,7 +17,7 @@ from cassandra.query import SimpleStatement
 from store_manager.dao.conditional import retry_until_answered
 from store_manager.database.statements import BatchPart, Statement, run_batch
 from store_manager.errors import DatabaseUnavailable, OutcomeUnknown
-from store_manager.models import LargeSalesSum, SalesSum
+from store_manager.models import LargeSalesSum, PromotionList, SalesSum
 
 if TYPE_CHECKING:
     from collections.abc import Container, Iterator
@@ -59,7 +59,7 @@ class TableCopier:
         self._times = {one.db_field_name: (f"written_{at}", f"ttl_{at}") for at, one in enumerate(cells)}
         self._is_owned = is_owned
         self._has_capitals = not all(map(str.islower, self.columns))
-        self._has_large_rows = issubclass(model, SalesSum | LargeSalesSum) or any(
+        self._has_large_rows = issubclass(model, SalesSum | LargeSalesSum | PromotionList) or any(
             isinstance(one, columns.Blob) for one in cells
         )
         self._default_ttl_s = int(model.__options__.get("default_time_to_live", 0))

@@ -41,7 +41,7 @@ from store_manager.models.products import (
 from store_manager.models.repairs import Repair
 from store_manager.models.sales import LargeSalesSum, SalesSum
 from store_manager.models.search import SearchTerm
-from store_manager.models.shop import ShopVersion
+from store_manager.models.shop import PromotionList, ShopVersion
 from store_manager.models.staff import Approval, StaffMember
 from store_manager.models.stocks import LedgerMovement, Stock, StockMovement, StockOperation
 from store_manager.models.suppliers import Supplier, SupplierListing
@@ -97,6 +97,7 @@ MODELS: tuple[type[StoreModel], ...] = (
     Approval,
     BatchLine,
     ShopVersion,
+    PromotionList,  # after the versions, so that a backup has every list that they name
     GiftCard,
     CardOperation,
     Shift,
@@ -148,6 +149,7 @@ __all__ = [
     "ProductListing",
     "ProductListingDirectory",
     "ProductPhoto",
+    "PromotionList",
     "RecoveryCheckpoint",
     "Repair",
     "RestoredTill",

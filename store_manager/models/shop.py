@@ -79,8 +79,8 @@ class SavedDiscount(UserType):
 class ShopVersion(StoreModel):
     """One version of the shop's settings. Serves: read the newest version, or the version that an order used.
 
-    Partition size: 1 row for each change, of a few kilobytes and at most 100 KB of promotions. A row is inserted by LWT
-    and never changes. The rows of the scope `currency` have only `currency` and `currency_stage`.
+    Partition size: 1 row for each change, of a few kilobytes. A row is inserted by LWT and never changes. The rows of
+    the scope `currency` have only `currency` and `currency_stage`.
     """
 
     __table_name__ = "shop_versions"
@@ -92,9 +92,23 @@ class ShopVersion(StoreModel):
     """The settings that have no column, as JSON."""
     change_id = columns.UUID()
     """The write that made this version. After a lost response, it tells whose write was applied."""
-    promotions = columns.List(columns.UserDefinedType(Promotion))
+    promotions_id = columns.UUID()
+    """The row of `promotion_lists`, or null without promotions."""
     loyalty = writable(columns.UserDefinedType(LoyaltyRule), "How customers earn points; null for no points")
     favourites = columns.List(columns.UUID)
     saved_discounts = columns.List(columns.UserDefinedType(SavedDiscount))
     currency = columns.Text()
     currency_stage = columns.Text()
+
+
+class PromotionList(StoreModel):
+    """All promotions after one change of them. Serves: read the promotions of a version of the settings.
+
+    Partition size: 1 row of about 100 KB at most. It is inserted by LWT before any version names it, and never changes.
+    """
+
+    __table_name__ = "promotion_lists"
+    __written_by__ = "store_manager.services.shop.shop"
+
+    promotions_id = columns.UUID(partition_key=True)
+    promotions = columns.List(columns.UserDefinedType(Promotion))

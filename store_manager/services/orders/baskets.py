@@ -19,7 +19,7 @@ from store_manager.errors import FieldError, GiftCardNotFound, ReferenceInvalid,
 from store_manager.models.base import MAX_QUANTITY
 from store_manager.models.claims import ACTIVE
 from store_manager.models.locations import MAIN
-from store_manager.models.order_money import LinePricing, PointsRule, Terms, read_pricing, sum_taxes
+from store_manager.models.order_money import AppliedLoyaltyRule, LinePricing, Terms, read_pricing, sum_taxes
 from store_manager.models.orders import CARD_NOT_LOADED, PENDING, Order, OrderRow
 from store_manager.models.products import RETIRED
 from store_manager.money import ZERO, line_total
@@ -212,13 +212,13 @@ def find_terms(
     settings = shop.current(tax_classes={name for name in classes.values() if name}).at(location)
     day = clocks.day_of(at, ZoneInfo(settings.timezone) if settings.timezone else timezone)
     rates = {product_id: settings.rates(name, day) for product_id, name in classes.items()}
-    exempt_from = settings.exemptions(user)
+    exempt_from, rule = settings.exemptions(user), settings.loyalty
     return rates, Terms(
         shop_version=settings.version,
         prices_include_tax=settings.prices_include_tax,
         rates={code: percent for of_product in rates.values() for code, percent in of_product.items()},
         exempt_from=exempt_from,
-        points_rule=PointsRule(settings.loyalty.points, settings.loyalty.per) if user and settings.loyalty else None,
+        points_rule=AppliedLoyaltyRule(rule.points, rule.per) if user and rule else None,
         exemption=user.tax_exemption if user and exempt_from else None,
         location=None if location == MAIN else location,
     )

@@ -80,7 +80,7 @@ def change(
         if concessions.extends_withdrawn_exemption(order, planned):
             require_price_change("add units under a tax exemption that the customer no longer has")
         if promoting.extends_ended_promotion(order, planned):
-            require_price_change("increase the saving of a promotion that has ended or changed")
+            require_price_change("save more, or on other products, by a promotion that has ended or changed")
         if _content_of(planned) == _content_of(order):
             return order
         changed = _change_lines(order, list(planned.lines), items)
@@ -238,7 +238,7 @@ def _merge_terms(terms: Terms, present: Terms) -> Terms:
     if present.rates.keys() <= terms.rates.keys():
         return terms
     if not terms.rates:
-        return present
+        return replace(present, points_rule=terms.points_rule)
     return replace(terms, rates=present.rates | terms.rates, shop_version=present.shop_version)
 
 

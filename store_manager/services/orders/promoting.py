@@ -8,6 +8,7 @@ from __future__ import annotations
 from dataclasses import dataclass, replace
 from fractions import Fraction
 from typing import TYPE_CHECKING, NamedTuple
+from uuid import UUID
 
 from store_manager.database import context
 from store_manager.errors import NotFound, RequestInvalid
@@ -21,7 +22,6 @@ if TYPE_CHECKING:
     from collections.abc import Iterator, Mapping, Sequence
     from datetime import datetime
     from decimal import Decimal
-    from uuid import UUID
 
     from store_manager.models.order_money import Terms
     from store_manager.models.orders import Order, OrderRow
@@ -150,9 +150,10 @@ def asked_by(order: Order) -> Asked | None:
 
 
 def extends_ended_promotion(before: Order, after: Order) -> bool:
-    """Tell whether a change of items would save more by a promotion that has ended or changed since."""
+    """Tell whether a change of items saves more, or on other products, by a promotion that has ended or changed."""
     saved = {one.promotion_id: one.amount for one in before.terms.promotions}
     grown = {one.promotion_id for one in after.terms.promotions if one.amount > saved.get(one.promotion_id, ZERO)}
+    grown |= {UUID(key) for key, _ in _list_reduced(after) - _list_reduced(before)}
     if not grown:
         return False
     codes = [one.code for one in after.terms.promotions if one.code]
@@ -160,6 +161,11 @@ def extends_ended_promotion(before: Order, after: Order) -> bool:
     same = {(one.promotion.promotion_id, one) for one in running}
     kept = ((one.promotion.promotion_id, one) for one in settings_of(after).offers)
     return any(pair not in same for pair in kept if pair[0] in grown)
+
+
+def _list_reduced(order: Order) -> set[tuple[str, UUID]]:
+    """Return the id of each promotion with each product on which it saves."""
+    return {(key, row.product_id) for row in order.lines for key in read_pricing(row.pricing).savings}
 
 
 def list_flags(

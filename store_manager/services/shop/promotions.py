@@ -1,4 +1,4 @@
-"""The promotions of the shop. They are part of its settings, so a sale reads nothing, and each change is one write."""
+"""The promotions of the shop. They are part of its settings, so a sale reads nothing."""
 
 from __future__ import annotations
 
@@ -32,7 +32,7 @@ if TYPE_CHECKING:
     from store_manager.services.shop.shop import Shop
 
 MAX_BYTES = 100_000
-"""Of all promotions as JSON. Each process reads them every few seconds."""
+"""Of all promotions as JSON. Each change stores them all, and each till keeps a copy."""
 
 STATUSES = SCHEDULED, RUNNING, ENDED = "SCHEDULED", "RUNNING", "ENDED"
 

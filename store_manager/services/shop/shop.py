@@ -37,7 +37,7 @@ _IN_COLUMNS = {
     "favourites": "A choice of favourites",
     "saved_discounts": "A saved discount",
 }
-"""The settings that have a column, and their names in a message. A server of version 1.0.0 would drop them."""
+"""The settings that are not in the JSON, and their names in a message. A server of version 1.0.0 would drop them."""
 
 
 @dataclass
@@ -130,6 +130,8 @@ class Shop(JsonValue):
     chosen_timezone: str | None = None
     """The owner's choice. `regions.timezone_of` returns the time zone that applies."""
     promotions: tuple[Promotion, ...] = ()
+    promotions_id: UUID | None = None
+    """Names the stored promotions. Versions with the same ones share it."""
     loyalty: LoyaltyRule | None = None
     favourites: tuple[UUID, ...] = ()
     saved_discounts: tuple[SavedDiscount, ...] = ()
@@ -261,17 +263,19 @@ def require_known(values: dict[str, Any]) -> None:
 
 def read(*, serial: bool = False) -> Shop:
     """Read the newest settings from the database."""
-    known = remembered()
-    if known.promotions and not serial and shop_versions.find_newest_number() == known.version:
-        return known  # a version never changes, and promotions can make it large
-    row = shop_versions.find_newest(serial=serial)
+    row, known = shop_versions.find_newest(serial=serial), remembered()
+    if row and known.promotions and (row.version, row.promotions_id) == (known.version, known.promotions_id):
+        return known  # it has its `offers` ready
     return _remember(_from_row(row) if row else Shop())
 
 
 def _from_row(row: ShopVersion) -> Shop:
+    key, known = row.promotions_id, remembered()
+    promotions = known.promotions if key == known.promotions_id else shop_versions.read_promotions(key) if key else ()
     return replace(
         Shop.decode(row.document),
-        promotions=tuple(row.promotions),
+        promotions=promotions,
+        promotions_id=key,
         loyalty=row.loyalty,
         favourites=tuple(row.favourites),
         saved_discounts=tuple(row.saved_discounts),
@@ -279,8 +283,9 @@ def _from_row(row: ShopVersion) -> Shop:
 
 
 def _insert(shop: Shop) -> bool:
-    document = replace(shop, **{name: getattr(Shop, name) for name in _IN_COLUMNS}).encode()
-    columns = {name: getattr(shop, name) for name in _IN_COLUMNS if getattr(shop, name)}
+    names = {*_IN_COLUMNS, "promotions_id"}
+    document = replace(shop, **{name: getattr(Shop, name) for name in names}).encode()
+    columns = {name: getattr(shop, name) for name in names - {"promotions"} if getattr(shop, name)}
     return shop_versions.insert(shop.version, document or "{}", **columns)
 
 
@@ -358,6 +363,8 @@ def update(apply: Callable[[Shop], Shop]) -> Shop:
             if getattr(after, name) != getattr(before, name):
                 upgrades.require_finished(what)
         after = replace(after, version=before.version + 1, updated_at=clocks.now(), updated_by=callers.caller_name())
+        if after.promotions != before.promotions:  # a list that no version comes to name does no harm
+            after.promotions_id = shop_versions.insert_promotions(after.promotions) if after.promotions else None
         if _insert(after):
             return _remember(after)
     raise Contended("Other requests kept changing the shop's settings.")

@@ -8,10 +8,13 @@ from uuid import UUID, uuid4
 import pytest
 
 from store_manager.audit.order_money import find_wrong_money
+from store_manager.backups import tables
+from store_manager.dao import shop_versions
 from store_manager.dao.keyspaces import current_keyspace
 from store_manager.services.common import clocks
 from store_manager.services.orders import lifecycle
 from store_manager.services.shop import promotions, shop
+from tests.support import shops
 from tests.support.counters import as_clerk, new_item, one, pick, taxes_of
 from tests.support.locations import limit_caller
 
@@ -71,6 +74,24 @@ def test_a_promotion_is_created_once_moved_ended_and_deleted(api):
         (did, "Tenth") for did in ("DELETED", "CHANGED", "CREATED")
     ]
     assert log[1]["details"].startswith("percent: 10 → 15; ends_at: none → 20")
+
+
+def test_versions_of_the_settings_share_their_promotions_and_keep_the_former_ones(api, monkeypatch):
+    promotion = promote(api)
+    first = shop.read().version
+    api.call("PUT", "/shop/favourites", favourites=[new_item()["product_id"]])
+    change(api, promotion, percent=20)
+    with monkeypatch.context() as dying:
+        dying.setattr(shop_versions, "insert", lambda *_, **__: 1 / 0)
+        with pytest.raises(ZeroDivisionError):
+            promotions.change(UUID(promotion["promotion_id"]), {"percent": Decimal(30)})
+
+    monkeypatch.delitem(shop._newest, current_keyspace())  # as in another process
+    assert shop.read().version == first + 2
+    assert [shop.at_version(first + later).promotions[0].percent for later in range(3)] == [10, 10, 20]
+    assert shop_versions.find(first).promotions_id == shop_versions.find(first + 1).promotions_id
+    backed_up = list(tables.list_copiers())
+    assert backed_up.index("shop_versions") < backed_up.index("promotion_lists")
 
 
 def test_a_promotion_that_contradicts_itself_is_refused(api, monkeypatch):
@@ -189,6 +210,26 @@ def test_an_order_keeps_its_promotions_but_a_clerk_cannot_extend_one_that_has_en
     assert saved_by(put(4)) == [("Three for two", "10.00")]
     monkeypatch.undo()
     assert (saved_by(put(9)), audit(order)) == ([("Three for two", "30.00")], [])
+
+
+def test_a_clerk_cannot_move_the_saving_of_an_ended_promotion_to_other_goods(api, monkeypatch):
+    promotion, mugs, kettle = promote(api, percent=50), new_item(quantity=4), new_item("40.00")
+    order = api.place(mugs, apply_promotions=True)
+    change(api, promotion, ends_at=in_hours(0))
+    as_clerk(monkeypatch)
+    api.on(order, "items", "PUT", items=[kettle], status=403)
+    assert saved_by(api.on(order, "items", "PUT", items=[one(mugs)])) == [("Tenth", "5.00")]
+
+
+def test_an_order_keeps_its_loyalty_rule_when_it_gets_its_first_taxed_item(api):
+    classes = [*api.call("GET", "/shop")["tax_classes"], {"name": "No tax at all", "taxes": []}]
+    api.call("PATCH", "/shop", loyalty={"points": 1, "per": "1.00"}, tax_classes=classes)
+    bread = new_item(tax_class="No tax at all")
+    order = api.place(bread, user_id=str(shops.new_user().user_id))
+    api.call("PATCH", "/shop", loyalty={"points": 50, "per": "1.00"})
+    api.on(order, "items", "PUT", items=[bread, new_item()])
+    assert api.on(order, "payment", method="CARD")["points"]["earned"] == 20
+    api.send("DELETE", f"/products/{bread['product_id']}")
 
 
 def test_an_offline_sale_is_booked_with_its_savings_and_flagged_if_they_differ(api, monkeypatch):
