@@ -1,5 +1,7 @@
 """The product list, its edits of several products, and the form for sizes and colours, in a real browser."""
 
+import pytest
+
 from tests.support.sites import unique_barcode, unique_word
 
 NAMES = "return [...document.querySelectorAll('tbody .named > :is(a, button)')].map((one) => one.innerText)"
@@ -79,7 +81,33 @@ def test_several_products_are_edited_and_retired_with_a_preview_and_a_way_back(p
     page.see("What somebody has changed since stays")
     page.click("Undo")
     page.see("The edit was undone.")
+    page.check("product-edits")
     assert [read(site, one)["price"] for one in products] == ["10.00", "4.35", "3.00"]
+
+    site.post("/batches/products", {"reference": category, "lines": [{"sku": products[0]["sku"], "price": 9}]})
+    page.click("Import and export")
+    page.see(category)
+    assert "Edit of several products" not in page.text(), "its button would undo all edits at once"
+
+
+@pytest.mark.usefixtures("chain")
+def test_stock_margin_and_a_new_price_are_those_of_the_chosen_location(page, site):
+    product = site.product(quantity=20, price="10.00", cost="4.00", prices={"south": "11.00"})
+    site.put(f"/stocks/{product['product_id']}?location=north", {"quantity": 35})
+    page.open("/office#/products", width=1024)
+    page.fill("Name, SKU or barcode", product["barcode"])
+    page.see("1 product Latest", "20 $10.00 60%")
+    page.fill("Location", "North")
+    page.see("35 $10.00 60%")
+    page.click(f"Select {product['name']}")
+    page.click("Edit")
+    page.fill("What to change", "Price, North")
+    page.fill("Price", "8")
+    page.click("Preview")
+    page.click("Change 1 product")
+    page.see("35 $8.00 50%")
+    page.check("product-list-chain")
+    assert [read(site, product)[name] for name in ("price", "prices")] == ["10.00", {"north": "8.00", "south": "11.00"}]
 
 
 def test_one_form_creates_all_sizes_and_colours_once_and_later_adds_a_size(page, site):

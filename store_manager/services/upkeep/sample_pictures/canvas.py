@@ -11,7 +11,7 @@ from PIL import Image, ImageColor, ImageDraw, ImageFilter
 SIDE = 320
 OVERSAMPLING = 3
 """Pillow draws hard edges. They become smooth when a larger picture is reduced."""
-ZOOM = 0.92
+ZOOM = 0.82
 """Leaves a margin, because a tile that is not square cuts off the top and the bottom."""
 
 INK, NAVY, BLUE, TEAL, GREEN = "#2b3245", "#2f4a7c", "#3f7fd6", "#21968b", "#4d9e5c"

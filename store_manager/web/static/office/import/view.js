@@ -12,6 +12,8 @@ import { may } from "../../ui/session.js";
 import { signedBy } from "../../ui/shop-names.js";
 import { pagedTable } from "../../ui/table.js";
 import { texts } from "../../ui/texts.js";
+import { REFERENCE as PRICE_CHANGES } from "../prices/changes.js";
+import { REFERENCE as EDITS } from "../products/edits.js";
 import { undo } from "./batches.js";
 import { FileImport } from "./file.js";
 import { useProgress } from "./progress.js";
@@ -20,6 +22,9 @@ import { useProgress } from "./progress.js";
 /** @import { Operation } from "../../ui/schema.js" */
 
 const t = texts("import");
+
+/** Many changes have each of these references, so an undo by reference would take back all of them. */
+const SHARED_REFERENCES = [PRICE_CHANGES, EDITS];
 
 /** @type {[string, string, Operation][]} */
 const EXPORTS = [
@@ -61,7 +66,7 @@ function EarlierImports({ imports, onUndone }) {
   const pages = usePages(
     async (cursor) => {
       const { batches, next } = await call("GET", "/batches", { query: { cursor } });
-      return { rows: batches.filter((batch) => batch.reference), next };
+      return { rows: batches.filter(({ reference }) => reference && !SHARED_REFERENCES.includes(reference)), next };
     },
     [imports],
   );

@@ -97,7 +97,7 @@ export function ProductTable({ rows, figures, order, folding: { opened, setOpene
   const body = rows.flatMap((row) => [line(row, false), ...(opened.includes(row.key) ? variants(row) : [])]);
   return h(
     "div",
-    { class: "card scroll table product-list", role: "group", "aria-label": t("title"), tabIndex: 0 },
+    { class: "scroll table product-list", role: "group", "aria-label": t("title"), tabIndex: 0 },
     h("table", null, h("thead", null, head), h("tbody", null, body)),
   );
 }
