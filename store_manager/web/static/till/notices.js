@@ -28,7 +28,8 @@ export function Waiting({ till }) {
     return null;
   }
   const sentences = [
-    !till.isOnline && t(till.copy.hasAllProducts ? "offline" : "offline_without_catalogue"),
+    till.isLocked && texts("waiting")("selling_locked"),
+    !till.isOnline && !till.isLocked && t(till.copy.hasAllProducts ? "offline" : "offline_without_catalogue"),
     count > 0 && t(isLocked ? "waiting_for_sign_in" : "waiting", { count }),
     !till.isOnline && !navigator.serviceWorker?.controller && t("keep_open"),
   ];
@@ -37,6 +38,7 @@ export function Waiting({ till }) {
     { kind: "warn" },
     h("p", { id: "waiting" }, sentences.filter(Boolean).join(" ")),
     session &&
+      !till.isLocked &&
       (isLocked && till.isOnline
         ? h("a", { class: "button quiet", href: pageUrl("/sign-in") }, t("sign_in"))
         : h(Action, { class: "quiet", run: () => till.sync({ isForced: true }) }, t("try_now"))),

@@ -44,9 +44,9 @@ const t = texts("orders");
 /**
  * These requests name no version, so a changed one would be booked beside one whose response was lost. After a lost
  * response, `question` therefore replaces the form, and offers only the same request.
- * @param {Cart} cart
+ * @param {Till} till @param {Cart} cart
  */
-function useBooking(cart) {
+function useBooking(till, cart) {
   const [unanswered, setUnanswered] = useState(/** @type {{ request: () => Promise<void> } | null} */ (null));
   /** @param {() => Promise<void>} request */
   async function book(request) {
@@ -58,7 +58,8 @@ function useBooking(cart) {
         setUnanswered({ request });
       } else if (error instanceof Refused && error.code === "TOTAL_CHANGED") {
         cart.setPaying(false);
-        await cart.check();
+        await Promise.all([cart.check(), till.promotions.read()]);
+        till.followPromotions();
       }
       throw error;
     }
@@ -109,7 +110,7 @@ const withTiles = (till, cart, form) =>
 export function Exchange({ till, order, onEnd }) {
   const cart = useCart(till);
   const form = useForm({ restock: true, method: "" });
-  const { book, question } = useBooking(cart);
+  const { book, question } = useBooking(till, cart);
   const path = { order_id: order.order_id };
   useScanField(till, { label: t("scan_new"), cart });
   useEffect(() => {
@@ -245,7 +246,7 @@ export function UnlistedReturn({ till }) {
   const cart = useCart(till);
   cart.isReturn = true;
   const form = useForm({ restock: true, method: "" });
-  const { book, question } = useBooking(cart);
+  const { book, question } = useBooking(till, cart);
   const [outcome, setOutcome] = useState(/** @type {Outcome | null} */ (null));
   useScanField(till, { label: t("scan_returned"), cart });
 
