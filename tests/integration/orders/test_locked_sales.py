@@ -46,6 +46,7 @@ def test_a_locked_sale_names_only_its_sender_and_gets_nothing_from_his_role(team
     repair = {"product_id": team.product(open_price=True), "quantity": 1, "unit_price": "0.01"}
     assert send(locked=True, items=[repair]) == ("0.01", ["LOCKED", "BEYOND_LOCKED"])
     assert send(locked=True, payments=[{"method": "CHEQUE"}]) == ("10.00", ["LOCKED", "BEYOND_LOCKED"])
+    assert send(locked=True, promotion_codes=["STAFF"])[1] == ["LOCKED", "BEYOND_LOCKED", "PROMOTION_CODE"]
 
     def refused(body):
         return team.owner.post("/sales", json=body).json["errors"][0]["param"]

@@ -13,6 +13,7 @@ import { loadShop, session } from "../ui/session.js";
 import { texts } from "../ui/texts.js";
 import { isPlain, priceBasket, reprice } from "./basket/basket.js";
 import { readBasketOfOrder } from "./basket/order-basket.js";
+import { isCashOrCard } from "./basket/tenders.js";
 import { nameOf } from "./catalogue.js";
 import { now } from "./offline/connection.js";
 import { DuplicateSale } from "./offline/outbox.js";
@@ -224,7 +225,7 @@ async function submit(till, content, body) {
 /** @param {Till} till @param {import("./basket/tenders.js").Payment[]} payments @param {import("./basket/tenders.js").Paid[]} paid */
 export function sell(till, payments, paid) {
   const { cart, places, isLocked } = till;
-  if (isLocked && !(isPlain(cart.basket) && paid.every((one) => !one.source))) {
+  if (isLocked && !(isPlain(cart.basket) && paid.every(isCashOrCard))) {
     throw new Mistake(texts("waiting")("limits"));
   }
   const at = now().toISOString();

@@ -14,6 +14,7 @@ import { EMPTY, isPlain } from "./basket/basket.js";
 import { Cart } from "./basket/cart.js";
 import { readBasketOfOrder } from "./basket/order-basket.js";
 import { checkCode } from "./basket/promotions.js";
+import { isCashOrCard } from "./basket/tenders.js";
 import { sendWaitingMails } from "./mail.js";
 import { confirmLeavingCard } from "./new-code.js";
 import { Connection } from "./offline/connection.js";
@@ -470,7 +471,7 @@ export class Till {
     cart.scans.entries = [];
     this.lastSaleId = this.lastSale?.isLocked ? this.lastSaleId : "";
     this.say("");
-    if (isPlain(cart.basket) && cart.tenders.every((one) => !one.source)) {
+    if (isPlain(cart.basket) && cart.tenders.every(isCashOrCard)) {
       return;
     }
     if (cart.tenders.length === 0) {

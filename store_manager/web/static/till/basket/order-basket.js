@@ -39,13 +39,12 @@ export async function readBasketOfOrder(order_id, till) {
   }));
   const untaxed = order.taxes.filter((tax) => Number(tax.amount) === 0).map((tax) => tax.code);
   // The till knows only today's form of each promotion. If the server gets another total, the clerk is asked.
-  const applied = order.promotions ?? [];
   const at = Date.parse(order.created_at);
   return {
     ...EMPTY,
     lines,
     discounts,
-    codes: applied.flatMap(({ code }) => code ?? []),
+    codes: order.promotions?.flatMap(({ code }) => code ?? []),
     order: {
       order_id: order.order_id,
       number: order.number,
@@ -55,7 +54,7 @@ export async function readBasketOfOrder(order_id, till) {
       pricesIncludeTax: order.prices_include_tax,
       exemptFrom: order.tax_exemption ? untaxed : [],
       shop: till.shopAt(order.location),
-      campaign: applied.length ? { promotions: till.promotions.all, at, location: order.location } : undefined,
+      campaign: order.apply_promotions ? { promotions: till.promotions.all, at, location: order.location } : undefined,
     },
   };
 }

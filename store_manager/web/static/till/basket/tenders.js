@@ -7,7 +7,7 @@ import { payCash, roundCash } from "./pricing.js";
  * @typedef {object} Tender What the customer has put down. `offered` is the cash, or the most that a card may pay.
  * @property {"CASH" | "CARD" | "GIFT_CARD" | "STORE_CREDIT" | "STORE_POINTS"} method
  * @property {bigint} offered
- * @property {string} [source] The code of the gift card, or the owner of the store credit or the points.
+ * @property {string} [source] The code of the gift card, or the owner of the store credit.
  * @property {string} [left] What remains on the card or the credit.
  * @property {string} [cardId]
  *
@@ -16,6 +16,9 @@ import { payCash, roundCash } from "./pricing.js";
  */
 
 export const MAX_TENDERS = 20;
+
+/** @param {Tender} tender */
+export const isCashOrCard = ({ method }) => method === "CASH" || method === "CARD";
 
 /**
  * Apply tenders to a total. Those after the one that clears it are left out, and so is cash that no coins can make.

@@ -87,7 +87,7 @@ export function saleRequestsOf(basket, priced, { payments, places, at, till, loc
     offline: {
       ...requestOf(basket, priced, places, true),
       ...shared,
-      savings: priced.savings.length ? savingsToSend(priced.savings, places) : undefined,
+      savings: priced.asked ? savingsToSend(priced.savings, places) : undefined,
       sold_at: at,
       sold_by: seller,
       locked: isLocked || undefined,

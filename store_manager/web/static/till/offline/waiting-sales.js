@@ -4,7 +4,7 @@ import { Dialog } from "../../ui/dialog.js";
 import { dateTime, money, quantity as quantityText } from "../../ui/formats.js";
 import { Action } from "../../ui/notice.js";
 import { Fragment, h, useLayoutEffect, useState } from "../../ui/preact.js";
-import { mustSignIn } from "../../ui/session.js";
+import { mustSignIn, session } from "../../ui/session.js";
 import { hasText, texts } from "../../ui/texts.js";
 import { LastSale } from "../last-sale.js";
 
@@ -55,7 +55,7 @@ export function WaitingDialog({ till, onClose }) {
   const [printed, setPrinted] = useState(/** @type {{sale: Sale} | null} */ (null));
   useLayoutEffect(() => void (printed && print()), [printed]);
   const all = [...till.outbox.waiting, ...till.outbox.refused].sort((one, other) => other.at.localeCompare(one.at));
-  const shown = all.filter((sale) => sale.isLocked || !till.isLocked);
+  const shown = all.filter((sale) => sale.isLocked || (session() && !till.isLocked));
   return h(
     Dialog,
     { title: t("title"), onClose },

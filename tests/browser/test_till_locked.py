@@ -1,0 +1,142 @@
+"""A till at which nobody is signed in, while the server is away."""
+
+import re
+
+import pytest
+from selenium.webdriver import Keys
+
+from tests.support.clerks import open_counter, pay, scan, total_is
+from tests.support.sites import unique_word
+from tests.support.staff import PIN, Team, reopen
+
+NUMBER = r"[0-9A-Z]{4}-[0-9A-Z]{4}"
+SELL = "Sell while locked"
+
+
+@pytest.fixture
+def team(page, site, monkeypatch):
+    """The browser is a device on which the manager Ada has signed in. It gets the real service worker."""
+    monkeypatch.setattr(site.line, "saves_downloads", False)
+    team = Team(site.app, "Marie")
+    team.add("Bob")
+    device = team.till_of(team.add("Ada", "manager"))
+    for name in ("store_device", "store_session"):
+        cookie = {"name": name, "value": device.get_cookie(name).value, "url": site.address, "httpOnly": True}
+        page.driver.execute_cdp_cmd("Network.setCookie", cookie)
+    yield team
+    page.driver.get("about:blank")
+    reopen(site.app)
+
+
+def open_installed(page):
+    open_counter(page)
+    script = "return navigator.serviceWorker.controller && localStorage['/till/lock']"
+    page.wait(lambda: page.driver.execute_script(script), "the installed till")
+
+
+def type_pin(page, name):
+    page.click(name)
+    page.field(f"PIN of {name}")
+    page.type(PIN, Keys.ENTER)
+
+
+def print_again(page, number):
+    page.check("waiting-sales")
+    page.driver.execute_script("window.print = () => {}")
+    page.click("Print again")
+    page.driver.execute_cdp_cmd("Emulation.setEmulatedMedia", {"media": "print"})
+    page.see(number, "Cash $20.00", "Provisional slip")
+    assert not re.search("Waiting sales|Basket", page.text())
+    page.screenshot("waiting-reprint")
+    page.resize(1280)
+    page.click("Close")
+
+
+def test_a_locked_till_sells_without_the_server_and_the_next_person_only_sends_the_sales(page, site, team):
+    lamp, repair, secret = unique_word(), unique_word(), unique_word()
+    team.product(sku=lamp, name="Lamp")
+    team.product(sku=repair, name="Repair", open_price=True)
+    open_installed(page)
+    scan(page, f"3*{lamp}")
+    page.click("Customer")
+    page.fill("Note", secret)
+    page.click("Done")
+    page.see(secret)
+    page.click("Lock")
+    page.see("Pick your name", "Bob")
+    assert SELL not in page.text()
+
+    site.line.is_cut = True
+    type_pin(page, "Bob")
+    page.see("no PIN can be checked")
+    page.check("locked-offer")
+    page.click(SELL)
+    page.see("Locked")
+    scan(page, repair)
+    page.see("Repair has no fixed price")
+    scan(page, f"2*{lamp}")
+    total_is(page, "$20.00")
+    assert not re.search(f"{secret}|30\\.00|Customer|Discount|Orders|Drawer|ift card|Pick-up", page.text())
+    page.check("locked-basket")
+    pay(page, "Cash")
+    page.see("Safe on this device")
+    number = re.search(NUMBER, page.text())[0]
+
+    page.driver.refresh()
+    page.click(SELL)
+    page.click("Next sale")
+    scan(page, lamp)
+    total_is(page, "$10.00")
+    page.click("Waiting sales")
+    assert re.search("Locked till \\$20.00 2 . Lamp Waits for a sign-in", page.row(number))
+    print_again(page, number)
+
+    site.line.mend()
+    page.see("Pick your name", "1 sale waits")
+    type_pin(page, "Bob")
+    total_is(page, "$10.00")
+    page.see("$30.00")
+    (sale,) = page.wait(lambda: team.owner.get(f"/orders?search={number}&status=FULFILLED").json["orders"], "the sale")
+    sale = team.owner.get(f"/orders/{sale['order_id']}").json
+    assert (sale["total"], sale["entries"][0]["by"]) == ("20.00", "Locked till (via Bob)")
+
+    page.click("Bob")
+    type_pin(page, "Marie")
+    page.see_no("PIN of")
+    page.open(f"/office#/sales/{sale['order_id']}")
+    page.see("this sale names no seller. Bob signed in next and sent it", "Locked till (sent later by Bob)")
+    page.screenshot("locked-flag")
+    team.owner.post(f"/orders/{sale['order_id']}/review")
+
+
+def earlier_sale_is_hidden(page):
+    page.click("Waiting sales")
+    page.see("1 more sale waits. It is shown after a sign-in.")
+    assert not re.search("Ada|40\\.00", page.text())
+    page.click("Close")
+
+
+def test_a_session_that_ends_overnight_locks_the_till_and_a_revoked_device_can_not_sell(page, site, team):
+    lamp = unique_word()
+    team.product(sku=lamp, name="Lamp")
+    open_installed(page)
+    site.line.is_cut = True
+    scan(page, f"4*{lamp}")
+    pay(page)
+    page.see("1 sale waits")
+    page.driver.execute_script("const now = Date.now; Date.now = () => now() + 12 * 3600 * 1000")
+    page.see(SELL)
+    earlier_sale_is_hidden(page)
+    page.click(SELL)
+    page.see("Locked")
+    earlier_sale_is_hidden(page)
+
+    for device in team.owner.get("/devices").json["devices"]:
+        if device["name"] == "Till":
+            team.owner.delete(f"/devices/{device['device_id']}")
+    site.line.mend()
+    page.field("Enrolment link")
+    site.line.is_cut = True
+    page.driver.refresh()
+    page.see("does not answer", "1 sale waits")
+    assert SELL not in page.text()

@@ -1,0 +1,137 @@
+"""Promotions and loyalty points at the till, with and without the server."""
+
+from datetime import UTC, datetime, timedelta
+from decimal import Decimal
+
+import pytest
+from selenium.webdriver import Keys
+
+from store_manager.models.shop import LoyaltyRule
+from tests.support.clerks import booked, items, open_counter, orders_of, pay, scan, total_is
+from tests.support.sites import unique_word
+from tests.support.tills import configured_shop
+
+
+@pytest.fixture
+def tea(site):
+    """Costs 10.00, or 11.50 with taxes."""
+    with configured_shop(loyalty=LoyaltyRule(points=5, per=Decimal("1.00"))):
+        yield site.product(50, price="10.00")
+
+
+def promote(site, product, name, **terms):
+    promotion = site.post("/promotions", {"name": name, "kind": "each", "products": [product["product_id"]]} | terms)
+    return f"/promotions/{promotion['promotion_id']}"
+
+
+def test_the_till_applies_promotions_and_codes_and_tells_when_they_change(page, site, tea):
+    week = promote(site, tea, "Tea week", percent=10)
+    promote(site, tea, "Welcome", kind="spend", minimum="15.00", amount="3.00", code="HELLO-3")
+    open_counter(page)
+    scan(page, tea["barcode"])
+    page.see("Tea week -$1.00")
+    page.click("Promotion code")
+    page.type("nope", Keys.ENTER)
+    page.see("No promotion has the code nope.")
+    page.click("Cancel")
+    scan(page, "hello-3")
+    page.see("HELLO-3 saves nothing on this basket yet")
+    scan(page, tea["barcode"])
+    page.see("Tea week -$2.00", "Welcome (HELLO-3)")
+    total_is(page, "$17.25")
+    page.check("till-promotions")
+
+    site.patch(week, {"percent": 20})
+    page.click("Pay")
+    page.see("The promotions have changed. The total went from $17.25 to $14.95.")
+    page.check("till-promotions-changed")
+    page.click("Pay")
+    total_is(page, "$14.95", "due")
+    site.patch(week, {"percent": 10})
+    page.click("Card")
+    total_is(page, "$17.25", "due")
+    page.see("$14.95")
+    page.click("Card")
+    page.see("Paid and handed over", "Tea week -$2.00", "Welcome -$3.00")
+    sale = booked(site, tea)
+    assert (sale["total"], sale["discounts"]) == ("17.25", [])
+
+
+def test_pick_ups_and_exchanges_get_promotions(page, site, tea):
+    sale = site.post("/sales", {"items": items(tea), "payments": [{"method": "CARD"}]})
+    week = promote(site, tea, "Tea week", percent=10)
+    open_counter(page)
+    scan(page, tea["barcode"])
+    page.see("Tea week")
+    page.click("Keep for pick-up")
+    page.click("Reserve")
+    page.see("Kept for pick-up")
+    order = orders_of(site, tea)[-1]
+    assert (order["total"], [one["name"] for one in order["promotions"]]) == ("10.35", ["Tea week"])
+
+    page.open(f"/counter#/orders/{order['order_id']}")
+    page.click("Change the items")
+    total_is(page, "$10.35")
+    scan(page, tea["barcode"])
+    total_is(page, "$20.70")
+    page.click("Save")
+    page.see("$20.70", "Change the items")
+
+    page.open(f"/counter#/orders/{sale['order_id']}")
+    page.click("Exchange")
+    page.field("Scan the new items").send_keys(f"3*{tea['barcode']}", Keys.ENTER)
+    page.see("Tea week -$3.00")
+    page.fill(tea["name"], "1")
+    site.patch(week, {"percent": 50})
+    page.click("Continue to payment")
+    page.click("Card")
+    page.see("Tea week -$15.00")
+    page.click("Continue to payment")
+    page.click("Card")
+    page.see("The exchange is booked")
+    assert orders_of(site, tea)[-1]["total"] == "17.25"
+
+
+def test_an_offline_till_gives_promotions_and_points_and_follows_the_end_of_a_promotion(page, site, tea):
+    promote(site, tea, "Tea week", percent=10, ends_at=(datetime.now(UTC) + timedelta(hours=1)).isoformat())
+    name = f"Zoé {unique_word()}"
+    user_id = site.post("/users", {"name": name, "email": f"{unique_word()}@example.com"})["user_id"]
+    open_counter(page)
+
+    def begin_sale():
+        scan(page, f"2*{tea['barcode']}")
+        page.click("Customer")
+        page.type(name)
+        page.click(name)
+        page.click("Done")
+
+    begin_sale()
+    page.see(f"{name} has 0 points", "This sale earns 90 points.")
+    site.line.is_cut = True
+    pay(page)
+    page.see("Safe on this device", "Tea week -$2.00", "Points earned 90")
+    page.check("till-rewards-slip")
+    site.line.mend()
+    page.see("Paid and handed over")
+    sale = booked(site, tea)
+    assert (sale["total"], sale.get("flags") or [], sale["points"]["earned"]) == ("20.70", [], 90)
+
+    begin_sale()
+    page.see(f"{name} has 90 points ($0.90).")
+    page.check("till-points")
+    page.click("Pay")
+    page.click("Points")
+    total_is(page, "$19.80", "due")
+    page.click("Card")
+    page.see("Paid and handed over", "Points earned 85")
+    assert site.get(f"/users/{user_id}/points")["points"] == 85
+
+    scan(page, f"3*{tea['barcode']}")
+    page.click("Park")
+    scan(page, tea["barcode"])
+    total_is(page, "$10.35")
+    site.line.is_cut = True
+    page.driver.execute_script("const now = Date.now; Date.now = () => now() + 3600 * 1000")
+    page.see("The total went from $10.35 to $11.50.")
+    page.click("Resume")
+    page.see("This basket was parked at $31.04", "$34.49")
