@@ -336,3 +336,10 @@ def test_errand_21_a_clerk_counts_and_closes_the_till_and_a_sale_meanwhile_is_no
     page.screenshot("shift-report-printed")
     assert page.text().startswith("Paper & Bean")
     assert "Print the report" not in page.text()
+
+
+def test_an_order_names_its_promotion_before_its_taxes(page, site, seller):
+    tea = site.product(price="10.00")
+    site.post("/promotions", {"name": "Tea week", "kind": "each", "percent": 10, "products": [tea["product_id"]]})
+    open_order(page, seller.sell(tea, apply_promotions=True))
+    page.see("Tea week -$1.00 GST 5% $0.45")
