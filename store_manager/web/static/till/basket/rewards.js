@@ -9,7 +9,7 @@ import { useLoad } from "../../ui/loading.js";
 import { Notice } from "../../ui/notice.js";
 import { h, useLayoutEffect, useRef, useState } from "../../ui/preact.js";
 import { texts } from "../../ui/texts.js";
-import { iconButton } from "../icons.js";
+import { icon, iconButton } from "../icons.js";
 import { focusField } from "../input-guards.js";
 import { pointsEarned } from "./points.js";
 import { checkCode } from "./promotions.js";
@@ -17,6 +17,13 @@ import { checkCode } from "./promotions.js";
 /** @typedef {{till: import("../till.js").Till, cart?: import("./cart.js").Cart}} Props */
 
 const t = texts("rewards");
+
+/** Tell whether a promotion with a code runs here. @param {Props["till"]} till */
+export function takesCodes({ isLocked, shop: { campaign } }) {
+  return (
+    !isLocked && campaign.promotions.some(({ code }) => code && !checkCode(campaign.promotions, code, campaign).problem)
+  );
+}
 
 /** @param {Props} props */
 export function Rewards({ till, cart = till.cart }) {
@@ -49,10 +56,6 @@ export function Rewards({ till, cart = till.cart }) {
         remove(code),
       );
     });
-  const takesCodes =
-    isOpen &&
-    !cart.isEmpty &&
-    campaign.promotions.some(({ code }) => code && !checkCode(campaign.promotions, code, campaign).problem);
   return h(
     "div",
     { class: "rewards" },
@@ -60,7 +63,8 @@ export function Rewards({ till, cart = till.cart }) {
     savings,
     idleCodes,
     basket.customer && h(Points, { till, cart, customer: basket.customer }),
-    takesCodes && h(CodeButton, { till, cart }),
+    // The sale screen has this button among its others.
+    cart !== till.cart && isOpen && !cart.isEmpty && takesCodes(till) && h(CodeButton, { till, cart }),
   );
 }
 
@@ -83,7 +87,7 @@ function Points({ till, cart, customer: { user_id, name } }) {
 }
 
 /** @param {Required<Props>} props */
-function CodeButton({ till, cart }) {
+export function CodeButton({ till, cart }) {
   const [isOpen, setOpen] = useState(false);
   const wasOpen = useRef(false);
   useLayoutEffect(() => {
@@ -93,7 +97,18 @@ function CodeButton({ till, cart }) {
     wasOpen.current = isOpen;
   }, [isOpen]);
   return [
-    h("button", { type: "button", class: "bare", "aria-haspopup": "dialog", onClick: () => setOpen(true) }, t("code")),
+    h(
+      "button",
+      {
+        type: "button",
+        class: "bare",
+        "aria-haspopup": "dialog",
+        disabled: cart.isEmpty,
+        onClick: () => setOpen(true),
+      },
+      icon("tag"),
+      t("code"),
+    ),
     isOpen && h(CodeDialog, { till, cart, onClose: () => setOpen(false) }),
   ];
 }
