@@ -123,7 +123,9 @@ export function Picks({ till, cart = till.cart }) {
       marksOf: (tile) => (arrangement.isOpen ? arrangement.marksOf(tile, isOrdering) : { count: counts.get(tile.key) }),
       onChoose: (tile) => (arrangement.isOpen ? arrangement.choose(tile, isOrdering) : addTile(cart, tile)),
     }),
-    arrangement.isOpen && h(Arranging, { till, arrangement, isOrdering, onSaved: () => setTab(null) }),
+    arrangement.isOpen &&
+      !cart.isPaying &&
+      h(Arranging, { till, arrangement, isOrdering, onSaved: () => setTab(null) }),
     !hasAllProducts && h("p", { class: "soft small" }, t("loading")),
   );
 }

@@ -8,7 +8,7 @@ import { Fragment, h, useCallback, useLayoutEffect, useRef, useState } from "../
 import { texts } from "../ui/texts.js";
 import { setDiscount } from "./basket/basket.js";
 import { CartLines } from "./basket/cart-lines.js";
-import { Rewards } from "./basket/rewards.js";
+import { CodeButton, Rewards, takesCodes } from "./basket/rewards.js";
 import { nameOf } from "./catalogue.js";
 import { keepForPickUp, needsApproval, prepare, saveOrder, sell } from "./checkout.js";
 import { icon, iconButton } from "./icons.js";
@@ -114,7 +114,7 @@ export function SaleView({ till }) {
 function Basket({ till, open, onFold }) {
   const { cart } = till;
   const { basket } = cart;
-  const { order, customer, note } = basket;
+  const { order } = basket;
   const slip = slipOf(basket, cart.priced, [], till.places);
   const mayDiscount = !order && !cart.isPaying && till.mayAsk("batch_prices");
   const discountLine = useCallback(
@@ -141,7 +141,6 @@ function Basket({ till, open, onFold }) {
       !order && iconButton("close", t("remove", { name: label }), () => cart.set(setDiscount(basket, lineId, null)));
     return figure(label, `-${slip.discounts[index].amount}`, remove);
   });
-  const about = [customer?.name, note].filter(Boolean).join(" · ");
   return h(
     Fragment,
     null,
@@ -153,14 +152,6 @@ function Basket({ till, open, onFold }) {
       (order || !cart.isEmpty) && !cart.isPaying && iconButton("bin", t(order ? "drop_changes" : "empty"), discard),
       h("span", { class: "fold" }, iconButton("down", t("fold_basket"), onFold)),
     ),
-    about &&
-      !order &&
-      h(
-        "button",
-        { type: "button", class: "customer", onClick: () => open({ name: "customer" }) },
-        icon("person"),
-        about,
-      ),
     h(
       "div",
       { class: "goods" },
@@ -181,7 +172,8 @@ const countArticles = ({ lines, cards }) =>
 /** What else can become of the basket. A button that does not apply now keeps its place. @param {{till: Till, open: (dialog: OpenDialog) => void}} props */
 function Options({ till, open }) {
   const { cart, isOnline } = till;
-  const { lines, cards } = cart.basket;
+  const { lines, cards, customer, note } = cart.basket;
+  const about = [customer?.name, note].filter(Boolean).join(" · ");
   const canReserve = lines.length > 0 && cards.length === 0;
   const showOtherShops = async () => (await prepare(till, { needsOwnStock: false })) && open({ name: "other-shops" });
   const reserve = async () => (await prepare(till)) && open({ name: "pickup" });
@@ -189,9 +181,16 @@ function Options({ till, open }) {
   const option = (picture, name, applies, run) =>
     h(Action, { key: name, class: "bare", disabled: !applies, run }, icon(picture), t(name));
   const options = [
-    !till.isLocked && option("person", "customer", true, () => open({ name: "customer" })),
+    !till.isLocked &&
+      h(
+        "button",
+        { type: "button", class: about ? "bare chosen" : "bare", onClick: () => open({ name: "customer" }) },
+        icon("person"),
+        h("span", null, about || t("customer")),
+      ),
     !cart.isPaying && [
       till.mayAsk("batch_prices") && option("percent", "discount", lines.length > 0, () => open({ name: "discount" })),
+      takesCodes(till) && h(CodeButton, { till, cart }),
       option("pause", "park", !cart.isEmpty, () => till.park().then(() => focusField())),
       till.may("issue_gift_card") && option("gift", "sell_gift_card", isOnline, () => open({ name: "gift-card" })),
       till.may("place_order") && option("clock", "keep_for_pickup", canReserve, reserve),

@@ -5,7 +5,8 @@ import { nameOf } from "../catalogue.js";
 
 /**
  * @import {Catalogue, Product} from "../catalogue.js"
- * @typedef {{key: string, name: string, products: Product[]}} Tile Without products, it is the gap that a retired one left.
+ * @typedef {{key: string, name: string, products: Product[], retired?: Product[]}} Tile
+ *   Without products, it is the gap that retired ones have left.
  */
 
 export const { compare } = new Intl.Collator(language, { numeric: true });
@@ -55,8 +56,6 @@ function huesOf(categories) {
 export class Shelf {
   /** @type {Map<string, Tile>} */
   #tiles = new Map();
-  /** The categories of each tile. A gap keeps those that it had. @type {Map<string, string[]>} */
-  #categories = new Map();
   #revision = -1;
   #isComplete = false;
   /** The hue of each category, in the order of their names. @type {Map<string, number>} */
@@ -76,30 +75,24 @@ export class Shelf {
       return;
     }
     [this.#revision, this.#isComplete] = [this.#catalogue.revision, isComplete];
-    const present = foldFamilies(this.#catalogue.products);
+    const { products } = this.#catalogue;
+    const present = foldFamilies(products);
     for (const [key, tile] of this.#tiles) {
-      this.#tiles.set(key, present.get(key) ?? { ...tile, products: [] });
+      this.#tiles.set(key, present.get(key) ?? { ...tile, products: [], retired: tile.retired ?? tile.products });
     }
     const added = [...present.values()].filter(({ key }) => !this.#tiles.has(key));
     for (const tile of added.sort((one, other) => compare(one.name, other.name) || compare(one.key, other.key))) {
       this.#tiles.set(tile.key, tile);
     }
-    /** @type {Set<string>} */
-    const names = new Set();
-    for (const { key, products } of present.values()) {
-      const categories = products.map(({ category = "" }) => category);
-      this.#categories.set(key, categories);
-      for (const name of categories) {
-        names.add(name);
-      }
-    }
+    const names = new Set(products.map(({ category = "" }) => category));
     this.hues = huesOf([...names].filter(Boolean).sort(compare));
   }
 
   /** Return the tiles of a category, or without one all tiles. @param {string} [category] */
   tilesOf(category) {
     const all = [...this.#tiles.values()];
-    return category ? all.filter(({ key }) => this.#categories.get(key)?.includes(category)) : all;
+    const belongs = (/** @type {Product} */ product) => product.category === category;
+    return category ? all.filter(({ products, retired }) => (retired ?? products).some(belongs)) : all;
   }
 
   /** Return the tile of a product, which may be that of its family. @param {string} productId @returns {Tile} */
