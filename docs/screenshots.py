@@ -12,6 +12,7 @@ import subprocess
 import sys
 import tempfile
 from contextlib import contextmanager, nullcontext
+from datetime import UTC, datetime
 from pathlib import Path
 from types import SimpleNamespace
 from typing import TYPE_CHECKING
@@ -32,22 +33,40 @@ ROOT = Path(__file__).parents[1]
 IMAGES = ROOT / "docs" / "images"
 STORE_MANAGER = str(Path(sys.executable).with_name("store-manager"))
 ADDRESS = "http://127.0.0.1:5000"
-BASKET = {"2*NOTE-A5-DOTTED": "Notebook, A5", "PEN-FOUNTAIN": "Fountain pen", "2100042003330": "Coffee beans"}
-"""What to scan, and the line that appears. The last code is a scale label."""
+BASKET = {
+    "CANDLE": "Beeswax candle",
+    "2*CHOCOLATE": "Dark chocolate bar",
+    "2100042003330": "Coffee beans",
+    "TEA-EARL": "Earl Grey",
+    "HONEY": "Tea and honey",
+}
+"""What to scan, and the line that appears. The long code is a scale label, and the last two make a promotion."""
+HAS_PHOTOS = "return document.images.length > 9 && [...document.images].slice(0, 10).every((one) => one.naturalWidth)"
+SCREEN = {"width": 1024, "height": 768, "deviceScaleFactor": 1, "mobile": False}
+HOUR = 18
+"""The shop's time of day, so that the dashboard has a day of sales."""
+
+
+def open_on_tablet(page: Visitor, address: str, language: str) -> None:
+    """Open a page at the size of a tablet."""
+    page.open(address, language=language, width=SCREEN["width"])
+    page.driver.execute_cdp_cmd("Emulation.setDeviceMetricsOverride", SCREEN)
 
 
 def show_till(page: Visitor, language: str) -> None:
     """Fill a basket."""
-    page.open("/counter", language=language)
+    open_on_tablet(page, "/counter", language)
+    page.wait(lambda: page.driver.execute_script(HAS_PHOTOS), "the photos")
     for code, name in BASKET.items():
         page.field({"en": "Scan or search", "fr": "Scanner ou chercher"}[language]).send_keys(code, Keys.ENTER)
-        page.row(name)
+        page.see(name)
 
 
-def show_reports(page: Visitor, language: str) -> None:
-    """Show the sales of the last weeks."""
-    page.open("/office#/reports", language=language)
-    page.wait(lambda: page.driver.find_elements(By.CSS_SELECTOR, "main tbody tr"), "the report")
+def show_dashboard(page: Visitor, language: str) -> None:
+    """Show today's sales."""
+    open_on_tablet(page, "/office", language)
+    page.see(*{"en": (" sold", "reminders"), "fr": ("Vendu :", "rappels")}[language])  # these parts load last
+    page.wait(lambda: page.driver.find_elements(By.CSS_SELECTOR, "main svg rect"), "the chart")
 
 
 def show_ring(page: Visitor, language: str) -> None:
@@ -58,7 +77,7 @@ def show_ring(page: Visitor, language: str) -> None:
     page.driver.execute_script("document.getElementById('story').scrollIntoView(); scrollBy(0, -20)")
 
 
-SCENES: dict[str, Callable[[Visitor, str], None]] = {"till": show_till, "reports": show_reports, "ring": show_ring}
+SCENES: dict[str, Callable[[Visitor, str], None]] = {"till": show_till, "dashboard": show_dashboard, "ring": show_ring}
 
 
 def save(page: Visitor, path: Path) -> None:
@@ -74,7 +93,8 @@ def sample_store() -> Iterator[str]:
     with tempfile.TemporaryDirectory() as home:
         (jars := ROOT / ".lab" / "jars").mkdir(parents=True, exist_ok=True)
         Path(home, "jars").symlink_to(jars)
-        own = {"LAB_HOME": home, "CASSANDRA_HOSTS": "", "STORE_TIMEZONE": "America/Toronto", "LOG_LEVEL": "ERROR"}
+        zone = f"Etc/GMT{(datetime.now(UTC).hour - HOUR + 12) % 24 - 12:+d}"  # these zones count hours to the west
+        own = {"LAB_HOME": home, "CASSANDRA_HOSTS": "", "STORE_TIMEZONE": zone, "LOG_LEVEL": "ERROR"}
         options = {"cwd": home, "env": os.environ | own}  # in this folder, no .env applies
         command = [STORE_MANAGER, "run", "--nodes", "3", "--die-with-parent"]
         with subprocess.Popen(command, stderr=subprocess.PIPE, text=True, **options) as store:  # noqa: S603
@@ -106,6 +126,8 @@ def main(names: tuple[str, ...], store: str | None) -> None:
     with nullcontext(store) if store else sample_store() as address, start_chrome() as driver:
         page = Visitor(driver, SimpleNamespace(address=address))
         driver.execute_cdp_cmd("Emulation.setScrollbarsHidden", {"hidden": True})
+        zone = ring_page.get(f"{address}/shop")["timezone"]  # a till warns if its device is in another one
+        driver.execute_cdp_cmd("Emulation.setTimezoneOverride", {"timezoneId": zone})
         for name in names or SCENES:
             for language in ("en", "fr"):
                 SCENES[name](page, language)

@@ -44,6 +44,7 @@ TWINS = [
     ("docs/fr/buy-and-move-goods.md", "docs/how-to/buy-and-move-goods.md"),
     ("docs/fr/several-shops.md", "docs/how-to/several-shops.md"),
     ("docs/fr/till.md", "docs/how-to/till.md"),
+    ("docs/fr/promotions-and-points.md", "docs/how-to/promotions-and-points.md"),
     ("docs/fr/restore.md", "docs/how-to/restore.md"),
     ("docs/fr/troubleshooting.md", "docs/how-to/troubleshooting.md"),
     ("docs/fr/upgrade.md", "docs/how-to/upgrade.md"),
@@ -306,12 +307,17 @@ def test_the_version_is_stated_once_and_shown_everywhere(store_app: Flask) -> No
     assert "version" not in tomllib.loads(read("pyproject.toml"))["project"]
 
 
-@pytest.mark.parametrize(("tutorial", "language"), [("tutorials/first-day.md", "en"), ("fr/first-day.md", "fr")])
-def test_the_shops_tutorial_quotes_labels_that_the_pages_have(tutorial: str, language: str) -> None:
+GUIDES = ("till", "back-office", "promotions-and-points", "several-shops", "buy-and-move-goods")
+
+
+@pytest.mark.parametrize("language", ["en", "fr"])
+@pytest.mark.parametrize("guide", ["tutorials/first-day.md", *(f"how-to/{name}.md" for name in GUIDES)])
+def test_a_guide_quotes_labels_that_the_pages_have(guide: str, language: str) -> None:
     files = (ROOT / "store_manager/web/texts/areas").glob(f"*.{language}.json")
     labels = {text for file in files for text in json.loads(file.read_text(encoding="utf-8")).values()}
-    quoted = re.findall(r"\*([^*]+)\*", IN_CODE.sub("", read(f"docs/{tutorial}")))
-    assert len(quoted) > 20
+    page = read(f"docs/fr/{Path(guide).name}" if language == "fr" else f"docs/{guide}")
+    quoted = re.findall(r"\*([^*]+)\*", IN_CODE.sub("", page).replace("**", ""))
+    assert len(quoted) > 10
     assert {" ".join(label.split()) for label in quoted} - labels == set()
 
 

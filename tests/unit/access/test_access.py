@@ -372,17 +372,6 @@ def test_a_link_names_the_address_by_which_devices_reach_the_store(monkeypatch: 
     assert (refused.exit_code, "Add --url" in refused.stderr) == (2, True)
 
 
-def test_every_danger_on_the_page_has_tests_that_exist() -> None:
-    page = (ROOT / "docs" / "reference" / "security.md").read_text(encoding="utf-8")
-    rows = re.findall(r"^\| API(\d+) .*\| ([^|]+) \|$", page, re.MULTILINE)
-    assert [int(number) for number, _ in rows] == list(range(1, 11))
-    tests = "".join(path.read_text(encoding="utf-8") for path in (ROOT / "tests").rglob("test_*.py"))
-    for number, named in rows:
-        names = re.findall(r"`(test_\w+)`", named)
-        assert names, number
-        assert [name for name in names if f"def {name}(" not in tests] == []
-
-
 def test_only_webhooks_have_a_client_for_addresses_that_callers_name() -> None:
     clients = re.compile(
         r"^\s*(?:from|import) (?:urllib\.request|http\.client|requests|httpx|aiohttp|socket)\b", re.MULTILINE

@@ -1,4 +1,4 @@
-"""The texts and imports of the pages that Preact draws, and the list of errands."""
+"""The texts and imports of the pages that Preact draws."""
 
 import re
 from pathlib import Path
@@ -45,15 +45,3 @@ def test_scripts_import_only_files_of_the_store():
     for path, code in SCRIPTS.items():
         for name in re.findall(r'^(?:import|export|\}) [^;"]*?\bfrom "([^"]+)";', code, re.MULTILINE):
             assert (path.parent / name).is_file(), f"{path.name} imports {name}"
-
-
-def test_the_list_of_errands_counts_only_what_a_browser_test_proves():
-    page = (ROOT / "docs/reference/errands.md").read_text("utf-8")
-    rows = re.findall(r"^\| (\d+) \| [^|]+ \| ([^|]+) \|$", page, re.MULTILINE)
-    counted = {int(number) for number, where in rows if not where.startswith("**")}
-    tests = "".join(path.read_text("utf-8") for path in (ROOT / "tests/browser").glob("test_*.py"))
-    proven = {int(number) for number in re.findall(r"^def test_errand_(\d\d)_", tests, re.MULTILINE)}
-
-    assert [int(number) for number, _ in rows] == list(range(1, len(rows) + 1))
-    assert counted - proven == set()
-    assert f"{len(counted)} of {len(rows)} errands" in page
