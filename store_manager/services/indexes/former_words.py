@@ -1,7 +1,7 @@
 """Keeps search working while servers of version 0.1.0, which know only the table `words`, run beside this one.
 
-From the migration until the operator finishes the upgrade, this release also writes `words`. A background job follows
-the list of changes, and adds to the new index what the old servers wrote. A new store does neither.
+From the migration until the operator finishes the upgrade, this version also writes `words`. A background job follows
+the list of changes, and adds to the new index what those servers wrote. A new store does neither.
 """
 
 from __future__ import annotations
@@ -72,7 +72,7 @@ def _beginnings_of(kind: str, row: Any) -> Iterator[str]:
 
 
 def read_state() -> datetime | None:
-    """Learn whether an upgrade is open. If so, return until when (naive UTC) the changes of old servers are copied."""
+    """Learn whether an upgrade is open. If so, return until when (naive UTC) the changes of 0.1.0 are copied."""
     copied_until = facts.find(COPIED_UNTIL)
     if copied_until is None or facts.find(FINISHED):
         _upgrading.clear()
@@ -82,7 +82,7 @@ def read_state() -> datetime | None:
 
 
 def catch_up() -> None:
-    """Add what old servers have written to the new index. After a crash, the next call repeats the same changes."""
+    """Add what 0.1.0 has written to the new index. After a crash, the next call repeats the same changes."""
     copied_until, now, seen = read_state(), clocks.now(), set[str]()
     if copied_until is None:
         return
@@ -104,7 +104,7 @@ def catch_up() -> None:
 
 
 def finish() -> None:
-    """Stop writing the former index, and empty it. No old server may run any more. Idempotent."""
+    """Stop writing the former index, and empty it. No server of 0.1.0 may run any more. Idempotent."""
     facts.record(FINISHED, clocks.now().isoformat())
     _upgrading.clear()
     for search in _searches:
