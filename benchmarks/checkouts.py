@@ -20,7 +20,7 @@ if TYPE_CHECKING:
 
 ROOT = Path(__file__).parent.parent
 BASELINE = "1b4ecfe"
-"""The last release."""
+"""Version 1.0.0."""
 
 RUN_NODE = """
 from pathlib import Path

@@ -1,4 +1,4 @@
-"""The store beside its last release, Vendure on PostgreSQL, and bare Flask on PostgreSQL, in one run.
+"""The store beside version 1.0.0, Vendure on PostgreSQL, and bare Flask on PostgreSQL, in one run.
 
     make bench-peers                    all of it, in about ten minutes
     make bench-peers ARGS=--short       only tries the steps; the figures mean nothing

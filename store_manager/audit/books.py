@@ -93,7 +93,7 @@ class BookingCheck(Check[OrderRow, UUID]):
                 yield liabilities.describe({order.head.order_id: shortfall})
 
     def finish(self) -> list[Finding]:
-        """Return one note for all orders that an earlier version booked differently from their cards."""
+        """Return one note for all orders that version 1.0.0 booked differently from their cards."""
         return [liabilities.describe(self._old_shortfalls, Severity.NOTE)] if self._old_shortfalls else []
 
 

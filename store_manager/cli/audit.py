@@ -88,7 +88,7 @@ def _state(finding: Finding) -> str:
 @click.command()
 @click.option("--repair", is_flag=True, help="Repair each finding that has only one correct fix, as recovery would.")
 @click.option(
-    "--finish-upgrade", is_flag=True, help="After the last old server has stopped: repair, and allow the new features."
+    "--finish-upgrade", is_flag=True, help="Once all servers run 1.1.0 or later: repair, and allow the new features."
 )
 @click.option("--json", "as_json", is_flag=True, help="Print the result as one JSON object.")
 def audit(*, repair: bool, finish_upgrade: bool, as_json: bool) -> None:

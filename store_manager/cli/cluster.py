@@ -198,7 +198,7 @@ def extend(datacenter: str, replicas: int) -> None:
 @cluster.command()
 @click.argument("name")
 def snapshot(name: str) -> None:
-    """Take a snapshot of the store's tables on every node, under this name; see docs/how-to/restore.md."""
+    """Take a snapshot of the store's tables on every node, under this name; see docs/how-to/snapshots.md."""
     with _connected() as (database, settings), _managed(database, settings) as nodes:
         for node, one in nodes:
             one.take_snapshot(name, [settings.cassandra_keyspace])

@@ -39,7 +39,7 @@ _COPY = prepare(_UNCHANGED.update(**params(*_COPIED, "copied_json")))
 def change(product: Product, values: dict[str, Any]) -> bool:
     """Change a product if it still has the version that was read; return whether it had.
 
-    The same write copies what an old server has stored, so each version that this release writes has current columns.
+    The same write copies what a server of 1.0.0 has stored, so each version written here has current columns.
 
     Consistency: LWT on `version`. Safe to send again. Partition: (product_id).
     """
@@ -53,7 +53,7 @@ def change(product: Product, values: dict[str, Any]) -> bool:
 
 
 def copy_details(product: Product) -> bool:
-    """Write the details that an old server has stored to their columns; return False if the product has changed since.
+    """Write the details that a server of 1.0.0 stored to their columns; return False if the product has changed since.
 
     The version stays, because nothing changes for callers. So a copy that is applied late does no harm.
 

@@ -299,7 +299,7 @@ class FlagField(ColumnField):
 
 
 def _write_money(value: Decimal) -> str:
-    """Write an amount with the currency's decimal places, or with more if an older version stored more that matter."""
+    """Write an amount with the currency's decimal places, or with more if version 0.1.0 stored more that matter."""
     places, text = DECIMAL_PLACES.get(), str(value)
     if len(text.partition(".")[2]) == places and "E" not in text:
         return text  # nearly always: this is how amounts are stored

@@ -137,7 +137,9 @@ PROBLEM_TYPES: dict[str, ProblemType] = {
     "NAME_TAKEN": ProblemType(409, "Another member of staff has this name", "Add an initial or a family name."),
     "LAST_OWNER": ProblemType(409, "The shop would have no owner", "Make somebody else an owner first."),
     "UPGRADE_UNFINISHED": ProblemType(
-        409, "The upgrade is not finished", "Stop all old servers, then run `store-manager audit --finish-upgrade`."
+        409,
+        "The upgrade is not finished",
+        "Stop all servers before 1.1.0, then run `store-manager audit --finish-upgrade`.",
     ),
     "MAIL_NOT_SET_UP": ProblemType(409, "Mail is not set up", "Set what `detail` names, and restart the store."),
     "MAIL_NOT_FAILED": ProblemType(409, "The mail was sent", "Request a new mail to send another copy."),

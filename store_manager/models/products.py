@@ -216,7 +216,7 @@ class Product(StoreModel):
 
     @property
     def has_outdated_columns(self) -> bool:
-        """Whether an old server has written the details since the stored columns were. The attributes are current."""
+        """Whether a server of 1.0.0 has written the details after the stored columns. The attributes are current."""
         return bool(vars(self).get("copied_json") != (self.details_json or NO_DETAILS))
 
     @property

@@ -172,9 +172,7 @@ class MovementColumns(StoreModel):
         required=True,
     )
     note = on_create(columns.Text(), "Any text", maxLength=500)
-    order_id = shown(
-        columns.UUID(), "The order that changed the stock; null if none did, or an older release wrote this"
-    )
+    order_id = shown(columns.UUID(), "The order that changed the stock; null if none did, or version 0.1.0 wrote this")
     created_at = shown(columns.DateTime(), "When it happened, UTC")
     created_by = staff_name(columns.Text(), "Who did it: `store-manager` for the service itself; null if unknown")
     value_delta = shown(Cost(), "What it added to the stock's value; null while that is unknown", example="-25.00")

@@ -8,7 +8,7 @@ from store_manager.models.base import StoreModel
 
 
 class Word(StoreModel):
-    """The resources with a word that begins so. Serves: search on old servers, until an upgrade is finished.
+    """The resources with a word that begins so. Serves: search on servers of 0.1.0, until an upgrade is finished.
 
     `SearchTerm` replaces it. Plain, idempotent writes.
 

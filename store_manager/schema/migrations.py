@@ -111,7 +111,7 @@ def find_writable_directory(settings: Settings, chosen: Path | None = None) -> P
 def read_all(settings: Settings, chosen: Path | None = None) -> list[Migration]:
     """Return the packaged migrations, then the operator's own; raises as `find_directory` and `read_migrations` do.
 
-    The operator's directory may contain unchanged copies of packaged migrations, which earlier versions required.
+    The operator's directory may contain unchanged copies of packaged migrations, which version 0.1.0 required.
     """
     packaged = {name: _read(_store_directory() / f"{name}.py") for name in PACKAGED}
     directory = find_directory(settings, chosen)

@@ -136,7 +136,7 @@ test("a request for e-mail follows its sale, and stays on disk until the server 
   assert.deepEqual([outbox.sales[0].id, outbox.sales[0].mail], ["10", undefined]);
 });
 
-test("a sale that an older server does not understand waits unchanged, and holds up no other", async () => {
+test("a sale that a server of 1.0.0 does not understand waits unchanged, and holds up no other", async () => {
   const table = memory();
   const errors = [{ param: "locked", message: "is unknown; known are items, payments" }];
   const outbox = tab(table, { refusal: { status: 400, code: "REQUEST_INVALID", problem: { errors } } }, BOOKED, BOOKED);

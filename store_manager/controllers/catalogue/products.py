@@ -54,7 +54,7 @@ PRODUCT_QUERY = page_query(
     "ProductQuery",
     {
         "search": search_field("name, SKU, barcode or category"),
-        # As it is typed: products of an older release may differ by a space alone.
+        # As it is typed: products of version 0.1.0 may differ by a space alone.
         "sku": given_field(Product.column("sku"), required=False, nullable=False, format=None, maxLength=100),
         "barcode": given_field(Product.column("barcode"), required=False, nullable=False, format=None, maxLength=200),
         "category": given_field(Product.column("category"), required=False, nullable=False),

@@ -397,6 +397,6 @@ class Fulfilment(StoreResource):
         if "items" in body:
             items = [Item(**item) for item in body["items"]]
             return answer(ORDER, handovers.hand_over(order_id, items, version, key))
-        if key is not None:  # the first call may have been sent to an older version, which took no body
+        if key is not None:  # the first call may have been sent to version 0.1.0, which took no body
             key.set_body_digest(requests.digest_of(None))
         return answer(ORDER, lifecycle.fulfil(order_id, version, key))

@@ -195,7 +195,7 @@ def _undo_movement(batch: Batch, line: Line, *, must_be_unused: bool) -> bool:
 def _plan_undo(batch: Batch, line: Line, *, must_be_unused: bool) -> Operation | bool:
     """Return the operation that undoes a line. If none is needed, tell whether the line was undone before."""
     operation_id = _movement_id_of(batch, line)
-    undo_ids = (undo_id_of(operation_id), batch.operation_id_of(line, UNDO_REASON))  # older releases used the second
+    undo_ids = (undo_id_of(operation_id), batch.operation_id_of(line, UNDO_REASON))  # version 0.1.0 used the second
     stock = balances.find(line.planned_id, line.location, serial=True)
     if stock is None:
         return False

@@ -175,7 +175,7 @@ def find_page(
 ) -> Page[Product]:
     """Return a page of the products on sale, newest first, filtered by SKU, by barcode, or by category and search text.
 
-    Several products have one SKU only if an older release told them apart by letter case or spaces.
+    Several products have one SKU only if version 0.1.0 told them apart by letter case or spaces.
     """
     unique = {name: text for name, text in (("sku", sku), ("barcode", barcode)) if text is not None}
     if unique:
@@ -226,7 +226,7 @@ def _claims_of_scan(text: str) -> list[ClaimKey]:
 
 
 def _claims_of_sku(sku: str) -> list[ClaimKey]:
-    # As written first: the products that an older release told apart by letter case or spaces are all found.
+    # As written first: the products that version 0.1.0 told apart by letter case or spaces are all found.
     exact = [_SKU_AS_WRITTEN.key_of(text) for text in (sku, texts.trim(sku))]
     # Our tables have an apostrophe before a SKU such as 0012, and people copy it.
     copied = [_SKU.key_of(text[1:]) for text in (texts.trim(sku),) if text.startswith("'")]

@@ -27,7 +27,7 @@ _is_finished: dict[str, bool] = {}
 
 
 def is_finished() -> bool:
-    """Tell whether all old servers have stopped for good. Only the first call of a process may send statements."""
+    """Tell whether all servers of 1.0.0 have stopped for good. Only the first call of a process may send statements."""
     known = _is_finished.get(current_keyspace())
     return read() if known is None else known
 
@@ -36,13 +36,13 @@ def require_finished(what: str) -> None:
     """Raise `UpgradeUnfinished` while the gate is closed. `what` begins the message, as in "An opening balance"."""
     if not (is_finished() or read()):  # the operator may have finished the upgrade a moment ago
         raise UpgradeUnfinished(
-            f"{what} is not possible until the upgrade is finished: stop all servers of the previous version, then "
+            f"{what} is not possible until the upgrade is finished: stop all servers before version 1.1.0, then "
             "run `store-manager audit --finish-upgrade`"
         )
 
 
 def was_unfinished_at(moment: datetime) -> bool:
-    """Tell whether old servers may have run at this time (naive UTC)."""
+    """Tell whether servers of 1.0.0 may have run at this time (naive UTC)."""
     finished_at = facts.find(FINISHED)
     return moment <= datetime.fromisoformat(finished_at) if finished_at else not is_finished()
 
@@ -55,6 +55,6 @@ def read() -> bool:
 
 
 def finish() -> None:
-    """Open the gate. No old server may run from now on. Idempotent."""
+    """Open the gate. No server of 1.0.0 may run from now on. Idempotent."""
     facts.record(FINISHED, clocks.now().isoformat())
     _is_finished[current_keyspace()] = True

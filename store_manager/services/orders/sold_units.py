@@ -5,7 +5,7 @@ operation ensures that, but a drain deletes the row. So each write names up to w
 have deleted it unnoticed. At first that is the line's `stock_version`, which was read before the sale existed. If the
 stock was drained further, the sale reads the movements since then, and tries again. No clock has a part in this.
 
-Until an upgrade is finished, a sale reserves its units instead: an old server's recovery would not put them back.
+Until an upgrade is finished, a sale reserves its units instead: the recovery of 1.0.0 would not put them back.
 """
 
 from __future__ import annotations

@@ -329,7 +329,7 @@ def _add_product(place: StockPlace, operations: list[Operation]) -> list[Operati
 
 
 def _without_early_costs(operations: list[Operation]) -> list[Operation]:
-    """Keep a product's cost from giving a stock its first value while old servers may run: they would not update it.
+    """Keep a product's cost from giving a stock its first value while 1.0.0 may run, which would not update it.
 
     A value that exists or is given shows that the upgrade is finished, even if this process does not know it yet.
     """

@@ -1,6 +1,6 @@
 """Changes the currency of a store that has no prices yet, by the owner's choice or by `STORE_CURRENCY`.
 
-1. Look for prices. Older versions, gift cards and the value of stock do not fix the currency by themselves.
+1. Look for prices. Version 1.0.0, gift cards and the value of stock do not fix the currency by themselves.
 2. Store the new currency as CHANGING, unless a price has fixed the former one meanwhile. From now on prices wait.
 3. Convert the untouched sample products, and store the currency as OPEN.
 

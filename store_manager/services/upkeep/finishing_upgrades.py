@@ -1,4 +1,4 @@
-"""The last step of an upgrade, after the last old server has stopped."""
+"""The last step of an upgrade, after the last server of 1.0.0 or 0.1.0 has stopped."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from store_manager.services.indexes import former_words
 
 
 def finish() -> None:
-    """Take over what old servers have written, then open the gate. After a crash, the next call does the rest."""
+    """Take over what those servers have written, then open the gate. After a crash, the next call does the rest."""
     former_words.finish()
     for page in scans.scan_products():
         for product in page.items:  # if one has changed since the scan, that change has copied it

@@ -723,7 +723,7 @@ def test_orders_of_older_versions_are_found_after_the_migration(database: Databa
 def test_interrupted_orders_are_found_among_the_rejected_ones_and_refused_ones_in_no_list(
     database: Database, plants: Plants
 ) -> None:
-    """Those of older versions, too, which listed only what had come so far."""
+    """Those of version 0.1.0, too, which listed only what had come so far."""
     product = shops.new_product(9)
     with pytest.raises(StockShort):
         place((product.product_id, 10))

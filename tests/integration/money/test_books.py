@@ -168,7 +168,7 @@ def test_the_migration_writes_the_documents_of_older_orders(app, noon, database,
         counter.post(f"/orders/{cancelled['order_id']}/payment")
         counter.call("DELETE", f"/orders/{cancelled['order_id']}")
     keys = [UUID(one["order_id"]) for one in (returned, cancelled)]
-    for key in keys:  # earlier releases did not have these columns
+    for key in keys:  # version 0.1.0 did not have these columns
         database.raw.execute(
             f'UPDATE {settings.cassandra_keyspace}.orders SET terms = null, "entries" = null '
             f"WHERE order_id = {key} IF version > 0"

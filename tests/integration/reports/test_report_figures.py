@@ -108,6 +108,6 @@ def test_sales_sums_of_old_and_new_servers_are_missing_to_each_other(day, monkey
     old = SalesSum(**place._asdict(), part=0, parts=1, tally=f"[[{number}],[2],[1],[100000],null]", summed_at=at)
     sum_rows._KEEP.run(old, timestamp=microseconds_of(at))
     assert [row["orders"] for row in day.report("sales-by-day")["days"]] == [1]
-    # An old server looks for a sum with 0 parts in the other table, under the name of its dimension.
+    # A server of 0.1.0 looks for a sum with 0 parts in the other table, under the name of its dimension.
     assert SalesSum.get(length="day", span=place.span, dimension="time", start=place.start, part=0).parts == 0
     assert not LargeSalesSum.objects.filter(length="day", dimension="time", start=place.start, part_group=0)

@@ -1,4 +1,4 @@
-"""The gate for data that servers of the previous version would misread."""
+"""The gate for data that servers of version 1.0.0 would misread."""
 
 import pytest
 

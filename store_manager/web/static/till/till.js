@@ -151,7 +151,7 @@ export class Till {
     return shop()?.tills.find((one) => one.till === code)?.location ?? currentLocation();
   }
 
-  /** The location for a request. A single shop names none, so that a server of an earlier release understands it. */
+  /** The location for a request. A single shop names none, so that a server of version 1.0.0 understands it. */
   get namedLocation() {
     const { location } = this;
     return isChain() || location !== MAIN ? location : undefined;
@@ -248,7 +248,7 @@ export class Till {
       this.hasStorage = false;
     }
     // After a crash, a browser may restore an older state of the tab. The disk knows what has become of its basket.
-    // Pages of earlier releases noted `pendingSaleId` instead of an id of the basket.
+    // Pages before version 1.0.0 noted `pendingSaleId` instead of an id of the basket.
     const basketId = tab.basket.id ?? null;
     const sale = this.outbox.sales.find((one) => one.basketId === basketId || one.id === tab.pendingSaleId);
     const isGone =

@@ -265,7 +265,7 @@ export function priceBasket({ lines, cards, discounts, codes: typed = [], custom
     ...price([...goods, ...loads], given, { ...terms, offers }),
     rates,
     pricesIncludeTax: terms.pricesIncludeTax,
-    // A server of an earlier release refuses these fields, and its shop has no promotions.
+    // A server of version 1.0.0 refuses these fields, and its shop has no promotions.
     asked:
       campaign?.promotions.length && !order
         ? { apply_promotions: true, ...(codes.length > 0 && { promotion_codes: codes }) }

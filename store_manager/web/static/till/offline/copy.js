@@ -8,7 +8,7 @@ import { now } from "./connection.js";
 const DAY_MS = 24 * 3600 * 1000;
 const MAX_CHECKED = 100;
 const MAX_LOOK_UPS = 4;
-/** Grows when the till keeps more of a product. The copy of an earlier release is then read again. */
+/** Grows when the till keeps more of a product. An older copy, such as that of 1.0.0, is then read again. */
 const FORMAT = 2;
 
 export class CatalogueCopy {

@@ -1,4 +1,4 @@
-// Takes over what the counter page of earlier releases left in the browser: waiting sales, and a basket.
+// Takes over what the till of version 0.1.0 left in the browser: waiting sales, and a basket.
 //
 // That page sold in three requests: order, payment, hand-over. Each had an idempotency key, and any of them may have
 // reached the server without a response reaching the page.

@@ -27,7 +27,7 @@ export class Database {
   #connection;
 
   /**
-   * The tables of a name never change: a new version of the database would lock out the pages of earlier releases.
+   * The tables of a name never change: a new version of the database would lock out the pages of version 1.0.0.
    * @param {string} name @param {string[]} tables
    */
   constructor(name, tables) {
