@@ -84,6 +84,19 @@ def test_several_products_are_edited_and_retired_with_a_preview_and_a_way_back(p
     page.check("product-edits")
     assert [read(site, one)["price"] for one in products] == ["10.00", "4.35", "3.00"]
 
+    page.open("/office#/products")
+    page.fill("Category", category)
+    page.click(f"Select {products[1]['name']}")
+    page.click("Edit")
+    page.fill("What to change", "Sale price")
+    page.click("Percent off the price")
+    page.fill("By how many percent", "20")
+    page.click("Preview")
+    page.see("$3.48")
+    site.patch(f"/products/{products[1]['product_id']}", {"price": "43.50"})
+    page.click("Change 1 product")
+    page.see("1 product is left out")
+
     site.post("/batches/products", {"reference": category, "lines": [{"sku": products[0]["sku"], "price": 9}]})
     page.click("Import and export")
     page.see(category)

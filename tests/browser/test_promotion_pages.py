@@ -45,6 +45,9 @@ def test_an_owner_creates_three_for_two_reads_what_it_cost_and_ends_it(page, sit
     page.see(f"3 for the price of 2 on {family}.")
     page.click("Create the promotion")
     assert "Running" in page.row("Tea time")
+    page.click("Tea time")
+    page.click("Off each item")
+    assert "100% off" not in page.text()
 
     assert sell(site, tea, 3, apply_promotions=True)["discount"] == "4.00"
 

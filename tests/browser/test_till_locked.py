@@ -131,6 +131,16 @@ def test_a_session_that_ends_overnight_locks_the_till_and_a_revoked_device_can_n
     page.see("Locked")
     earlier_sale_is_hidden(page)
 
+    scan(page, lamp)
+    pay(page, "Cash", "4")
+    page.wait(
+        lambda: page.driver.execute_script("return JSON.parse(sessionStorage['/till']).isPartPaymentOnDisk"), "the disk"
+    )
+    page.driver.execute_script("sessionStorage.clear(); location.reload()")  # as after a crash of the browser
+    page.click(SELL)
+    page.click("Resume the payment")
+    total_is(page, "$6.00", "due")
+
     for device in team.owner.get("/devices").json["devices"]:
         if device["name"] == "Till":
             team.owner.delete(f"/devices/{device['device_id']}")

@@ -135,3 +135,32 @@ def test_an_offline_till_gives_promotions_and_points_and_follows_the_end_of_a_pr
     page.see("The total went from $10.35 to $11.50.")
     page.click("Resume")
     page.see("This basket was parked at $31.04", "$34.49")
+
+
+def test_points_belong_to_the_customer_who_offered_them_and_a_pick_up_has_earned_none(page, site, tea):
+    first, second = (
+        site.post("/users", {"name": unique_word(), "email": f"{unique_word()}@example.com"}) for _ in "12"
+    )
+    for user in (first, second):
+        site.post("/sales", {"items": items(tea), "user_id": user["user_id"], "payments": [{"method": "CARD"}]})
+    open_counter(page)
+    scan(page, tea["barcode"])
+    page.click("Customer")
+    page.type(first["name"])
+    page.click(first["name"])
+    page.click("Done")
+    pay(page, "Points")
+    total_is(page, "$11.00", "due")
+
+    page.click(first["name"])
+    page.click(f"Remove {first['name']}")
+    page.fill("Customer\u2019s name", second["name"])
+    page.click(second["name"])
+    page.click("Done")
+    total_is(page, "$11.50", "due")
+
+    page.click("Back")
+    page.click("Keep for pick-up")
+    page.click("Reserve")
+    page.see("Kept for pick-up")
+    assert "Points earned" not in page.text()

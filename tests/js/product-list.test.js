@@ -18,6 +18,11 @@ test("variants fold into one row by size, and rows without a value come last in 
   assert.equal(names(sortRows(rows, cost, true)), "Cup 9,cup 10,Éponge,Shirt");
 });
 
+test("sizes are in the same order as at the till", () => {
+  const [row] = foldVariants(["TG", "P", "G", "M"].map((size) => shirt(size)));
+  assert.equal(row.products.map((one) => one.options.Size).join(), "P,M,G,TG");
+});
+
 test("a search ignores accents, letter case and the order of words", () => {
   const tea = product("Thé vert", { barcodes: ["4006381333931"] });
   const found = ["VERT  the", "638133", "", "the noir"].map((search) => matcherOf(search)(tea));

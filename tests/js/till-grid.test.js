@@ -1,8 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { compareValues } from "../../store_manager/web/static/shared/sizes.js";
 import { Catalogue } from "../../store_manager/web/static/till/catalogue.js";
 import { Shelf } from "../../store_manager/web/static/till/grid/tiles.js";
-import { compareValues, matching, optionsOf, sharedBy } from "../../store_manager/web/static/till/grid/variants.js";
+import { matching, optionsOf, sharedBy } from "../../store_manager/web/static/till/grid/variants.js";
 
 const product = (name, more) => ({ product_id: name, sku: name, name, price: "1.00", ...more });
 const shirt = (Size, Colour) => product(`Shirt ${Size} ${Colour}`, { family: "Shirt", options: { Size, Colour } });

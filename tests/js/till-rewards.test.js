@@ -4,6 +4,7 @@ import { add, EMPTY, priceBasket, requestOf } from "../../store_manager/web/stat
 import { pointsEarned } from "../../store_manager/web/static/till/basket/points.js";
 import { PromotionsCopy } from "../../store_manager/web/static/till/offline/promotions-copy.js";
 import { saleRequestsOf, slipOf } from "../../store_manager/web/static/till/offline/slips.js";
+import { loadSession } from "../../store_manager/web/static/ui/session.js";
 
 const NOW = new Date("2030-06-01T12:00:00Z");
 const SHOP = {
@@ -78,6 +79,20 @@ test("the promotions in use are outdated when one begins or ends, until they are
     assert.ok(copy.isOutdated);
     copy.renew();
   }
+});
+
+test("the promotions of a restored store replace the known ones, even if it has reached the same version", async (t) => {
+  t.mock.method(globalThis, "fetch", async () => Response.json({ operations: ["list_promotions"] }));
+  await loadSession();
+  const answer = (percent) => ({ promotions: [promotion({ percent })], shop_version: 7 });
+  const table = { get: async () => JSON.stringify(answer(10)), update: async () => {} };
+  const copy = new PromotionsCopy(table, { read: async () => ({ result: answer(20) }) });
+  await copy.open();
+  await copy.read();
+  assert.deepEqual([copy.all[0].percent, copy.isOutdated], [20, true]);
+  copy.renew();
+  await copy.read();
+  assert.ok(!copy.isOutdated);
 });
 
 test("points are earned by a customer, without taxes, gift cards and the share that points pay", () => {

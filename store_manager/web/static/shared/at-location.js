@@ -1,6 +1,8 @@
 // A product and the shop's settings as they apply at one location of a chain. They follow the server's rules, so that a
 // till can change its location without the server.
 
+import { plain } from "./plain-text.js";
+
 /** @import { Schema } from "../ui/api.js" */
 
 /**
@@ -15,9 +17,6 @@ export function pricedAt(product, location) {
   const usual_price = product.usual_price ?? product.price;
   return { ...product, usual_price, price: product.prices[location] ?? usual_price };
 }
-
-/** @param {string} name */
-const plain = (name) => name.normalize("NFKD").replace(/\p{M}/gu, "").toLowerCase().replace(/\s+/g, " ").trim();
 
 /**
  * Return the settings with the address, phone, time zone and taxes of a location.

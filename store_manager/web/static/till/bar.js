@@ -3,13 +3,14 @@
 import { signOut, Who } from "../session/who.js";
 import { ROOT } from "../ui/api.js";
 import { focusMain } from "../ui/frame.js";
+import { OTHER_LANGUAGE } from "../ui/language.js";
 import { isChain, locationName, useLocation } from "../ui/locations.js";
 import { Action } from "../ui/notice.js";
 import { h, useState } from "../ui/preact.js";
 import { href, pageUrl } from "../ui/routes.js";
 import { useSession } from "../ui/session.js";
 import { tillName } from "../ui/shop-names.js";
-import { language, texts } from "../ui/texts.js";
+import { texts } from "../ui/texts.js";
 import { icon } from "./icons.js";
 import { WaitingDialog } from "./offline/waiting-sales.js";
 import { useTill, useViews } from "./shell.js";
@@ -25,11 +26,6 @@ export function TillBar({ till }) {
   useLocation();
   const { session, shop, mustSignIn } = useSession();
   const place = session && shop ? [isChain() && locationName(till.location), till.code && tillName(till.code)] : [];
-  const other = language === "en" ? "fr" : "en";
-  /** @param {Event} event */
-  function keepView(event) {
-    /** @type {HTMLAnchorElement} */ (event.currentTarget).hash = location.hash;
-  }
   const lock = texts("session")("lock");
   return h(
     "header",
@@ -49,17 +45,7 @@ export function TillBar({ till }) {
     session && shop && h(Tabs, { till }),
     session && h(Connection, { till }),
     h(Who, null),
-    h(
-      "a",
-      {
-        class: "tool",
-        href: `?lang=${other}`,
-        lang: other,
-        hreflang: other,
-        onClick: keepView,
-      },
-      h("span", { class: "unseen" }, other === "en" ? "English" : "Français"),
-    ),
+    h("a", { class: "tool", ...OTHER_LANGUAGE.link }, h("span", { class: "unseen" }, OTHER_LANGUAGE.name)),
     session?.staff_id &&
       !mustSignIn &&
       h(Action, { class: "tool", "aria-label": lock, disabled: !till.isOnline, run: signOut }, icon("lock")),

@@ -13,7 +13,6 @@ import { loadShop, session } from "../ui/session.js";
 import { texts } from "../ui/texts.js";
 import { isPlain, priceBasket, reprice } from "./basket/basket.js";
 import { readBasketOfOrder } from "./basket/order-basket.js";
-import { isCashOrCard } from "./basket/tenders.js";
 import { nameOf } from "./catalogue.js";
 import { now } from "./offline/connection.js";
 import { DuplicateSale } from "./offline/outbox.js";
@@ -225,7 +224,7 @@ async function submit(till, content, body) {
 /** @param {Till} till @param {import("./basket/tenders.js").Payment[]} payments @param {import("./basket/tenders.js").Paid[]} paid */
 export function sell(till, payments, paid) {
   const { cart, places, isLocked } = till;
-  if (isLocked && !(isPlain(cart.basket) && paid.every(isCashOrCard))) {
+  if (isLocked && !isPlain(cart.basket, paid)) {
     throw new Mistake(texts("waiting")("limits"));
   }
   const at = now().toISOString();
@@ -248,7 +247,7 @@ export function keepForPickUp(till, location = till.namedLocation) {
   const { cart, places } = till;
   const { basket, priced } = basketAt(till, location ?? till.location);
   const body = { ...orderRequestOf(basket, priced, places), location };
-  const slip = { ...slipOf(basket, priced, [], places), pickupLocation: location };
+  const slip = { ...slipOf(basket, priced, [], places), points: 0, pickupLocation: location };
   return cart.hold(() => submit(till, { at: now().toISOString(), path: "/orders", body, slip }, body));
 }
 

@@ -134,11 +134,10 @@ export function Notices({ till }) {
       [...till.outbox.refused, ...till.outbox.differing].map((sale) => h(Unsettled, { key: sale.id, till, sale })),
     ],
     till.may("make_sale") &&
-      !till.isLocked &&
       !till.cart.isPaying && [
-        till.partPayments.unfinished.map((payment) => h(Unfinished, { key: payment.id, till, payment })),
+        till.unfinished.map((payment) => h(Unfinished, { key: payment.id, till, payment })),
         till.outbox.sales
-          .filter((sale) => sale.isUnprinted && sale.state !== "trying" && sale !== till.lastSale)
+          .filter((sale) => sale.isUnprinted && !till.isLocked && sale.state !== "trying" && sale !== till.lastSale)
           .map((sale) => h(Unprinted, { key: sale.id, till, sale })),
       ],
     h(ClockNotice, { till }),

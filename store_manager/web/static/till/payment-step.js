@@ -15,7 +15,7 @@ import { h, useEffect, useLayoutEffect, useRef, useState } from "../ui/preact.js
 import { texts } from "../ui/texts.js";
 import { describeBalances } from "./balances.js";
 import { roundCash } from "./basket/pricing.js";
-import { applyTenders, MAX_TENDERS, paymentOf, roundSums } from "./basket/tenders.js";
+import { applyTenders, isCashOrCard, MAX_TENDERS, paymentOf, roundSums } from "./basket/tenders.js";
 import { iconButton } from "./icons.js";
 import { focusField } from "./input-guards.js";
 import { usableCodeOf } from "./new-code.js";
@@ -48,7 +48,7 @@ export const listTenders = (tenders, places) =>
 
 /** Ask before money that was taken is given back. A gift card has paid nothing yet. @param {Tender[]} tenders @param {number} places */
 export async function confirmGivingBack(tenders, places) {
-  const taken = tenders.filter((one) => one.method === "CASH" || one.method === "CARD");
+  const taken = tenders.filter(isCashOrCard);
   return (
     taken.length === 0 ||
     confirm({

@@ -69,7 +69,7 @@ export function SaleView({ till }) {
         { class: "payment-side" },
         needsApproval(till) && h(Notice, { kind: "warn" }, t("approval_first")),
         h(PaymentStep, {
-          key: cart.basket.id,
+          key: `${cart.basket.id} ${customer?.user_id}`,
           till,
           total: cart.total,
           creditOwner: customer?.user_id,

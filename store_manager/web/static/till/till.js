@@ -14,7 +14,6 @@ import { EMPTY, isPlain } from "./basket/basket.js";
 import { Cart } from "./basket/cart.js";
 import { readBasketOfOrder } from "./basket/order-basket.js";
 import { checkCode } from "./basket/promotions.js";
-import { isCashOrCard } from "./basket/tenders.js";
 import { sendWaitingMails } from "./mail.js";
 import { confirmLeavingCard } from "./new-code.js";
 import { Connection } from "./offline/connection.js";
@@ -123,6 +122,13 @@ export class Till {
 
   get parked() {
     return this.#parked.filter(({ basket }) => !isLocked() || isPlain(basket));
+  }
+
+  /** The half-paid sales that this till could take up. */
+  get unfinished() {
+    return this.partPayments.unfinished.filter(
+      ({ basket, tenders }) => !isLocked() || (basket && isPlain(basket, tenders)),
+    );
   }
 
   get waitingSales() {
@@ -471,7 +477,7 @@ export class Till {
     cart.scans.entries = [];
     this.lastSaleId = this.lastSale?.isLocked ? this.lastSaleId : "";
     this.say("");
-    if (isPlain(cart.basket) && cart.tenders.every(isCashOrCard)) {
+    if (isPlain(cart.basket, cart.tenders)) {
       return;
     }
     if (cart.tenders.length === 0) {

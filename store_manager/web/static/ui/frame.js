@@ -4,13 +4,13 @@ import { Entrance } from "../session/entrance.js";
 import { Who } from "../session/who.js";
 import { abandonCalls, hooks, ROOT } from "./api.js";
 import { confirm, Questions } from "./dialog.js";
-import { returnToChosenLanguage } from "./language.js";
+import { OTHER_LANGUAGE, returnToChosenLanguage } from "./language.js";
 import { Empty, Messages } from "./notice.js";
 import { PAGES } from "./pages.js";
 import { Fragment, h, render } from "./preact.js";
 import { pageUrl } from "./routes.js";
 import { loadSession, loadShop, may, mustSignIn, session, shop, useSession } from "./session.js";
-import { language, texts } from "./texts.js";
+import { texts } from "./texts.js";
 
 /** @import { ComponentChildren, ComponentType } from "./preact.js" */
 /** @typedef {ComponentType<{ page: string }>} PageBar */
@@ -56,7 +56,6 @@ function Frame({ page, App, PageBar }) {
 
 /** @param {{ page: string, children?: ComponentChildren }} props `children` come before the shop's name. */
 export function Bar({ page, children }) {
-  const other = language === "en" ? "fr" : "en";
   const links = PAGES.filter(([, operation]) => may(operation)).map(([name]) =>
     h(
       "a",
@@ -64,10 +63,6 @@ export function Bar({ page, children }) {
       t(`page_${name}`),
     ),
   );
-  /** @param {Event} event */
-  function keepView(event) {
-    /** @type {HTMLAnchorElement} */ (event.currentTarget).hash = location.hash;
-  }
   return h(
     "header",
     { class: "bar frame" },
@@ -81,11 +76,7 @@ export function Bar({ page, children }) {
     ),
     h("nav", { class: "pages", "aria-label": t("pages") }, links),
     h(Who, null),
-    h(
-      "a",
-      { class: "language", href: `?lang=${other}`, lang: other, hreflang: other, onClick: keepView },
-      other === "en" ? "English" : "Français",
-    ),
+    h("a", { class: "language", ...OTHER_LANGUAGE.link }, OTHER_LANGUAGE.name),
   );
 }
 

@@ -1,9 +1,24 @@
-// Remembers the language that was chosen on this device.
+// Offers the other language, and remembers the one that was chosen on this device.
 
 import { ROOT } from "./api.js";
 import { language } from "./texts.js";
 
 const STORAGE_KEY = `${ROOT}/language`;
+
+const other = language === "en" ? "fr" : "en";
+
+/** Its name, and the properties of a link to the same view in it. */
+export const OTHER_LANGUAGE = {
+  name: other === "en" ? "English" : "Français",
+  link: {
+    href: `?lang=${other}`,
+    lang: other,
+    hreflang: other,
+    onClick(/** @type {Event} */ event) {
+      /** @type {HTMLAnchorElement} */ (event.currentTarget).hash = location.hash;
+    },
+  },
+};
 
 /** Load the page again in the remembered language, unless its address names one. Tell whether it does so. */
 export function returnToChosenLanguage() {

@@ -88,9 +88,6 @@ export function loaded({ data, error, reload }, show) {
   ];
 }
 
-/** `loaded` as a component. @param {{ of: Load<any>, show: (data: any) => ComponentChildren }} props */
-export const Loaded = ({ of, show }) => loaded(of, show);
-
 /** Return a value once it has stopped changing, as for a search while people type. @template T @param {T} value */
 export function useDebounced(value, delayMs = 200) {
   const [settled, setSettled] = useState(value);

@@ -35,7 +35,9 @@ function valuesOf(product, edit) {
       return null;
     }
     if (field === "sale_price") {
-      return { sale_price: amountAfter(product.price, edit), sale_from: null, sale_until: null };
+      // With the price in it, the line is refused if a colleague changes what the percentage was taken from.
+      const base = how === "set" ? {} : { price: product.price };
+      return { ...base, sale_price: amountAfter(product.price, edit), sale_from: null, sale_until: null };
     }
     const isSame = Number(price) === Number(pricedAt(product, location).price);
     return location === MAIN ? { price } : isSame ? null : { prices: { ...product.prices, [location]: price } };

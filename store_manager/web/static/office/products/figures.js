@@ -1,13 +1,14 @@
 // The numbers of the product list at one location: price, margin and stock.
 
 import { pricedAt, settingsAt } from "../../shared/at-location.js";
+import { plain } from "../../shared/plain-text.js";
 import { call } from "../../ui/api.js";
 import { today } from "../../ui/formats.js";
 import { useLoad } from "../../ui/loading.js";
 import { allLocations } from "../../ui/locations.js";
 import { shop } from "../../ui/session.js";
 import { salePriceOf } from "../goods/catalogue.js";
-import { marginOf, plain } from "./rows.js";
+import { marginOf } from "./rows.js";
 
 /** @import { Product } from "../goods/catalogue.js" */
 /** @typedef {(product: Product) => number | null} Figure */

@@ -1,18 +1,12 @@
 // The rows of the product list: which products match, how variants fold into one row, and the order of the rows.
 
-import { language } from "../../ui/texts.js";
+import { plain } from "../../shared/plain-text.js";
+import { compare, compareValues } from "../../shared/sizes.js";
 import { nameOf } from "../goods/catalogue.js";
 
 /** @import { Product } from "../goods/catalogue.js" */
 /** @typedef {{ key: string, name: string, products: Product[] }} Row One product, or several variants of a family. */
 /** @typedef {(row: Row) => string | number | null | undefined} SortValue */
-
-const SIZES = ["xxs", "xs", "s", "m", "l", "xl", "xxl", "2xl", "xxxl", "3xl", "4xl"];
-const collator = new Intl.Collator(language, { numeric: true });
-
-/** Return a text without letter case, accents and surplus spaces. @param {string | null | undefined} text */
-export const plain = (text) =>
-  (text ?? "").normalize("NFKD").replace(/\p{M}/gu, "").toLowerCase().replace(/\s+/g, " ").trim();
 
 /** @type {WeakMap<Product, string>} */
 const searchTexts = new WeakMap();
@@ -31,12 +25,6 @@ export function matcherOf(search) {
       }
       return searchTexts.get(product)?.includes(word);
     });
-}
-
-/** Compare two values of an option, so that S comes before M. @param {string} one @param {string} other */
-function compareValues(one, other) {
-  const [first, second] = [one, other].map((value) => SIZES.indexOf(value.toLowerCase()));
-  return first >= 0 && second >= 0 ? first - second : collator.compare(one, other);
 }
 
 /** @param {Product} one @param {Product} other */
@@ -60,7 +48,7 @@ export function foldVariants(products) {
     .map(([key, group]) =>
       group.length > 1 ? { key, name: String(group[0].family), products: group.sort(byOptions) } : rowOf(group[0]),
     )
-    .sort((one, other) => collator.compare(one.name, other.name));
+    .sort((one, other) => compare(one.name, other.name));
 }
 
 /** @param {Product} product @returns {Row} */
@@ -73,7 +61,7 @@ export function sortRows(rows, sortValue, isDescending) {
     if (one === null || other === null) {
       return Number(one === null) - Number(other === null);
     }
-    const order = typeof one === "number" ? one - Number(other) : collator.compare(one, String(other));
+    const order = typeof one === "number" ? one - Number(other) : compare(one, String(other));
     return isDescending ? -order : order;
   });
   return valued.map(({ row }) => row);

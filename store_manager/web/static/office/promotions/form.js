@@ -130,7 +130,8 @@ export function PromotionForm({ promotion }) {
   /** @param {{ currentTarget: HTMLInputElement }} event */
   function changeSort({ currentTarget }) {
     const chosen = /** @type {Sort} */ (currentTarget.value);
-    form.set({ sort: chosen, percent: chosen === "get" ? "100" : sort === "get" ? "" : form.values.percent });
+    const keptPercent = ["each", "spend"].includes(sort) ? form.values.percent : "";
+    form.set({ sort: chosen, percent: chosen === "get" ? "100" : keptPercent });
     arrange(firstParts(chosen, parts[0]));
   }
 

@@ -5,6 +5,7 @@ import { priceAt } from "../catalogue.js";
 import { identityOfSku, wordsOf } from "../scan/codes.js";
 import { price } from "./pricing.js";
 import { checkCode, offersOf } from "./promotions.js";
+import { isCashOrCard } from "./tenders.js";
 
 /**
  * @import {Picked, Product} from "../catalogue.js"
@@ -65,8 +66,12 @@ export const EMPTY = { lines: [], cards: [], discounts: [], customer: null, note
 /** @param {Basket} basket */
 export const isEmpty = (basket) => basket.lines.length + basket.cards.length === 0;
 
-/** Tell whether a basket has only goods at catalogue prices, and nothing about a person. @param {Basket} basket */
-export const isPlain = ({ lines, cards, discounts, codes, customer, note, pickupAt, order }) =>
+/**
+ * Tell whether a sale has only goods at catalogue prices, cash and card, and nothing about a person.
+ * @param {Basket} basket @param {import("./tenders.js").Tender[]} [tenders]
+ */
+export const isPlain = ({ lines, cards, discounts, codes, customer, note, pickupAt, order }, tenders = []) =>
+  tenders.every(isCashOrCard) &&
   !(cards.length || discounts.length || codes?.length || customer || note || pickupAt || order) &&
   lines.every((line) => !line.product.open_price);
 

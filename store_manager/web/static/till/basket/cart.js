@@ -101,8 +101,11 @@ export class Cart {
     this.#till.changed();
   }
 
-  /** @param {Customer | null} customer */
+  /** A payment in points names no owner, so it leaves with its customer. @param {Customer | null} customer */
   setCustomer(customer) {
+    if (customer?.user_id !== this.basket.customer?.user_id) {
+      this.tenders = this.tenders.filter(({ method }) => method !== "STORE_POINTS");
+    }
     this.set({ ...this.basket, customer });
   }
 

@@ -1,6 +1,6 @@
 // What the grid shows: one tile for each product or family, in an order that stays.
 
-import { language } from "../../ui/texts.js";
+import { compare } from "../../shared/sizes.js";
 import { nameOf } from "../catalogue.js";
 
 /**
@@ -8,8 +8,6 @@ import { nameOf } from "../catalogue.js";
  * @typedef {{key: string, name: string, products: Product[], retired?: Product[]}} Tile
  *   Without products, it is the gap that retired ones have left.
  */
-
-export const { compare } = new Intl.Collator(language, { numeric: true });
 
 const HUES = [14, 36, 52, 95, 145, 172, 200, 222, 255, 285, 320, 345];
 

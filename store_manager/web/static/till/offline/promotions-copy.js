@@ -42,7 +42,10 @@ export class PromotionsCopy {
     const { result } = may("list_promotions")
       ? await this.#connection.read((options) => call("GET", "/promotions", options))
       : {};
-    if (result && result.shop_version !== this.#shopVersion) {
+    // A restored store counts its versions again, so the version alone does not tell.
+    const isSame =
+      result?.shop_version === this.#shopVersion && JSON.stringify(result.promotions) === JSON.stringify(this.all);
+    if (result && !isSame) {
       [this.all, this.#shopVersion] = [result.promotions, result.shop_version];
       // A disk that refuses this refuses the catalogue too, and the till says so.
       await this.#table.update("promotions", () => JSON.stringify(result)).catch(() => {});

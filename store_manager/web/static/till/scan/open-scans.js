@@ -112,7 +112,7 @@ function MissingNumber({ till, pick, settle }) {
 /** @param {{till: Till, code: string, count: number | undefined, mayRetry: boolean, settle: Settle}} props */
 function Remedies({ till, code, count, mayRetry, settle }) {
   const [isCreating, setCreating] = useState(false);
-  const open = till.copy.catalogue.products.filter((product) => product.open_price && !product.scale_code);
+  const open = till.isLocked ? [] : till.copy.catalogue.products.filter((one) => one.open_price && !one.scale_code);
   const mayCreate = till.isOnline && till.mayAsk("create_product");
   const sellOpen = () =>
     settle(
@@ -131,7 +131,7 @@ function Remedies({ till, code, count, mayRetry, settle }) {
       mayCreate && button(t("create_product"), () => setCreating(true)),
       mayRetry && button(t("look_again"), again),
     ),
-    open.length === 0 && !mayCreate && h("span", { class: "small" }, t("no_remedy")),
+    open.length === 0 && !mayCreate && !till.isLocked && h("span", { class: "small" }, t("no_remedy")),
     isCreating &&
       h(NewProduct, {
         till,
