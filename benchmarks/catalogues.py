@@ -12,15 +12,14 @@ from uuid import UUID, uuid4
 from cassandra.concurrent import execute_concurrent
 from cassandra.query import UNSET_VALUE, BatchStatement, BatchType
 
-from store_manager.dao import listings, orders, products, stocks, users, words
+from store_manager.dao import listings, orders, products, stocks, users
 from store_manager.models import Product, Stock, User
 from store_manager.models.claims import ACTIVE
 from store_manager.models.orders import CONFIRMED, OrderRow
 from store_manager.models.stocks import HEAD, NO_OPERATION
-from store_manager.services.catalogue.products import SOURCE
 
 if TYPE_CHECKING:
-    from collections.abc import Callable, Collection, Iterable, Iterator
+    from collections.abc import Callable, Iterable, Iterator
 
     from store_manager.dao.listings import ListingTable
     from store_manager.database.connections import Database
@@ -51,13 +50,11 @@ def write(
     *,
     number: int,
     a_day: int,
-    findable_by: Collection[str] = (),
     adjust: Callable[[Product, int], None] | None = None,
 ) -> Catalogue:
     """Write so many products with their stock, so many of them new each day until today, and its users with orders.
 
-    Searches find products by those of their words that begin with one of `findable_by`, typed in full: all beginnings
-    would be ten times as many rows as all others. `adjust` may change each product, given its place.
+    `adjust` may change each product, given its place.
     """
     writer = Writer(database)
     today = datetime.now(UTC).replace(tzinfo=None, microsecond=0)
@@ -98,20 +95,10 @@ def write(
     )
     writer.write(stocks._INSERT, (stocks._INSERT.bind(row) for row in heads))  # noqa: SLF001
     writer.add(listings.PRODUCTS, [(listings.ALL, row.product_id, row.created_at) for row in made])
-    if findable_by:
-        writer.write(words.TABLE.add, _list_words(made, tuple(findable_by)))
     days_apart = (timedelta(0), timedelta(days=1), timedelta(0))
     return Catalogue(
         [row.product_id for row in made], *(_write_user(writer, made[0], today, apart) for apart in days_apart)
     )
-
-
-def _list_words(made: list[Product], findable_by: tuple[str, ...]) -> Iterator[Any]:
-    for row in made:
-        terms = {one.primary_key["term"]: one for one in SOURCE.rows_of(row, words.TABLE)}
-        for term, one in terms.items():
-            if term.startswith(findable_by) and f"{term.strip()} " in terms:
-                yield one.addition(row.updated_at)[1]
 
 
 def _write_user(writer: Writer, product: Product, today: datetime, apart: timedelta) -> UUID:

@@ -52,6 +52,7 @@ def configure(level: str, log_format: str, *, is_final: bool = False) -> None:
             processors=[structlog.stdlib.ProcessorFormatter.remove_processors_meta, *render],
         )
     )
+    handler.addFilter(_is_news)
     root = logging.getLogger()
     root.handlers[:] = [handler]
     root.setLevel(max(logging.WARNING, logging.getLevelNamesMapping()[level]))
@@ -93,6 +94,11 @@ def _write_time(_: Any, __: str, event: MutableMapping[str, Any]) -> MutableMapp
 def _console_renderer() -> Any:
     """Return the form for people; its tracebacks show no variables, which may hold access keys."""
     return structlog.dev.ConsoleRenderer(colors=sys.stderr.isatty(), exception_formatter=structlog.dev.plain_traceback)
+
+
+def _is_news(record: logging.LogRecord) -> bool:
+    """Leave out the nodes' advice against a batch of many partitions: index rows and restores are sent so by design."""
+    return not record.getMessage().startswith("Server warning: Unlogged batch covering")
 
 
 def _drop_driver_traceback(_: Any, __: str, event: MutableMapping[str, Any]) -> MutableMapping[str, Any]:

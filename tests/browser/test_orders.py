@@ -1,4 +1,4 @@
-"""Orders, returns, receipts and shifts at the counter, in a real browser."""
+"""Orders, returns, receipts and shifts at the till, in a real browser."""
 
 from selenium.webdriver import Keys
 

@@ -1,4 +1,4 @@
-"""The settings for scale labels, from the back office to the counter."""
+"""The settings for scale labels, from the back office to the till."""
 
 from store_manager.services.shop import shop
 from tests.support.clerks import open_counter, scan, total_is

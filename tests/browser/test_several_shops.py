@@ -1,4 +1,4 @@
-"""A chain of shops at the counter and in the back office, and what the stock is worth."""
+"""A chain of shops at the till and in the back office, and what the stock is worth."""
 
 from datetime import UTC, datetime, timedelta
 

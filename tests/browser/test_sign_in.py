@@ -170,7 +170,7 @@ def test_a_session_that_has_ended_asks_for_a_pin_at_once_and_keeps_what_was_type
 
 
 def fill_basket(page, team):
-    """Open the counter, and scan a new product. Return its id."""
+    """Open the till, and scan a new product. Return its id."""
     sku = unique_word().upper()
     product_id = team.product(sku=sku, name=f"Lamp {sku}")
     page.open("/counter")

@@ -29,7 +29,7 @@ def take_10_of_30(page, site):
 
 
 def reopen_with(page, state):
-    """Open the counter in a tab that remembers only this, as after a crash of the browser."""
+    """Open the till in a tab that remembers only this, as after a crash of the browser."""
     page.open("/static/shop/icon.svg")
     page.driver.execute_script("sessionStorage.setItem('/till', arguments[0])", state)
     page.open("/counter")

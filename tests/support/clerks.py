@@ -6,7 +6,7 @@ from tests.support.waiting import until
 
 
 def open_counter(page, route="", **options):
-    """Open the counter, and wait until it has the whole catalogue."""
+    """Open the till, and wait until it has the whole catalogue."""
     page.open(f"/counter{route}", **options)
     page.wait(lambda: page.driver.find_elements("css selector", ".picks ul, .picks .empty"), "the catalogue")
     page.wait(lambda: not page.driver.find_elements("css selector", ".picks > .small"), "the whole catalogue")

@@ -47,7 +47,7 @@ def items_of(product, quantity=1):
 
 
 def scan(page, text):
-    """Type into the counter's scan field."""
+    """Type into the till's scan field."""
     page.wait(lambda: page.driver.find_element("id", "code"), "the scan field").send_keys(text, Keys.ENTER)
 
 

@@ -46,6 +46,15 @@ def test_an_exception_stays_on_its_line_and_libraries_log_in_the_same_format_the
     assert "ZeroDivisionError" in other["exception"]
 
 
+def test_a_node_s_warnings_are_logged_except_its_advice_on_unlogged_batches() -> None:
+    events = events_of(
+        "for text in ('Unlogged batch covering 11 partitions detected', 'Read 1 live rows and 2000 tombstone cells'):\n"
+        "    logging.getLogger('cassandra.protocol').warning('Server warning: %s', text)"
+    )
+
+    assert [event["event"] for event in events] == ["Server warning: Read 1 live rows and 2000 tombstone cells"]
+
+
 def test_events_below_the_level_are_left_out() -> None:
     events = events_of(
         "import os\n"

@@ -1,4 +1,4 @@
-// The state of the counter page, and what keeps it in step with the server and with other tabs.
+// The state of the till page, and what keeps it in step with the server and with other tabs.
 
 import { settingsAt } from "../shared/at-location.js";
 import { beep } from "../shared/beep.js";

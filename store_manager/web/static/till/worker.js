@@ -1,4 +1,4 @@
-// The counter's service worker. It keeps one release of the page, and never touches requests to the API or IndexedDB.
+// The till's service worker. It keeps one release of the page, and never touches requests to the API or IndexedDB.
 //
 // The server puts `RELEASE` in front of this file, so each release is a new worker. A worker takes over only once it
 // has every file with the right hash. So a page never mixes two releases, even while servers are being upgraded.

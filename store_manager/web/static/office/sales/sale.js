@@ -1,4 +1,4 @@
-// One sale. Money changes hands only at the counter, which knows its drawer.
+// One sale. Money changes hands only at the till, which knows its drawer.
 
 import { OrderDetails } from "../../shared/orders/details.js";
 import { CustomerName, locationMark, statusMark } from "../../shared/orders/labels.js";

@@ -1,4 +1,4 @@
-// An order with its lines, its money and its history, at the counter and in the back office.
+// An order with its lines, its money and its history, at the till and in the back office.
 
 import { dateTime, dateTimeAt, money, number, quantity } from "../../ui/formats.js";
 import { Action, Notice } from "../../ui/notice.js";

@@ -1,4 +1,4 @@
-// A list of orders, at the counter and in the back office.
+// A list of orders, at the till and in the back office.
 
 import { call } from "../../ui/api.js";
 import { dateTime, dateTimeAt, money } from "../../ui/formats.js";

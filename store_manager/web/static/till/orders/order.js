@@ -1,4 +1,4 @@
-// One order at the counter, with the steps that its status allows.
+// One order at the till, with the steps that its status allows.
 
 import { OrderDetails } from "../../shared/orders/details.js";
 import { CustomerName, locationMark, places, statusMark } from "../../shared/orders/labels.js";

@@ -1,4 +1,4 @@
-// The counter's orders: what waits to be handed over or paid, and a search for any other order.
+// The till's orders: what waits to be handed over or paid, and a search for any other order.
 
 import { OrderList } from "../../shared/orders/list.js";
 import { daysOf, PeriodFields, periodNamed } from "../../shared/orders/period.js";
