@@ -38,6 +38,22 @@ test("no tile moves when products are added, renamed or retired", () => {
   assert.deepEqual(shelf.tilesOf(category), shelf.tilesOf());
 });
 
+test("no tile or tab moves when a product changes its category", () => {
+  const fruit = ["Fig", "Kiwi"].map((name) => product(name, { category: "Fruit" }));
+  const { catalogue, shelf } = shelfOf([...fruit, product("Oolong", { category: "Tea" })]);
+  catalogue.update([product("Fig", { category: "Tea" }), product("Atlas", { category: "Books" })]);
+  shelf.update(true);
+  assert.deepEqual([...shelf.hues.keys()], ["Fruit", "Tea", "Books"]);
+  assert.deepEqual(names(shelf.tilesOf("Fruit")), ["gap", "Kiwi"]);
+  assert.deepEqual(names(shelf.tilesOf("Tea")), ["Oolong", "Fig"]);
+});
+
+test("a family is one tile in any letter case", () => {
+  const { catalogue, shelf } = shelfOf([shirt("S", "Red"), { ...shirt("M", "Red"), family: "SHIRT" }]);
+  assert.equal(shelf.tilesOf().length, 1);
+  assert.equal(catalogue.variantsOf("Shirt").length, 2);
+});
+
 test("twelve categories have twelve colours", () => {
   const { shelf } = shelfOf(
     [..."abcdefghijklm"].map((name) => product(name, { category: `Aisle ${name.repeat(12)}` })),

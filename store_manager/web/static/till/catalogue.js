@@ -2,6 +2,7 @@
 
 import { toDecimal, toUnits } from "../shared/amounts.js";
 import { pricedAt } from "../shared/at-location.js";
+import { familyKey, groupKeyOf } from "../shared/families.js";
 import { identitiesOfScan, identityOfBarcode, identityOfSku, wordsOf } from "./scan/codes.js";
 import { quantityFor, readGs1Quantity, readScaleLabel } from "./scan/scale-labels.js";
 
@@ -113,7 +114,7 @@ export class Catalogue {
 
   /** @param {string} family */
   variantsOf(family) {
-    return this.products.filter((product) => product.family === family);
+    return this.products.filter((product) => product.family && groupKeyOf(product) === familyKey(family));
   }
 
   /** @param {string} id */
@@ -232,9 +233,9 @@ export class Catalogue {
     const first = new Set();
     return found.flatMap(({ product }) => {
       if (first.size < limit) {
-        first.add(product.family ?? product);
+        first.add(groupKeyOf(product));
       }
-      return first.has(product.family ?? product) ? [product] : [];
+      return first.has(groupKeyOf(product)) ? [product] : [];
     });
   }
 

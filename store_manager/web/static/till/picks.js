@@ -1,12 +1,13 @@
 // The grid of the till: tabs for the favourites, all products and each category, and their tiles.
 
+import { groupKeyOf } from "../shared/families.js";
 import { Empty } from "../ui/notice.js";
 import { h, useMemo, useRef, useState } from "../ui/preact.js";
 import { pageUrl } from "../ui/routes.js";
 import { texts } from "../ui/texts.js";
 import { Arranging, useArrangement } from "./grid/favourites.js";
 import { TileGrid } from "./grid/tile-grid.js";
-import { Shelf, tileKeyOf } from "./grid/tiles.js";
+import { Shelf } from "./grid/tiles.js";
 import { iconButton } from "./icons.js";
 import { focusField } from "./input-guards.js";
 
@@ -29,7 +30,7 @@ function countByTile({ basket }) {
   /** @type {Map<string, number>} */
   const counts = new Map();
   for (const { product, quantity } of basket.lines) {
-    const key = tileKeyOf(product);
+    const key = groupKeyOf(product);
     counts.set(key, (counts.get(key) ?? 0) + (product.unit ? 1 : quantity));
   }
   return counts;

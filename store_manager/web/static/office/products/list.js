@@ -1,5 +1,6 @@
 // The list of products. It filters and sorts the whole catalogue, and draws only the first rows.
 
+import { familyKey } from "../../shared/families.js";
 import { plain } from "../../shared/plain-text.js";
 import { call } from "../../ui/api.js";
 import { SearchField } from "../../ui/form.js";
@@ -16,7 +17,7 @@ import { categoriesOf, noteProducts, useCatalogue } from "../goods/catalogue-cop
 import { Selection } from "./edit-many.js";
 import { figuresAt, useStocks } from "./figures.js";
 import { ProductTable } from "./list-table.js";
-import { familyKey, foldVariants, matcherOf, sortRows } from "./rows.js";
+import { foldVariants, matcherOf, sortRows } from "./rows.js";
 
 /** @import { Product } from "../goods/catalogue.js" */
 /** @import { Figure, Figures } from "./figures.js" */

@@ -1,5 +1,6 @@
 // The rows of the product list: which products match, how variants fold into one row, and the order of the rows.
 
+import { groupKeyOf } from "../../shared/families.js";
 import { plain } from "../../shared/plain-text.js";
 import { compare, compareValues } from "../../shared/sizes.js";
 import { nameOf } from "../goods/catalogue.js";
@@ -33,15 +34,12 @@ export const byOptions = (one, other) =>
     .map(([name, value]) => compareValues(String(value), String(other.options?.[name] ?? "")))
     .find(Boolean) ?? 0;
 
-/** @param {string} family */
-export const familyKey = (family) => `family ${family.toLowerCase()}`;
-
 /** Return a row for each family and for each other product, by name. @param {Product[]} products @returns {Row[]} */
 export function foldVariants(products) {
   /** @type {Map<string, Product[]>} */
   const groups = new Map();
   for (const product of products) {
-    const key = product.family ? familyKey(product.family) : product.product_id;
+    const key = groupKeyOf(product);
     groups.get(key)?.push(product) ?? groups.set(key, [product]);
   }
   return [...groups]

@@ -1,25 +1,23 @@
 // What the grid shows: one tile for each product or family, in an order that stays.
 
+import { groupKeyOf } from "../../shared/families.js";
 import { compare } from "../../shared/sizes.js";
 import { nameOf } from "../catalogue.js";
 
 /**
  * @import {Catalogue, Product} from "../catalogue.js"
- * @typedef {{key: string, name: string, products: Product[], retired?: Product[]}} Tile
- *   Without products, it is the gap that retired ones have left.
+ * @typedef {{key: string, name: string, products: Product[]}} Tile
+ *   Without products, it is a gap.
  */
 
 const HUES = [14, 36, 52, 95, 145, 172, 200, 222, 255, 285, 320, 345];
-
-/** @param {Product} product */
-export const tileKeyOf = ({ family, product_id }) => (family ? `family ${family}` : product_id);
 
 /** Return a tile for each family and each other product, in the order of the products. @param {Product[]} products */
 export function foldFamilies(products) {
   /** @type {Map<string, Tile>} */
   const tiles = new Map();
   for (const product of products) {
-    const key = tileKeyOf(product);
+    const key = groupKeyOf(product);
     const tile = tiles.get(key);
     if (tile) {
       tile.name = product.family ?? tile.name;
@@ -48,15 +46,17 @@ function huesOf(categories) {
 /**
  * The tiles of a catalogue, by name.
  *
- * Invariant: once the catalogue is complete, a tile keeps its place until the page is loaded again. A new product
- * comes last, and a retired one leaves a gap.
+ * Invariant: once the catalogue is complete, tiles and tabs keep their places until the page is loaded again. What is
+ * new comes last, and a product that is retired or leaves a category leaves a gap.
  */
 export class Shelf {
   /** @type {Map<string, Tile>} */
   #tiles = new Map();
+  /** The keys of the tiles that each category has had. @type {Map<string, Set<string>>} */
+  #categories = new Map();
   #revision = -1;
   #isComplete = false;
-  /** The hue of each category, in the order of their names. @type {Map<string, number>} */
+  /** The hue of each category, in the order of the tabs. @type {Map<string, number>} */
   hues = new Map();
   #catalogue;
 
@@ -69,6 +69,7 @@ export class Shelf {
   update(isComplete) {
     if (isComplete !== this.#isComplete) {
       this.#tiles.clear();
+      this.#categories.clear();
     } else if (this.#revision === this.#catalogue.revision) {
       return;
     }
@@ -76,26 +77,38 @@ export class Shelf {
     const { products } = this.#catalogue;
     const present = foldFamilies(products);
     for (const [key, tile] of this.#tiles) {
-      this.#tiles.set(key, present.get(key) ?? { ...tile, products: [], retired: tile.retired ?? tile.products });
+      this.#tiles.set(key, present.get(key) ?? { ...tile, products: [] });
     }
     const added = [...present.values()].filter(({ key }) => !this.#tiles.has(key));
     for (const tile of added.sort((one, other) => compare(one.name, other.name) || compare(one.key, other.key))) {
       this.#tiles.set(tile.key, tile);
     }
     const names = new Set(products.map(({ category = "" }) => category));
-    this.hues = huesOf([...names].filter(Boolean).sort(compare));
+    for (const name of [...names].filter((one) => one && !this.#categories.has(one)).sort(compare)) {
+      this.#categories.set(name, new Set());
+    }
+    for (const { key, products: variants } of this.#tiles.values()) {
+      for (const { category = "" } of variants) {
+        this.#categories.get(category)?.add(key);
+      }
+    }
+    this.hues = huesOf([...this.#categories.keys()]);
   }
 
   /** Return the tiles of a category, or without one all tiles. @param {string} [category] */
   tilesOf(category) {
-    const all = [...this.#tiles.values()];
-    const belongs = (/** @type {Product} */ product) => product.category === category;
-    return category ? all.filter(({ products, retired }) => (retired ?? products).some(belongs)) : all;
+    if (!category) {
+      return [...this.#tiles.values()];
+    }
+    return [...(this.#categories.get(category) ?? [])].map((key) => {
+      const tile = /** @type {Tile} */ (this.#tiles.get(key));
+      return tile.products.some((product) => product.category === category) ? tile : { ...tile, products: [] };
+    });
   }
 
   /** Return the tile of a product, which may be that of its family. @param {string} productId @returns {Tile} */
   tileOf(productId) {
     const product = this.#catalogue.get(productId);
-    return (product && this.#tiles.get(tileKeyOf(product))) ?? { key: productId, name: "", products: [] };
+    return (product && this.#tiles.get(groupKeyOf(product))) ?? { key: productId, name: "", products: [] };
   }
 }
