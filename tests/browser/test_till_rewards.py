@@ -164,3 +164,32 @@ def test_points_belong_to_the_customer_who_offered_them_and_a_pick_up_has_earned
     page.click("Reserve")
     page.see("Kept for pick-up")
     assert "Points earned" not in page.text()
+
+
+def test_the_till_says_what_follows_when_points_were_spent_elsewhere(page, site, tea):
+    user = site.post("/users", {"name": unique_word()})
+
+    def sell(quantity, *payments):
+        return site.post("/sales", {"items": items(tea, quantity), "user_id": user["user_id"], "payments": payments})
+
+    earning = sell(4, {"method": "CARD"})
+    open_counter(page)
+    scan(page, tea["barcode"])
+    page.click("Customer")
+    page.type(user["name"])
+    page.click(user["name"])
+    page.click("Done")
+    pay(page, "Points · $2.00")
+    sell(1, {"method": "STORE_POINTS", "amount": "1.90"}, {"method": "CARD"})  # leaves 10 points, and earns 40
+    page.click("Card")
+    page.see("Nothing was paid. The points, the gift card or the credit have only $0.50 left.", "has 50 points")
+    page.click("Remove Points")
+    page.see("Points · $0.50")
+
+    page.open(f"/counter#/orders/{earning['order_id']}")
+    page.click("Return items")
+    page.click("All")
+    page.see("A part may be kept, because the customer has spent points")
+    page.click("Book the return")
+    page.see("$1.50 is kept for points that the customer has already spent.", "$44.49")
+    assert "went back into" not in page.text()

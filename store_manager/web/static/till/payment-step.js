@@ -4,7 +4,7 @@ import { min, sum, toDecimal, toUnits } from "../shared/amounts.js";
 import { beep } from "../shared/beep.js";
 import { likeliest } from "../shared/keystrokes.js";
 import { methodName } from "../shared/orders/labels.js";
-import { call } from "../ui/api.js";
+import { call, Refused } from "../ui/api.js";
 import { confirm } from "../ui/dialog.js";
 import { explain, Mistake } from "../ui/errors.js";
 import { money, parseMoney } from "../ui/formats.js";
@@ -82,11 +82,11 @@ export function PaymentStep({
   const { paid, due } = applyTenders(toUnits(total, places), tenders, step);
   const format = (/** @type {bigint} */ units) => money(toDecimal(units, places));
   const mayUsePoints = till.isOnline && till.may("get_points");
-  const points = useLoad(
+  const { data: points, reload: reloadPoints } = useLoad(
     async () =>
       creditOwner && mayUsePoints ? call("GET", "/users/{user_id}/points", { path: { user_id: creditOwner } }) : null,
     [creditOwner, mayUsePoints],
-  ).data;
+  );
   /** @param {(one: Paid) => boolean} isMeant */
   const paidBy = (isMeant) => sum(paid.filter(isMeant).map((one) => one.amount));
   const pointsSpent = paidBy((one) => one.method === "STORE_POINTS");
@@ -119,7 +119,11 @@ export function PaymentStep({
     try {
       await action();
     } catch (error) {
-      failure = explain(error);
+      const isSpent = error instanceof Refused && error.code === "INSUFFICIENT_BALANCE" && error.problem.balance;
+      failure = isSpent ? own("balance_fell", { balance: money(String(error.problem.balance)) }) : explain(error);
+      if (isSpent) {
+        reloadPoints();
+      }
       beep("bad");
       focusField(document.getElementById("tendered"));
     } finally {

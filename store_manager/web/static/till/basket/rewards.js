@@ -69,11 +69,12 @@ export function Rewards({ till, cart = till.cart }) {
 }
 
 /** @param {Required<Props> & {customer: import("./basket.js").Customer}} props */
-function Points({ till, cart, customer: { user_id, name } }) {
+function Points({ till, cart, customer }) {
+  const { user_id, name } = customer;
   const mayRead = till.isOnline && till.may("get_points");
   const { data } = useLoad(
     async () => (mayRead ? call("GET", "/users/{user_id}/points", { path: { user_id }, quiet: true }) : null),
-    [user_id, mayRead],
+    [customer, mayRead], // a refused sale reads its customer again
   );
   const paid = cart.tenders.map(({ method, offered }) => ({ method, amount: offered }));
   const count = pointsEarned(cart.basket, cart.priced, paid, till.places);

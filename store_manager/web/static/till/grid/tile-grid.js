@@ -4,6 +4,7 @@ import { h, useLayoutEffect, useMemo, useRef, useState } from "../../ui/preact.j
 import { texts } from "../../ui/texts.js";
 import { tilePrice } from "../product-text.js";
 import { usePhoto } from "./photos.js";
+import { hueOf } from "./tiles.js";
 
 /**
  * @import {Tile} from "./tiles.js"
@@ -63,14 +64,14 @@ export function TileGrid({ tiles, hues, isOnline, marksOf, onChoose }) {
   const style = { height: `${Math.ceil(tiles.length / columns) * pitch}px`, paddingTop: `${firstRow * pitch}px` };
   const drawn = tiles.slice(firstRow * columns, (firstRow + rows) * columns).map((tile) => {
     const { count, isPressed, isFavourite } = marksOf(tile);
-    const hue = hues.get(tile.products[0]?.category ?? "");
+    const hue = hues.get(tile.products[0]?.category ?? "") ?? hueOf(tile.name);
     const price = tile.products.length > 0 ? tilePrice(tile) : "";
     return h(KeptTile, { key: tile.key, tile, price, hue, isOnline, count, isPressed, isFavourite, onChoose: latest });
   });
   return h("div", { class: "tiles", onScroll: measure }, h("ul", { ref: list, style, onKeyDown }, drawn));
 }
 
-/** @typedef {Marks & {tile: Tile, price: string, hue: number | undefined, isOnline: boolean, onChoose: {current: (tile: Tile) => void}}} TileProps */
+/** @typedef {Marks & {tile: Tile, price: string, hue: number, isOnline: boolean, onChoose: {current: (tile: Tile) => void}}} TileProps */
 
 /** @param {TileProps} props */
 const KeptTile = (props) => useMemo(() => h(TileButton, props), Object.values(props));
@@ -107,7 +108,7 @@ function TileButton({ tile, price, hue, isOnline, count, isPressed, isFavourite,
         photo && h("img", { src: photo, alt: "", draggable: false }),
       ),
       h("span", { class: "name" }, name),
-      h("span", { class: "number" }, price),
+      h("span", { class: price.length > 12 ? "number long" : "number" }, price),
       count ? h("span", { class: "badge" }, count, h("span", { class: "unseen" }, ` ${t("in_basket")}`)) : null,
       isFavourite && h("span", { class: "badge", "aria-hidden": "true" }, "★"),
     ),

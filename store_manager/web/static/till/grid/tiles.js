@@ -29,14 +29,17 @@ export function foldFamilies(products) {
   return tiles;
 }
 
+/** The hue of a name. A tile without a category has its own. @param {string} name */
+export const hueOf = (name) =>
+  HUES[[...name].reduce((hash, letter) => (hash * 31 + letter.charCodeAt(0)) % 9973, 0) % HUES.length];
+
 /** Give each category a hue by its name. Up to 12 categories share none. @param {string[]} categories */
 function huesOf(categories) {
   /** @type {Map<string, number>} */
   const hues = new Map();
   let free = [...HUES];
   for (const category of categories) {
-    const start = [...category].reduce((hash, letter) => (hash * 31 + letter.charCodeAt(0)) % 9973, 0) % HUES.length;
-    const hue = free.find((one) => one >= HUES[start]) ?? free[0];
+    const hue = free.find((one) => one >= hueOf(category)) ?? free[0];
     hues.set(category, hue);
     free = free.length > 1 ? free.filter((one) => one !== hue) : [...HUES];
   }

@@ -168,7 +168,7 @@ export function Exchange({ till, order, onEnd }) {
           kind: "good",
           sentences: [
             t("exchanged", { number: sale.number }),
-            ...moneyToGive([...entries, ...sale.entries]),
+            ...moneyToGive(after, [...entries, ...sale.entries]),
             ...describeBalances(paid),
           ],
           receipts: [

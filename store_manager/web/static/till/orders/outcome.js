@@ -19,15 +19,22 @@ import { hasText, texts } from "../../ui/texts.js";
 
 const t = texts("orders");
 
-/** Return what the clerk must give for new entries, by the store's own figures. @param {Schema<"OrderEntry">[]} entries */
-export function moneyToGive(entries) {
+/**
+ * Return what the clerk must give for new entries, by the store's own figures.
+ * @param {Order} order The order whose payments are refunded. @param {Schema<"OrderEntry">[]} entries
+ */
+export function moneyToGive(order, entries) {
+  const inPoints = order.entries.filter((one) => one.method === "STORE_POINTS").map((one) => one.number);
+  let kept = 0n;
   /** @type {Map<string, bigint>} */
   const refunds = new Map();
   // The credit of an exchange is spent at once.
   for (const entry of entries.filter((one) => one.kind === "REFUND" && one.reference !== "Exchange")) {
     const method = methodKey(entry.method);
-    // Without a card, such a refund only reverses what an offline till accepted and never got.
-    if (
+    if (method === "STORE_POINTS" && entry.changes_card && !inPoints.includes(entry.payment ?? 0)) {
+      kept -= collected(entry);
+    } else if (
+      // Without a card, such a refund only reverses what an offline till accepted and never got.
       collected(entry) &&
       (entry.changes_card || !/^(UNVERIFIED_)?(GIFT_CARD|STORE_CREDIT|STORE_POINTS)$/.test(method))
     ) {
@@ -42,6 +49,7 @@ export function moneyToGive(entries) {
       const name = hasText("orders", `give_${method}`) ? `give_${method}` : "give_other";
       return t(name, { amount: moneyOf(units), method: methodName(method) });
     }),
+    ...(kept ? [t("kept_for_points", { amount: moneyOf(kept) })] : []),
   ];
 }
 
@@ -51,7 +59,7 @@ export function outcomeOf(sentence, order, entriesBefore) {
   const receipts = entries
     .slice(-1)
     .map(({ number }) => ({ label: t("print_receipt"), orderId: order.order_id, entry: number }));
-  return { kind: "good", sentences: [sentence, ...moneyToGive(entries)], receipts };
+  return { kind: "good", sentences: [sentence, ...moneyToGive(order, entries)], receipts };
 }
 
 /** @param {Outcome} outcome */

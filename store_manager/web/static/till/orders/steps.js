@@ -24,8 +24,10 @@ import { call, callOnce, versionOf } from "../../ui/api.js";
 import { Mistake } from "../../ui/errors.js";
 import { Field, Form, useForm } from "../../ui/form.js";
 import { fromShopClock, money, parseMoney, shopClock, timezoneOf } from "../../ui/formats.js";
+import { useLoad } from "../../ui/loading.js";
 import { Notice } from "../../ui/notice.js";
 import { h } from "../../ui/preact.js";
+import { may } from "../../ui/session.js";
 import { texts } from "../../ui/texts.js";
 import { chosenUnits, contentsOf, namedLine, typedUnits, UnitFields } from "./units.js";
 
@@ -66,6 +68,19 @@ export function describeRefund(order, refund, method, credit) {
     : [t("nothing_to_pay_back")];
 }
 
+/** Warn that the store keeps the value of points that it can't take back. @param {{ order: Order }} props */
+function SpentPoints({ order: { user_id, points } }) {
+  const earned = points.earned - points.taken_back;
+  const { data } = useLoad(
+    async () =>
+      user_id && earned > 0 && may("get_points")
+        ? call("GET", "/users/{user_id}/points", { path: { user_id }, quiet: true })
+        : null,
+    [user_id, earned],
+  );
+  return data && data.points < earned ? h("p", null, t("may_keep_for_points")) : null;
+}
+
 /** Draw `describeRefund`. @param {Order} order @param {bigint} refund @param {string} method @param {bigint} [credit] */
 export function refundNotice(order, refund, method, credit) {
   const sentences = describeRefund(order, refund, method, credit);
@@ -74,6 +89,7 @@ export function refundNotice(order, refund, method, credit) {
         Notice,
         { kind: "warn" },
         sentences.map((text) => h("p", null, h("strong", null, text))),
+        h(SpentPoints, { order }),
       )
     : h(Notice, null, sentences);
 }
