@@ -5,6 +5,7 @@ import pytest
 from tests.support.sites import unique_barcode, unique_word
 
 NAMES = "return [...document.querySelectorAll('tbody .named > :is(a, button)')].map((one) => one.innerText)"
+SKIP_PAUSES = "const wait = setTimeout; window.setTimeout = (run, ms) => wait(run, ms <= 2000 ? 0 : ms)"
 
 
 def see_names(page, *names):
@@ -48,12 +49,37 @@ def test_the_list_sorts_more_than_it_shows_and_folds_variants(page, site):
     page.check("product-list-phone")
 
 
+def test_an_interrupted_edit_offers_its_undo_instead_of_raising_the_prices_again(page, site):
+    product = site.product(price="10.00")
+    page.open("/office#/products")
+    page.fill("Name, SKU or barcode", product["sku"])
+    page.click(f"Select {product['name']}")
+    page.click("Edit")
+    page.fill("What to change", "Price")
+    page.click("Raise")
+    page.fill("By how many percent", "10")
+    page.click("Preview")
+    page.driver.execute_script(SKIP_PAUSES)
+    site.line.is_cut_by = "/batches/products"
+    page.click("Change 1 product")
+    page.see("may or may not be saved")
+    site.line.mend()
+    page.click("Back")
+    page.see("The edit was interrupted.", "$11.00")
+    page.click("Undo")
+    page.see("The edit was undone.")
+    assert read(site, product)["price"] == "10.00"
+
+
 def test_several_products_are_edited_and_retired_with_a_preview_and_a_way_back(page, site):
     category = unique_word()
-    products = [site.product(quantity=None, category=category, price=price) for price in ("10.00", "4.35", "2.00")]
+    products = [
+        site.product(quantity=None, name=f"{name} {category}", category=category, price=price)
+        for name, price in (("Bowl", "10.00"), ("Cup", "4.35"), ("Spoon", "2.00"))
+    ]
     page.open("/office#/products")
     page.fill("Category", category)
-    page.see("3 products")
+    page.see("3 products", "Not counted $10.00")
     page.click("Select all")
     page.click("Edit")
     page.fill("What to change", "Price")
@@ -61,6 +87,7 @@ def test_several_products_are_edited_and_retired_with_a_preview_and_a_way_back(p
     page.fill("By how many percent", "10")
     page.click("Preview")
     page.see("$4.35 $4.79")
+    assert sorted(products, key=lambda one: page.dialog().index(one["name"])) == products
     page.check("product-edits-preview")
     site.patch(f"/products/{products[2]['product_id']}", {"price": "3.00"})
     page.click("Change 3 products")
@@ -81,6 +108,7 @@ def test_several_products_are_edited_and_retired_with_a_preview_and_a_way_back(p
     page.see("What somebody has changed since stays")
     page.click("Undo")
     page.see("The edit was undone.")
+    page.wait(lambda: page.find("button", "Undo again", "Price: +10% (3 products)"), "the undone edit")
     page.check("product-edits")
     assert [read(site, one)["price"] for one in products] == ["10.00", "4.35", "3.00"]
 

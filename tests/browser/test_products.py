@@ -73,7 +73,7 @@ def test_goods_by_weight_get_a_promotion_in_french_on_a_phone(page, site):
     page.open(f"/office#{url_of(product)}", language="fr", width=390, dark=True)
     page.see("2,5 kg")
     page.fill("Stock minimum (kg)", "1,5")
-    page.click("Promotion")
+    page.click("Prix promotionnel")
     page.fill("Prix promotionnel / kg", "29,90 $")
     page.fill("Au", "2099-01-31T18:00")
     page.fill("Code-barres", "¿?")

@@ -13,8 +13,9 @@ def scan(page, *codes):
 def test_errand_01_what_is_low_is_listed_with_the_most_urgent_first(page, site):
     half, tenth = site.product(quantity=2, low_stock_at=4), site.product(quantity=5, low_stock_at=50)
     sold_out, enough = site.product(quantity=0), site.product(quantity=4, low_stock_at=4)
+    site.product(quantity=None)
     page.open("/office#/stock")
-    page.see("the most urgent first")
+    page.see("the most urgent first", "never counted")
     page.check("stock-low")
     while more := page.find("button", "Show more"):  # other tests have left products, too
         more.click()
@@ -22,6 +23,7 @@ def test_errand_01_what_is_low_is_listed_with_the_most_urgent_first(page, site):
     assert text.index(sold_out["name"]) < text.index(tenth["name"]) < text.index(half["name"])
     assert "Sold out" in page.row(sold_out["name"])
     assert enough["name"] not in text
+    assert f"{text.count('Sold out') + text.count(' Low ')} products are running low" in text
 
 
 def test_errand_04_a_clerk_books_a_delivery_once_although_the_response_is_lost(page, site):

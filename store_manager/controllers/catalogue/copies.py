@@ -9,7 +9,7 @@ from flask_restx import fields as restx
 
 from store_manager.controllers.catalogue.products import PRODUCT
 from store_manager.controllers.shop.location_fields import LOCATION
-from store_manager.http.fields import IdField, TextField, TimeField, WholeField
+from store_manager.http.fields import FlagField, IdField, TextField, TimeField, WholeField
 from store_manager.http.operations import (
     READS_CATALOGUE,
     Answer,
@@ -60,6 +60,7 @@ AVAILABLE = Representation(
     {
         "product_id": IdField(description="The product", required=True),
         "available": WholeField(description="The units that can be sold", required=True, example=12),
+        "counted": FlagField(description="False if the product was never counted: then it has no units", required=True),
     },
 )
 AVAILABILITY = Representation(

@@ -48,6 +48,7 @@ class Available:
 
     product_id: UUID
     available: int
+    counted: bool
 
 
 @dataclass(frozen=True)
@@ -80,9 +81,8 @@ def find_availability(product_ids: list[UUID], location: str = MAIN) -> Availabi
     (on_sale, retired), heads = parallel.run(partial(_read, product_ids), partial(stocks.find_many, stock_ids.values()))
     found = {key: heads[stock_id] for key, stock_id in stock_ids.items() if stock_id in heads}
     tracked = [product.product_id for product in on_sale if product.tracked]
-    return Availability(
-        on_sale, retired, [Available(key, found[key].available if key in found else 0) for key in tracked]
-    )
+    available = [Available(key, found[key].available if key in found else 0, key in found) for key in tracked]
+    return Availability(on_sale, retired, available)
 
 
 def _read(product_ids: Iterable[UUID]) -> tuple[list[Product], list[UUID]]:

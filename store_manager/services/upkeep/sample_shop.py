@@ -117,7 +117,7 @@ def load(currency: str, timezone: tzinfo, *, is_chain: bool = False) -> Iterator
     for start in range(0, len(planned), AT_ONCE):
         bookings = (partial(book, sale, now) for sale in planned[start : start + AT_ONCE])
         booked += sum(parallel.run(*bookings, pool="sample"))
-    yield f"{len(planned)} sales of the last {DAYS} days" + ("" if booked else ": exist already")
+    yield f"{len(planned)} sales of the last {DAYS} days" if booked else "sample sales: exist already"
 
 
 def plan_sales(articles: list[Article]) -> list[PlannedSale]:

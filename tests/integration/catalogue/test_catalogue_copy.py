@@ -52,4 +52,5 @@ def test_availability_leaves_out_reserved_units_and_services(client):
     found = client.post("/catalogue/availability", json={"product_ids": [counted, uncounted, service, unknown]}).json
 
     assert {stock["product_id"]: stock["available"] for stock in found["stocks"]} == {counted: 3, uncounted: 0}
+    assert [stock["product_id"] for stock in found["stocks"] if stock["counted"]] == [counted]
     assert (len(found["products"]), found["retired"]) == (3, [unknown])

@@ -57,7 +57,7 @@ def test_each_location_has_its_own_units_and_average(api, monkeypatch):
     assert {one["product_id"] for one in api.call("GET", f"{url}/movements?location=north")["movements"]} == {key}
     for location, units in (("main", 0), ("north", 19)):
         found = api.call("POST", "/catalogue/availability", product_ids=[key], location=location)["stocks"]
-        assert found == [{"product_id": key, "available": units}]
+        assert [(one["product_id"], one["available"]) for one in found] == [(key, units)]
         for report, is_listed in (("overview-stocks", True), ("low-stock", not units)):
             lines = api.call("GET", f"/stocks/reports/{report}?location={location}&limit=100")["stocks"]
             assert [one["available"] for one in lines if one["product_id"] == key] == [units] * is_listed

@@ -14,16 +14,15 @@ const t = texts("prices");
 
 /** @param {Change[]} rows @param {(change: Change) => Promise<void>} undo */
 export function changeTable(rows, undo) {
+  /** @param {Change} change */
+  const wasUndone = ({ batches }) => batches.some((one) => one.taken_back_at);
   // An undo that was cut short can be repeated, so the button stays.
   /** @param {Change} change */
   const undoCell = (change) =>
-    may("take_back_batch") && h(Action, { run: () => undo(change), class: "quiet" }, t("undo"));
+    may("take_back_batch") &&
+    h(Action, { run: () => undo(change), class: "quiet" }, t(wasUndone(change) ? "undo_again" : "undo"));
   /** @param {Change} change */
-  const titleCell = ({ title, batches }) => [
-    title,
-    " ",
-    batches.some((one) => one.taken_back_at) && h("span", { class: "mark" }, t("was_undone")),
-  ];
+  const titleCell = (change) => [change.title, " ", wasUndone(change) && h("span", { class: "mark" }, t("was_undone"))];
   return table({
     label: t("latest"),
     rows,

@@ -10,7 +10,7 @@ import { h, useId, useState } from "../../ui/preact.js";
 import { may, shop } from "../../ui/session.js";
 import { taxClassName } from "../../ui/shop-names.js";
 import { table } from "../../ui/table.js";
-import { texts } from "../../ui/texts.js";
+import { language, texts } from "../../ui/texts.js";
 import { explainProblem, listChanges, noteOf } from "../goods/batches.js";
 import { nameOf } from "../goods/catalogue.js";
 import { refreshCatalogue, useCatalogue } from "../goods/catalogue-copy.js";
@@ -96,6 +96,7 @@ export function Selection({ selected, onClear, onChanged }) {
 function EditDialog({ selected, field, onClose }) {
   const form = useForm({ field, how: "set", value: "" });
   const [plan, setPlan] = useState(/** @type {Plan | null} */ (null));
+  const [hasBegun, setBegun] = useState(false);
   const progress = useProgress();
   const isRetiring = field === "retired";
 
@@ -106,6 +107,7 @@ function EditDialog({ selected, field, onClose }) {
     const edit = { field: values.field, how, value, location: currentLocation(), places: shop()?.decimal_places ?? 2 };
     const products = await refreshCatalogue();
     const chosen = [...selected].flatMap((id) => products.get(id) ?? []);
+    chosen.sort((one, other) => nameOf(one).localeCompare(nameOf(other), language, { numeric: true }));
     const title = titleOf(edit, chosen.length);
     const lines = linesOf(chosen, edit);
     /** @type {any} */
@@ -116,6 +118,7 @@ function EditDialog({ selected, field, onClose }) {
 
   /** @param {Plan} chosen */
   async function apply({ sheet, preview }) {
+    setBegun(true);
     const { counts, refused } = await progress.run("saving", (onProgress) => sendLines(sheet, { preview, onProgress }));
     const count = counts.changed ?? 0;
     await onClose({
@@ -125,7 +128,11 @@ function EditDialog({ selected, field, onClose }) {
     });
   }
 
-  const cancel = () => void (progress.isRunning || onClose());
+  // An interrupted edit does not return to its form: a new preview would raise the changed prices a second time.
+  const outcome = hasBegun
+    ? { text: t("interrupted"), warning: t("interrupted_text"), note: plan?.sheet.note }
+    : undefined;
+  const cancel = () => void (progress.isRunning || onClose(outcome));
   return h(
     Dialog,
     { title: plan?.title ?? t(isRetiring ? "retire_title" : "edit_title", { count: selected.size }), onClose: cancel },
@@ -135,7 +142,7 @@ function EditDialog({ selected, field, onClose }) {
           plan,
           selected: selected.size,
           onApply: () => apply(plan),
-          onBack: () => progress.isRunning || setPlan(null),
+          onBack: hasBegun ? cancel : () => setPlan(null),
         })
       : h(
           Form,

@@ -12,6 +12,7 @@ import { marginOf } from "./rows.js";
 
 /** @import { Product } from "../goods/catalogue.js" */
 /** @typedef {(product: Product) => number | null} Figure */
+/** @typedef {Map<string, import("../../ui/api.js").Schema<"AvailableUnits"> | undefined>} Stocks By product. */
 /** @typedef {ReturnType<typeof figuresAt>} Figures */
 
 const IDS_IN_A_REQUEST = 100;
@@ -43,7 +44,7 @@ function includedTaxes(location) {
   return percents.set("", percents.get(plain(settings.default_tax_class)) ?? 0);
 }
 
-/** A figure is null where a product has none. @param {string} location @param {Map<string, number | null>} stocks */
+/** A figure is null where a product has none. @param {string} location @param {Stocks} stocks */
 export function figuresAt(location, stocks) {
   const taxes = includedTaxes(location);
   /** @type {Figure} */
@@ -56,13 +57,15 @@ export function figuresAt(location, stocks) {
     /** @type {Figure} */
     margin: (product) => marginOf(price(product) ?? 0, product.cost, taxes.get(plain(product.tax_class)) ?? 0),
     /** @type {Figure} */
-    stock: (product) => stocks.get(product.product_id) ?? null,
+    stock: (product) => stocks.get(product.product_id)?.available ?? null,
+    /** @param {Product} product */
+    isCounted: (product) => Boolean(stocks.get(product.product_id)?.counted),
   };
 }
 
 /**
  * Read the available units of those products that `stocks` lacks, and put them there.
- * @param {Map<string, number | null>} stocks @param {Product[]} products @param {string} location
+ * @param {Stocks} stocks @param {Product[]} products @param {string} location
  */
 export function useStocks(stocks, products, location) {
   const ids = products.filter((one) => one.tracked !== false).map((one) => one.product_id);
@@ -77,7 +80,8 @@ export function useStocks(stocks, products, location) {
           headers: { "X-Fields": "stocks" },
         });
         for (const id of product_ids) {
-          stocks.set(id, found.stocks.find((one) => one.product_id === id)?.available ?? null);
+          const stock = found.stocks.find((one) => one.product_id === id);
+          stocks.set(id, stock);
         }
       }
     }

@@ -33,7 +33,7 @@ export function ProductTable({ rows, figures, order, folding: { opened, setOpene
   /** A phone leaves out the wide columns, and shows the stock under the name. @type {[string, string, (row: Row) => any][]} */
   const all = [
     ["category", "wide soft", (row) => row.products[0].category],
-    ["stock", "number wide", (row) => stockCell(row, figures.stock)],
+    ["stock", "number wide", (row) => stockCell(row, figures)],
     ["price", "number", (row) => pricesCell(row, figures.price)],
     ["margin", "number wide", (row) => marginCell(row, figures.margin)],
   ];
@@ -64,7 +64,7 @@ export function ProductTable({ rows, figures, order, folding: { opened, setOpene
         { class: isFamily ? "soft small" : "soft small wide" },
         isFamily ? t("variant_count", { count: row.products.length }) : first.sku,
       ),
-      h("span", { class: "on-phone small" }, stockCell(row, figures.stock, true)),
+      h("span", { class: "on-phone small" }, stockCell(row, figures, true)),
     );
     return h(
       "tr",
@@ -144,11 +144,14 @@ function marginCell(row, margin) {
   return range.length > 0 && h("span", { class: isLoss ? "mark bad" : "" }, t("percent", { value: range.join("–") }));
 }
 
-/** @param {Row} row @param {Figure} stock */
-function stockCell({ products }, stock, isWorded = false) {
+/** @param {Row} row @param {Figures} figures */
+function stockCell({ products }, { stock, isCounted }, isWorded = false) {
   const kept = products.filter((product) => stock(product) !== null);
   if (kept.length === 0) {
     return null;
+  }
+  if (!kept.some(isCounted)) {
+    return h("span", { class: "mark" }, texts("stock")("state_uncounted"));
   }
   const states = kept.map((one) => stateOf(/** @type {any} */ ({ ...one, counted: true, available: stock(one) })));
   const units = showUnits(
@@ -160,7 +163,7 @@ function stockCell({ products }, stock, isWorded = false) {
     "span",
     { class: "available" },
     state && h("span", { class: `mark ${state === "out" ? "bad" : "warn"}` }, texts("stock")(`state_${state}`)),
-    isWorded ? state !== "out" && t("in_stock", { units }) : units,
+    state !== "out" && (isWorded ? t("in_stock", { units }) : units),
   );
 }
 

@@ -20,7 +20,7 @@ import { ProductTable } from "./list-table.js";
 import { foldVariants, matcherOf, sortRows } from "./rows.js";
 
 /** @import { Product } from "../goods/catalogue.js" */
-/** @import { Figure, Figures } from "./figures.js" */
+/** @import { Figure, Figures, Stocks } from "./figures.js" */
 /** @import { SortValue } from "./rows.js" */
 
 const t = texts("products");
@@ -53,7 +53,7 @@ export function List() {
     [catalogue.data, search, category, found.data],
   );
   const byName = useMemo(() => foldVariants(matching), [matching]);
-  const stocks = useMemo(() => /** @type {Map<string, number | null>} */ (new Map()), [location]);
+  const stocks = useMemo(() => /** @type {Stocks} */ (new Map()), [location]);
   const figures = figuresAt(location, stocks);
   const orders = sortValues(figures);
   const sort = view.sort in orders ? view.sort : "name";

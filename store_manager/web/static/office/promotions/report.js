@@ -8,40 +8,51 @@ import { Action } from "../../ui/notice.js";
 import { h, useState } from "../../ui/preact.js";
 import { table } from "../../ui/table.js";
 import { texts } from "../../ui/texts.js";
+import { useReport } from "../reports/parts.js";
 import { useScope } from "../scope.js";
 import { Section } from "../section.js";
+
+/** @import { Days, ReportProps } from "../reports/parts.js" */
 
 const t = texts("promotions");
 
 const PATH = "/orders/reports/promotions";
 
+/** @param {Days} query */
+const read = async (query) => (await call("GET", PATH, { query, timeoutMs: 60000 })).promotions;
+
+/** @param {Awaited<ReturnType<typeof read>>} rows */
+const draw = (rows) =>
+  table({
+    label: t("report_table"),
+    rows,
+    columns: [
+      { title: t("promotion"), cell: (one) => one.name },
+      { title: t("orders"), isNumber: true, isWide: true, cell: (one) => number(one.orders) },
+      { title: t("units"), isNumber: true, isWide: true, cell: (one) => number(one.units) },
+      { title: t("sales"), isNumber: true, cell: (one) => money(one.sales) },
+      { title: t("cost"), isNumber: true, cell: (one) => money(one.cost) },
+    ],
+  });
+
+/** Among the reports, which choose the period. @param {ReportProps} props */
+export const SalesByPromotion = (props) => useReport(props, () => read(props.days), draw);
+
+/** Under the list of promotions. */
 export function Report() {
   const [period, setPeriod] = useState(() => periodNamed("days30"));
   const { scope, select } = useScope();
   const query = { ...daysOf(period), location: scope };
-  const load = useLoad(() => call("GET", PATH, { query, timeoutMs: 60000 }), Object.values(query));
+  const load = useLoad(() => read(query), Object.values(query));
   const save = () => download(PATH, query, `${t("title")} ${query.from} ${query.to}.csv`);
   return h(
     Section,
     { title: t("report"), buttons: h(Action, { run: save, class: "quiet" }, t("export")) },
     h("div", { class: "toolbar report-choices" }, h(PeriodFields, { period, onChange: setPeriod }), select),
-    loaded(load, ({ promotions }) =>
-      promotions.length === 0
+    loaded(load, (rows) =>
+      rows.length === 0
         ? h("p", { class: "soft" }, t("unused"))
-        : [
-            table({
-              label: t("report_table"),
-              rows: promotions,
-              columns: [
-                { title: t("promotion"), cell: (one) => one.name },
-                { title: t("orders"), isNumber: true, isWide: true, cell: (one) => number(one.orders) },
-                { title: t("units"), isNumber: true, isWide: true, cell: (one) => number(one.units) },
-                { title: t("sales"), isNumber: true, cell: (one) => money(one.sales) },
-                { title: t("cost"), isNumber: true, cell: (one) => money(one.cost) },
-              ],
-            }),
-            h("p", { class: "soft small" }, t("report_hint")),
-          ],
+        : [draw(rows), h("p", { class: "soft small" }, texts("reports")("about_promotions"))],
     ),
   );
 }

@@ -11,6 +11,7 @@ import { go, href } from "../../ui/routes.js";
 import { may, shop } from "../../ui/session.js";
 import { tillLabel } from "../../ui/shop-names.js";
 import { texts } from "../../ui/texts.js";
+import { SalesByPromotion } from "../promotions/report.js";
 import { ALL, useScope } from "../scope.js";
 import { Closing, Closings, Journal, journalCursor, Takings, Taxes } from "./accounting.js";
 import { Balances } from "./balances.js";
@@ -102,6 +103,13 @@ const REPORTS = [
     path: "/orders/reports/margins",
     covers: "period",
     option: { name: "by", values: named("product", "category", "day", "month") },
+  },
+  {
+    name: "promotions",
+    needs: "report_promotions",
+    component: SalesByPromotion,
+    path: "/orders/reports/promotions",
+    covers: "period",
   },
   {
     name: "stock-value",

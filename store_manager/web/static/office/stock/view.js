@@ -101,6 +101,15 @@ async function readLow(location) {
   return lines.sort(byUrgency);
 }
 
+/** A product that was never counted is listed, but nobody knows whether it is low. @param {Line[]} lines */
+function describeLow(lines) {
+  const count = lines.filter((line) => line.counted).length;
+  const uncounted = lines.length - count;
+  return [count && t("low_count", { count }), t("low_rule"), uncounted && t("uncounted_count", { count: uncounted })]
+    .filter(Boolean)
+    .join(" ");
+}
+
 /** @param {{ location: string }} props */
 function Low({ location }) {
   const [shown, setShown] = useState(ROWS_AT_ONCE);
@@ -111,7 +120,7 @@ function Low({ location }) {
       lines.length === 0
         ? h(Empty, { title: t("nothing_low"), text: t("low_rule") })
         : [
-            h("p", { class: "soft" }, t("low_count", { count: lines.length }), " ", t("low_rule")),
+            h("p", { class: "soft" }, describeLow(lines)),
             table({ label: t("tab_low"), rows: lines.slice(0, shown), columns: COLUMNS }),
             lines.length > shown && h("button", { type: "button", ...more }, texts("ui")("more")),
           ],
