@@ -67,9 +67,9 @@ def running(settings: Settings, nodes: int) -> Iterator[Settings]:
         console.print("CASSANDRA_HOSTS is set in the environment, so `run` uses that cluster and starts no node.")
         yield settings
         return
-    if settings.cassandra_hosts != Settings().cassandra_hosts:
-        console.print("`run` starts its own nodes. For the CASSANDRA_HOSTS of .env, use `store-manager serve`.")
     cluster = find_cluster(nodes, os.environ.get("LAB_NETWORK"))
+    if warning := explain_other_hosts(settings, cluster):
+        console.print(warning)
     # Apart from `up`: its progress bar can't be inside another one.
     jars.fetch(find_home() / "jars", jars.read_lock_file(cluster.release), console)
     with showing_steps("Cassandra") as report:
@@ -82,6 +82,15 @@ def running(settings: Settings, nodes: int) -> Iterator[Settings]:
     finally:
         with showing_steps("Stopping Cassandra"):
             cluster.down()
+
+
+def explain_other_hosts(settings: Settings, cluster: Cluster) -> str | None:
+    """Return a warning if other commands, which follow the settings, would not reach this shop."""
+    if set(settings.cassandra_hosts) & set(cluster.addresses):
+        return None
+    if settings.cassandra_hosts != Settings().cassandra_hosts:
+        return "`run` starts its own nodes. For the CASSANDRA_HOSTS of .env, use `store-manager serve`."
+    return f"Put CASSANDRA_HOSTS={cluster.addresses[0]} into .env, or commands such as `backup` may reach another shop."
 
 
 def _point_at(cluster: Cluster, settings: Settings) -> Settings:

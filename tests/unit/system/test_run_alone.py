@@ -13,6 +13,7 @@ from store_manager.cli import main, own_nodes, reset
 from store_manager.lab import clusters, lifecycle, restarts
 from store_manager.lab.errors import LabError
 from store_manager.lab.records import ClusterRecord
+from store_manager.settings import Settings
 from tests.support.waiting import until
 
 
@@ -112,3 +113,11 @@ def test_make_reset_asks_on_a_terminal_unless_the_last_run_saw_no_sale(
     monkeypatch.setattr(reset, "_is_on_terminal", lambda: is_on_terminal)
     done = CliRunner().invoke(main, ["reset", "--ask-if-sold"], input="n\n")
     assert (shop.exists(), "real sales" in done.output) == (stays, stays)
+
+
+@pytest.mark.usefixtures("home")
+def test_a_shop_on_other_addresses_says_how_commands_reach_it():
+    cluster = own_nodes.find_cluster(1, "127.0.65")
+    assert "CASSANDRA_HOSTS=127.0.65.1 into .env" in own_nodes.explain_other_hosts(Settings(), cluster)
+    assert own_nodes.explain_other_hosts(Settings(cassandra_hosts=("127.0.65.1",)), cluster) is None
+    assert own_nodes.explain_other_hosts(Settings(), own_nodes.find_cluster(1)) is None
