@@ -2,15 +2,17 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Any
 from uuid import UUID, uuid4
+
+from cassandra.query import UNSET_VALUE
 
 from store_manager.dao import chunks, conditional
 from store_manager.database.queries import param, params, prepare, run_batch
 from store_manager.models.batches import BatchLine
 
 if TYPE_CHECKING:
-    from collections.abc import Iterable
+    from collections.abc import Container, Iterable
     from datetime import datetime
 
 MAX_KEYS = 50
@@ -59,17 +61,29 @@ def find_heads(batch_ids: Iterable[UUID]) -> dict[UUID, BatchLine]:
     return {row.batch_id: row for ids in chunks.split(batch_ids, MAX_KEYS) for row in _FIND_HEADS.all(ids=ids)}
 
 
-def change(head: BatchLine, lines: Iterable[BatchLine], *, busy_until: datetime | None) -> bool:
+def list_filled(lines: Iterable[BatchLine]) -> set[tuple[int, str]]:
+    """Return the number of the line and the name of the column for each value that these lines have."""
+    return {(line.line, name) for line in lines for name in LINE_COLUMNS if getattr(line, name) is not None}
+
+
+def change(
+    head: BatchLine, lines: Iterable[BatchLine], *, filled: Container[tuple[int, str]], busy_until: datetime | None
+) -> bool:
     """Write these lines, and `taken_back_at` and `taken_back_by` of `head`, if nobody has changed the batch since.
 
-    Returns whether it was so; `head` then has the new `change_id` and can be changed again.
+    Returns whether it was so; `head` then has the new `change_id` and can be changed again. It writes only the
+    `filled` columns, which have or had a value: a null over a null would be a needless tombstone.
 
     Consistency: LWT, one batch, on `change_id`. Safe to send again. Partition: (batch_id).
     """
     change_id, batch_id = uuid4(), head.batch_id
+
+    def skip_empty(line: BatchLine) -> dict[str, Any]:
+        return {name: UNSET_VALUE for name in LINE_COLUMNS if (line.line, name) not in filled}
+
     parts = [
         _CHANGE.part(head, change_id=change_id, busy_until=busy_until, if_change_id=head.change_id),
-        *(_CHANGE_LINE.part(line, batch_id=batch_id) for line in lines),
+        *(_CHANGE_LINE.part(line, batch_id=batch_id, **skip_empty(line)) for line in lines),
     ]
     if not conditional.apply(lambda: run_batch(parts), lambda: _wrote(batch_id, change_id)):
         return False

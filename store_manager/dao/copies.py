@@ -15,6 +15,7 @@ from cassandra.metadata import protect_name
 from cassandra.query import SimpleStatement
 
 from store_manager.dao.conditional import retry_until_answered
+from store_manager.dao.scans import limit_page
 from store_manager.database.statements import BatchPart, Statement, run_batch
 from store_manager.errors import DatabaseUnavailable, OutcomeUnknown
 from store_manager.models import LargeSalesSum, PromotionList, SalesSum
@@ -57,7 +58,7 @@ class TableCopier:
         self.counters = {name for name, one in self.columns.items() if isinstance(one, columns.Counter)}
         self._key = [one.db_field_name for one in declared if one.partition_key]
         self._times = {one.db_field_name: (f"written_{at}", f"ttl_{at}") for at, one in enumerate(cells)}
-        self._is_owned = is_owned
+        self._name, self._is_owned = model.__table_name__, is_owned
         self._has_capitals = not all(map(str.islower, self.columns))
         self._has_large_rows = issubclass(model, SalesSum | LargeSalesSum | PromotionList) or any(
             isinstance(one, columns.Blob) for one in cells
@@ -83,7 +84,8 @@ class TableCopier:
 
         Consistency: LOCAL_QUORUM. Idempotent. Partitions: all of the table.
         """
-        page: Rows | None = _read(self._scan, (), LARGE_ROWS_PER_PAGE if self._has_large_rows else ROWS_PER_PAGE)
+        size = LARGE_ROWS_PER_PAGE if self._has_large_rows else ROWS_PER_PAGE
+        page: Rows | None = _read(self._scan, (), limit_page(self._name, size))
         read_whole = None
         while page is not None:
             for key, rows in groupby(page.current_rows, self._key_of):

@@ -58,6 +58,9 @@ Cassandra refuses a read that meets 100,000 deletions of the last ten days.
 """
 MAX_KEYS = 50
 """How many rows one statement reads by their keys."""
+ROWS_WITH_NULLS_PER_PAGE = 100
+TABLES_WITH_NULLS = ("products", "users", "batches")
+"""Version 1.0.0 leaves up to 8 tombstones in each row of these, and Cassandra warns of 1,000 in a page."""
 
 ORDER_COLUMNS = (
     *("order_id", "line", "user_id", "status", "order_total", "created_at", "updated_at", "settled"),
@@ -147,6 +150,11 @@ class ScannedMovement(NamedTuple):
     consignment_id: UUID | None = None
 
 
+def limit_page(table: str, size: int) -> int:
+    """Return how many rows a page of a scan of this table may have: `size`, or fewer if its rows have tombstones."""
+    return min(size, ROWS_WITH_NULLS_PER_PAGE) if table in TABLES_WITH_NULLS else size
+
+
 def _read_pages(query: Query[T], size: int, **values: Any) -> Iterator[tuple[list[T], Rows]]:
     """Yield the rows of a query page by page."""
     for page in _turn_pages(partial(query.rows, fetch_size=size, **values)):
@@ -173,6 +181,7 @@ def scan_table(
     )
     # CQL text, because cqlengine can't select a token.
     walk = Statement(f"{select} {names}, token({key}) AS ring_token FROM {model.table_name()}")
+    size = limit_page(model.__table_name__, size)
     for page in _turn_pages(partial(get_session().execute, walk, (), fetch_size=size)):
         if items := [model.from_row(row) for row in page.current_rows]:
             yield ScanPage(items, items[-1].ring_token / RING_SIZE + 0.5)

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from abc import ABC, abstractmethod
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from datetime import timedelta
 from functools import partial
 from typing import TYPE_CHECKING
@@ -32,12 +32,13 @@ NAMES = ("product_id", "sku", "barcode")
 class Batch:
     """Many changes by one call; `head` has what belongs to all of its lines. A preview has no id.
 
-    `currency` is that of new products.
+    `currency` is that of new products. `filled` has the line and column of each value that its record has had.
     """
 
     head: BatchLine
     lines: list[Line]
     currency: str = ""
+    filled: set[tuple[int, str]] = field(default_factory=set)
 
     def operation_id_of(self, line: Line, step: str = "") -> UUID:
         """Return the id under which a step of a line is done once."""

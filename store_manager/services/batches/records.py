@@ -5,7 +5,7 @@ from __future__ import annotations
 import json
 from contextlib import suppress
 from dataclasses import replace
-from datetime import timedelta
+from datetime import datetime, timedelta
 from decimal import Decimal
 from typing import Any
 from uuid import uuid4
@@ -43,11 +43,12 @@ def begin(batch: Batch, lines: list[Line], *, is_new: bool) -> bool:
     with outcomes.nothing_follows():
         if not is_new:
             is_busy = head.busy_until is not None and clocks.now() < head.busy_until
-            return not is_busy and batches.change(head, _rows_of(batch, lines), busy_until=until)
+            return not is_busy and _change(batch, lines, busy_until=until)
         head.change_id, head.busy_until = uuid4(), until
         # Listed first: readers skip a batch that was never written, but a missing one could not be looked up.
         changes.add(changes.additions_of_key(head.batch_id, head.created_at, scopes_of(head.reference)))
         first, *others = _rows_of(batch, lines)
+        batch.filled.update(batches.list_filled([first, *others]))
         of_line = {name: getattr(first, name) for name in ("line", *batches.LINE_COLUMNS)}
         return batches.insert([BatchLine(**(vars(head) | of_line)), *others])
 
@@ -56,7 +57,7 @@ def finish(batch: Batch, lines: list[Line]) -> None:
     """Write the outcomes of these lines. If that fails, they are found when somebody needs them."""
     is_late = any(line.problem is not None and line.problem.code == OutcomeUnknown.code for line in lines)
     with suppress(DatabaseUnavailable, OutcomeUnknown):
-        batches.change(batch.head, _rows_of(batch, lines), busy_until=clocks.now() + LATE if is_late else None)
+        _change(batch, lines, busy_until=clocks.now() + LATE if is_late else None)
 
 
 def read(recorded: list[BatchLine], sent: Batch | None = None) -> Batch:
@@ -80,7 +81,13 @@ def read(recorded: list[BatchLine], sent: Batch | None = None) -> Batch:
         )
         is_final = row.taken_back_at or (line.problem and line.problem.code == RequestInvalid.code)
         lines.append(sent.lines[row.line] if sent and line.outcome == REFUSED and not is_final else line)
-    return Batch(recorded[0], lines, sent.currency if sent else "")
+    return Batch(recorded[0], lines, sent.currency if sent else "", filled=batches.list_filled(recorded))
+
+
+def _change(batch: Batch, lines: list[Line], *, busy_until: datetime | None) -> bool:
+    rows = _rows_of(batch, lines)
+    batch.filled.update(batches.list_filled(rows))
+    return batches.change(batch.head, rows, filled=batch.filled, busy_until=busy_until)
 
 
 def _rows_of(batch: Batch, lines: list[Line]) -> list[BatchLine]:
