@@ -90,6 +90,23 @@ def test_an_owner_sees_today_beside_last_week_and_what_to_act_on(page, site, bra
     site.delete(f"/orders/{order['order_id']}")
 
 
+def test_a_margin_of_only_some_sales_says_so_and_is_not_compared(page, site, branch, monkeypatch):
+    def sell(**values):
+        items = [{"product_id": site.product(tracked=False, **values)["product_id"], "quantity": 1}]
+        site.post("/sales", {"items": items, "location": branch, "payments": CARD})
+
+    last_week = clocks.now() - timedelta(days=7, hours=2)
+    with monkeypatch.context() as past:
+        past.setattr(clocks, "now", lambda: last_week)
+        sell(price="50.00", cost="20.00")
+    sell(price="10.00", cost="4.00")
+    sell(price="90.00")
+    page.open("/office")
+    page.click("Harbour")
+    page.see("Sales before tax $100.00 +100% vs $50.00", "Margin $6.00 Only on the $10.00 of sales that had a cost")
+    page.see_no("vs $30.00")
+
+
 def test_the_sample_products_are_not_the_owners_products(page, monkeypatch):
     own = shops.new_product(None)
     listed = [own.replace(sku=values["sku"]) for values, _ in sample_products.PRODUCTS]

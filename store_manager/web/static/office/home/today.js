@@ -63,8 +63,12 @@ function sumUp(hours) {
   const costed = Number(total(hours, (row) => row.costed_revenue));
   const orders = hours.reduce((count, row) => count + row.orders, 0);
   const margin = costed ? Number(total(hours, (row) => row.margin ?? "0")) : null;
-  return { revenue, orders, average: orders ? revenue / orders : null, margin, uncosted: revenue - costed };
+  return { revenue, orders, average: orders ? revenue / orders : null, margin, costed, uncosted: revenue - costed };
 }
+
+/** Say why today's margin is not compared. @param {ReturnType<typeof sumUp>} today */
+const explainMargin = ({ costed, uncosted }) =>
+  uncosted ? t(costed ? "partly_costed" : "uncosted", { amount: money(costed || uncosted) }) : t("uncosted_last_week");
 
 /** @param {{ now: Hour[], before: Hour[] }} [hours] */
 function mainFigures(hours) {
@@ -72,13 +76,15 @@ function mainFigures(hours) {
   /** @param {"revenue" | "orders" | "average" | "margin"} name @param {(value: number) => string} write */
   function figure(name, write) {
     const [value, former] = [now?.[name] ?? null, before?.[name] ?? null];
-    const uncosted = name === "margin" && now?.uncosted;
+    // A margin that leaves out some sales says nothing about the day as a whole.
+    const isPartial = name === "margin" && Boolean(now?.uncosted || before?.uncosted);
     return h(
       "div",
       { class: "card" },
       h("dt", null, t(name)),
       h("dd", { class: "amount" }, value === null ? "–" : write(value)),
       former !== null &&
+        !isPartial &&
         Boolean(hours?.before.length) &&
         h(
           "dd",
@@ -87,7 +93,7 @@ function mainFigures(hours) {
           " ",
           h("span", { class: "number" }, t("versus", { value: write(former) })),
         ),
-      uncosted ? h("dd", { class: "soft small" }, t("uncosted", { amount: money(uncosted) })) : null,
+      isPartial && now && h("dd", { class: "soft small" }, explainMargin(now)),
     );
   }
   return h(
