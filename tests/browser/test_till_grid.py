@@ -162,6 +162,20 @@ def test_a_manager_arranges_the_favourites_by_taps_and_keys_for_all_tills(page, 
         assert not page.find("button", "Arrange the favourites")
 
 
+def test_a_favourite_family_keeps_its_tile_while_a_variant_is_on_sale(page, site):
+    family = unique_word()
+    small, *_ = (site.product(name=family, family=family, options={"Size": size}, tracked=False) for size in "SML")
+    with configured_shop():
+        site.put("/shop/favourites", {"favourites": [small["product_id"]]})
+        site.delete(f"/products/{small['product_id']}")
+        page.sign_in("manager")
+        open_counter(page)
+        page.see("Favourites")
+        tiles_are(page, [{"name": family}])
+        page.click("Arrange the favourites")
+        page.see("1 favourite")
+
+
 def test_a_family_is_one_tile_and_its_variants_are_buttons_also_after_a_search(page, site):
     category, family = unique_word(), unique_word()
     for colour, size, price in (

@@ -123,6 +123,15 @@ SAVED_DISCOUNT = Input(
 )
 
 
+FAVOURITE_FAMILY = Representation(
+    "FavouriteFamily",
+    {
+        "product_id": IdField(description="One of the `favourites`", required=True),
+        "family": text("The family that it stands for", "T-shirt", required=True),
+    },
+)
+
+
 def _favourites_field(*, required: bool) -> restx.List:
     description = "The products that the till shows first, in this order"
     return restx.List(IdField(), description=description, required=required, max_items=MAX_FAVOURITES)
@@ -211,6 +220,11 @@ SHOP = Representation(
             limits={"enum": [regions.SETTING, regions.CHOICE, regions.DEFAULT]},
             attribute=lambda _: regions.find_timezone_source(store().settings),
             required=True,
+        ),
+        "favourite_families": list_of(
+            FAVOURITE_FAMILY,
+            "The favourites that are variants, also retired ones: the till shows the tile of their family",
+            attribute=shop.list_favourite_variants,
         ),
         "sends_mail": FlagField(
             description="Whether `SMTP_HOST` and `SMTP_FROM` are set",

@@ -28,6 +28,7 @@ if TYPE_CHECKING:
     from collections.abc import Callable, Collection, Iterable, Iterator
 
     from store_manager.models import User
+    from store_manager.models.products import Product
 
 REFRESH_S = 5.0
 
@@ -438,6 +439,12 @@ def _find_empty_amounts(shop: Shop) -> Iterator[FieldError]:
     for index, discount in enumerate(shop.saved_discounts):
         if (discount.percent is None) == (discount.amount is None) or not (discount.percent or discount.amount):
             yield FieldError(f"saved_discounts[{index}]", "must have either `percent` or `amount`, of more than 0")
+
+
+def list_favourite_variants(shop: Shop) -> list[Product]:
+    """Return the favourites that have a family, also the retired ones."""
+    found = products.find_many(shop.favourites)
+    return [found[key] for key in shop.favourites if key in found and found[key].family]
 
 
 def _find_unknown_favourites(before: Shop, after: Shop) -> Iterator[FieldError]:

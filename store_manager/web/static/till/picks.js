@@ -54,7 +54,7 @@ function onWheel({ currentTarget, deltaY }) {
 /** @param {{till: import("./till.js").Till, cart?: Cart}} props */
 export function Picks({ till, cart = till.cart }) {
   const { catalogue, hasAllProducts } = till.copy;
-  pageShelf ??= new Shelf(catalogue);
+  pageShelf ??= new Shelf(catalogue, () => till.shop.favourite_families);
   const shelf = pageShelf;
   shelf.update(hasAllProducts);
   const [chosenTab, setTab] = useState(/** @type {string | null} */ (null));
@@ -66,7 +66,7 @@ export function Picks({ till, cart = till.cart }) {
     saved.current = till.shop.favourites ?? [];
   }
   const favourites = arrangement.ids ?? saved.current;
-  const hasFavourites = arrangement.isOpen || favourites.some((id) => catalogue.get(id));
+  const hasFavourites = arrangement.isOpen || favourites.some((id) => shelf.tileOf(id).products.length > 0);
   const tabs = [...(hasFavourites ? [FAVOURITES] : []), ALL, ...shelf.hues.keys()];
   const tab = chosenTab !== null && tabs.includes(chosenTab) ? chosenTab : tabs[0];
   const tiles = useMemo(

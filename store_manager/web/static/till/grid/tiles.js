@@ -62,10 +62,16 @@ export class Shelf {
   /** The hue of each category, in the order of the tabs. @type {Map<string, number>} */
   hues = new Map();
   #catalogue;
+  #families;
 
-  /** @param {Catalogue} catalogue */
-  constructor(catalogue) {
+  /**
+   * @param {Catalogue} catalogue
+   * @param {() => {product_id: string, family: string}[] | undefined} [families] The families of the favourites.
+   *   The catalogue lacks that of a retired variant.
+   */
+  constructor(catalogue, families = () => []) {
     this.#catalogue = catalogue;
+    this.#families = families;
   }
 
   /** Follow the changes of the catalogue. @param {boolean} isComplete */
@@ -112,6 +118,7 @@ export class Shelf {
   /** Return the tile of a product, which may be that of its family. @param {string} productId @returns {Tile} */
   tileOf(productId) {
     const product = this.#catalogue.get(productId);
-    return (product && this.#tiles.get(groupKeyOf(product))) ?? { key: productId, name: "", products: [] };
+    const known = product ?? this.#families()?.find((one) => one.product_id === productId);
+    return (known && this.#tiles.get(groupKeyOf(known))) ?? { key: productId, name: "", products: [] };
   }
 }
