@@ -193,3 +193,34 @@ def test_the_till_says_what_follows_when_points_were_spent_elsewhere(page, site,
     page.click("Book the return")
     page.see("$1.50 is kept for points that the customer has already spent.", "$44.49")
     assert "went back into" not in page.text()
+
+
+def test_an_even_swap_keeps_the_saving_of_a_three_for_two(page, site, tea):
+    parts = [{"count": 3, "products": [tea["product_id"]]}]
+    site.post("/promotions", {"name": "3 for 2", "kind": "group", "parts": parts, "percent": 100, "discounted": 1})
+    sale = site.post("/sales", {"items": items(tea, 3), "apply_promotions": True, "payments": [{"method": "CARD"}]})
+    page.open(f"/counter#/orders/{sale['order_id']}")
+    page.click("Exchange")
+    page.field("Scan the new items").send_keys(f"2*{tea['barcode']}", Keys.ENTER)
+    page.fill(tea["name"], "2")
+    page.click("Keep the saving of $6.67")
+    page.see("Nothing to pay back.")
+    page.fill(tea["name"], "1")  # the saving leaves with the units that had it
+    page.see("To pay: $15.33", "Keep the saving of $3.33")
+
+    page.click("Discount")
+    page.type("10")
+    page.fill("Reason", "Late")
+    page.click("Apply")
+    page.see("Discount: Late", "To pay: $13.03")
+    page.click("Remove Discount: Late")
+
+    page.fill(tea["name"], "2")
+    page.click("Keep the saving of $6.67")
+    page.see("Discount: Saving of the returned items")
+    page.check("exchange-saving")
+    page.click("Book the exchange")
+    page.see("The exchange is booked")
+    new = orders_of(site, tea)[-1]
+    assert (new["total"], [one["method"] for one in new["entries"]]) == ("15.33", ["STORE_CREDIT"])
+    assert site.get(f"/orders/{sale['order_id']}")["paid_back"] == "15.33"

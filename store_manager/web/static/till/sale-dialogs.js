@@ -124,9 +124,8 @@ export function CustomerDialog({ till, onClose, onReserve, location = till.locat
   );
 }
 
-/** Without a line, the discount is on the whole basket. @param {Props & {line?: import("./basket/basket.js").Line}} props */
-export function DiscountDialog({ till, line, onClose }) {
-  const { cart } = till;
+/** Without a line, the discount is on the whole basket. @param {Props & {cart?: import("./basket/cart.js").Cart, line?: import("./basket/basket.js").Line}} props */
+export function DiscountDialog({ till, cart = till.cart, line, onClose }) {
   const present = cart.basket.discounts.find((one) => one.lineId === line?.id);
   const form = useForm({
     kind: present?.amount ? "amount" : "percent",

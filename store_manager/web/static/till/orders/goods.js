@@ -25,7 +25,9 @@ import { CartLines, useCart } from "../basket/cart-lines.js";
 import { Rewards } from "../basket/rewards.js";
 import { nameOf } from "../catalogue.js";
 import { Picks } from "../picks.js";
+import { DiscountDialog } from "../sale-dialogs.js";
 import { useScanField } from "../scan/scan-field.js";
+import { ExchangeDiscount, useSavingWhile } from "./exchange-discount.js";
 import { drawOutcome, moneyToGive, outcomeOf } from "./outcome.js";
 import { OrderPayment } from "./payment.js";
 import { describeRefund, refundMethodField, refundNotice, summaryOf } from "./steps.js";
@@ -125,6 +127,9 @@ export function Exchange({ till, order, onEnd }) {
   const chosen = chosenUnits(order, form.values, unitsToReturn);
   const credit = refundFor(order, chosen, places());
   const due = unitsOf(cart.total) - credit;
+  const contents = `${contentsOf(chosen)} ${contentsOfCart(cart)}`;
+  const [isDiscounting, setDiscounting] = useState(false);
+  useSavingWhile(cart, `${contentsOf(chosen)} ${nameGoods(cart)}`);
 
   /** End the step if the order is no longer the one that it shows. @param {string} sentence */
   async function endIfChanged(sentence) {
@@ -137,12 +142,13 @@ export function Exchange({ till, order, onEnd }) {
 
   /** @param {Payment[]} payments @param {Paid[]} [paid] */
   async function exchange(payments, paid = []) {
-    const { items, expected_total } = cart.request();
+    const { items, discounts, expected_total } = cart.request();
     const { restock, method } = form.values;
     const returned = chosen.map((units) => ({ ...namedLine(units), restock }));
     const body = {
       returned,
       items,
+      discounts,
       ...cart.priced.asked,
       expected_total,
       payments,
@@ -150,9 +156,12 @@ export function Exchange({ till, order, onEnd }) {
       location: till.namedLocation,
       method: (due < 0n && method) || undefined,
     };
-    const difference =
-      due > 0n ? [t("to_pay", { amount: moneyOf(due) })] : describeRefund(order, -due, method, credit + due);
-    const summary = summaryOf(order, chosen, [t("in_exchange", { items: nameGoods(cart).join(", ") }), ...difference]);
+    const difference = due > 0n ? [t("to_pay", { amount: moneyOf(due) })] : describeRefund(order, -due, method, credit + due);
+    const summary = summaryOf(order, chosen, [
+      t("in_exchange", { items: nameGoods(cart).join(", ") }),
+      ...(discounts ?? []).map(({ reason }) => `${t("discount", { reason })} ${moneyOf(-cart.priced.discounts[0])}`),
+      ...difference,
+    ]);
     if (await endIfChanged("changed_meanwhile")) {
       return;
     }
@@ -208,14 +217,8 @@ export function Exchange({ till, order, onEnd }) {
     };
     return h("div", { class: "card order-step" }, h(OrderPayment, { ...step, order }));
   }
-  const summary =
-    due > 0n
-      ? h(Notice, null, h("strong", null, t("to_pay", { amount: moneyOf(due) })))
-      : refundNotice(order, -due, form.values.method, credit + due);
-  const contents = `${contentsOf(chosen)} ${contentsOfCart(cart)}`;
-  return withTiles(
-    till,
-    cart,
+  const summary = due > 0n ? h(Notice, null, h("strong", null, t("to_pay", { amount: moneyOf(due) }))) : refundNotice(order, -due, form.values.method, credit + due);
+  return withTiles(till, cart, [
     h(
       Form,
       {
@@ -232,13 +235,15 @@ export function Exchange({ till, order, onEnd }) {
       h("h3", null, t("goes_out")),
       drawCart(till, cart, "scan_new"),
       h(Rewards, { till, cart }),
+      h(ExchangeDiscount, { till, cart, chosen, credit, onOpen: () => setDiscounting(true) }),
       figures([
         [nameTotal(cart, "new_value"), money(cart.total)],
         [t("returned_value"), moneyOf(-credit)],
       ]),
       due < 0n && refundMethodField(),
     ),
-  );
+    isDiscounting && h(DiscountDialog, { till, cart, onClose: () => setDiscounting(false) }),
+  ]);
 }
 
 /** @param {{ till: Till }} props */
