@@ -8,7 +8,7 @@ import { shop } from "../ui/session.js";
 import { signedBy, tillName } from "../ui/shop-names.js";
 import { texts } from "../ui/texts.js";
 import { taxName } from "./orders/details.js";
-import { figures, methodName } from "./orders/labels.js";
+import { figures, isRealMethod, methodName } from "./orders/labels.js";
 import { paper } from "./orders/printing.js";
 
 /** @import { Schema } from "../ui/api.js" */
@@ -110,9 +110,13 @@ export function ShiftReport({ shift }) {
         rowUnlessZero("rounding", shift.rounding),
         rowUnlessZero("discounts", shift.discounts),
       ]),
-      shift.methods.length > 0 && [
+      shift.methods.some(isRealMethod) && [
         h("h3", null, t("methods")),
-        figures(shift.methods.map((one) => [`${methodName(one.method)} (${number(one.payments)})`, money(one.total)])),
+        figures(
+          shift.methods
+            .filter(isRealMethod)
+            .map((one) => [`${methodName(one.method)} (${number(one.payments)})`, money(one.total)]),
+        ),
       ],
     ),
   ];

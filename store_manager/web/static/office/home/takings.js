@@ -1,6 +1,6 @@
 // How today's money was paid: cash, card and the other methods.
 
-import { methodName } from "../../shared/orders/labels.js";
+import { isRealMethod, methodName } from "../../shared/orders/labels.js";
 import { call } from "../../ui/api.js";
 import { money } from "../../ui/formats.js";
 import { h } from "../../ui/preact.js";
@@ -25,7 +25,7 @@ export function Takings(props) {
 
 /** @param {Schema<"MethodTakings">[]} methods */
 function show(methods) {
-  const rows = [...methods].sort((one, other) => Number(other.total) - Number(one.total));
+  const rows = methods.filter(isRealMethod).sort((one, other) => Number(other.total) - Number(one.total));
   const taken = rows.filter((row) => Number(row.total) > 0);
   const whole = Number(total(taken, (row) => row.total));
   const ring = { cx: 21, cy: 21, r: 18, pathLength: 100 };

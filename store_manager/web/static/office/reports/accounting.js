@@ -1,7 +1,7 @@
 // The reports on money: takings, taxes, the journal, and the closings of tills.
 
 import { taxName } from "../../shared/orders/details.js";
-import { methodName } from "../../shared/orders/labels.js";
+import { isRealMethod, methodName } from "../../shared/orders/labels.js";
 import { differenceMark, ShiftReport } from "../../shared/shift-report.js";
 import { call } from "../../ui/api.js";
 import { date, dateTime, money, number } from "../../ui/formats.js";
@@ -27,8 +27,9 @@ const MAX_JOURNAL_LINES = 500;
 /** @param {ReportProps} props */
 export function Takings(props) {
   const load = async () =>
-    (await call("GET", "/orders/reports/takings", { query: { day: props.days.to, location: props.days.location } }))
-      .methods;
+    (
+      await call("GET", "/orders/reports/takings", { query: { day: props.days.to, location: props.days.location } })
+    ).methods.filter(isRealMethod);
   return useReport(props, load, (rows) => [
     tiles({ taken: money(total(rows, (row) => row.total)), paid_back: money(total(rows, (row) => row.refunded)) }),
     barPlot(
