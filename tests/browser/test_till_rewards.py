@@ -188,8 +188,13 @@ def test_the_till_says_what_follows_when_points_were_spent_elsewhere(page, site,
 
     page.open(f"/counter#/orders/{earning['order_id']}")
     page.click("Return items")
+    page.fill(tea["name"], "1")  # takes back 50 points, which the customer has
+    page.see("To pay back: $11.50 (Card)")
+    assert "kept" not in page.text()
+    page.fill(tea["name"], "3")
+    page.see("To pay back: $33.49 (Card)", "$1.00 is kept for points")
     page.click("All")
-    page.see("A part may be kept, because the customer has spent points")
+    page.see("To pay back: $44.49 (Card)", "$1.50 is kept for points")
     page.click("Book the return")
     page.see("$1.50 is kept for points that the customer has already spent.", "$44.49")
     assert "went back into" not in page.text()

@@ -286,6 +286,13 @@ POINTS = Representation(
         "refunded": WholeField(description="The points in its refunds", required=True, example=0),
     },
 )
+POINTS_RULE = Representation(
+    "OrderPointsRule",
+    {
+        "points": WholeField(description="The points for each whole `per`", required=True, example=2),
+        "per": MoneyField(description="An amount of goods, without taxes", required=True, example="1.00"),
+    },
+)
 ORDER = Representation(
     "Order",
     {
@@ -299,6 +306,12 @@ ORDER = Representation(
         "entries": _list_of(ENTRY, "The payments, refunds and corrections, in order"),
         "points": restx.Nested(
             POINTS.model, attribute=loyalty.summarise, required=True, description="Its customer's loyalty points"
+        ),
+        "points_rule": restx.Nested(
+            POINTS_RULE.model,
+            attribute="terms.points_rule",
+            allow_null=True,
+            description="The rule by which it earns points; null if it earns none",
         ),
         "received_at": TimeField(
             attribute="terms.received_at", description="When an offline sale arrived, UTC", **OPTIONAL

@@ -30,7 +30,7 @@ import { useScanField } from "../scan/scan-field.js";
 import { ExchangeDiscount, useSavingWhile } from "./exchange-discount.js";
 import { drawOutcome, moneyToGive, outcomeOf } from "./outcome.js";
 import { OrderPayment } from "./payment.js";
-import { describeRefund, refundMethodField, refundNotice, summaryOf } from "./steps.js";
+import { refundMethodField, summaryOf, usePayback } from "./steps.js";
 import { chosenUnits, contentsOf, namedLine, UnitFields } from "./units.js";
 
 /** @import { Values } from "../../ui/form.js" */
@@ -127,6 +127,7 @@ export function Exchange({ till, order, onEnd }) {
   const chosen = chosenUnits(order, form.values, unitsToReturn);
   const credit = refundFor(order, chosen, places());
   const due = unitsOf(cart.total) - credit;
+  const payback = usePayback(order, { refund: -due, chosen, credit: credit + due }, form.values.method);
   const contents = `${contentsOf(chosen)} ${contentsOfCart(cart)}`;
   const [isDiscounting, setDiscounting] = useState(false);
   useSavingWhile(cart, `${contentsOf(chosen)} ${nameGoods(cart)}`);
@@ -156,7 +157,7 @@ export function Exchange({ till, order, onEnd }) {
       location: till.namedLocation,
       method: (due < 0n && method) || undefined,
     };
-    const difference = due > 0n ? [t("to_pay", { amount: moneyOf(due) })] : describeRefund(order, -due, method, credit + due);
+    const difference = due > 0n ? [t("to_pay", { amount: moneyOf(due) })] : payback.sentences;
     const summary = summaryOf(order, chosen, [
       t("in_exchange", { items: nameGoods(cart).join(", ") }),
       ...(discounts ?? []).map(({ reason }) => `${t("discount", { reason })} ${moneyOf(-cart.priced.discounts[0])}`),
@@ -217,7 +218,7 @@ export function Exchange({ till, order, onEnd }) {
     };
     return h("div", { class: "card order-step" }, h(OrderPayment, { ...step, order }));
   }
-  const summary = due > 0n ? h(Notice, null, h("strong", null, t("to_pay", { amount: moneyOf(due) }))) : refundNotice(order, -due, form.values.method, credit + due);
+  const summary = due > 0n ? h(Notice, null, h("strong", null, t("to_pay", { amount: moneyOf(due) }))) : payback.notice;
   return withTiles(till, cart, [
     h(
       Form,

@@ -29,6 +29,7 @@ import { Notice } from "../../ui/notice.js";
 import { h } from "../../ui/preact.js";
 import { may } from "../../ui/session.js";
 import { texts } from "../../ui/texts.js";
+import { keptForPoints } from "./spent-points.js";
 import { chosenUnits, contentsOf, namedLine, typedUnits, UnitFields } from "./units.js";
 
 /** @import { Order, Units } from "../../shared/orders/refunds.js" */
@@ -57,41 +58,37 @@ export const refundMethodField = () =>
   });
 
 /**
- * Say what will be paid back, by which method.
- * @param {Order} order @param {bigint} refund @param {string} method @param {bigint} [credit] As in `splitByMethod`.
+ * Say what will be paid back by which method, and what is kept for spent points: as `sentences` and as a `notice`.
+ * @param {Order} order @param {import("./spent-points.js").Payback} payback @param {string} method
  */
-export function describeRefund(order, refund, method, credit) {
-  const asPaid = splitByMethod(order, refund, places(), credit);
-  const parts = method ? redirect(asPaid, refund, method) : asPaid;
-  return refund > 0n
-    ? [...parts].map(([way, part]) => t("to_pay_back", { amount: moneyOf(part), method: methodName(way) }))
-    : [t("nothing_to_pay_back")];
-}
-
-/** Warn that the store keeps the value of points that it can't take back. @param {{ order: Order }} props */
-function SpentPoints({ order: { user_id, points } }) {
-  const earned = points.earned - points.taken_back;
+export function usePayback(order, payback, method) {
+  const { user_id, points } = order;
   const { data } = useLoad(
     async () =>
-      user_id && earned > 0 && may("get_points")
+      user_id && points.earned > 0 && may("get_points")
         ? call("GET", "/users/{user_id}/points", { path: { user_id }, quiet: true })
         : null,
-    [user_id, earned],
+    [user_id, points.earned, points.taken_back],
   );
-  return data && data.points < earned ? h("p", null, t("may_keep_for_points")) : null;
-}
-
-/** Draw `describeRefund`. @param {Order} order @param {bigint} refund @param {string} method @param {bigint} [credit] */
-export function refundNotice(order, refund, method, credit) {
-  const sentences = describeRefund(order, refund, method, credit);
-  return refund > 0n
-    ? h(
-        Notice,
-        { kind: "warn" },
-        sentences.map((text) => h("p", null, h("strong", null, text))),
-        h(SpentPoints, { order }),
-      )
-    : h(Notice, null, sentences);
+  const { refund, credit = 0n } = payback;
+  if (refund <= 0n) {
+    return { sentences: [t("nothing_to_pay_back")], notice: h(Notice, null, t("nothing_to_pay_back")) };
+  }
+  const kept = data ? keptForPoints(order, payback, BigInt(data.points - data.missing), places()) : 0n;
+  // The store refunds points first, then keeps its part of the newest payments.
+  const inPoints = splitByMethod(order, refund, places(), credit).get("STORE_POINTS") ?? 0n;
+  const inMoney = splitByMethod(order, refund - inPoints - (kept ?? 0n), places(), credit + inPoints + (kept ?? 0n));
+  const asPaid = new Map(inPoints ? [["STORE_POINTS", inPoints], ...inMoney] : inMoney);
+  const parts = method ? redirect(asPaid, refund - (kept ?? 0n), method) : asPaid;
+  const paid = [...parts].map(([way, part]) => t("to_pay_back", { amount: moneyOf(part), method: methodName(way) }));
+  const notes = kept === 0n ? [] : [kept ? t("kept_for_points", { amount: moneyOf(kept) }) : t("may_keep_for_points")];
+  const notice = h(
+    Notice,
+    { kind: "warn" },
+    paid.map((text) => h("p", null, h("strong", null, text))),
+    notes.map((text) => h("p", null, text)),
+  );
+  return { sentences: [...paid, ...notes], notice };
 }
 
 /** Return what a manager approves of a step. @param {Order} order @param {Units[]} chosen @param {string[]} sentences */
@@ -129,7 +126,7 @@ export function HandOver({ order, finish, onCancel }) {
 export function Return({ order, till, location, finish, onCancel }) {
   const form = useForm({ restock: true, method: "" });
   const chosen = chosenUnits(order, form.values, unitsToReturn);
-  const refund = refundFor(order, chosen, places());
+  const payback = usePayback(order, { refund: refundFor(order, chosen, places()), chosen }, form.values.method);
   /** @param {Values} values */
   function onSubmit({ restock, method, note, ...values }) {
     const items = chosenUnits(order, values, unitsToReturn).map((units) => ({ ...namedLine(units), restock }));
@@ -137,7 +134,7 @@ export function Return({ order, till, location, finish, onCancel }) {
       throw new Mistake(t("no_units"));
     }
     const body = { items, note, till, location, method: method ?? undefined };
-    const summary = summaryOf(order, chosen, describeRefund(order, refund, method));
+    const summary = summaryOf(order, chosen, payback.sentences);
     return finish(callOnce("POST", "/orders/{order_id}/returns", { ...targetOf(order), body, summary }), t("returned"));
   }
   return h(
@@ -148,7 +145,7 @@ export function Return({ order, till, location, finish, onCancel }) {
       onSubmit,
       onCancel,
       contents: contentsOf(chosen),
-      summary: refundNotice(order, refund, form.values.method),
+      summary: payback.notice,
     },
     h(UnitFields, { order, form, available: unitsToReturn }),
     h(Field, { name: "restock", label: t("restock"), kind: "checkbox" }),
@@ -163,17 +160,17 @@ export function Refund({ order, till, location, finish, onCancel }) {
   const most = refundable(order, places());
   const typed = parseMoney(form.values.refund ?? "");
   const refund = typed ? unitsOf(typed) : 0n;
+  const payback = usePayback(order, { refund: refund <= most ? refund : 0n }, form.values.method);
   /** @param {Values} values */
   function onSubmit({ refund, method, note }) {
     const body = { refund, note, till, location, method: method ?? undefined };
-    const summary = summaryOf(order, [], describeRefund(order, unitsOf(refund), method));
+    const summary = summaryOf(order, [], payback.sentences);
     return finish(callOnce("POST", "/orders/{order_id}/returns", { ...targetOf(order), body, summary }), t("refunded"));
   }
-  const notice = refundNotice(order, refund <= most ? refund : 0n, form.values.method);
   const limits = { min: decimalOf(1n), max: decimalOf(most), hint: t("at_most", { amount: moneyOf(most) }) };
   return h(
     Form,
-    { form, submit: t("refund_now"), onSubmit, onCancel, keypad: "decimal", summary: notice },
+    { form, submit: t("refund_now"), onSubmit, onCancel, keypad: "decimal", summary: payback.notice },
     h(Field, { name: "refund", label: t("amount"), kind: "money", required: true, ...limits }),
     refundMethodField(),
     h(Field, { name: "note", label: t("reason"), maxLength: 500 }),
@@ -189,13 +186,14 @@ export function Cancellation({ order, till, finish, onCancel }) {
   );
   const isWhole = isAll && order.lines.every((line) => !line.handed_over);
   const refund = isWhole ? unitsOf(order.paid) - unitsOf(order.paid_back) : refundFor(order, chosen, places());
+  const payback = usePayback(order, { refund, chosen }, form.values.method);
   /** @param {Values} values */
   function onSubmit({ method }) {
     if (chosen.length === 0) {
       throw new Mistake(t("no_units"));
     }
     const body = { items: isAll ? undefined : chosen.map(namedLine), till, method: method || undefined };
-    const summary = summaryOf(order, chosen, describeRefund(order, refund, method));
+    const summary = summaryOf(order, chosen, payback.sentences);
     const request = callOnce("POST", "/orders/{order_id}/cancellations", { ...targetOf(order), body, summary });
     return finish(request, t(isWhole ? "cancelled" : "cancelled_partly"));
   }
@@ -207,7 +205,7 @@ export function Cancellation({ order, till, finish, onCancel }) {
       submit: t(isWhole ? "cancel_now" : "cancel_units"),
       onSubmit,
       contents: contentsOf(chosen),
-      summary: refundNotice(order, refund, form.values.method),
+      summary: payback.notice,
     },
     h("p", { tabIndex: -1, autofocus: true, class: "lead irreversible" }, t("cancel_warning")),
     order.status === "PAID" && h(UnitFields, { order, form, available: unitsToHandOver }),
