@@ -69,7 +69,10 @@ export function People() {
   const add = () => show(h(PersonDialog, { isFirst: !hasOwner, onClose }));
   return h(
     Section,
-    { title: t("people"), buttons: h("button", { type: "button", onClick: add }, t("add_person")) },
+    {
+      title: t("people"),
+      buttons: h("button", { type: "button", disabled: !staff.data, onClick: add }, t("add_person")),
+    },
     me?.role === "owner" && !me.has_recovery_code && h(Notice, { kind: "warn" }, t("no_code")),
     hasOwner === false && h(Notice, { kind: "warn" }, t("no_owner")),
     loaded(staff, (members) => members.length > 0 && entryList(members.map(entry))),
