@@ -4,15 +4,15 @@ import pytest
 
 from tests.browser.test_till import (  # noqa: F401
     test_200_scans_without_a_pause_all_arrive_on_a_slow_line,
+    test_a_clerk_scans_and_takes_a_card_without_a_mouse,
+    test_a_gift_card_is_sold_and_spent_and_store_credit_pays_the_rest,
+    test_a_parked_sale_survives_a_reload_and_emptying_asks_first,
     test_a_part_that_a_card_has_paid_survives_a_reload,
     test_a_price_that_changes_while_the_customer_pays_is_not_booked_unseen,
-    test_errand_18_discounts_are_booked_as_the_basket_shows_them,
-    test_errand_26_a_clerk_scans_and_takes_a_card_without_a_mouse,
-    test_errand_27_cash_is_rounded_and_the_change_is_shown,
-    test_errand_33_goods_are_sold_by_weight_and_by_scale_label,
-    test_errand_34_a_service_and_a_variant_are_sold_from_tiles,
-    test_errand_36_a_parked_sale_survives_a_reload_and_emptying_asks_first,
-    test_errand_41_a_gift_card_is_sold_and_spent_and_store_credit_pays_the_rest,
+    test_a_service_and_a_variant_are_sold_from_tiles,
+    test_cash_is_rounded_and_the_change_is_shown,
+    test_discounts_are_booked_as_the_basket_shows_them,
+    test_goods_are_sold_by_weight_and_by_scale_label,
 )
 from tests.browser.test_till_grid import (  # noqa: F401
     aisle,
@@ -34,7 +34,8 @@ from tests.support.firefox import visiting
 
 
 @pytest.fixture
-def page(site):
+def page(site, monkeypatch):
+    monkeypatch.setattr(site.line, "saves_downloads", False)  # with the real service worker
     with visiting(site) as visitor:
         yield visitor
         site.line.mend()

@@ -5,6 +5,7 @@ from contextlib import contextmanager
 
 import pytest
 from selenium import webdriver
+from selenium.webdriver import Keys
 
 from tests.support.programs import find_program
 from tests.support.visitors import Visitor
@@ -27,6 +28,18 @@ class FirefoxVisitor(Visitor):
         with self.driver.context(self.driver.CONTEXT_CHROME):
             script = "Services.prefs.setIntPref('layout.css.prefers-color-scheme.content-override', arguments[0])"
             self.driver.execute_script(script, 0 if dark else 1)
+
+    def _replace_text(self, field, keys):
+        field.send_keys(Keys.CONTROL, "a")  # Firefox's driver does not release Control at Keys.NULL
+        field.send_keys(keys)
+
+    def type(self, *keys):
+        super().type(*(one.replace("*", Keys.MULTIPLY) for one in keys))  # its driver would send an 8 without Shift
+
+    def leave(self):
+        self.driver.execute_script("sessionStorage.clear(); localStorage.clear()")
+        self.driver.delete_all_cookies()
+        self.driver.get("about:blank")
 
     def sign_in(self, role, name="Marie"):
         self.driver.get(f"{self.site.address}/livez")

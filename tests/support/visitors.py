@@ -122,8 +122,11 @@ class Visitor:
         elif kind == "file":
             field.send_keys(str(text))
         else:
-            field.send_keys(Keys.CONTROL, "a", Keys.NULL, text or Keys.DELETE)
+            self._replace_text(field, text or Keys.DELETE)
         return True
+
+    def _replace_text(self, field, keys):
+        field.send_keys(Keys.CONTROL, "a", Keys.NULL, keys)
 
     def type(self, *keys):
         """Press keys wherever the focus is, as a scanner does."""
