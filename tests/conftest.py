@@ -18,6 +18,7 @@ import pytest
 import structlog
 from xdist.scheduler import LoadScopeScheduling
 
+from store_manager.dao import listings
 from store_manager.services.shop import currencies
 from tests.support import containers, java_options
 from tests.support.folders import SHARE_NODES
@@ -101,6 +102,12 @@ def _no_line_for_each_statement() -> None:
         processors=[*structlog.get_config()["processors"][:-1], plain],
         wrapper_class=structlog.make_filtering_bound_logger(logging.INFO),
     )
+
+
+@pytest.fixture(scope="session", autouse=True)
+def _no_merge_by_chance() -> None:
+    """One random id in some hundreds also merges its listing, whose statements would upset the tests that count."""
+    listings.MERGE_EVERY = 2**128
 
 
 @pytest.fixture(autouse=True)

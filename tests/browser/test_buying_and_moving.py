@@ -36,7 +36,7 @@ def dispatched(site, path, **body):
 
 
 @pytest.mark.usefixtures("chain")
-def test_errand_15_goods_move_to_another_shop_once_although_responses_are_lost(page, site):
+def test_goods_move_to_another_shop_once_although_responses_are_lost(page, site):
     tea, cheese = site.product(cost="2.00"), site.product(quantity=3000, unit="g", cost="20.00")
     page.open("/office#/transfers")
     page.click("New transfer")
@@ -79,7 +79,7 @@ def test_errand_15_goods_move_to_another_shop_once_although_responses_are_lost(p
 
 
 @pytest.mark.usefixtures("chain")
-def test_errand_51_a_transfer_arrives_in_parts_and_the_rest_comes_back_or_is_lost(page, site):
+def test_a_transfer_arrives_in_parts_and_the_rest_comes_back_or_is_lost(page, site):
     tea = site.product(cost="2.00")
     key = dispatched(site, "/transfers", to="north", items=[item(tea, 10)], **{"from": "main"})
     page.open(f"/office#/transfers/{key}/receive", language="fr", width=390)
@@ -104,7 +104,7 @@ def test_errand_51_a_transfer_arrives_in_parts_and_the_rest_comes_back_or_is_los
     assert [held(site, tea), held(site, tea, "north")] == [(1, "2.00"), (7, "14.00")]
 
 
-def test_errand_44_a_single_shop_orders_packs_from_a_new_supplier_and_prints_the_order(page, site):
+def test_a_single_shop_orders_packs_from_a_new_supplier_and_prints_the_order(page, site):
     name = f"Thés {unique_word()}"
     tea = site.product(supplier=name.upper(), pack_size=12, purchase_cost="2.035", supplier_sku="T-1")
     mug = site.product()
@@ -146,7 +146,7 @@ def test_errand_44_a_single_shop_orders_packs_from_a_new_supplier_and_prints_the
     page.see("Phone 555-0199 Days to deliver 3", "Ordered")
 
 
-def test_errand_52_a_clerk_scans_a_part_of_an_order_on_a_phone_and_sees_no_cost(page, site):
+def test_a_clerk_scans_a_part_of_an_order_on_a_phone_and_sees_no_cost(page, site):
     tea, other = site.product(quantity=None), site.product(quantity=None)
     supplier = site.post("/suppliers", {"name": unique_word()})
     order = {"supplier_id": supplier["supplier_id"], "items": [item(tea, 6, unit_cost="7.77")]}
@@ -181,7 +181,7 @@ def test_errand_52_a_clerk_scans_a_part_of_an_order_on_a_phone_and_sees_no_cost(
     assert held(site, tea) == (2, "15.54")
 
 
-def test_errand_53_more_than_was_ordered_arrives_with_freight_and_some_goes_back(page, site):
+def test_more_than_was_ordered_arrives_with_freight_and_some_goes_back(page, site):
     tea, mug = site.product(quantity=None), site.product(quantity=None)
     supplier_id = site.post("/suppliers", {"name": unique_word()})["supplier_id"]
     items = [item(tea, 4, unit_cost="2"), item(mug, 1, unit_cost="5")]
@@ -214,7 +214,7 @@ def test_errand_53_more_than_was_ordered_arrives_with_freight_and_some_goes_back
 
 
 @pytest.mark.usefixtures("chain")
-def test_errand_54_a_products_levels_lead_to_a_suggestion_and_in_one_step_to_a_draft(page, site):
+def test_a_products_levels_lead_to_a_suggestion_and_in_one_step_to_a_draft(page, site):
     name = unique_word()
     tea = site.product(supplier=name)
     url = f"/products/{tea['product_id']}"

@@ -11,7 +11,7 @@ from tests.support.order_pages import items_of, save_file
 from tests.support.sites import unique_word
 
 
-def test_errand_06_a_catalogue_comes_in_once_with_its_stock_and_is_undone(page, site, tmp_path):
+def test_a_catalogue_comes_in_once_with_its_stock_and_is_undone(page, site, tmp_path):
     known, same, new, file = site.product(name="Cup"), site.product(), unique_word(), tmp_path / f"{unique_word()}.csv"
     rows = [f"{known['sku']};<b>Mug</b>;4,35", f"{same['sku']};{same['name']};4,35", f"{new};Lampe;1 234,50 $;7"]
     file.write_text("\n".join(["Réf;Nom;Prix;Stock;Couleur", *rows, f"{unique_word()};Tasse;5 €"]), "cp1252")

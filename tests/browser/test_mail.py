@@ -20,7 +20,7 @@ def restored():
 
 
 @pytest.mark.usefixtures("restored")
-def test_errand_39_the_receipt_of_an_offline_sale_is_mailed_and_a_failure_is_shown(page, site):
+def test_the_receipt_of_an_offline_sale_is_mailed_and_a_failure_is_shown(page, site):
     tea, word = site.product(price="10.00"), unique_word()
     to = site.post("/users", {"name": f"Zoé {word}", "email": f"{word}@example.ca"})["email"]
     with configured_shop(), mail_server() as inbox, with_settings(site.app, **inbox.settings) as settings:

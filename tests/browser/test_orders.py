@@ -12,7 +12,7 @@ def open_order(page, order, **options):
     page.see(order["number"])
 
 
-def test_errand_03_a_paid_order_waits_and_is_handed_over_in_two_parts(page, site, seller):
+def test_a_paid_order_waits_and_is_handed_over_in_two_parts(page, site, seller):
     tea = site.product()
     order = seller.place(tea, 3, {"method": "CARD"})
     page.open("/counter#/orders", width=390)
@@ -35,7 +35,7 @@ def test_errand_03_a_paid_order_waits_and_is_handed_over_in_two_parts(page, site
     assert (seller.read(order)["status"], seller.on_hand(tea)) == ("FULFILLED", 7)
 
 
-def test_errand_11_an_order_is_found_by_its_buyer_and_by_its_number(page, site, seller):
+def test_an_order_is_found_by_its_buyer_and_by_its_number(page, site, seller):
     name = f"Zoé {unique_word()}"
     order = seller.place(site.product(), user_id=site.post("/users", {"name": name})["user_id"])
     page.open("/counter#/orders", language="fr", dark=True)
@@ -106,7 +106,7 @@ def test_the_second_tap_on_cancel_does_not_confirm_it(page, site, seller):
     page.see("Everything is handed over.")
 
 
-def test_errand_09_a_scanned_receipt_takes_one_product_back_once(page, site, seller):
+def test_a_scanned_receipt_takes_one_product_back_once(page, site, seller):
     tea = site.product(price="3.33")
     order = seller.sell(tea, 3, "CARD", discounts=[{"percent": 10, "reason": "Regular"}])
     page.open("/counter")
@@ -126,7 +126,7 @@ def test_errand_09_a_scanned_receipt_takes_one_product_back_once(page, site, sel
     assert (seller.read(order)["paid_back"], seller.on_hand(tea)) == ("3.45", 8)
 
 
-def test_errand_37_an_exchange_costs_or_refunds_only_the_difference(page, site, seller):
+def test_an_exchange_costs_or_refunds_only_the_difference(page, site, seller):
     small, large, cheap = (site.product(price=price) for price in ("10.00", "20.00", "4.00"))
     order = seller.sell(small, 2)
     open_order(page, order)
@@ -157,7 +157,7 @@ def test_errand_37_an_exchange_costs_or_refunds_only_the_difference(page, site, 
     }
 
 
-def test_errand_38_a_product_finds_its_order_or_comes_back_without_one(page, site, seller):
+def test_a_product_finds_its_order_or_comes_back_without_one(page, site, seller):
     sold, other = site.product(), site.product(price="10.00")
     order = seller.sell(sold)
     seller.sell(other)
@@ -207,7 +207,7 @@ def test_a_return_like_one_that_was_left_without_a_response_is_booked_after_a_qu
     assert seller.on_hand(tea) == 12
 
 
-def test_errand_24_cash_that_was_pressed_for_card_is_corrected(page, site, seller):
+def test_cash_that_was_pressed_for_card_is_corrected(page, site, seller):
     order = seller.sell(site.product(price="10.00"))
     open_order(page, order)
     page.click("Correct the payment method")
@@ -276,7 +276,7 @@ return broken;
 """
 
 
-def test_errand_39_a_receipt_is_printed_again_whole_on_narrow_paper(page, site, seller):
+def test_a_receipt_is_printed_again_whole_on_narrow_paper(page, site, seller):
     order = seller.sell(site.product(name="Baguette anticonstitutionnelle", price="12490.00"), 2, "CARD")
     open_order(page, order)
     page.fill("Paper of this device", "Roll, 58 mm")
@@ -293,7 +293,7 @@ def test_errand_39_a_receipt_is_printed_again_whole_on_narrow_paper(page, site, 
     assert barcode <= paper <= 48 / 25.4 * 96 + 1
 
 
-def test_errand_42_a_float_and_cash_in_and_out_are_recorded(page, seller):
+def test_a_float_and_cash_in_and_out_are_recorded(page, seller):
     page.open("/counter#/shift", width=390)
     page.see("The drawer is empty.")
     page.check("shift-new")
@@ -311,7 +311,7 @@ def test_errand_42_a_float_and_cash_in_and_out_are_recorded(page, seller):
     assert seller.shift()["expected"] == "85.50"
 
 
-def test_errand_21_a_clerk_counts_and_closes_the_till_and_a_sale_meanwhile_is_noticed(page, site, seller):
+def test_a_clerk_counts_and_closes_the_till_and_a_sale_meanwhile_is_noticed(page, site, seller):
     tea = site.product(price="10.00")
     seller.sell(tea)
     page.sign_in("clerk")

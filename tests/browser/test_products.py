@@ -13,7 +13,7 @@ def url_of(product):
     return f"/products/{product['product_id']}"
 
 
-def test_errand_28_an_owner_creates_a_product_and_then_a_copy_of_it(page, site):
+def test_an_owner_creates_a_product_and_then_a_copy_of_it(page, site):
     word, barcode, taken = unique_word(), unique_barcode(), site.product(quantity=None)
     page.open("/office#/products")
     page.click("New product")
@@ -45,7 +45,7 @@ def test_errand_28_an_owner_creates_a_product_and_then_a_copy_of_it(page, site):
     assert [copy[name] for name in ("price", "cost", "barcode")] == ["12.50", "4.00", None]
 
 
-def test_errand_29_a_price_changes_without_undoing_what_a_colleague_changed(page, site):
+def test_a_price_changes_without_undoing_what_a_colleague_changed(page, site):
     product = site.product(quantity=None)
     page.open(f"/office#{url_of(product)}")
     page.fill("Price", "5")
@@ -88,7 +88,7 @@ def test_goods_by_weight_get_a_promotion_in_french_on_a_phone(page, site):
     assert saved["sale_until"] == "2099-01-31T18:00:00.000Z"
 
 
-def test_errand_14_a_product_gets_a_photo_and_then_another(page, site, tmp_path):
+def test_a_product_gets_a_photo_and_then_another(page, site, tmp_path):
     product = site.product(quantity=None)
     (tmp_path / "text.png").write_text("no picture")
     for width in (300, 200):
@@ -104,7 +104,7 @@ def test_errand_14_a_product_gets_a_photo_and_then_another(page, site, tmp_path)
     page.check("product")
 
 
-def test_errand_30_a_product_is_retired_after_a_question_and_can_be_restored(page, site):
+def test_a_product_is_retired_after_a_question_and_can_be_restored(page, site):
     product = site.product(quantity=3)
     page.open(f"/office#{url_of(product)}")
     page.see("3 available")
@@ -117,7 +117,7 @@ def test_errand_30_a_product_is_retired_after_a_question_and_can_be_restored(pag
     page.see(product["name"], "3 available")
 
 
-def test_errand_31_a_clerk_browses_a_category_and_can_change_nothing(page, site):
+def test_a_clerk_browses_a_category_and_can_change_nothing(page, site):
     category = unique_word()
     lamp = site.product(quantity=None, category=category, sale_price="3.00", cost="1.00")
     site.product(quantity=None)
@@ -135,7 +135,7 @@ def test_errand_31_a_clerk_browses_a_category_and_can_change_nothing(page, site)
     assert not page.find("button", "Retire")
 
 
-def test_errand_07_a_category_gets_20_percent_off_with_a_preview_and_a_way_back(page, site):
+def test_a_category_gets_20_percent_off_with_a_preview_and_a_way_back(page, site):
     category = unique_word()
     products = [site.product(quantity=None, category=category, price=price) for price in ("10.00", "4.35")]
 
@@ -165,7 +165,7 @@ def test_errand_07_a_category_gets_20_percent_off_with_a_preview_and_a_way_back(
     assert prices() == ["7.00", "4.35"]
 
 
-def test_errand_43_labels_are_printed_with_their_barcodes_on_as_many_pages_as_they_need(page, site):
+def test_labels_are_printed_with_their_barcodes_on_as_many_pages_as_they_need(page, site):
     with_barcode, without = site.product(quantity=None), site.product(quantity=None, barcode=None)
     page.open(f"/office#/labels/{with_barcode['product_id']}", dark=True)
     page.fill("Scan a barcode", without["sku"] + Keys.ENTER)

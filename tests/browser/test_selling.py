@@ -16,7 +16,7 @@ def noon(site, days_ago):
     return (now - timedelta(days=days_ago)).replace(hour=12)
 
 
-def test_errand_40_a_customer_needs_only_a_name_and_can_be_exempt_and_erased(page, site, seller):
+def test_a_customer_needs_only_a_name_and_can_be_exempt_and_erased(page, site, seller):
     word = unique_word()
     page.open("/office#/customers", width=390)
     page.click("Add a customer")
@@ -43,7 +43,7 @@ def test_errand_40_a_customer_needs_only_a_name_and_can_be_exempt_and_erased(pag
     assert site.get(f"/users?search={word}")["users"] == []
 
 
-def test_errand_12_a_customer_is_found_with_orders_and_store_credit(page, site, seller):
+def test_a_customer_is_found_with_orders_and_store_credit(page, site, seller):
     word, tea = unique_word(), site.product(price="10.00")
     user = site.post("/users", {"name": f"Émile {word}"})
     order = seller.sell(tea, 2, user_id=user["user_id"])
@@ -66,7 +66,7 @@ def test_errand_12_a_customer_is_found_with_orders_and_store_credit(page, site, 
     page.check("sale")
 
 
-def test_errand_02_yesterdays_orders_are_listed(page, site, seller):
+def test_yesterdays_orders_are_listed(page, site, seller):
     tea = site.product()
     before, yesterday = (seller.sell(tea, sold_at=noon(site, days).isoformat()) for days in (2, 1))
     today = seller.sell(tea)
@@ -113,7 +113,7 @@ def test_a_gift_card_shows_its_balance_and_is_paid_out_of_the_drawer(page, site,
     assert seller.shift()["expected"] == "20.50"
 
 
-def test_errand_22_a_months_sales_are_saved_whole(page, site, monkeypatch, tmp_path):
+def test_a_months_sales_are_saved_whole(page, site, monkeypatch, tmp_path):
     word = unique_word()
     times = [
         "2018-02-28T12:00:00Z",
@@ -145,16 +145,17 @@ def test_a_period_of_orders_is_refused_if_it_is_empty_or_said_twice(site):
         assert site.app.test_client().get(f"/orders?{query}").json["errors"][0]["param"] == param
 
 
-def test_errand_45_the_stock_value_names_what_has_no_cost(page, site):
+def test_the_stock_value_names_what_has_no_cost(page, site):
     category = unique_word()
     site.product(quantity=10, price="5.00", cost="2.00", category=category)
     site.product(quantity=1, price="7.00", category=category)
     page.open("/office#/reports/stock-value")
-    assert page.row(category) == f"{category} 2 $20.00 $57.00"
+    row = page.row(category).replace(" $0.00", "")  # another test may have left goods in transit, which adds a column
+    assert row == f"{category} 2 $20.00 $57.00"
     page.see("no cost. The value at cost leaves")
 
 
-def test_errand_46_the_margin_is_shown_by_product_and_category(page, site, seller):
+def test_the_margin_is_shown_by_product_and_category(page, site, seller):
     category = unique_word()
     tea = site.product(price="5000.00", cost="2000.00", category=category)
     seller.sell(tea, 2)
@@ -165,7 +166,7 @@ def test_errand_46_the_margin_is_shown_by_product_and_category(page, site, selle
     page.check("report-margins")
 
 
-def test_errand_47_the_best_sellers_are_plotted_and_saved(page, site, seller, tmp_path):
+def test_the_best_sellers_are_plotted_and_saved(page, site, seller, tmp_path):
     tea = site.product(quantity=90_000, price="1.00")
     seller.sell(tea, 90_000)
     page.open("/office#/reports/best-sellers", width=390, dark=True)

@@ -42,7 +42,7 @@ def sign_in_at(page, site, role, location):
     page.driver.execute_cdp_cmd("Network.setCookie", cookie)
 
 
-def test_errand_15_an_owner_opens_a_second_shop_and_stocks_it(page, site):
+def test_an_owner_opens_a_second_shop_and_stocks_it(page, site):
     with configured_shop(name="Centre", language="en"):
         tea = site.product(price="10.00")
         page.open("/office")
@@ -121,7 +121,7 @@ def test_a_till_follows_its_location_also_without_the_server(page, site):
     assert on_hand(site, tea) == [5, 7, 0]
 
 
-def test_errand_55_a_clerk_reserves_at_another_shop_where_a_colleague_finds_it(page, site, tills):
+def test_a_clerk_reserves_at_another_shop_where_a_colleague_finds_it(page, site, tills):
     tea = stocked(site, 0, 2)
     sign_in_at(page, site, "clerk", "main")
     open_counter(page)
@@ -151,7 +151,7 @@ def test_errand_55_a_clerk_reserves_at_another_shop_where_a_colleague_finds_it(p
     page.wait(lambda: on_hand(site, tea) == [0, 1, 0], "the hand-over")
 
 
-def test_errand_56_a_shop_takes_back_what_another_one_sold(page, site, tills):
+def test_a_shop_takes_back_what_another_one_sold(page, site, tills):
     tea = stocked(site, 5, 0)
     order = site.post("/sales", {"items": items(tea, 2), "payments": [{"method": "CARD"}], "till": tills["main"]})
     sign_in_at(page, site, "manager", "north")
@@ -165,7 +165,7 @@ def test_errand_56_a_shop_takes_back_what_another_one_sold(page, site, tills):
     assert on_hand(site, tea) == [3, 1, 0]
 
 
-def test_errand_57_an_owner_compares_the_shops_and_looks_at_one(page, site, tills, tmp_path):
+def test_an_owner_compares_the_shops_and_looks_at_one(page, site, tills, tmp_path):
     tea = stocked(site, 5, 900)
     sales = {
         location: site.post("/sales", {"items": items(tea, units), "payments": [{"method": "CARD"}], "till": till})
@@ -191,7 +191,7 @@ def test_errand_57_an_owner_compares_the_shops_and_looks_at_one(page, site, till
     page.check("sales-in-chain")
 
 
-def test_errand_58_a_cost_is_booked_and_the_stock_is_valued_at_a_past_day(page, site):
+def test_a_cost_is_booked_and_the_stock_is_valued_at_a_past_day(page, site):
     tea = site.product(quantity=None)
     site.post(f"/stocks/{tea['product_id']}/adjustments", {"delta": 3, "reason": "RECEIVED", "unit_cost": "1000"})
     page.open(f"/office#/stock/{tea['product_id']}")

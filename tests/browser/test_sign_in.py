@@ -64,7 +64,7 @@ def finish_call(page):
 
 
 @pytest.mark.usefixtures("reopened")
-def test_errand_23_the_first_owner_restricts_a_colleague_without_a_terminal(page, site):
+def test_the_first_owner_restricts_a_colleague_without_a_terminal(page, site):
     page.open("/office#/staff")
     page.see("Nobody has to sign in yet")
     page.check("staff-open")
@@ -95,7 +95,7 @@ def test_errand_23_the_first_owner_restricts_a_colleague_without_a_terminal(page
     assert not re.search("Shop settings|Who did what|Staff and devices", page.text())
 
 
-def test_errand_48_clerks_sign_in_unaided_and_switch_by_keyboard(page, team):
+def test_clerks_sign_in_unaided_and_switch_by_keyboard(page, team):
     team.add("Ada")
     team.add("Bob")
     page.open(f"/sign-in#device={team.enrolment_code('Front till')}", width=390, dark=True)
@@ -242,7 +242,7 @@ def test_a_link_signs_a_guest_in_and_leads_on(page, team):
     page.see("it is not enrolled")
 
 
-def test_errand_25_an_owner_sees_who_did_what_and_who_approved_it(page, team):
+def test_an_owner_sees_who_did_what_and_who_approved_it(page, team):
     clerk, sku = unique_word(), unique_word().upper()
     product_id = team.product(sku=sku)
     team.add("Bob")

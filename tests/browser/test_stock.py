@@ -10,7 +10,7 @@ def scan(page, *codes):
     page.field("Scan a barcode").send_keys("".join(code + Keys.ENTER for code in codes))
 
 
-def test_errand_01_what_is_low_is_listed_with_the_most_urgent_first(page, site):
+def test_what_is_low_is_listed_with_the_most_urgent_first(page, site):
     half, tenth = site.product(quantity=2, low_stock_at=4), site.product(quantity=5, low_stock_at=50)
     sold_out, enough = site.product(quantity=0), site.product(quantity=4, low_stock_at=4)
     site.product(quantity=None)
@@ -26,7 +26,7 @@ def test_errand_01_what_is_low_is_listed_with_the_most_urgent_first(page, site):
     assert f"{text.count('Sold out') + text.count(' Low ')} products are running low" in text
 
 
-def test_errand_04_a_clerk_books_a_delivery_once_although_the_response_is_lost(page, site):
+def test_a_clerk_books_a_delivery_once_although_the_response_is_lost(page, site):
     tea, new, cheese = site.product(), site.product(quantity=None), site.product(quantity=500, unit="g")
     unknown = unique_barcode()
     page.sign_in("clerk")
@@ -48,7 +48,7 @@ def test_errand_04_a_clerk_books_a_delivery_once_although_the_response_is_lost(p
     assert [on_hand(site, product) for product in (tea, new, cheese)] == [13, 1, 1750]
 
 
-def test_errand_05_a_product_is_recounted_by_keyboard_and_a_scanned_code_is_no_quantity(page, site):
+def test_a_product_is_recounted_by_keyboard_and_a_scanned_code_is_no_quantity(page, site):
     product = site.product()
     page.open("/office#/stock/all")
     scan(page, product["barcode"])
@@ -64,7 +64,7 @@ def test_errand_05_a_product_is_recounted_by_keyboard_and_a_scanned_code_is_no_q
     assert on_hand(site, product) == 8
 
 
-def test_errand_16_a_damaged_unit_is_written_off_but_not_more_than_there_is(page, site):
+def test_a_damaged_unit_is_written_off_but_not_more_than_there_is(page, site):
     product = site.product(quantity=3)
     page.open(f"/office#/stock/{product['product_id']}", dark=True)
     page.click("Write off")
@@ -80,7 +80,7 @@ def test_errand_16_a_damaged_unit_is_written_off_but_not_more_than_there_is(page
     assert on_hand(site, product) == 2
 
 
-def test_errand_49_a_stocktake_keeps_what_is_sold_between_counting_and_booking(page, site):
+def test_a_stocktake_keeps_what_is_sold_between_counting_and_booking(page, site):
     product = site.product(quantity=62)
     page.open("/office#/stocktake")
     scan(page, product["name"])

@@ -24,7 +24,7 @@ from tests.support.tills import configured_shop
 SOLD = "Paid and handed over"
 
 
-def test_errand_26_a_clerk_scans_and_takes_a_card_without_a_mouse(page, site):
+def test_a_clerk_scans_and_takes_a_card_without_a_mouse(page, site):
     tea = site.product(name=f"Tea <b>{unique_word()}</b>")
     page.sign_in("clerk")
     open_counter(page)
@@ -43,7 +43,7 @@ def test_errand_26_a_clerk_scans_and_takes_a_card_without_a_mouse(page, site):
     page.see(order["number"], "Print the receipt")
 
 
-def test_errand_20_the_receipt_of_a_sale_without_a_name_is_printed(page, site):
+def test_the_receipt_of_a_sale_without_a_name_is_printed(page, site):
     tea = site.product()
     open_counter(page)
     scan(page, tea["barcode"])
@@ -54,7 +54,7 @@ def test_errand_20_the_receipt_of_a_sale_without_a_name_is_printed(page, site):
     assert booked(site, tea)["number"] in receipt
 
 
-def test_errand_13_a_product_is_found_by_barcode_also_with_tab_and_a_french_layout(page, site):
+def test_a_product_is_found_by_barcode_also_with_tab_and_a_french_layout(page, site):
     tea = site.product()
     open_counter(page)
     page.type(tea["barcode"], Keys.TAB)
@@ -79,7 +79,7 @@ def test_the_field_takes_whole_codes_and_only_offers_parts(page, site):
     total_is(page, "$1,211.00")
 
 
-def test_errand_27_cash_is_rounded_and_the_change_is_shown(page, site):
+def test_cash_is_rounded_and_the_change_is_shown(page, site):
     tea = site.product(price="9.99")
     with configured_shop() as till:
         open_counter(page, width=390, dark=True)
@@ -97,7 +97,7 @@ def test_errand_27_cash_is_rounded_and_the_change_is_shown(page, site):
         assert [entry[name] for name in ("amount", "rounding", "change", "till")] == ["11.49", "0.01", "8.50", till]
 
 
-def test_errand_10_a_sale_is_paid_in_two_parts_and_a_double_tap_sells_nothing_more(page, site):
+def test_a_sale_is_paid_in_two_parts_and_a_double_tap_sells_nothing_more(page, site):
     tea = site.product(price="30.00")
     open_counter(page, width=390)
     scan(page, tea["barcode"])
@@ -158,7 +158,7 @@ def test_a_browser_that_restores_an_older_state_of_its_tab_does_not_offer_a_sold
     total_is(page, "$4.35")
 
 
-def test_errand_18_discounts_are_booked_as_the_basket_shows_them(page, site):
+def test_discounts_are_booked_as_the_basket_shows_them(page, site):
     tea, cup = site.product(price="10.00"), site.product(price="20.00")
     with configured_shop():
         open_counter(page)
@@ -185,7 +185,7 @@ def test_errand_18_discounts_are_booked_as_the_basket_shows_them(page, site):
         assert (order["total"], [one["applied"] for one in order["discounts"]]) == ("25.87", ["5.00", "2.50"])
 
 
-def test_errand_19_taxes_are_shown_and_a_customer_can_be_exempt(page, site):
+def test_taxes_are_shown_and_a_customer_can_be_exempt(page, site):
     tea, name = site.product(price="100.00"), unique_word()
     with configured_shop():
         site.post(
@@ -247,7 +247,7 @@ def test_payment_waits_for_a_slow_look_up(page, site):
     total_is(page, "$5.35", "due")
 
 
-def test_errand_32_an_unknown_barcode_beeps_stays_visible_and_is_sold_on_the_spot(page, site):
+def test_an_unknown_barcode_beeps_stays_visible_and_is_sold_on_the_spot(page, site):
     tea, other, _ = (
         site.product(),
         site.product(None, open_price=True, tracked=False),
@@ -285,7 +285,7 @@ def test_errand_32_an_unknown_barcode_beeps_stays_visible_and_is_sold_on_the_spo
     assert site.get(f"/products/scan?code={second}")["product"]["name"] == "Jam"
 
 
-def test_errand_33_goods_are_sold_by_weight_and_by_scale_label(page, site):
+def test_goods_are_sold_by_weight_and_by_scale_label(page, site):
     scale_code = f"2{uuid4().int % 10**6:06}"
     brie, tea = site.product(5000, unit="g", price="32.00", scale_code=scale_code), site.product()
     label = f"{scale_code}00333"
@@ -310,7 +310,7 @@ def test_errand_33_goods_are_sold_by_weight_and_by_scale_label(page, site):
     page.see(f"Order {order['number']}", "$32.00/kg")
 
 
-def test_errand_34_a_service_and_a_variant_are_sold_from_tiles(page, site):
+def test_a_service_and_a_variant_are_sold_from_tiles(page, site):
     category, family = unique_word(), unique_word()
     repair = site.product(tracked=False, price="25.00", category=category)
     for size, price in (("S", 10), ("M", 11)):
@@ -327,7 +327,7 @@ def test_errand_34_a_service_and_a_variant_are_sold_from_tiles(page, site):
     assert booked(site, repair)["total"] == "36.00"
 
 
-def test_errand_35_what_counts_0_is_sold_after_a_question(page, site):
+def test_what_counts_0_is_sold_after_a_question(page, site):
     tea, cup = site.product(0), site.product(1)
     page.sign_in("clerk")
     open_counter(page)
@@ -345,7 +345,7 @@ def test_errand_35_what_counts_0_is_sold_after_a_question(page, site):
     assert "FOUND" in [one["reason"] for one in site.get(f"/stocks/{tea['product_id']}/movements")["movements"]]
 
 
-def test_errand_36_a_parked_sale_survives_a_reload_and_emptying_asks_first(page, site):
+def test_a_parked_sale_survives_a_reload_and_emptying_asks_first(page, site):
     tea, cup = site.product(), site.product(price="1.00")
     open_counter(page)
     scan(page, tea["barcode"])
@@ -365,7 +365,7 @@ def test_errand_36_a_parked_sale_survives_a_reload_and_emptying_asks_first(page,
     page.see_no("Resume")
 
 
-def test_errand_17_goods_are_kept_for_pick_up_with_note_time_and_customer(page, site):
+def test_goods_are_kept_for_pick_up_with_note_time_and_customer(page, site):
     tea, name = site.product(), unique_word()
     user = site.post("/users", {"name": name, "email": f"{name}@example.com"})
     open_counter(page)
@@ -383,7 +383,7 @@ def test_errand_17_goods_are_kept_for_pick_up_with_note_time_and_customer(page, 
     assert stock_of(site, tea) == (10, 3)
 
 
-def test_errand_08_an_order_is_changed_at_its_prices_and_no_change_or_basket_is_lost(page, site):
+def test_an_order_is_changed_at_its_prices_and_no_change_or_basket_is_lost(page, site):
     tea, cup = site.product(price="10.00"), site.product(price="1.00")
     order = site.post("/orders", {"items": [*items(tea, unit_price="6.00"), *items(tea)]})
     path = f"/orders/{order['order_id']}"
@@ -409,7 +409,7 @@ def test_errand_08_an_order_is_changed_at_its_prices_and_no_change_or_basket_is_
     assert site.get(path)["total"] == "27.00"
 
 
-def test_errand_41_a_gift_card_is_sold_and_spent_and_store_credit_pays_the_rest(page, site):
+def test_a_gift_card_is_sold_and_spent_and_store_credit_pays_the_rest(page, site):
     tea, cup = site.product(price="30.00"), site.product(price="8.00")
     returned = site.post("/sales", {"items": items(cup), "payments": [{"method": "CARD"}]})
     site.post(f"/orders/{returned['order_id']}/returns", {"items": items(cup), "method": "STORE_CREDIT"})

@@ -62,7 +62,7 @@ def test_no_tile_moves_whatever_appears(page, site, aisle, width, columns):
     tiles_are(page, products)
     before = places(page)
     assert len({tile["x"] for tile in before}) >= columns
-    assert len({(round(tile["width"]), tile["height"]) for tile in before}) == 1
+    assert len({(round(tile["width"]), round(tile["height"])) for tile in before}) == 1
 
     for total in ("$4.35", "$8.70"):
         tap(page, before[1])

@@ -131,7 +131,7 @@ def test_an_offline_till_gives_promotions_and_points_and_follows_the_end_of_a_pr
     scan(page, tea["barcode"])
     total_is(page, "$10.35")
     site.line.is_cut = True
-    page.driver.execute_script("const now = Date.now; Date.now = () => now() + 3600 * 1000")
+    page.driver.execute_script("const { now } = window.Date; window.Date.now = () => now() + 3600 * 1000")
     page.see("The total went from $10.35 to $11.50.")
     page.click("Resume")
     page.see("This basket was parked at $31.04", "$34.49")

@@ -83,9 +83,21 @@ def make_table(database: Database, model: type[StoreModel]) -> None:
         database.raw.execute(cql)
 
 
+def make_value(cql_type: str, user_types: dict[str, Any]) -> Any:
+    """Return a value of a type: that of `ROWS`, or a user type or list of such values."""
+    if cql_type in ROWS:
+        return ROWS[cql_type]
+    outer, _, inner = cql_type.removesuffix(">").partition("<")
+    if not inner:
+        return tuple(make_value(field, user_types) for field in user_types[outer].field_types)
+    return make_value(inner, user_types) if outer == "frozen" else [make_value(inner, user_types)]
+
+
 def write_and_read_every_column(database: Database, keyspace: str, table: str) -> None:
-    shape = database.cluster.metadata.keyspaces[keyspace].tables[table].columns
-    names, values = [f'"{name}"' for name in shape], [ROWS[column.cql_type] for column in shape.values()]
+    schema = database.cluster.metadata.keyspaces[keyspace]
+    shape = schema.tables[table].columns
+    names = [f'"{name}"' for name in shape]
+    values = [make_value(column.cql_type, schema.user_types) for column in shape.values()]
     markers = ", ".join("?" * len(names))
     written = f"INSERT INTO {keyspace}.{table} ({', '.join(names)}) VALUES ({markers})"
     database.raw.execute(database.raw.prepare(written), values)

@@ -33,7 +33,6 @@ def test_entries_that_were_removed_in_masses_are_passed_over_by_a_read(
     database: Database, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(listings, "SETTLED_S", 0)
-    monkeypatch.setattr(listings, "MERGE_EVERY", 2**128)  # never, until the deletions are counted
     scope = uuid.uuid4().hex
     keys = [uuid.UUID(int=uuid.uuid4().int // 8 * 8) for _ in range(200)]  # all in one shard
     moments = [CREATED_AT + timedelta(seconds=number) for number in range(len(keys))]

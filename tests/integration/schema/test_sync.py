@@ -66,7 +66,8 @@ def own(settings: Settings, cluster: Database) -> Iterator[Settings]:
 def test_an_empty_cluster_gets_every_table_and_then_nothing_is_left_to_do(own: Settings, cluster: Database) -> None:
     synced = sync(cluster, own)
     tables = declared_tables(MODELS)
-    assert [step.what for step in synced.steps] == [
+    assert "create type promotion" in {step.what for step in synced.steps}
+    assert [step.what for step in synced.steps if not step.what.startswith("create type ")] == [
         f"create keyspace {own.cassandra_keyspace}",
         *(f"create table {table.name}" for table in tables),
     ]
