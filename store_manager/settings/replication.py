@@ -43,7 +43,7 @@ def replication_warnings(settings: Settings, nodes: int, actual_factor: int | No
 
 def _describe_loss(factor: int, *, stale_reads: bool) -> str:
     if factor == 1:
-        return "while a node is down, its rows can't be read or written, and if its disk is lost, so are they"
+        return "while a node is down, its rows can't be read or written, and a lost disk loses them"
     lost = (
         "its rows can't be written, and only products and stocks can still be read"
         if stale_reads

@@ -409,7 +409,7 @@ def test_three_replicas_on_three_nodes_need_no_warning() -> None:
 @pytest.mark.parametrize(
     ("replicas", "nodes", "words"),
     [
-        (1, 1, ["FACTOR is 1", "if its disk is lost"]),
+        (1, 1, ["FACTOR is 1", "a lost disk loses them"]),
         (2, 3, ["FACTOR is 2", "while a node is down", "only products and stocks can still be read"]),
         (3, 4, ["4 nodes, an even number", "neither half"]),
         (3, 1, ["FACTOR is 3, but the data centre has 1 node(s)", "2 of which can't exist"]),
