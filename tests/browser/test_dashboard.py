@@ -1,6 +1,7 @@
 """The home of the back office, in a browser."""
 
 import re
+from contextlib import contextmanager
 from datetime import UTC, datetime, timedelta
 
 import pytest
@@ -10,6 +11,7 @@ from store_manager.services.access import keys
 from store_manager.services.catalogue import products, sample_products
 from store_manager.services.common import clocks
 from store_manager.services.common.pages import Page
+from store_manager.services.indexes import sales_sums
 from store_manager.services.reports import breakdowns
 from tests.support import shops
 from tests.support.sites import unique_word
@@ -27,6 +29,15 @@ def branch(site):
         yield code
 
 
+@contextmanager
+def back_at(moment):
+    """Sell in the past. An earlier report may have summed that time, and only a real clock would notice."""
+    with pytest.MonkeyPatch.context() as past:
+        past.setattr(clocks, "now", lambda: moment)
+        yield
+    sales_sums.note_change(moment)
+
+
 def section(page, title):
     script = "return [...document.querySelectorAll('section')].find((one) => one.innerText.startsWith(arguments[0]))"
     return " ".join(page.driver.execute_script(script, title).text.split())
@@ -42,8 +53,7 @@ def test_an_owner_sees_today_beside_last_week_and_what_to_act_on(page, site, bra
 
     now = clocks.now()
     for hours_later, units in ((-2, 4), (2, 5)):
-        with monkeypatch.context() as past:
-            past.setattr(clocks, "now", lambda later=hours_later: now + timedelta(days=-7, hours=later))
+        with back_at(now + timedelta(days=-7, hours=hours_later)):
             site.post("/sales", basket(units) | {"payments": CARD})
     offline = {"payments": CARD, "sold_at": f"{now.isoformat()}Z", "sold_by": "Ada", "till": "gone"}
     flagged = site.post("/sales", basket(5) | offline, Idempotency_Key=branch)
@@ -90,14 +100,12 @@ def test_an_owner_sees_today_beside_last_week_and_what_to_act_on(page, site, bra
     site.delete(f"/orders/{order['order_id']}")
 
 
-def test_a_margin_of_only_some_sales_says_so_and_is_not_compared(page, site, branch, monkeypatch):
+def test_a_margin_of_only_some_sales_says_so_and_is_not_compared(page, site, branch):
     def sell(**values):
         items = [{"product_id": site.product(tracked=False, **values)["product_id"], "quantity": 1}]
         site.post("/sales", {"items": items, "location": branch, "payments": CARD})
 
-    last_week = clocks.now() - timedelta(days=7, hours=2)
-    with monkeypatch.context() as past:
-        past.setattr(clocks, "now", lambda: last_week)
+    with back_at(clocks.now() - timedelta(days=7, hours=2)):
         sell(price="50.00", cost="20.00")
     sell(price="10.00", cost="4.00")
     sell(price="90.00")

@@ -1,7 +1,8 @@
 """The frame of the pages in a real browser: who is signed in, the menu, and what their role sees."""
 
 
-def test_the_ring_and_the_api_are_under_system_and_a_clerk_has_no_link_to_them(page):
+def test_the_ring_and_the_api_are_under_system_and_a_clerk_has_no_link_to_them(page, site):
+    site.product()
     page.open("/office#/customers")
     page.see("Till", "Settings")
     assert "The ring" not in page.text()
