@@ -15,7 +15,6 @@ from cassandra import (
     DriverException,
     InvalidRequest,
     OperationTimedOut,
-    ReadFailure,
     RequestValidationException,
     Timeout,
     Unauthorized,
@@ -53,6 +52,10 @@ _NO_REASON, _INCOMPATIBLE_SCHEMA = 0, 3
 
 class ReplicasBehind(DatabaseUnavailable):
     """Replicas could not answer a read because they don't know the latest schema change yet."""
+
+
+class WriteUnreadable(OutcomeUnknown):
+    """Replicas failed a plain write. While a column is added, they may be unable to read it, whatever its table."""
 
 
 class CopyRefused(OutcomeUnknown):
@@ -111,6 +114,8 @@ def _is_bug(error: Exception) -> bool:
 def _translate_outcome(error: Exception, kind: Kind, attempts: int, shortage: Shortage | None) -> StoreError:
     if kind is Kind.READ and _is_schema_lag(error):
         return ReplicasBehind("Some nodes don't know the latest schema change yet")
+    if kind is Kind.WRITE and _is_schema_lag(error):
+        return WriteUnreadable("Some nodes failed the write; it may have been applied")
     causes = causes_of(error)
     missing = _count_missing([cause for cause in causes if isinstance(cause, Unavailable)], shortage)
     if kind is Kind.READ or attempts == 0:
@@ -155,9 +160,10 @@ def _describe_missing(missing: dict[str, int]) -> str:
 def _is_schema_lag(error: Exception) -> bool:
     """Return whether replicas may have failed because they don't know a column yet.
 
-    A coordinator asks them for every column that it knows, even if the statement selects fewer.
+    A coordinator asks them for every column that it knows, even if the statement selects fewer. After such a read,
+    a replica of Cassandra 4.1 may also misread the next message.
     """
-    reasons = set((error.error_code_map or {}).values()) if isinstance(error, ReadFailure) else set()
+    reasons = set((error.error_code_map or {}).values()) if isinstance(error, CoordinationFailure) else set()
     return bool(reasons) and reasons <= {_NO_REASON, _INCOMPATIBLE_SCHEMA}
 
 

@@ -26,7 +26,14 @@ from cassandra.query import UNSET_VALUE, BatchStatement, BatchType, SimpleStatem
 
 from store_manager.database import context, levels, tracing
 from store_manager.database.context import Resends
-from store_manager.database.failures import DRIVER_ERRORS, CopyRefused, ReplicasBehind, lacks_schema, raise_translated
+from store_manager.database.failures import (
+    DRIVER_ERRORS,
+    CopyRefused,
+    ReplicasBehind,
+    WriteUnreadable,
+    lacks_schema,
+    raise_translated,
+)
 from store_manager.database.replicas import CircuitBreaker
 from store_manager.database.statements import Kind, Rows, is_repeatable, kind_of
 from store_manager.database.stats import StatementResult
@@ -50,7 +57,7 @@ LOOK_AGAIN_S = 0.05
 
 MAX_SCHEMA_LAG_S = 5.0
 SCHEMA_LAG_PAUSE_S = 0.05
-"""For how long, and after which pauses, a read is sent again whose replicas have yet to learn of a schema change."""
+"""For how long, and after which pauses, a statement is sent again whose replicas lag behind a schema change."""
 
 
 class _Literals(Encoder):
@@ -233,14 +240,21 @@ class PreparingSession:
         return OutgoingStatement(query, texts, kind, kind, level or profile_level, resends, may_be_stale)
 
     def _send(self, out: OutgoingStatement, paging_state: bytes | None = None) -> Rows:
-        """Send, and send a read again that the schema's change has overtaken, or that any one replica may answer."""
-        lag_ends_s = time.monotonic() + MAX_SCHEMA_LAG_S
+        """Send, and send again what a change of the schema has failed, or a read that any one replica may answer."""
+        lag_ends_s, unreadable = time.monotonic() + MAX_SCHEMA_LAG_S, None
         if paging_state is not None:
             out.resends = Resends()  # each page is a request of its own
         while True:
             try:
                 return self._attempt(out, paging_state)
+            except WriteUnreadable as error:
+                if not out.query.is_idempotent or time.monotonic() >= lag_ends_s:
+                    raise
+                unreadable = error
+                time.sleep(SCHEMA_LAG_PAUSE_S)
             except DatabaseUnavailable as error:
+                if unreadable:  # a replica may have the earlier copy
+                    raise unreadable from error
                 if isinstance(error, ReplicasBehind) and time.monotonic() < lag_ends_s:
                     time.sleep(SCHEMA_LAG_PAUSE_S)
                 elif out.may_be_stale:

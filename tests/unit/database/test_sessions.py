@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Any
 
 import pytest
 import structlog
-from cassandra import ConsistencyLevel, InvalidRequest, OperationTimedOut, ReadFailure
+from cassandra import ConsistencyLevel, InvalidRequest, OperationTimedOut, ReadFailure, WriteFailure, WriteType
 from cassandra.query import BatchStatement, BatchType, BoundStatement
 
 from store_manager.database import sessions
@@ -319,7 +319,21 @@ def test_a_read_does_not_wait_for_ever_nor_beyond_its_deadline(
     assert clock[0] < 107
 
 
-def test_a_write_is_not_repeated_for_a_schema_change(
+UNREADABLE = WriteFailure("broken", consistency=6, write_type=WriteType.SIMPLE, error_code_map={"127.0.0.1": 0})
+
+
+def test_a_plain_write_that_replicas_could_not_read_is_sent_again(
+    session: PreparingSession, raw: FakeRaw, pauses: list[float]
+) -> None:
+    raw.answers = [UNREADABLE, answer()]
+    session.execute(WRITE, VALUES)
+    assert len(pauses) == 1
+    raw.answers = [UNREADABLE] * 1000
+    with deadline(1), pytest.raises(OutcomeUnknown):  # also if no time is left for the last attempt
+        session.execute(WRITE, VALUES)
+
+
+def test_a_conditional_write_is_not_repeated_for_a_schema_change(
     session: PreparingSession, raw: FakeRaw, pauses: list[float]
 ) -> None:
     raw.answers = [LAG]
