@@ -287,6 +287,14 @@ class ObjectField(ColumnField):
         return {**super().schema(), "additionalProperties": True}
 
 
+class NestedOrNull(fields.Nested):
+    """An object of a response, or null. Flask-RESTX documents that only by `anyOf`, which Swagger 2.0 lacks."""
+
+    def schema(self) -> dict[str, Any]:
+        """Return the field as Swagger documents it."""
+        return {**super().schema(), "x-nullable": True}
+
+
 class FlagField(ColumnField):
     """True or false."""
 

@@ -1,9 +1,11 @@
 """The operations in Swagger with their fields. Importing this module registers the cases of all areas."""
 
+import re
 from importlib import import_module
 from pkgutil import iter_modules
 
 from flask import Flask
+from werkzeug.routing import Map, Rule
 
 from store_manager.http import apis
 from tests.support import effects
@@ -12,6 +14,11 @@ from tests.support.shipped import NAMESPACES
 
 for module in iter_modules(effects.__path__):
     import_module(f"{effects.__name__}.{module.name}")
+
+apis.register(_app := Flask("documented"), NAMESPACES)
+DOCUMENT = _app.test_client().get("/openapi.json").json
+ROUTES = Map([Rule(re.sub(r"\{(\w+)\}", r"<\1>", path), endpoint=path) for path in DOCUMENT["paths"]]).bind("")
+JSON_TYPES = {"string": str, "integer": int, "number": int | float, "boolean": bool, "array": list, "object": dict}
 
 
 def list_fields(schema, schemas, path=()):
@@ -26,18 +33,45 @@ def list_fields(schema, schemas, path=()):
 
 def list_operations():
     """Yield the name of each operation that takes any field, with its method, its path and these fields."""
-    apis.register(app := Flask("documented"), NAMESPACES)
-    document = app.test_client().get("/openapi.json").json
-    for path, item in document["paths"].items():
+    for path, item in DOCUMENT["paths"].items():
         for method, operation in item.items():
             fields = {f"?{one['name']}" for one in operation["parameters"] if one["in"] == "query"}
             for content in operation.get("requestBody", {}).get("content", {}).values():
-                fields.update(list_fields(content["schema"], document["components"]["schemas"]))
+                fields.update(list_fields(content["schema"], DOCUMENT["components"]["schemas"]))
             if fields:
                 yield operation["operationId"], (method.upper(), path, fields)
 
 
 OPERATIONS = dict(list_operations())
+
+
+def list_undocumented(value, schema, path="response"):
+    """Yield where a value has a null, a type or a gap that a client generated from the schema does not expect."""
+    if value is None:
+        if not schema.get("nullable"):
+            yield f"{path} is null"
+        return
+    schema = schema.get("allOf", [schema])[0]
+    if "$ref" in schema:
+        schema = DOCUMENT["components"]["schemas"][schema["$ref"].rpartition("/")[2]]
+    if not isinstance(value, JSON_TYPES.get(schema.get("type"), object)) or value not in schema.get("enum", [value]):
+        yield f"{path} is {value!r}"
+    elif isinstance(value, list):
+        for item in value:
+            yield from list_undocumented(item, schema["items"], path)
+    elif isinstance(value, dict):
+        yield from (f"{path}.{name} is missing" for name in schema.get("required", ()) if name not in value)
+        for name in value.keys() & schema.get("properties", {}):
+            yield from list_undocumented(value[name], schema["properties"][name], f"{path}.{name}")
+
+
+def assert_documented(response):
+    """Assert that a successful JSON response fits the OpenAPI document, unless a mask has narrowed it."""
+    if response.is_json and response.data and "X-Fields" not in response.request.headers:
+        operation = DOCUMENT["paths"][ROUTES.match(response.request.path)[0]][response.request.method.lower()]
+        schema = operation["responses"][str(response.status_code)]["content"]["application/json"]["schema"]
+        found = sorted(set(list_undocumented(response.json, schema)))
+        assert not found, f"the document does not allow in {operation['operationId']}: {found}"
 
 
 def prepare(case, shop):

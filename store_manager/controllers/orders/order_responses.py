@@ -15,6 +15,7 @@ from store_manager.http.fields import (
     FlagField,
     IdField,
     MoneyField,
+    NestedOrNull,
     PercentField,
     StaffField,
     TextField,
@@ -307,7 +308,7 @@ ORDER = Representation(
         "points": restx.Nested(
             POINTS.model, attribute=loyalty.summarise, required=True, description="Its customer's loyalty points"
         ),
-        "points_rule": restx.Nested(
+        "points_rule": NestedOrNull(
             POINTS_RULE.model,
             attribute="terms.points_rule",
             allow_null=True,

@@ -2,6 +2,7 @@
 
 A call is sent as its case gives it, and again with one field added or changed. The two results must differ. The
 unchanged call is also sent a second time, and must give the same result: otherwise chance would pass for an effect.
+Each response must also fit the OpenAPI document.
 The cases are in `tests/support/effects`; docs/contributing.md says how to add one.
 """
 
@@ -12,7 +13,7 @@ from urllib.parse import parse_qsl
 import pytest
 
 from store_manager.services.customers import users
-from tests.support.effect_operations import OPERATIONS, prepare
+from tests.support.effect_operations import OPERATIONS, assert_documented, prepare
 from tests.support.effects import CASES, Refused
 from tests.support.effects.shop import Shop
 
@@ -40,9 +41,11 @@ def send(shop, operation, call, field=None):
         assert response.json.get("code") == other.code, (field, response.text)
         return other.code
     assert response.status_code < 300, (field, response.text)
+    assert_documented(response)
     if read := call.read or response.headers.get("Location"):
         response = shop.client.get(read, headers=call.headers)
         assert response.status_code == 200, (field, response.text)
+        assert_documented(response)
     result = shop.normalise(response.text, call.ignore)
     return {name: result[name] for name in call.only} if call.only else result
 
