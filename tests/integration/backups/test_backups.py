@@ -27,6 +27,7 @@ from store_manager.services.catalogue import products, suppliers
 from store_manager.services.common import clocks
 from store_manager.services.consignments import purchases, steps, transfers
 from store_manager.services.customers import users
+from store_manager.services.mail import outbox
 from store_manager.services.money import books, gift_cards, payouts, shifts, voids
 from store_manager.services.orders import exchanges, handovers, items, lifecycle, placing, recovery, sales
 from store_manager.services.orders.baskets import Basket, CardLoad, Item
@@ -36,6 +37,7 @@ from store_manager.services.orders.refunds import ReturnedItem
 from store_manager.services.shop import locations
 from store_manager.services.stock import balances, shipments
 from store_manager.services.upkeep import backup_records
+from store_manager.settings import Settings
 from tests.support import audits, backups, crashes, shops
 from tests.support.consignments import held
 from tests.support.keyspaces import own_keyspace, used
@@ -383,6 +385,17 @@ def an_address_moves_to_a_customer_on_a_later_page(shop):
     users.change(last["user_id"], {"email": first["email"]}, None)
     yield RESTORED
     assert users.find_page(email=first["email"], limit=5, cursor=None).items[0].user_id == last["user_id"]
+
+
+@story
+def a_mail_waits_during_the_backup(shop):
+    values = {"kind": "RECEIPT", "document_id": shop.sell(), "address": "zoe@example.ca", "text_body": "Merci, Zoé"}
+    mail = outbox.accept(lambda: values, Settings(smtp_host="127.0.0.1", smtp_from="shop@example.ca"), None)
+    before = vars(outbox.get(mail.mail_id))
+    yield RESTORED
+    [listed] = outbox.find_page(limit=5, cursor=None, status="WAITING", document_id=mail.document_id).items
+    assert vars(outbox.get(listed.mail_id)) == before
+    assert outbox.is_paused()
 
 
 @story
