@@ -23,6 +23,11 @@ CHROMIUM, DRIVER = shutil.which("chromium"), shutil.which("chromedriver")
 HEADLESS_SHELL = shutil.which("chromium-headless-shell")
 """Chromium without its own user interface, which takes more CPU time than the pages do."""
 NETWORK_FLAGS = ("no-first-run", "disable-background-networking", "disable-component-update", "disable-sync")
+SAVING_FLAGS = (
+    *("in-process-gpu", "enable-features=NetworkServiceInProcess2", "force-prefers-reduced-motion"),
+    *("disable-features=BackForwardCache,RenderDocument,PaintHolding", "js-flags=--max-optimized-bytecode-size=0"),
+)
+"""For the shell, whose pages live for seconds: fewer processes, no animation and no optimising compiler."""
 AXE = Path(__file__).parent / "axe" / "node_modules" / "axe-core" / "axe.min.js"
 
 
@@ -42,6 +47,8 @@ def start_chrome(profile: Path | None = None, program: str | None = None) -> Chr
     options = webdriver.ChromeOptions()
     options.binary_location = program or CHROMIUM
     for flag in ("headless=new", "no-sandbox", "disable-dev-shm-usage", "disable-gpu", "disable-quic", *NETWORK_FLAGS):
+        options.add_argument(f"--{flag}")
+    for flag in SAVING_FLAGS if program else ():
         options.add_argument(f"--{flag}")
     if profile:
         options.add_argument(f"--user-data-dir={profile}")
