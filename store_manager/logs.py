@@ -52,7 +52,7 @@ def configure(level: str, log_format: str, *, is_final: bool = False) -> None:
             processors=[structlog.stdlib.ProcessorFormatter.remove_processors_meta, *render],
         )
     )
-    handler.addFilter(_is_news)
+    handler.addFilter(_is_not_batch_warning)
     root = logging.getLogger()
     root.handlers[:] = [handler]
     root.setLevel(max(logging.WARNING, logging.getLevelNamesMapping()[level]))
@@ -96,8 +96,8 @@ def _console_renderer() -> Any:
     return structlog.dev.ConsoleRenderer(colors=sys.stderr.isatty(), exception_formatter=structlog.dev.plain_traceback)
 
 
-def _is_news(record: logging.LogRecord) -> bool:
-    """Leave out the nodes' advice against a batch of many partitions: index rows and restores are sent so by design."""
+def _is_not_batch_warning(record: logging.LogRecord) -> bool:
+    """Leave out the nodes' advice against a batch of many partitions: index rows and restores use it by design."""
     return not record.getMessage().startswith("Server warning: Unlogged batch covering")
 
 

@@ -7,7 +7,7 @@ import pytest
 from selenium.webdriver import Keys
 
 from store_manager.models.shop import LoyaltyRule
-from tests.support.clerks import booked, items, open_counter, orders_of, pay, scan, total_is
+from tests.support.clerks import booked, choose_customer, items, open_counter, orders_of, pay, scan, total_is
 from tests.support.sites import unique_word
 from tests.support.tills import configured_shop
 
@@ -100,10 +100,7 @@ def test_an_offline_till_gives_promotions_and_points_and_follows_the_end_of_a_pr
 
     def begin_sale():
         scan(page, f"2*{tea['barcode']}")
-        page.click("Customer")
-        page.type(name)
-        page.click(name)
-        page.click("Done")
+        choose_customer(page, name)
 
     begin_sale()
     page.see(f"{name} has 0 points", "This sale earns 90 points.")
@@ -145,10 +142,7 @@ def test_points_belong_to_the_customer_who_offered_them_and_a_pick_up_has_earned
         site.post("/sales", {"items": items(tea), "user_id": user["user_id"], "payments": [{"method": "CARD"}]})
     open_counter(page)
     scan(page, tea["barcode"])
-    page.click("Customer")
-    page.type(first["name"])
-    page.click(first["name"])
-    page.click("Done")
+    choose_customer(page, first["name"])
     pay(page, "Points")
     total_is(page, "$11.00", "due")
 
@@ -175,10 +169,7 @@ def test_the_till_says_what_follows_when_points_were_spent_elsewhere(page, site,
     earning = sell(4, {"method": "CARD"})
     open_counter(page)
     scan(page, tea["barcode"])
-    page.click("Customer")
-    page.type(user["name"])
-    page.click(user["name"])
-    page.click("Done")
+    choose_customer(page, user["name"])
     pay(page, "Points · $2.00")
     sell(1, {"method": "STORE_POINTS", "amount": "1.90"}, {"method": "CARD"})  # leaves 10 points, and earns 40
     page.click("Card")

@@ -16,6 +16,13 @@ def scan(page, *codes):
     page.type("".join(code + Keys.ENTER for code in codes))
 
 
+def choose_customer(page, name):
+    page.click("Customer")
+    page.type(name)
+    page.click(name)
+    page.click("Done")
+
+
 def total_is(page, amount, where="sum"):
     page.wait(lambda: page.driver.find_element("id", where).text == amount, f"the total {amount}")
 
