@@ -6,6 +6,7 @@ import json
 import re
 import tomllib
 from ipaddress import ip_address, ip_network
+from itertools import product
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
@@ -310,8 +311,13 @@ def test_the_version_is_stated_once_and_shown_everywhere(store_app: Flask) -> No
 GUIDES = ("till", "back-office", "promotions-and-points", "several-shops", "buy-and-move-goods")
 
 
-@pytest.mark.parametrize("language", ["en", "fr"])
-@pytest.mark.parametrize("guide", ["tutorials/first-day.md", *(f"how-to/{name}.md" for name in GUIDES)])
+@pytest.mark.parametrize(
+    ("guide", "language"),
+    [
+        *product(["tutorials/first-day.md", *(f"how-to/{name}.md" for name in GUIDES)], ["en", "fr"]),
+        *product(["how-to/money.md", "how-to/spreadsheets.md"], ["fr"]),
+    ],
+)
 def test_a_guide_quotes_labels_that_the_pages_have(guide: str, language: str) -> None:
     files = (ROOT / "store_manager/web/texts/areas").glob(f"*.{language}.json")
     labels = {text for file in files for text in json.loads(file.read_text(encoding="utf-8")).values()}
