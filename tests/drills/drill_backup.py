@@ -9,6 +9,7 @@ from decimal import Decimal
 from store_manager.dao import consignments, orders, scans
 from store_manager.database.connections import connect
 from store_manager.errors import StoreError
+from store_manager.models.orders import FULFILMENT
 from store_manager.services.catalogue import suppliers
 from store_manager.services.consignments import purchases, steps, transfers
 from store_manager.services.money import gift_cards, shifts
@@ -24,6 +25,11 @@ from tests.support.tills import configured_shop
 from tests.support.waiting import eventually
 
 UNITS, TILLS, MAX_SALES = 5000, ("front", "back"), 1000
+
+
+def rows_of(document):
+    """Return the lines and steps without the static columns, which each later step changes."""
+    return [{name: value for name, value in vars(row).items() if not row.column(name).static} for row in document.rows]
 
 
 class Clerk:
@@ -58,7 +64,7 @@ class Clerk:
     def check_restored(self, before):
         """Check that the steps from `before` the backup are there, and that no unit and no cent is lost or doubled."""
         for key, document in before.items():
-            assert consignments.find(key).steps[: len(document.steps)] == document.steps
+            assert rows_of(consignments.find(key))[: len(document.rows)] == rows_of(document)
         stocks = [balances.get(self.product_id, location) for location in ("main", "north")]
         came, are = [(UNITS, Decimal(UNITS))], [(stock.on_hand, stock.value) for stock in stocks]
         for document in consignments.find_many(self.done).values():
@@ -68,8 +74,9 @@ class Clerk:
                 are.append(line.returned)
             else:
                 are += [line.outstanding, line.lost]
-        sold = (order for page in scans.scan_orders() for order in page.items if order.head.status == "FULFILLED")
-        are += [order.outflows[self.product_id] for order in sold if self.product_id in order.demand]
+        sold = (one for page in scans.scan_orders() for one in page.items if one.head.status == "FULFILLED")
+        given = [one.head.stock_values[FULFILMENT] for one in sold if self.product_id in one.demand]
+        are += [(1, values[self.product_id]) for values in given]
         assert [sum(column) for column in zip(*are, strict=True)] == [sum(column) for column in zip(*came, strict=True)]
 
 
