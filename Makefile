@@ -7,7 +7,7 @@ unexport PYTHONDONTWRITEBYTECODE
 
 PYTHON ?= python3
 NODES ?= 1
-DRILLS ?= repair backup unattended lost_store restore join labs histories stateful crashes machines growth datacenters cassandra5 testcontainers clients firefox releases sample
+DRILLS ?= backup sample clients crashes histories cassandra5 repair restore join releases firefox lost_store unattended labs datacenters growth machines stateful testcontainers
 VENV := .venv
 BIN := $(VENV)/bin
 INSTALLED := $(VENV)/.installed
@@ -78,7 +78,7 @@ schema-drill: $(INSTALLED)  ## Change the schema by twenty at once, among faults
 	@$(BIN)/python -m benchmarks.schema_drill $(ARGS)
 
 .PHONY: drill
-drill: $(INSTALLED)  ## Practise what takes long, before a release: repair, backup, unattended, lost_store, restore, join, labs, histories, stateful, crashes, machines, growth, datacenters, cassandra5, testcontainers, clients, firefox, releases, sample (DRILLS=restore for one)
+drill: $(INSTALLED)  ## Practise what takes long, before a release (DRILLS=restore for one of tests/drills)
 	@# A process has one connection to the database, so each drill gets its own process.
 	@failed=''; for drill in $(DRILLS); do $(BIN)/python -m pytest $(ARGS) tests/drills/drill_$$drill.py || failed+=" $$drill"; done; \
 	  test -z "$$failed" || { echo "error: these drills failed:$$failed" >&2; exit 1; }
