@@ -45,6 +45,10 @@ if TYPE_CHECKING:
 T = TypeVar("T")
 
 ROWS_PER_PAGE = 2_000
+KEYS_PER_PAGE = 200
+"""Fewer, because a node reads the static columns and the first row of each partition, even for its key alone."""
+ORDER_ROWS_PER_PAGE = 500
+"""An order may have a tombstone, and Cassandra warns of 1,000 in a page."""
 STOCKS_PER_PAGE = 25
 """Few, because the audit reads a whole partition for each of them."""
 SUMS_PER_PAGE = 10
@@ -187,7 +191,7 @@ def scan_table(
             yield ScanPage(items, items[-1].ring_token / RING_SIZE + 0.5)
 
 
-def scan_keys(model: type[StoreModel], *, size: int = ROWS_PER_PAGE) -> Iterator[ScanPage[Any]]:
+def scan_keys(model: type[StoreModel], *, size: int = KEYS_PER_PAGE) -> Iterator[ScanPage[Any]]:
     """Yield the partition keys of a table.
 
     Consistency: the read level. Idempotent. Partitions: all of the table.
@@ -234,7 +238,7 @@ def scan_orders() -> Iterator[ScanPage[Order]]:
     Consistency: the read level. Idempotent. Partitions: all of the table.
     """
     cut: list[OrderRow] = []
-    for page in scan_table(OrderRow, ORDER_COLUMNS):
+    for page in scan_table(OrderRow, ORDER_COLUMNS, size=ORDER_ROWS_PER_PAGE):
         found = [tuple(lines) for _, lines in groupby([*cut, *page.items], key=attrgetter("order_id"))]
         cut = list(found.pop())  # its other lines may be on the next page
         yield ScanPage([Order(lines) for lines in found], page.reached)
