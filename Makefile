@@ -80,7 +80,7 @@ schema-drill: $(INSTALLED)  ## Change the schema by twenty at once, among faults
 .PHONY: drill
 drill: $(INSTALLED) $(AXE)/node_modules  ## Practise what takes long, before a release (DRILLS=restore for one of tests/drills)
 	@# A process has one connection to the database, so each drill gets its own process.
-	@failed=''; for drill in $(DRILLS); do $(BIN)/python -m pytest $(ARGS) tests/drills/drill_$$drill.py || failed+=" $$drill"; done; \
+	@trap 'exit 130' INT; failed=''; for drill in $(DRILLS); do $(BIN)/python -m pytest $(ARGS) tests/drills/drill_$$drill.py || failed+=" $$drill"; done; \
 	  test -z "$$failed" || { echo "error: these drills failed:$$failed" >&2; exit 1; }
 
 .PHONY: containers
