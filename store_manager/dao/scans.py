@@ -47,8 +47,6 @@ T = TypeVar("T")
 ROWS_PER_PAGE = 2_000
 KEYS_PER_PAGE = 200
 """Fewer, because a node reads the static columns and the first row of each partition, even for its key alone."""
-ORDER_ROWS_PER_PAGE = 500
-"""An order may have a tombstone, and Cassandra warns of 1,000 in a page."""
 STOCKS_PER_PAGE = 25
 """Few, because the audit reads a whole partition for each of them."""
 SUMS_PER_PAGE = 10
@@ -62,9 +60,11 @@ Cassandra refuses a read that meets 100,000 deletions of the last ten days.
 """
 MAX_KEYS = 50
 """How many rows one statement reads by their keys."""
-ROWS_WITH_NULLS_PER_PAGE = 100
-TABLES_WITH_NULLS = ("products", "users", "batches")
-"""Version 1.0.0 leaves up to 8 tombstones in each row of these, and Cassandra warns of 1,000 in a page."""
+MAX_PAGE_BY_TABLE = {"products": 100, "users": 100, "batches": 100, "orders": 500}
+"""Cassandra warns of 1,000 tombstones in a page.
+
+An order may have one, and version 1.0.0 leaves up to 8 in each row of the other tables.
+"""
 
 ORDER_COLUMNS = (
     *("order_id", "line", "user_id", "status", "order_total", "created_at", "updated_at", "settled"),
@@ -156,7 +156,7 @@ class ScannedMovement(NamedTuple):
 
 def limit_page(table: str, size: int) -> int:
     """Return how many rows a page of a scan of this table may have: `size`, or fewer if its rows have tombstones."""
-    return min(size, ROWS_WITH_NULLS_PER_PAGE) if table in TABLES_WITH_NULLS else size
+    return min(size, MAX_PAGE_BY_TABLE.get(table, size))
 
 
 def _read_pages(query: Query[T], size: int, **values: Any) -> Iterator[tuple[list[T], Rows]]:
@@ -238,7 +238,7 @@ def scan_orders() -> Iterator[ScanPage[Order]]:
     Consistency: the read level. Idempotent. Partitions: all of the table.
     """
     cut: list[OrderRow] = []
-    for page in scan_table(OrderRow, ORDER_COLUMNS, size=ORDER_ROWS_PER_PAGE):
+    for page in scan_table(OrderRow, ORDER_COLUMNS):
         found = [tuple(lines) for _, lines in groupby([*cut, *page.items], key=attrgetter("order_id"))]
         cut = list(found.pop())  # its other lines may be on the next page
         yield ScanPage([Order(lines) for lines in found], page.reached)
