@@ -290,6 +290,9 @@ class ObjectField(ColumnField):
 class NestedOrNull(fields.Nested):
     """An object of a response, or null. Flask-RESTX documents that only by `anyOf`, which Swagger 2.0 lacks."""
 
+    def __init__(self, model: Any, **options: Any) -> None:
+        super().__init__(model, **options | {"allow_null": True})
+
     def schema(self) -> dict[str, Any]:
         """Return the field as Swagger documents it."""
         return {**super().schema(), "x-nullable": True}

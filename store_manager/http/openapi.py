@@ -103,8 +103,6 @@ def _convert_schema(schema: Json) -> Json:
             converted[word] = _convert_schema(value)
         elif word == "allOf":
             converted[word] = [_convert_schema(one) for one in value]
-        elif word == "anyOf":  # Flask-RESTX writes it only for a nested object or null
-            converted |= {"allOf": [_convert_schema(value[0])], "nullable": True}
         else:
             converted[{"x-nullable": "nullable", "x-example": "example"}.get(word, word)] = value
     if converted.get("nullable") and "enum" in converted:  # `nullable` alone does not widen an `enum`

@@ -311,7 +311,6 @@ ORDER = Representation(
         "points_rule": NestedOrNull(
             POINTS_RULE.model,
             attribute="terms.points_rule",
-            allow_null=True,
             description="The rule by which it earns points; null if it earns none",
         ),
         "received_at": TimeField(
