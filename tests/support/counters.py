@@ -1,5 +1,6 @@
 """A till's view of the API, for tests of money: short calls that check the status and return the body."""
 
+import re
 from decimal import Decimal
 from uuid import UUID
 
@@ -31,6 +32,11 @@ def balance_of(code):
 
 def taxes_of(thing):
     return {tax["code"]: tax["amount"] for tax in thing["taxes"]}
+
+
+def amounts_in(text):
+    """Return the numbers with a decimal point in a response, but not the seconds of its times."""
+    return {Decimal(number) for number in re.findall(r"(?<![\d:])\d+\.\d+", text)}
 
 
 def pick(thing, names):

@@ -1,5 +1,6 @@
 """Purchase orders: packs, costs, freight, arrivals in parts, returns, and the printed order."""
 
+from decimal import Decimal
 from uuid import UUID, uuid4
 
 import pytest
@@ -7,7 +8,7 @@ import pytest
 from store_manager.app import create_app
 from store_manager.services.consignments import transit
 from tests.support.consignments import held, item, new_goods, new_supplier, purchase, transfer
-from tests.support.counters import pick
+from tests.support.counters import amounts_in, pick
 from tests.support.staff import Team, reopen
 
 
@@ -104,7 +105,8 @@ def test_both_documents_wait_for_the_end_of_an_upgrade(api, during_upgrade):  # 
 def test_a_clerk_receives_goods_but_sees_no_cost_and_hides_no_loss(api, settings, database):
     product, app = new_goods(9, "7.77"), create_app(settings, database)
     order, moving = purchase(api, item(product, 3)).sent(), transfer(api, item(product, 3)).sent()
-    one = {"items": [item(product, 1)]}
+    one, costs = {"items": [item(product, 1)]}, {Decimal("7.77") * units for units in (1, 2, 3)}
+    assert amounts_in(api.send("GET", order.url).text) & costs
     try:
         team = Team(app)
         clerk = team.till_of(team.add("Ada"))
@@ -113,7 +115,7 @@ def test_a_clerk_receives_goods_but_sees_no_cost_and_hides_no_loss(api, settings
             assert (received.status_code, received.json["steps"][-1]["made_by"]) == (201, "Ada")
             listed = clerk.get(url.rpartition("/")[0], headers={"Accept": "text/csv"})
             assert listed.status_code == 200
-            assert not any(cost in received.text + listed.text for cost in ("7.77", "23.31", "15.54"))
+            assert amounts_in(received.text + listed.text) & costs == set()
         for url, body in (
             (f"{order.url}/arrivals", one | {"freight": "1"}),
             (f"{order.url}/arrivals", one | {"allow_more": True}),
