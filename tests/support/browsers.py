@@ -46,9 +46,8 @@ def start_chrome(profile: Path | None = None, program: str | None = None) -> Chr
         pytest.skip("no browser: install Chromium and its driver (Debian: chromium, chromium-driver)")
     options = webdriver.ChromeOptions()
     options.binary_location = program or CHROMIUM
-    for flag in ("headless=new", "no-sandbox", "disable-dev-shm-usage", "disable-gpu", "disable-quic", *NETWORK_FLAGS):
-        options.add_argument(f"--{flag}")
-    for flag in SAVING_FLAGS if program else ():
+    flags = ("headless=new", "no-sandbox", "disable-dev-shm-usage", "disable-gpu", "disable-quic", *NETWORK_FLAGS)
+    for flag in (*flags, *SAVING_FLAGS) if program else flags:
         options.add_argument(f"--{flag}")
     if profile:
         options.add_argument(f"--user-data-dir={profile}")

@@ -21,12 +21,16 @@ ROUTES = Map([Rule(re.sub(r"\{(\w+)\}", r"<\1>", path), endpoint=path) for path 
 JSON_TYPES = {"string": str, "integer": int, "number": int | float, "boolean": bool, "array": list, "object": dict}
 
 
-def list_fields(schema, schemas, path=()):
-    schema = schema.get("items", schema)
-    schema = schema.get("allOf", [schema])[0]
-    if "$ref" in schema:
-        for name, inner in schemas[schema["$ref"].rpartition("/")[2]]["properties"].items():
-            yield from list_fields(inner, schemas, (*path, name))
+def find_model(schema):
+    """Return the named schema to which this one refers, or None."""
+    reference = schema.get("allOf", [schema])[0].get("$ref")
+    return reference and DOCUMENT["components"]["schemas"][reference.rpartition("/")[2]]
+
+
+def list_fields(schema, path=()):
+    if model := find_model(schema.get("items", schema)):
+        for name, inner in model["properties"].items():
+            yield from list_fields(inner, (*path, name))
     elif path:
         yield ".".join(path)
 
@@ -37,7 +41,7 @@ def list_operations():
         for method, operation in item.items():
             fields = {f"?{one['name']}" for one in operation["parameters"] if one["in"] == "query"}
             for content in operation.get("requestBody", {}).get("content", {}).values():
-                fields.update(list_fields(content["schema"], DOCUMENT["components"]["schemas"]))
+                fields.update(list_fields(content["schema"]))
             if fields:
                 yield operation["operationId"], (method.upper(), path, fields)
 
@@ -51,9 +55,7 @@ def list_undocumented(value, schema, path="response"):
         if not schema.get("nullable"):
             yield f"{path} is null"
         return
-    schema = schema.get("allOf", [schema])[0]
-    if "$ref" in schema:
-        schema = DOCUMENT["components"]["schemas"][schema["$ref"].rpartition("/")[2]]
+    schema = find_model(schema) or schema
     if not isinstance(value, JSON_TYPES.get(schema.get("type"), object)) or value not in schema.get("enum", [value]):
         yield f"{path} is {value!r}"
     elif isinstance(value, list):
