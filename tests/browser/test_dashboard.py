@@ -2,7 +2,7 @@
 
 import re
 from contextlib import contextmanager
-from datetime import UTC, datetime, timedelta
+from datetime import timedelta
 
 import pytest
 
@@ -14,6 +14,7 @@ from store_manager.services.common.pages import Page
 from store_manager.services.indexes import sales_sums
 from store_manager.services.reports import breakdowns
 from tests.support import shops
+from tests.support.locations import zone_at_noon
 from tests.support.sites import unique_word
 from tests.support.tills import configured_shop
 
@@ -23,9 +24,9 @@ CARD = [{"method": "CARD"}]
 @pytest.fixture
 def branch(site):
     """A location at which no other test sells, and where it is about noon."""
-    code, zone = unique_word(), f"Etc/GMT{datetime.now(UTC).hour - 12:+}"
+    code = unique_word()
     with configured_shop(preset=None, name="Centre"):
-        site.post("/locations", {"location": code, "name": "Harbour", "timezone": zone})
+        site.post("/locations", {"location": code, "name": "Harbour", "timezone": zone_at_noon()})
         yield code
 
 

@@ -1,12 +1,13 @@
 """A chain of shops at the till and in the back office, and what the stock is worth."""
 
 from datetime import UTC, datetime, timedelta
+from zoneinfo import ZoneInfo
 
 import pytest
 
 from store_manager.services.access import keys
 from tests.support.clerks import booked, items, open_counter, pay, scan, total_is
-from tests.support.locations import chain_of_shops
+from tests.support.locations import chain_of_shops, zone_at_noon
 from tests.support.order_pages import save_table
 from tests.support.sites import unique_word
 from tests.support.tills import configured_shop
@@ -166,6 +167,9 @@ def test_a_shop_takes_back_what_another_one_sold(page, site, tills):
 
 
 def test_an_owner_compares_the_shops_and_looks_at_one(page, site, tills, tmp_path):
+    zone = zone_at_noon()
+    for location in tills:  # each shop counts its own days
+        site.patch(f"/locations/{location}", {"timezone": zone})
     tea = stocked(site, 5, 900)
     sales = {
         location: site.post("/sales", {"items": items(tea, units), "payments": [{"method": "CARD"}], "till": till})
@@ -175,7 +179,10 @@ def test_an_owner_compares_the_shops_and_looks_at_one(page, site, tills, tmp_pat
     page.see("Whole chain", "Today")
     page.screenshot("home-in-chain")
     page.click("By location")
-    north = next(one for one in site.get("/orders/reports/locations")["locations"] if one["location"] == "north")
+    day = datetime.now(ZoneInfo(zone)).date()
+    compared = site.get(f"/orders/reports/locations?from={day}&to={day}")["locations"]
+    north = next(one for one in compared if one["location"] == "north")
+    assert float(north["revenue"]) >= 10_800
     assert f"${float(north['revenue']):,.2f}" in page.row("North")
     page.check("report-comparison")
     page.click("Best sellers")

@@ -2,6 +2,7 @@
 
 from contextlib import contextmanager
 from dataclasses import replace
+from datetime import UTC, datetime
 from uuid import UUID, uuid4
 
 import pytest
@@ -47,6 +48,11 @@ def _one_time_zone_without_database(request, monkeypatch):
     """A unit test has no settings to read, so every location has the time zone of the store."""
     if request.path.is_relative_to(request.config.rootpath / "tests" / "unit"):
         monkeypatch.setattr(locations, "timezone_of", lambda _, default: default)
+
+
+def zone_at_noon():
+    """Return a time zone in which it is about noon, so that its day does not end during a test."""
+    return f"Etc/GMT{datetime.now(UTC).hour - 12:+}"
 
 
 def add_till(location):
