@@ -37,11 +37,16 @@ export class Connection {
         throw error;
       },
     );
-    if (this.isOnline !== Boolean(outcome)) {
-      this.isOnline = Boolean(outcome);
+    this.setOnline(Boolean(outcome));
+    return outcome ?? {};
+  }
+
+  /** @param {boolean} isOnline */
+  setOnline(isOnline) {
+    if (this.isOnline !== isOnline) {
+      this.isOnline = isOnline;
       this.#onChange();
     }
-    return outcome ?? {};
   }
 
   /**

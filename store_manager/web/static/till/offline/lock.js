@@ -4,7 +4,7 @@
 // It guards what the page shows. What a sender claims about a sale, the server flags.
 
 import { findDevice } from "../../session/entrance.js";
-import { serverNow } from "../../ui/api.js";
+import { hooks, serverNow } from "../../ui/api.js";
 import { forgetSession, isLocked, loadSession, may, mustSignIn, sellLocked, session, shop } from "../../ui/session.js";
 
 /** @typedef {{locations: string[]}} SetUp The limit of the last person who could sell here, which may decide the till. */
@@ -49,6 +49,14 @@ export class Lock {
     if (this.#setUp && (!session() || this.#hasEnded)) {
       forgetSession();
     }
+    const { signedOut } = hooks;
+    hooks.signedOut = () => {
+      // A server that ends the session is back. Until the till knows this, `closeIfEnded` would close the clerk's view.
+      if (session() && !isLocked()) {
+        this.#till.connection.setOnline(true);
+      }
+      signedOut();
+    };
   }
 
   /** End a session that is over while the server can't say so. A customer who is paying is served first. */
