@@ -29,6 +29,7 @@ if TYPE_CHECKING:
 
 NETWORK = "127.0.10"
 LAB = Path(__file__).parent.parent / ".lab"
+LOAD_AT_START = os.getloadavg()
 TABLE_WIDTH = 140
 """Also where the output is not a terminal."""
 
@@ -126,7 +127,7 @@ def describe_run() -> dict[str, Any]:
         "cores": os.cpu_count(),
         "memory_gib": round(psutil.virtual_memory().total / 2**30, 1),
         "python": platform.python_version(),
-        "load_before": [round(load, 2) for load in os.getloadavg()],
+        "load_before": [round(load, 2) for load in LOAD_AT_START],
     }
 
 
