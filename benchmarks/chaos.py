@@ -17,7 +17,8 @@ creates products with their stocks. What was sent must have arrived, be lost or 
 
 The table tells, for each kind of request, how often it was sent and how it ended (`ok`, `unknown`, or `fail` if it was
 refused); how often the outcome was unknown at first, and how many of these were settled by the same request with the
-same key; and how long the longest took, repetitions included. Counts and reads are sent once.
+same key; and how long the longest took, repetitions included. Counts and reads are sent once. An import
+that was given up is repeated at the end of the run, so it can count for many minutes.
 
 The latencies during each kind of fault are measured by `benchmarks.failover` (`make failover`). The same seed gives the
 same faults and the same shoppers, but not the same timing.
