@@ -150,3 +150,20 @@ def test_a_session_that_ends_overnight_locks_the_till_and_a_revoked_device_can_n
     page.driver.refresh()
     page.see("does not answer", "1 sale waits")
     assert SELL not in page.text()
+
+
+def test_a_till_sells_locked_if_the_server_ends_its_session_but_can_not_check_a_pin(page, team):
+    lamp = unique_word()
+    team.product(sku=lamp, name="Lamp")
+    open_installed(page)
+    page.driver.execute_script(
+        "const send = fetch, unavailable = new Response('', {status: 503});"
+        "window.fetch = async (url, options) => url.includes('/session/device') ? unavailable : send(url, options);"
+    )
+    ada = next(one for one in team.owner.get("/staff").json["staff"] if one["name"] == "Ada")
+    team.owner.delete(f"/staff/{ada['staff_id']}")
+    page.driver.execute_script("dispatchEvent(new Event('online'))")
+    page.see("Nobody is signed in here")
+    page.click(SELL)
+    scan(page, lamp)
+    total_is(page, "$10.00")

@@ -2,7 +2,9 @@ import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
 import { test } from "node:test";
 import { add, EMPTY, isPlain } from "../../store_manager/web/static/till/basket/basket.js";
+import { Connection } from "../../store_manager/web/static/till/offline/connection.js";
 import { numberOfSlip } from "../../store_manager/web/static/till/offline/slip-numbers.js";
+import { Unanswered } from "../../store_manager/web/static/ui/api.js";
 
 const TEA = { product_id: "tea", sku: "TEA", name: "Tea", price: "4.00" };
 
@@ -32,4 +34,15 @@ test("a locked till keeps only a basket of goods at catalogue prices", () => {
   ]) {
     assert.ok(!isPlain({ ...basket, ...more }), JSON.stringify(more));
   }
+});
+
+test("a request from before the server's return does not take the till offline when it times out", async () => {
+  const connection = new Connection(() => {});
+  const lose = () => connection.attempt(Promise.reject(new Unanswered()));
+  const earlier = lose();
+  connection.noteReturn();
+  await earlier;
+  assert.ok(connection.isOnline);
+  await lose();
+  assert.ok(!connection.isOnline);
 });

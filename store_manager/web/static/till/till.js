@@ -8,7 +8,7 @@ import { Mistake } from "../ui/errors.js";
 import { money } from "../ui/formats.js";
 import { allLocations, currentLocation, isChain, loadLocations, MAIN, worksAt } from "../ui/locations.js";
 import { go } from "../ui/routes.js";
-import { isLocked, loadShop, may, session, shop } from "../ui/session.js";
+import { isLocked, loadShop, may, mustSignIn, session, shop } from "../ui/session.js";
 import { texts } from "../ui/texts.js";
 import { EMPTY, isPlain } from "./basket/basket.js";
 import { Cart } from "./basket/cart.js";
@@ -297,9 +297,14 @@ export class Till {
   async sync(options) {
     this.#syncedAt = Number.POSITIVE_INFINITY;
     try {
-      await (session() && !isLocked()
-        ? this.#exchange(options)
-        : Promise.all([this.lock.askServer(), this.#readDisk()]));
+      const hasSession = session() && !isLocked();
+      if (hasSession) {
+        await this.#exchange(options);
+      }
+      // A server without its database still refuses an ended session, but can't check a PIN.
+      if (!hasSession || mustSignIn()) {
+        await Promise.all([this.lock.askServer(), this.#readDisk()]);
+      }
     } finally {
       this.#syncedAt = performance.now();
       this.#reprice();

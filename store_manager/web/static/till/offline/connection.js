@@ -12,6 +12,7 @@ export const now = () => new Date(serverNow());
 export class Connection {
   isOnline = true;
   #onChange;
+  #returns = 0;
 
   /** @param {() => void} onChange */
   constructor(onChange) {
@@ -25,6 +26,7 @@ export class Connection {
    * @returns {Promise<{result?: T, refusal?: Refused}>}
    */
   async attempt(request) {
+    const returnsBefore = this.#returns;
     const outcome = await request.then(
       (result) => ({ result }),
       (error) => {
@@ -37,12 +39,20 @@ export class Connection {
         throw error;
       },
     );
-    this.setOnline(Boolean(outcome));
+    if (outcome || this.#returns === returnsBefore) {
+      this.#setOnline(Boolean(outcome));
+    }
     return outcome ?? {};
   }
 
+  /** Note that the server responds. Earlier requests that still time out no longer count. */
+  noteReturn() {
+    this.#returns++;
+    this.#setOnline(true);
+  }
+
   /** @param {boolean} isOnline */
-  setOnline(isOnline) {
+  #setOnline(isOnline) {
     if (this.isOnline !== isOnline) {
       this.isOnline = isOnline;
       this.#onChange();

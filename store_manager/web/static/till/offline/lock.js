@@ -52,8 +52,8 @@ export class Lock {
     const { signedOut } = hooks;
     hooks.signedOut = () => {
       // A server that ends the session is back. Until the till knows this, `closeIfEnded` would close the clerk's view.
-      if (session() && !isLocked()) {
-        this.#till.connection.setOnline(true);
+      if (session() && !isLocked() && !mustSignIn()) {
+        this.#till.connection.noteReturn();
       }
       signedOut();
     };
@@ -78,7 +78,7 @@ export class Lock {
   /** Find out whether the server could check a PIN. It reads the staff for this, so it needs its database. */
   async askServer() {
     const { connection } = this.#till;
-    const wasAway = !connection.isOnline || isLocked();
+    const wasAway = isLocked() || (!connection.isOnline && !session());
     const { result: device } = await connection.attempt(findDevice());
     if (device === null) {
       localStorage.removeItem(this.#name); // an owner has revoked it
