@@ -5,7 +5,7 @@ import re
 import pytest
 from selenium.webdriver import Keys
 
-from tests.support.clerks import open_counter, pay, scan, total_is
+from tests.support.clerks import open_counter, pay, scan, text_beside_tiles, total_is
 from tests.support.sites import unique_word
 from tests.support.staff import PIN, Team, reopen
 
@@ -76,11 +76,11 @@ def test_a_locked_till_sells_without_the_server_and_the_next_person_only_sends_t
     page.see("Repair has no fixed price")
     scan(page, f"2*{lamp}")
     total_is(page, "$20.00")
-    assert not re.search(f"{secret}|30\\.00|Customer|Discount|Orders|Drawer|ift card|Pick-up", page.text())
+    assert not re.search(f"{secret}|30\\.00|Customer|Discount|Orders|Drawer|ift card|Pick-up", text_beside_tiles(page))
     page.check("locked-basket")
     pay(page, "Cash")
     page.see("Safe on this device")
-    number = re.search(NUMBER, page.text())[0]
+    number = re.search(NUMBER, text_beside_tiles(page))[0]
 
     page.driver.refresh()
     page.click(SELL)
@@ -95,7 +95,7 @@ def test_a_locked_till_sells_without_the_server_and_the_next_person_only_sends_t
     page.see("Pick your name", "1 sale waits")
     type_pin(page, "Bob")
     total_is(page, "$10.00")
-    page.see("$30.00")
+    page.wait(lambda: "$30.00" in text_beside_tiles(page), "the parked basket")
     (sale,) = page.wait(lambda: team.owner.get(f"/orders?search={number}&status=FULFILLED").json["orders"], "the sale")
     sale = team.owner.get(f"/orders/{sale['order_id']}").json
     assert (sale["total"], sale["entries"][0]["by"]) == ("20.00", "Locked till (via Bob)")
@@ -112,7 +112,7 @@ def test_a_locked_till_sells_without_the_server_and_the_next_person_only_sends_t
 def earlier_sale_is_hidden(page):
     page.click("Waiting sales")
     page.see("1 more sale waits. It is shown after a sign-in.")
-    assert not re.search("Ada|40\\.00", page.text())
+    assert not re.search("Ada|40\\.00", text_beside_tiles(page))
     page.click("Close")
 
 

@@ -23,6 +23,15 @@ def choose_customer(page, name):
     page.click("Done")
 
 
+def text_beside_tiles(page):
+    """Return the till's text without its categories and tiles, which show the products of other tests too."""
+    script = "return [document.body, ...document.querySelectorAll('.categories, .tiles')].map((one) => one.innerText)"
+    text, *parts = (" ".join(one.split()) for one in page.driver.execute_script(script))
+    for part in sorted(parts, key=len, reverse=True):
+        text = text.replace(part, "", 1)
+    return text
+
+
 def total_is(page, amount, where="sum"):
     page.wait(lambda: page.driver.find_element("id", where).text == amount, f"the total {amount}")
 
