@@ -24,6 +24,7 @@ from uuid import UUID, uuid4
 
 from benchmarks import catalogues, harness
 from benchmarks.sales_reports import console, measure, write_orders
+from store_manager import clocks
 from store_manager.app import create_app
 from store_manager.dao import journal as journal_rows
 from store_manager.database import connections
@@ -31,7 +32,6 @@ from store_manager.models.journal import Figure, Figures
 from store_manager.models.order_money import LinePricing
 from store_manager.models.orders import FULFILLED, Order, OrderRow
 from store_manager.server import memory
-from store_manager.services.common import clocks
 from store_manager.services.indexes import periods, sales_sums
 from store_manager.services.money import bookings, journal
 from store_manager.services.reports import accounting

@@ -21,6 +21,7 @@ from uuid import uuid4
 from rich.console import Console
 
 from benchmarks import harness
+from store_manager import clocks
 from store_manager.app import create_app
 from store_manager.dao import changes, consignments, listings, low_stock, sales_sums, stocks, words
 from store_manager.dao import intents as intent_rows
@@ -29,7 +30,6 @@ from store_manager.models import journal, orders, sales, tills
 from store_manager.models.batches import MAX_LINES
 from store_manager.models.changes import KEPT_DAYS
 from store_manager.models.stocks import LEDGER_SPAN, stock_id_of
-from store_manager.services.common import clocks
 from store_manager.services.indexes import busy_days, periods, tallies
 from store_manager.services.money import journal as journal_sums
 

@@ -28,12 +28,12 @@ from rich.console import Console
 
 from benchmarks import harness
 from benchmarks.catalogues import Writer
+from store_manager import clocks
 from store_manager.dao import listings, orders, sales_sums
 from store_manager.database import connections, context
 from store_manager.database.stats import StatementStats
 from store_manager.models.orders import CONFIRMED, Order, OrderRow
 from store_manager.server import memory
-from store_manager.services.common import clocks
 from store_manager.services.indexes import periods, tallies
 from store_manager.services.indexes import sales_sums as sums
 from store_manager.services.indexes.tallies import Dimension

@@ -19,11 +19,11 @@ from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Protocol
 from uuid import UUID, uuid4, uuid5
 
+from store_manager import clocks
 from store_manager.dao import conditional, stocks
 from store_manager.errors import Contended
 from store_manager.models import Product
 from store_manager.models.stocks import HEAD, NO_OPERATION, Stock, StockId, stock_id_of
-from store_manager.services.common import clocks
 from store_manager.services.stock import writers as stock_writers
 from store_manager.services.stock.rules import Action, Balance, Operation, decide_all
 from store_manager.services.stock.writers import CompletedOperation, StockWriters

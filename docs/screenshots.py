@@ -12,7 +12,6 @@ import subprocess
 import sys
 import tempfile
 from contextlib import contextmanager, nullcontext
-from datetime import UTC, datetime
 from pathlib import Path
 from types import SimpleNamespace
 from typing import TYPE_CHECKING
@@ -22,6 +21,7 @@ from PIL import Image
 from selenium.webdriver import Keys
 from selenium.webdriver.common.by import By
 
+from store_manager import clocks
 from tests.support import ring_page
 from tests.support.browsers import CHROMIUM, DRIVER, start_chrome
 from tests.support.visitors import Visitor
@@ -93,7 +93,7 @@ def sample_store() -> Iterator[str]:
     with tempfile.TemporaryDirectory() as home:
         (jars := ROOT / ".lab" / "jars").mkdir(parents=True, exist_ok=True)
         Path(home, "jars").symlink_to(jars)
-        zone = f"Etc/GMT{(datetime.now(UTC).hour - HOUR + 12) % 24 - 12:+d}"  # these zones count hours to the west
+        zone = f"Etc/GMT{(clocks.system_time().hour - HOUR + 12) % 24 - 12:+d}"  # these zones count hours to the west
         own = {"LAB_HOME": home, "CASSANDRA_HOSTS": "", "STORE_TIMEZONE": zone, "LOG_LEVEL": "ERROR"}
         options = {"cwd": home, "env": os.environ | own}  # in this folder, no .env applies
         command = [STORE_MANAGER, "run", "--nodes", "3", "--die-with-parent"]

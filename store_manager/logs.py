@@ -10,11 +10,12 @@ import logging
 import os
 import sys
 from contextvars import ContextVar
-from datetime import UTC, datetime
 from typing import TYPE_CHECKING, Any
 
 import orjson
 import structlog
+
+from store_manager import clocks
 
 if TYPE_CHECKING:
     from collections.abc import MutableMapping
@@ -82,7 +83,7 @@ def _complete(_: Any, level: str, event: MutableMapping[str, Any]) -> MutableMap
     if (name := caller.get()) is not None:
         event["caller"] = name
     event["level"] = level
-    event["timestamp"] = datetime.now(UTC)
+    event["timestamp"] = clocks.system_time()
     return event
 
 

@@ -10,13 +10,13 @@ from functools import partial
 from typing import TYPE_CHECKING, Any
 from uuid import UUID
 
+from store_manager import clocks
 from store_manager.audit.findings import Check, Code, Finding, GracePeriod, inspect_unchanged
 from store_manager.dao import changes as change_rows
 from store_manager.dao import scans
 from store_manager.models import Product
 from store_manager.models.changes import KEPT_DAYS
 from store_manager.models.claims import DRAFT, REFUSED
-from store_manager.services.common import clocks
 from store_manager.services.indexes import changes
 
 if TYPE_CHECKING:

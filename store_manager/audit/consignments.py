@@ -6,12 +6,12 @@ from functools import partial
 from typing import TYPE_CHECKING
 from uuid import UUID
 
+from store_manager import clocks
 from store_manager.audit.findings import Check, Code, Finding, inspect_unchanged
 from store_manager.dao import chunks, consignments, scans, stocks
 from store_manager.models.consignments import ARRIVAL, CLOSED, CONSIGNING, PURCHASE_ORDER, ConsignmentRow
 from store_manager.models.stocks import stock_id_of
 from store_manager.money import ZERO
-from store_manager.services.common import clocks
 from store_manager.services.consignments import purchases, settling
 from store_manager.services.documents.intents import Intent
 

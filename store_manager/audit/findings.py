@@ -12,7 +12,7 @@ from enum import StrEnum
 from functools import partial
 from typing import TYPE_CHECKING, Any, Generic, TypeVar
 
-from store_manager.services.common import clocks
+from store_manager import clocks
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Hashable, Iterable, Iterator

@@ -6,12 +6,12 @@ from functools import partial
 from typing import TYPE_CHECKING
 from uuid import UUID
 
+from store_manager import clocks
 from store_manager.audit.findings import Check, Code, Finding, GracePeriod, inspect_unchanged
 from store_manager.audit.order_money import find_wrong_money
 from store_manager.dao import listings, scans
 from store_manager.dao import orders as order_rows
 from store_manager.models.orders import STATUSES, VOID, Order
-from store_manager.services.common import clocks
 from store_manager.services.orders import recovery
 from store_manager.services.orders.intents import PLACING, Intent
 

@@ -7,11 +7,13 @@ from __future__ import annotations
 
 import re
 from dataclasses import dataclass
-from datetime import UTC, datetime, timedelta
 from typing import TYPE_CHECKING
+
+from store_manager import clocks
 
 if TYPE_CHECKING:
     from collections.abc import Iterable
+    from datetime import datetime, timedelta
 
 _DATED = "%Y-%m-%dT%H%M%SZ"
 _NAME = re.compile(r"(?P<keyspace>\w+)-(?P<time>(?P<day>\d{4}-\d\d-\d\d)T\d{6}Z)\.backup(\.age)?", re.ASCII)
@@ -51,12 +53,12 @@ def list_keyspaces(names: Iterable[str]) -> list[str]:
 
 def is_due(names: Iterable[str], keyspace: str, interval: timedelta) -> bool:
     """Tell whether none of these files is a backup that began within the last `interval`."""
-    return not count_since(names, keyspace, datetime.now(UTC) - interval)
+    return not count_since(names, keyspace, clocks.now() - interval)
 
 
 def count_since(names: Iterable[str], keyspace: str, since: datetime) -> int:
     """Return how many of these files are backups that began between this time (UTC) and now."""
-    first, last = (f"{moment:{_DATED}}" for moment in (since, datetime.now(UTC)))
+    first, last = (f"{moment:{_DATED}}" for moment in (since, clocks.now()))
     return sum(first < _parse(name)["time"] <= last for name in select(names, keyspace))
 
 

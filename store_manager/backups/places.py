@@ -8,7 +8,6 @@ from __future__ import annotations
 import hashlib
 import re
 import shutil
-import time
 from contextlib import contextmanager
 from datetime import timedelta
 from pathlib import Path
@@ -17,6 +16,7 @@ from typing import IO, TYPE_CHECKING
 from obstore.exceptions import BaseError
 from obstore.store import S3Store
 
+from store_manager import clocks
 from store_manager.backups import files
 from store_manager.backups.errors import BackupFailed, StorageFailed
 from store_manager.errors import SettingError
@@ -101,7 +101,7 @@ class Folder:
     def list_abandoned(self, keyspace: str) -> list[str]:
         """Return the partial files that killed backups of a keyspace have left."""
         partial = self.path.glob(f".{keyspace}-*{files.PARTIAL}")
-        return [one.name for one in partial if time.time() - one.stat().st_mtime > ABANDONED_S]
+        return [one.name for one in partial if clocks.system_time().timestamp() - one.stat().st_mtime > ABANDONED_S]
 
 
 class Bucket:

@@ -6,7 +6,6 @@ and no backup is made. The next restore then empties the keyspace and begins aga
 
 from __future__ import annotations
 
-import time
 from collections import deque
 from concurrent.futures import Future, ThreadPoolExecutor
 from dataclasses import dataclass
@@ -17,6 +16,7 @@ from uuid import UUID
 import orjson
 from cassandra.metadata import protect_name
 
+from store_manager import clocks
 from store_manager.audit import runs as audits
 from store_manager.audit.findings import Finding, GracePeriod
 from store_manager.backups import files, leftovers, rolling_forward, tables
@@ -27,7 +27,7 @@ from store_manager.errors import OutcomeUnknown
 from store_manager.schema import migrations, syncs
 from store_manager.schema.runner import SyncOptions
 from store_manager.services.access import callers, keys, staff
-from store_manager.services.common import clocks, restores, upgrades
+from store_manager.services.common import restores, upgrades
 from store_manager.services.indexes import former_words
 from store_manager.services.till_records import uploads
 from store_manager.services.upkeep import backup_records
@@ -173,7 +173,7 @@ class Restore:
     def _read_batches(self) -> Iterator[list[BatchPart]]:
         """Yield the rows that have not expired. Those of a partition follow each other, so they share batches."""
         batch: list[BatchPart] = []
-        size, now_s = 0, int(time.time())
+        size, now_s = 0, int(clocks.system_time().timestamp())
         plain = {name for name, table in self._tables.items() if not table.counters}
         for table, values, written_us, expires_s in self._read_rows(plain):
             if (expires_s and expires_s <= now_s) or (table == "store_facts" and values["name"] == RESTORING):

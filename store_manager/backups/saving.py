@@ -2,19 +2,19 @@
 
 from __future__ import annotations
 
-import time
 from contextlib import contextmanager
 from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import TYPE_CHECKING
 
+from store_manager import clocks
 from store_manager.backups import encryption, files, generations, places, tables
 from store_manager.backups.copying import StoreCopy
 from store_manager.backups.errors import BackupFailed, StorageFailed
 from store_manager.errors import SettingError
 from store_manager.schema import own_tables
 from store_manager.schema.tables import declared_tables
-from store_manager.services.common import clocks, restores
+from store_manager.services.common import restores
 from store_manager.services.till_records import seals
 from store_manager.services.upkeep import backup_records
 
@@ -107,7 +107,7 @@ def save(database: Database, target: Target | Path, *, on_progress: Callable[[st
     name = target.name or generations.name_of(keyspace, began_at) + (encryption.SUFFIX if target.recipients else "")
     existing = _list_existing(target, keyspace)
     skew_s = min((node.clock_skew_s or 0 for node in database.health().nodes), default=0)
-    since_us = int((time.time() + skew_s - MARGIN_S) * 1_000_000)
+    since_us = int((clocks.system_time().timestamp() + skew_s - MARGIN_S) * 1_000_000)
     manifest = files.Manifest(keyspace, began_at.isoformat())
     with _writing(target, name, manifest) as writer:
         StoreCopy(tables.list_copiers(present), writer, since_us, on_progress).run()

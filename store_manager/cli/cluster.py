@@ -16,14 +16,13 @@ from rich.console import Console
 from rich.progress import BarColumn, Progress, TaskProgressColumn, TextColumn, TimeElapsedColumn
 from rich.table import Column, Table
 
-from store_manager import logs
+from store_manager import clocks, logs
 from store_manager.cluster import counters, management, repairs, replication, statuses
 from store_manager.cluster.management import Endpoint
 from store_manager.dao import conditional
 from store_manager.dao import repairs as repair_records
 from store_manager.database import connections
 from store_manager.errors import DatabaseUnavailable, OutcomeUnknown, StoreError
-from store_manager.services.common import clocks
 from store_manager.services.upkeep.repair_alarms import FULL, PAXOS
 from store_manager.settings import load
 

@@ -11,14 +11,14 @@ import click
 from rich.console import Console
 from rich.table import Table
 
-from store_manager import logs
+from store_manager import clocks, logs
 from store_manager.app import roles_of
 from store_manager.controllers.access.keys import LINK_NEW
 from store_manager.database import connections
 from store_manager.errors import FieldError, RequestInvalid
 from store_manager.services.access import keys as access_keys
 from store_manager.services.access import leaks, staff
-from store_manager.services.common import clocks, upgrades
+from store_manager.services.common import upgrades
 from store_manager.services.shop import locations
 from store_manager.settings import load
 

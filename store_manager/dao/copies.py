@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import time
 from functools import partial
 from itertools import groupby
 from typing import TYPE_CHECKING, Any, NamedTuple, TypeVar
@@ -14,6 +13,7 @@ from cassandra.cqlengine.connection import get_session
 from cassandra.metadata import protect_name
 from cassandra.query import SimpleStatement
 
+from store_manager import clocks
 from store_manager.dao.conditional import retry_until_answered
 from store_manager.dao.scans import limit_page
 from store_manager.database.statements import BatchPart, Statement, run_batch
@@ -133,7 +133,7 @@ class TableCopier:
     def _copy(self, row: dict[str, Any]) -> RowCopy:
         values = {name: row[name] for name in self.columns if row[name] is not None}
         times = [self._times[name] for name in values if name in self._times]
-        now_s = int(time.time())
+        now_s = int(clocks.system_time().timestamp())
         # Cassandra does not tell the times of a row that has only a key.
         written_us = max((row[written] for written, _ in times), default=now_s * 1_000_000)
         ttls = [row[ttl] for _, ttl in times] or [self._default_ttl_s]

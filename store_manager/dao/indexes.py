@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple, cast
 from cassandra.cqlengine.connection import get_session
 from cassandra.query import UNSET_VALUE
 
+from store_manager import clocks
 from store_manager.dao.write_times import NEVER, read_write_time
 from store_manager.database.queries import Query, param, params, prepare, run_batch
 from store_manager.database.statements import Statement
@@ -177,7 +178,7 @@ def remove(
     `for_good` is for rows that never come back: for `SETTLED_S`, no late write can add them again.
     Consistency: the write level. Idempotent. Partitions: those of the rows.
     """
-    until = datetime.now(UTC) + timedelta(seconds=SETTLED_S) if for_good else None
+    until = clocks.system_time() + timedelta(seconds=SETTLED_S) if for_good else None
     send([*(row.removal(until or (as_of if row.table.is_dated else None)) for row in rows), *others])
     for row in rows:
         row.table.note_removed(row)

@@ -2,13 +2,14 @@
 
 from __future__ import annotations
 
-from datetime import UTC, datetime, timedelta
+from datetime import datetime, timedelta
 from typing import TYPE_CHECKING, Any
 from uuid import UUID, uuid4
 
 from cassandra import ConsistencyLevel
 from cassandra.query import UNSET_VALUE
 
+from store_manager import clocks
 from store_manager.dao import indexes
 from store_manager.dao.indexes import IndexRow
 from store_manager.dao.listings import Bucket, Entry, ListingTable, bucket_of, moment_of, position_of
@@ -123,7 +124,7 @@ def repeat(intent: OrderIntent) -> None:
 def _version_rows(
     kind: str, versions: Sequence[tuple[UUID, int]], location: str | None, repeats: int = 0
 ) -> list[IndexRow]:
-    now = datetime.now(UTC).replace(tzinfo=None)
+    now = clocks.now()
     others = location or UNSET_VALUE, repeats or UNSET_VALUE
     return [
         IndexRow(

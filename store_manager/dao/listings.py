@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import time
 from contextlib import suppress
-from datetime import UTC, date, datetime, timedelta
+from datetime import date, datetime, timedelta
 from itertools import accumulate, groupby
 from operator import attrgetter, itemgetter
 from typing import TYPE_CHECKING, Any, NamedTuple
@@ -13,6 +13,7 @@ from cassandra import ConsistencyLevel
 from cassandra.cqlengine.connection import get_session
 from cassandra.util import Date
 
+from store_manager import clocks
 from store_manager.dao.indexes import SETTLED_S, IndexRow, IndexTable, microseconds_of
 from store_manager.database import context
 from store_manager.database.queries import BatchPart, Query, param, params, prepare
@@ -123,7 +124,7 @@ class ListingTable(IndexTable):
     def find_announcement(self, row: IndexRow, /) -> BatchPart | None:
         """Return the write that puts the bucket of a row into the directory, unless it is known to be there."""
         scope, day, shard = row.values[:3]
-        may_be_forgotten = self.forgets_days and day < datetime.now(UTC).date() - timedelta(days=1)
+        may_be_forgotten = self.forgets_days and day < clocks.system_time().date() - timedelta(days=1)
         if (get_session().keyspace, scope, day, shard) in self.announced and not may_be_forgotten:
             return None
         return self.announce.part(scope=scope, day=day, shard=shard)
@@ -211,7 +212,7 @@ def forget_done_days(scope: str) -> None:
     Consistency: the read level, then the write level. Idempotent. Partitions: the directory's (scope), and (scope, day,
     shard) of each bucket.
     """
-    now = datetime.now(UTC).replace(tzinfo=None)
+    now = clocks.system_time()
     announced_before = microseconds_of(now - ANNOUNCED_BEFORE)
     known = _OPEN_BUCKETS.all(scope=scope, last=now.date() - FORGOTTEN_AFTER)
     for day, of_one_day in groupby(known, key=attrgetter("day")):
@@ -230,7 +231,7 @@ def merge_deletions(row: IndexRow) -> None:
     within the last `SETTLED_S` is left alone, because entries may be on their way that no read finds yet.
     Consistency: reads every replica, then the write level. Idempotent. Partition: that of the row.
     """
-    until = microseconds_of(datetime.now(UTC)) - SETTLED_S * 1_000_000
+    until = microseconds_of(clocks.system_time()) - SETTLED_S * 1_000_000
     partition = row.primary_key
     position = partition.pop("position")
     bucket = row.table.model.objects.filter(**params(*partition))
@@ -304,7 +305,7 @@ def _recall_days(table: ListingTable, scope: str, limit: int) -> list[dict[str, 
     Meanwhile the present day may have got its first row, so it is always among them. Any other day gets its first row
     only when something is repaired, which is found these seconds later.
     """
-    terms, now_s, now = context.current(), time.monotonic(), datetime.now(UTC)
+    terms, now_s, now = context.current(), time.monotonic(), clocks.now()
     asked = get_session().keyspace, scope, limit, terms.read_level
     read_s, days = table.remembered.get(asked, (0.0, []))
     if not read_s or now_s > read_s + REMEMBERED_S:

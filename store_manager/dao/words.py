@@ -5,9 +5,10 @@ from __future__ import annotations
 import math
 from collections import defaultdict
 from dataclasses import dataclass, field
-from datetime import UTC, datetime, timedelta
+from datetime import datetime, timedelta
 from typing import TYPE_CHECKING
 
+from store_manager import clocks
 from store_manager.dao.indexes import SETTLED_S, IndexRow, IndexTable, microseconds_of
 from store_manager.dao.listings import position_of
 from store_manager.database.queries import param, prepare
@@ -100,4 +101,4 @@ def clear_former(kind: str) -> None:
 
     Consistency: the write level. Idempotent. Partitions: all (kind, shard).
     """
-    _CLEAR_FORMER.run(kind=kind, timestamp=microseconds_of(datetime.now(UTC) + timedelta(seconds=SETTLED_S)))
+    _CLEAR_FORMER.run(kind=kind, timestamp=microseconds_of(clocks.system_time() + timedelta(seconds=SETTLED_S)))

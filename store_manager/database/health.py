@@ -10,6 +10,7 @@ from typing import Any
 from cassandra import ConsistencyLevel
 from cassandra.query import SimpleStatement
 
+from store_manager import clocks
 from store_manager.database.failures import DRIVER_ERRORS
 
 MAX_CLOCK_SKEW_S = 0.5
@@ -106,7 +107,7 @@ class NodeQuery:
     """A query that was sent to one node, with the time of its answer."""
 
     def __init__(self, raw: Any, query: SimpleStatement, host: Any, timeout_s: float) -> None:
-        self.sent_at = time.time()
+        self.sent_at = clocks.system_time().timestamp()
         self._sent_s = time.perf_counter()
         self._answered_s: float | None = None
         self._future = raw.execute_async(query, host=host, timeout=timeout_s)

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from dataclasses import dataclass
-from datetime import UTC, datetime, timedelta
+from datetime import timedelta
 from typing import TYPE_CHECKING
 
 from cryptography import x509
@@ -11,6 +11,8 @@ from cryptography.hazmat.primitives import hashes
 from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption, PrivateFormat
 from cryptography.x509.oid import ExtendedKeyUsageOID, NameOID
+
+from store_manager import clocks
 
 if TYPE_CHECKING:
     from ipaddress import IPv4Address
@@ -69,7 +71,7 @@ def issue(authority: Identity, address: IPv4Address) -> str:
 
 def sign(name: str, signer: Identity | None, *extensions: x509.ExtensionType) -> Identity:
     """Return a new key with a certificate; without a signer, it signs itself."""
-    key, now = ec.generate_private_key(ec.SECP256R1()), datetime.now(UTC)
+    key, now = ec.generate_private_key(ec.SECP256R1()), clocks.system_time()
     subject = x509.Name([x509.NameAttribute(NameOID.COMMON_NAME, name)])
     issuer, issuer_key = (signer.certificate.subject, signer.key) if signer else (subject, key)
     builder = x509.CertificateBuilder(

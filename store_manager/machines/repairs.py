@@ -8,10 +8,10 @@ from __future__ import annotations
 from datetime import UTC, datetime, timedelta, tzinfo
 from typing import TYPE_CHECKING
 
+from store_manager import clocks
 from store_manager.cluster import management, repairs, replication
 from store_manager.cluster.errors import UpkeepFailed
 from store_manager.dao import repairs as records
-from store_manager.services.common import clocks
 from store_manager.services.upkeep.repair_alarms import FULL, PAXOS
 
 if TYPE_CHECKING:

@@ -7,7 +7,6 @@ from __future__ import annotations
 
 import os
 import secrets
-from datetime import UTC, datetime
 from ipaddress import ip_network
 from typing import TYPE_CHECKING
 
@@ -16,6 +15,7 @@ from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.hazmat.primitives.serialization import load_pem_private_key
 from cryptography.x509.oid import ExtendedKeyUsageOID
 
+from store_manager import clocks
 from store_manager.machines.certificates import Identity, create_authority
 from store_manager.machines.errors import DeploymentInvalid
 
@@ -62,7 +62,7 @@ def provide(storage: Path, shop: Host, *, replace: bool = False) -> tuple[Identi
             root = read(directory)
             if _constraints_of(root) is None or is_limited_to(root, shop):
                 return root, False
-        storage.rename(storage.with_name(f"{storage.name}.until-{datetime.now(UTC):%Y%m%dT%H%M%S.%f}"))
+        storage.rename(storage.with_name(f"{storage.name}.until-{clocks.system_time():%Y%m%dT%H%M%S.%f}"))
     root = create(shop)
     directory.mkdir(mode=0o700, parents=True, exist_ok=True)
     for name, text in (("root.key", root.key_pem), ("root.new", root.certificate_pem)):

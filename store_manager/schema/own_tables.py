@@ -19,7 +19,7 @@ from uuid import uuid1
 
 from cassandra.cqlengine import columns
 
-from store_manager import __version__
+from store_manager import __version__, clocks
 from store_manager.dao import conditional
 from store_manager.database.queries import Query, param, params, prepare
 from store_manager.models.base import StoreModel
@@ -162,7 +162,7 @@ _FIND_PARTS = prepare(_CHECKPOINTS.filter(step=param()), at_start=False)
 
 def now() -> datetime:
     """Return the present time as the database keeps it: naive UTC."""
-    return datetime.now(UTC).replace(tzinfo=None)
+    return clocks.system_time().replace(tzinfo=None)
 
 
 def exist(database: Database) -> bool:

@@ -12,12 +12,13 @@ from dataclasses import dataclass
 from itertools import islice
 from typing import TYPE_CHECKING
 
+from store_manager import clocks
 from store_manager.errors import ReferenceTaken, RequestInvalid
 from store_manager.models.batches import ADJUSTMENTS, ARRIVALS, MAX_LINES, REFUSED
 from store_manager.services.batches import column_choices, purchase_lines, runs
 from store_manager.services.batches.previews import COMPARED_KINDS
 from store_manager.services.catalogue import products
-from store_manager.services.common import clocks, upgrades
+from store_manager.services.common import upgrades
 from store_manager.services.common.texts import identity_of
 from store_manager.services.shop import regions, shop
 from store_manager.spreadsheets.faults import Fault

@@ -1,12 +1,12 @@
 """A manager reviews, voids and replaces gift cards in the back office, in a real browser."""
 
-from datetime import UTC, datetime
+from store_manager import clocks
 
 
 def test_a_manager_voids_an_unpaid_load_and_then_replaces_and_voids_the_card(page, site):
     card = site.post("/gift-cards")
     loads, payments = [{"code": card["code"], "amount": 500}], [{"method": "CARD", "amount": 20}]
-    sale = site.post("/sales", {"gift_cards": loads, "payments": payments, "sold_at": datetime.now(UTC).isoformat()})
+    sale = site.post("/sales", {"gift_cards": loads, "payments": payments, "sold_at": clocks.system_time().isoformat()})
     page.open(f"/office#/sales/{sale['order_id']}")
     page.see("was loaded with $500.00, but only $20.00 of it was paid.", "The review releases it.")
     page.click("Void the unpaid $480.00")

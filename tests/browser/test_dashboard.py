@@ -6,10 +6,10 @@ from datetime import timedelta
 
 import pytest
 
+from store_manager import clocks
 from store_manager.errors import ReportNotReady
 from store_manager.services.access import keys
 from store_manager.services.catalogue import products, sample_products
-from store_manager.services.common import clocks
 from store_manager.services.common.pages import Page
 from store_manager.services.indexes import sales_sums
 from store_manager.services.reports import breakdowns

@@ -1,9 +1,8 @@
 """What people type or scan ends up where they meant it, and a form asks for no more than it needs."""
 
-import time
-
 from selenium.webdriver import Keys
 
+from store_manager import clocks
 from tests.support.clerks import booked, open_counter, pay, scan, stock_of, total_is
 from tests.support.sites import unique_word
 from tests.support.staff import Team, reopen
@@ -11,7 +10,7 @@ from tests.support.staff import Team, reopen
 
 def type_then_scan(page, typed, code):
     """Type as a hand does, then as a scanner does. Each key has its own time, so a busy machine changes nothing."""
-    at_s = time.time()
+    at_s = clocks.system_time().timestamp()
     keys = [(key, 0.4) for key in typed] + [(key, 0.01 if place else 1) for place, key in enumerate([*code, "Enter"])]
     for key, pause_s in keys:
         at_s += pause_s

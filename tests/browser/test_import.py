@@ -1,9 +1,9 @@
 """Import and export in a real browser: a file is previewed, imported while the store fails, and undone."""
 
 import os
-from datetime import UTC, datetime
 from uuid import UUID
 
+from store_manager import clocks
 from store_manager.http import csv as tables
 from store_manager.services.catalogue import products
 from tests.support.import_pages import find, on_hand, preview
@@ -62,7 +62,7 @@ def test_a_french_preview_writes_prices_with_a_comma(page, site, tmp_path):
 def test_a_file_of_counts_asks_for_their_time_and_keeps_the_sales_since(page, site, tmp_path):
     tea, file = site.product(quantity=50), tmp_path / "count.csv"
     file.write_text(f"SKU,Stock\n{tea['sku']},60\n")
-    os.utime(file, (datetime.now(UTC).timestamp(),) * 2)
+    os.utime(file, (clocks.system_time().timestamp(),) * 2)
     page.open("/office#/import")
     preview(page, file)
     page.see("When was this stock counted?")

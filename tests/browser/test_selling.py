@@ -1,10 +1,11 @@
 """Customers, sales, gift cards and reports in the back office, in a real browser."""
 
-from datetime import UTC, datetime, timedelta
+from datetime import timedelta
 from zoneinfo import ZoneInfo
 
 from selenium.webdriver import Keys
 
+from store_manager import clocks
 from store_manager.http import csv as tables
 from tests.support.order_pages import items_of, printed, save_file, save_table, see_listed
 from tests.support.sites import unique_word
@@ -12,7 +13,7 @@ from tests.support.sites import unique_word
 
 def noon(site, days_ago):
     """Return the shop's noon of an earlier day."""
-    now = datetime.now(ZoneInfo(site.get("/shop")["timezone"]))
+    now = clocks.system_time().astimezone(ZoneInfo(site.get("/shop")["timezone"]))
     return (now - timedelta(days=days_ago)).replace(hour=12)
 
 
@@ -81,7 +82,7 @@ def test_yesterdays_orders_are_listed(page, site, seller):
 def test_a_flagged_sale_says_what_differs_until_a_manager_reviews_it(page, site, seller):
     tea = site.product(quantity=1, price="12.00")
     items = [items_of(tea, 2)[0] | {"unit_price": "10.00"}]
-    order = seller.sell(tea, items=items, sold_at=datetime.now(UTC).isoformat())
+    order = seller.sell(tea, items=items, sold_at=clocks.system_time().isoformat())
     page.open("/office#/sales", width=390)
     page.click("Review them")
     page.see("Check each difference.")

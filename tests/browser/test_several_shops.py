@@ -1,10 +1,11 @@
 """A chain of shops at the till and in the back office, and what the stock is worth."""
 
-from datetime import UTC, datetime, timedelta
+from datetime import datetime, timedelta
 from zoneinfo import ZoneInfo
 
 import pytest
 
+from store_manager import clocks
 from store_manager.services.access import keys
 from tests.support.clerks import booked, items, open_counter, pay, scan, total_is
 from tests.support.locations import chain_of_shops, zone_at_noon
@@ -179,7 +180,7 @@ def test_an_owner_compares_the_shops_and_looks_at_one(page, site, tills, tmp_pat
     page.see("Whole chain", "Today")
     page.screenshot("home-in-chain")
     page.click("By location")
-    day = datetime.now(ZoneInfo(zone)).date()
+    day = clocks.system_time().astimezone(ZoneInfo(zone)).date()
     compared = site.get(f"/orders/reports/locations?from={day}&to={day}")["locations"]
     north = next(one for one in compared if one["location"] == "north")
     assert float(north["revenue"]) >= 10_800
@@ -222,7 +223,7 @@ def test_a_cost_is_booked_and_the_stock_is_valued_at_a_past_day(page, site):
     page.click("Stock on a date")
     page.see("3 $27,000.00")
     page.check("report-inventory")
-    page.fill("Day", f"{datetime.now(UTC) - timedelta(days=2):%Y-%m-%d}")
+    page.fill("Day", f"{clocks.system_time() - timedelta(days=2):%Y-%m-%d}")
     page.see_no(tea["name"])
     page.see_no("Loading")
     assert tea["name"] not in page.text()

@@ -2,12 +2,13 @@
 
 import json
 from contextlib import suppress
-from datetime import UTC, datetime, timedelta
+from datetime import timedelta
 from uuid import uuid4
 
 import psutil
 import pytest
 
+from store_manager import clocks
 from store_manager.controllers.shop import counter
 from store_manager.http.contexts import EXTENSION
 from store_manager.services.access import keys
@@ -173,7 +174,7 @@ def test_a_new_release_replaces_the_cached_page_and_keeps_a_waiting_sale(page, s
 
 
 def test_the_sales_that_the_former_page_left_are_booked_once_from_every_state(page, site):
-    yesterday = (datetime.now(UTC) - timedelta(days=1)).isoformat(timespec="milliseconds").replace("+00:00", "Z")
+    yesterday = (clocks.system_time() - timedelta(days=1)).isoformat(timespec="milliseconds").replace("+00:00", "Z")
     products, sales = {}, []
     for state in ("unsent", "order unanswered", "ordered", "payment unanswered", "paid", "pick-up", "repriced"):
         product = products[state] = site.product()

@@ -1,11 +1,11 @@
 """The payment step: no stray click books a payment, and money that was taken is neither forgotten nor booked twice."""
 
 import json
-import time
 from contextlib import contextmanager
 
 import pytest
 
+from store_manager import clocks
 from tests.support.clerks import booked, items, open_counter, orders_of, pay, scan, total_is
 from tests.support.sites import unique_word
 
@@ -56,7 +56,7 @@ def test_a_second_click_where_a_dialog_was_books_no_payment(page, site):
     scan(page, tea["barcode"])
     page.click("Pay")
     button = page.wait(lambda: page.find("button", "Sell anyway"), "the question").rect
-    point, at_s = {"x": button["x"] + 9, "y": button["y"] + 9}, time.time()
+    point, at_s = {"x": button["x"] + 9, "y": button["y"] + 9}, clocks.system_time().timestamp()
     click_at(page, point, at_s)
     page.see("To pay")
     place = "Object.assign(arguments[0].style, {position: 'fixed', zIndex: 9, left: arguments[1], top: arguments[2]})"
@@ -186,7 +186,10 @@ def test_a_second_click_on_pay_books_no_payment(page, site):
     open_counter(page)
     scan(page, tea["barcode"])
     button = page.wait(lambda: page.find("button", "Pay"), "Pay").rect
-    point, at_s = {"x": button["x"] + button["width"] - 20, "y": button["y"] + button["height"] / 2}, time.time()
+    point, at_s = (
+        {"x": button["x"] + button["width"] - 20, "y": button["y"] + button["height"] / 2},
+        clocks.system_time().timestamp(),
+    )
     click_at(page, point, at_s)
     page.see("To pay")
     assert (

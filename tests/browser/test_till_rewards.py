@@ -1,11 +1,12 @@
 """Promotions and loyalty points at the till, with and without the server."""
 
-from datetime import UTC, datetime, timedelta
+from datetime import timedelta
 from decimal import Decimal
 
 import pytest
 from selenium.webdriver import Keys
 
+from store_manager import clocks
 from store_manager.models.shop import LoyaltyRule
 from tests.support.clerks import booked, choose_customer, items, open_counter, orders_of, pay, scan, total_is
 from tests.support.sites import unique_word
@@ -93,7 +94,7 @@ def test_pick_ups_and_exchanges_get_promotions(page, site, tea):
 
 
 def test_an_offline_till_gives_promotions_and_points_and_follows_the_end_of_a_promotion(page, site, tea):
-    promote(site, tea, "Tea week", percent=10, ends_at=(datetime.now(UTC) + timedelta(hours=1)).isoformat())
+    promote(site, tea, "Tea week", percent=10, ends_at=(clocks.system_time() + timedelta(hours=1)).isoformat())
     name = f"Zoé {unique_word()}"
     user_id = site.post("/users", {"name": name, "email": f"{unique_word()}@example.com"})["user_id"]
     open_counter(page)

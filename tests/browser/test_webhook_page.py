@@ -2,8 +2,8 @@
 
 from uuid import UUID
 
+from store_manager import clocks
 from store_manager.dao import webhooks
-from store_manager.services.common import clocks
 from store_manager.services.events import posting
 from tests.support.receivers import receiving
 

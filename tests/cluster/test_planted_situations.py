@@ -17,13 +17,13 @@ import pytest
 
 from benchmarks.histories.clients import HttpServer, order_id_of
 from benchmarks.server_processes import ServerProcess
+from store_manager import clocks
 from store_manager.dao import conditional
 from store_manager.dao import orders as order_rows
 from store_manager.dao import stocks as stock_rows
 from store_manager.database.context import deadline, statements
 from store_manager.database.statements import Kind
 from store_manager.errors import KeySpent, OutcomeUnknown
-from store_manager.services.common import clocks
 from store_manager.services.common.idempotency_keys import IdempotencyKey
 from store_manager.services.orders import finding, lifecycle, placing, recovery
 from store_manager.services.orders.placing import Item

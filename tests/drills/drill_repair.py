@@ -17,12 +17,12 @@ from cassandra.cluster import Cluster as Driver
 from cassandra.policies import WhiteListRoundRobinPolicy
 from cassandra.query import SimpleStatement
 
+from store_manager import clocks
 from store_manager.cluster import management, replication
 from store_manager.cluster.errors import UpkeepFailed
 from store_manager.cluster.management import Endpoint
 from store_manager.dao import repairs as records
 from store_manager.database.keyspace_ages import KeyspaceAge
-from store_manager.services.common import clocks
 from store_manager.services.upkeep.repair_alarms import FULL, PAXOS, find_overdue
 from tests.support import operators, shops
 from tests.support.places import Place, lab_cluster, settings_for, store_keyspace

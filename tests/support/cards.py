@@ -5,10 +5,10 @@ from datetime import timedelta
 from decimal import Decimal
 from uuid import UUID
 
+from store_manager import clocks
 from store_manager.audit.books import BookingCheck
 from store_manager.audit.findings import GracePeriod
 from store_manager.audit.gift_cards import CardCheck
-from store_manager.services.common import clocks
 
 NO_GRACE = GracePeriod(timedelta(seconds=-1))
 

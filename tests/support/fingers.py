@@ -7,6 +7,7 @@ from selenium.webdriver.common.actions.action_builder import ActionBuilder
 from selenium.webdriver.common.actions.interaction import POINTER_TOUCH
 from selenium.webdriver.common.actions.pointer_input import PointerInput
 
+from store_manager import clocks
 from tests.support.visitors import PRESSABLE
 
 DOUBLE_TAP_S, DOUBLE_TAP_PX = 0.55, 40
@@ -69,7 +70,7 @@ class Finger:
         x, y = self.reach(name, scroll=True)
         if math.dist((x, y), self._last_point) < DOUBLE_TAP_PX:
             time.sleep(DOUBLE_TAP_S)
-        first_s = time.time()
+        first_s = clocks.system_time().timestamp()
 
         def touch(after_s):
             for kind, points in (("touchStart", [{"x": x, "y": y}]), ("touchEnd", [])):

@@ -2,11 +2,11 @@
 
 from contextlib import contextmanager
 from dataclasses import replace
-from datetime import UTC, datetime
 from uuid import UUID, uuid4
 
 import pytest
 
+from store_manager import clocks
 from store_manager.models.locations import MAIN
 from store_manager.services.access import callers
 from store_manager.services.shop import locations, shop
@@ -52,7 +52,7 @@ def _one_time_zone_without_database(request, monkeypatch):
 
 def zone_at_noon():
     """Return a time zone in which it is about noon, so that its day does not end during a test."""
-    return f"Etc/GMT{datetime.now(UTC).hour - 12:+}"
+    return f"Etc/GMT{clocks.system_time().hour - 12:+}"
 
 
 def add_till(location):

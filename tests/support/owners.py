@@ -6,11 +6,11 @@ from uuid import uuid4
 
 from flask import Flask
 
+from store_manager import clocks
 from store_manager.http.contexts import EXTENSION
 from store_manager.models import AccessKey
 from store_manager.models.access_keys import KEY
 from store_manager.services.access.callers import digest_of, make_secret
-from store_manager.services.common import clocks
 
 
 def sign_in(app: Flask, *names: str) -> Any:

@@ -6,9 +6,9 @@ from contextlib import contextmanager
 from datetime import timedelta
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
+from store_manager import clocks
 from store_manager.dao import intents, listings
 from store_manager.dao import recovery as checkpoints
-from store_manager.services.common import clocks
 from store_manager.services.events import horizon
 from store_manager.services.orders import recovery
 from tests.support.waiting import until

@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING, Any
 
 from flask_restx import fields as restx
 
+from store_manager import clocks
 from store_manager.controllers.access.devices import device_name
 from store_manager.controllers.access.sign_in import SESSION_SHOWN, ns, show_session
 from store_manager.controllers.access.staff import NEW_PIN, RECOVERY_CODE, STAFF_MEMBER, PinField
@@ -33,7 +34,6 @@ from store_manager.models import Approval, StaffMember
 from store_manager.models.access_keys import ENROLMENT
 from store_manager.services.access import approvals, callers, devices, keys, staff
 from store_manager.services.access.roles import EVERY_ROLE, NO_KEY
-from store_manager.services.common import clocks
 
 if TYPE_CHECKING:
     from uuid import UUID

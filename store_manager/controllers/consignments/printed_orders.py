@@ -7,12 +7,11 @@ from typing import TYPE_CHECKING
 
 from flask import render_template
 
-from store_manager import money
+from store_manager import clocks, money
 from store_manager.controllers.money.receipts import FRENCH_NUMBERS, write_quantity
 from store_manager.http.html import read_texts
 from store_manager.models.consignments import DISPATCH
 from store_manager.services.catalogue import suppliers
-from store_manager.services.common import clocks
 from store_manager.services.shop import locations, shop
 
 if TYPE_CHECKING:

@@ -6,11 +6,11 @@ from typing import TYPE_CHECKING
 
 from flask_restx import fields as restx
 
+from store_manager import clocks
 from store_manager.http.contexts import store
 from store_manager.http.fields import DayField, MoneyField
 from store_manager.http.pagination import page_of
 from store_manager.http.representations import Representation
-from store_manager.services.common import clocks
 from store_manager.services.shop import locations
 
 if TYPE_CHECKING:

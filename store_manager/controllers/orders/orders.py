@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING, Any
 from flask_restx import Namespace
 from flask_restx import fields as restx
 
+from store_manager.clocks import bounds_of_day
 from store_manager.controllers.orders.order_inputs import (
     BASKET_EXAMPLE,
     CARD_ERRORS,
@@ -68,7 +69,6 @@ from store_manager.http.representations import (
 from store_manager.models import OrderRow
 from store_manager.models.orders import CONFIRMED, STATUSES
 from store_manager.services.access.roles import CLERK, MANAGER
-from store_manager.services.common.clocks import bounds_of_day
 from store_manager.services.orders import baskets, corrections, finding, handovers, lifecycle, placing
 from store_manager.services.orders.placing import Item
 from store_manager.services.shop import locations

@@ -6,6 +6,7 @@ from typing import TYPE_CHECKING, Any
 
 from flask_restx import Namespace
 
+from store_manager.clocks import bounds_of_day
 from store_manager.errors import OperationNotAllowed
 from store_manager.http.contexts import store
 from store_manager.http.fields import SEES_PEOPLE, STAFF_IS_SHOWN, DayField, IdField, StaffField, TextField, TimeField
@@ -15,7 +16,6 @@ from store_manager.http.representations import Representation, shown_fields
 from store_manager.models.changes import ACCESS_KEY, KINDS, STAFF, Change
 from store_manager.models.exposure import exposure_of
 from store_manager.services.access.roles import MANAGER
-from store_manager.services.common.clocks import bounds_of_day
 from store_manager.services.common.pages import Page
 from store_manager.services.indexes import changes
 from store_manager.services.reports import own_changes

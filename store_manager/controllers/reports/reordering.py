@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING, Any
 from flask_restx import Namespace
 from flask_restx import fields as restx
 
+from store_manager import clocks
 from store_manager.controllers.consignments.purchase_orders import PURCHASE_ORDER
 from store_manager.controllers.shop.location_fields import LOCATION
 from store_manager.errors import Conflict, ReferenceInvalid, ReportNotReady, UpgradeUnfinished
@@ -19,7 +20,6 @@ from store_manager.http.representations import Input, Representation, shown_fiel
 from store_manager.models import Product
 from store_manager.models.consignments import MAX_LINES
 from store_manager.services.access.roles import MANAGER
-from store_manager.services.common import clocks
 from store_manager.services.consignments.purchases import PURCHASE_ORDERS
 from store_manager.services.reports import reordering
 from store_manager.services.reports.sales import DayRange

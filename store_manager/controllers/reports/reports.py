@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, Any
 from flask_restx import Namespace
 from flask_restx import fields as restx
 
+from store_manager import clocks
 from store_manager.controllers.money.money_fields import METHOD_TAKINGS, amount, list_of, summary_fields, text
 from store_manager.controllers.shop.location_fields import LocationField
 from store_manager.errors import FieldError, ReportNotReady, RequestInvalid
@@ -19,7 +20,6 @@ from store_manager.http.pagination import limit_field
 from store_manager.http.representations import Query, Representation
 from store_manager.models.locations import ALL, MAIN
 from store_manager.services.access.roles import MANAGER
-from store_manager.services.common import clocks
 from store_manager.services.reports import accounting, comparisons, sales
 from store_manager.services.reports.sales import DayRange
 from store_manager.services.shop import locations

@@ -6,6 +6,7 @@ from typing import TYPE_CHECKING, Any
 
 from flask_restx import Namespace
 
+from store_manager import clocks
 from store_manager.controllers.money.money_fields import amount, list_of, text
 from store_manager.controllers.orders.order_responses import OPTIONAL
 from store_manager.controllers.reports.reports import DAYS_QUERY, SALES_BY_DAY, answer_report, days_of
@@ -19,7 +20,6 @@ from store_manager.http.representations import Fields, Query, Representation, sh
 from store_manager.models import Product
 from store_manager.models.locations import ALL, MAIN
 from store_manager.services.access.roles import MANAGER
-from store_manager.services.common import clocks
 from store_manager.services.reports import holdings, stock_value, write_offs
 from store_manager.services.reports.stock_scans import Scope
 from store_manager.services.shop import locations

@@ -13,11 +13,11 @@ from datetime import timedelta
 from typing import TYPE_CHECKING
 from uuid import UUID, uuid4
 
+from store_manager import clocks
 from store_manager.dao import approvals
 from store_manager.errors import ApprovalInvalid
 from store_manager.models.staff import Approval
 from store_manager.services.access import callers, staff
-from store_manager.services.common import clocks
 from store_manager.services.common.outcomes import nothing_follows
 
 if TYPE_CHECKING:

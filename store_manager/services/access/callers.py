@@ -23,7 +23,7 @@ from uuid import UUID
 
 import structlog
 
-from store_manager import logs
+from store_manager import clocks, logs
 from store_manager.dao import access_keys, staff
 from store_manager.database import context
 from store_manager.errors import (
@@ -35,7 +35,7 @@ from store_manager.errors import (
     StoreError,
 )
 from store_manager.models.access_keys import LASTING, SESSION
-from store_manager.services.common import clocks, signatures, texts
+from store_manager.services.common import signatures, texts
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Iterator

@@ -9,11 +9,11 @@ from __future__ import annotations
 from datetime import timedelta
 from typing import TYPE_CHECKING
 
+from store_manager import clocks
 from store_manager.dao import access_keys, conditional
 from store_manager.errors import AccessKeyNotFound, Contended
 from store_manager.models.access_keys import DEVICE, ENROLMENT
 from store_manager.services.access import callers, keys
-from store_manager.services.common import clocks
 from store_manager.services.common.outcomes import unknown_at
 
 if TYPE_CHECKING:

@@ -7,6 +7,7 @@ from datetime import timedelta
 from typing import TYPE_CHECKING, NamedTuple
 from uuid import UUID, uuid4
 
+from store_manager import clocks
 from store_manager.dao import access_keys
 from store_manager.dao.listings import position_of
 from store_manager.errors import (
@@ -20,7 +21,7 @@ from store_manager.errors import (
 from store_manager.models.access_keys import DEVICE, KEY, LASTING, LINK, SESSION, AccessKey
 from store_manager.models.changes import ACCESS_KEY, CREATED, REVOKED, Change
 from store_manager.services.access import callers
-from store_manager.services.common import clocks, texts
+from store_manager.services.common import texts
 from store_manager.services.common.outcomes import nothing_follows, unknown_at
 from store_manager.services.indexes import changes
 

@@ -9,9 +9,10 @@ from __future__ import annotations
 from operator import attrgetter
 from typing import TYPE_CHECKING, NamedTuple
 
+from store_manager import clocks
 from store_manager.models.changes import ACCESS_KEY, CHANGED, CREATED, STAFF
 from store_manager.services.access import keys, staff
-from store_manager.services.common import clocks, signatures
+from store_manager.services.common import signatures
 from store_manager.services.indexes import changes
 
 if TYPE_CHECKING:

@@ -13,6 +13,7 @@ from datetime import timedelta
 from typing import TYPE_CHECKING, Any, NamedTuple
 from uuid import UUID, uuid4
 
+from store_manager import clocks
 from store_manager.dao import conditional
 from store_manager.dao import staff as staff_rows
 from store_manager.dao.listings import position_of
@@ -31,7 +32,7 @@ from store_manager.models.locations import ALL
 from store_manager.models.staff import MAX_PIN_ATTEMPTS, StaffMember
 from store_manager.services.access import callers, pins
 from store_manager.services.access.roles import OWNER
-from store_manager.services.common import clocks, texts
+from store_manager.services.common import texts
 from store_manager.services.common.outcomes import nothing_follows, unknown_at
 from store_manager.services.indexes import changes
 

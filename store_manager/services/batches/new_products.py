@@ -14,6 +14,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, NamedTuple
 
+from store_manager import clocks
 from store_manager.dao import drafts
 from store_manager.models.batches import CREATED, UNKNOWN
 from store_manager.models.claims import ACTIVE, DRAFT
@@ -21,7 +22,7 @@ from store_manager.models.locations import MAIN
 from store_manager.services.batches import steps, stock_lines
 from store_manager.services.catalogue import copies, rules
 from store_manager.services.catalogue.products import PRODUCTS
-from store_manager.services.common import clocks, upgrades
+from store_manager.services.common import upgrades
 from store_manager.services.indexes import changes, low_stock
 from store_manager.services.shop import shop
 

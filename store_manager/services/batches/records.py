@@ -10,6 +10,7 @@ from decimal import Decimal
 from typing import Any
 from uuid import uuid4
 
+from store_manager import clocks
 from store_manager.dao import batches, changes
 from store_manager.database import context
 from store_manager.errors import DatabaseUnavailable, OutcomeUnknown, RequestInvalid
@@ -19,7 +20,7 @@ from store_manager.models.order_money import read_amounts
 from store_manager.models.product_details import ProductDetails
 from store_manager.services.batches.kinds import Batch
 from store_manager.services.batches.lines import Line, Problem
-from store_manager.services.common import clocks, outcomes
+from store_manager.services.common import outcomes
 from store_manager.services.common.texts import identity_of
 
 SCOPE = "BATCH"

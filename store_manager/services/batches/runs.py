@@ -19,6 +19,7 @@ from functools import partial
 from typing import TYPE_CHECKING, Any
 from uuid import UUID, uuid4
 
+from store_manager import clocks
 from store_manager.dao import batches as rows
 from store_manager.dao import changes as change_rows
 from store_manager.dao import listings
@@ -58,7 +59,7 @@ from store_manager.services.batches.records import scopes_of
 from store_manager.services.batches.retirement_lines import ProductWithRetirementKind
 from store_manager.services.batches.stock_lines import StockKind
 from store_manager.services.batches.supplier_lines import SupplierKind
-from store_manager.services.common import clocks, upgrades
+from store_manager.services.common import upgrades
 from store_manager.services.common.idempotency_keys import IdempotencyKey, derive_id
 from store_manager.services.common.pages import Page, decode_cursor, encode_cursor
 from store_manager.services.shop import locations

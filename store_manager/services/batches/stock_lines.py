@@ -12,6 +12,7 @@ from itertools import takewhile
 from typing import TYPE_CHECKING
 from uuid import UUID, uuid4
 
+from store_manager import clocks
 from store_manager.dao import conditional, orders
 from store_manager.errors import (
     Conflict,
@@ -25,7 +26,6 @@ from store_manager.errors import (
 from store_manager.models.batches import CHANGED, UNCHANGED
 from store_manager.models.locations import MAIN
 from store_manager.services.batches.kinds import Batch, Kind, find_products, fit_note, refuse_repeated
-from store_manager.services.common import clocks
 from store_manager.services.common.versions import ABSENT
 from store_manager.services.shop import locations
 from store_manager.services.stock import balances

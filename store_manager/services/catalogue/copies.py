@@ -11,6 +11,7 @@ from datetime import timedelta
 from functools import partial
 from typing import TYPE_CHECKING
 
+from store_manager import clocks
 from store_manager.dao import products as product_rows
 from store_manager.dao import stocks
 from store_manager.errors import field_error
@@ -18,7 +19,7 @@ from store_manager.models.changes import KEPT_DAYS, PRODUCT
 from store_manager.models.locations import MAIN
 from store_manager.models.stocks import stock_id_of
 from store_manager.services.catalogue import products
-from store_manager.services.common import clocks, parallel
+from store_manager.services.common import parallel
 from store_manager.services.indexes import changes
 
 if TYPE_CHECKING:

@@ -7,12 +7,13 @@ from decimal import Decimal
 from fractions import Fraction
 from typing import TYPE_CHECKING
 
+from store_manager import clocks
 from store_manager.errors import ProductNotFound
 from store_manager.models.claims import SCALE_CODE
 from store_manager.models.locations import MAIN
 from store_manager.money import minor_unit, round_amount, round_to_step
 from store_manager.services.catalogue import products
-from store_manager.services.common import clocks, scale_labels
+from store_manager.services.common import scale_labels
 from store_manager.services.shop import shop
 from store_manager.services.unique.resources import ClaimKey
 

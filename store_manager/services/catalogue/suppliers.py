@@ -9,6 +9,7 @@ import re
 from typing import TYPE_CHECKING, Any
 from uuid import UUID, uuid4, uuid5
 
+from store_manager import clocks
 from store_manager.dao import chunks, conditional, listings, suppliers
 from store_manager.dao.indexes import IndexRow
 from store_manager.errors import (
@@ -22,7 +23,7 @@ from store_manager.errors import (
 from store_manager.models.exposure import changeable_columns
 from store_manager.models.suppliers import Supplier
 from store_manager.services.access import callers
-from store_manager.services.common import clocks, outcomes, texts, upgrades, words
+from store_manager.services.common import outcomes, texts, upgrades, words
 from store_manager.services.common.pages import MAX_PORTION, Page, decode_cursor, encode_cursor
 from store_manager.services.common.versions import check_version
 from store_manager.services.indexes.sources import Source

@@ -1,1 +1,5 @@
 """What services of all areas share."""
+
+from store_manager import clocks
+
+__all__ = ["clocks"]

@@ -16,8 +16,9 @@ from dataclasses import dataclass
 from typing import TYPE_CHECKING
 from uuid import UUID, uuid5
 
+from store_manager import clocks
 from store_manager.errors import KeyInUse, KeyReused, KeySpent
-from store_manager.services.common import clocks, texts
+from store_manager.services.common import texts
 
 if TYPE_CHECKING:
     from collections.abc import Callable

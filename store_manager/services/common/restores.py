@@ -8,8 +8,8 @@ from __future__ import annotations
 
 from datetime import datetime
 
+from store_manager import clocks
 from store_manager.dao import facts
-from store_manager.services.common import clocks
 
 RESTORED = "restored_at"
 """The name of the fact."""

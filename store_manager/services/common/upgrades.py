@@ -9,10 +9,10 @@ from __future__ import annotations
 
 from datetime import datetime
 
+from store_manager import clocks
 from store_manager.dao import facts
 from store_manager.dao.keyspaces import current_keyspace
 from store_manager.errors import UpgradeUnfinished
-from store_manager.services.common import clocks
 
 MIGRATION = "0009_give_product_details_columns"
 """The first migration after version 1.0.0. A store that did not need it has never had a server of that version."""

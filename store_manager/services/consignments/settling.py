@@ -8,10 +8,10 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 from uuid import uuid4
 
+from store_manager import clocks
 from store_manager.dao import conditional, consignments
 from store_manager.errors import OutcomeUnknown
 from store_manager.models.consignments import VOID, Consignment, ConsignmentRow
-from store_manager.services.common import clocks
 from store_manager.services.consignments import finding
 from store_manager.services.stock import shipments
 

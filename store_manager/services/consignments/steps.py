@@ -11,6 +11,7 @@ from functools import cached_property
 from typing import TYPE_CHECKING, Any, NamedTuple
 from uuid import UUID, uuid4
 
+from store_manager import clocks
 from store_manager.dao import consignments, products, stocks
 from store_manager.errors import (
     ConsignmentStateConflict,
@@ -37,7 +38,7 @@ from store_manager.models.consignments import (
 from store_manager.models.stocks import stock_id_of
 from store_manager.services.access import callers
 from store_manager.services.catalogue.products import is_on_sale
-from store_manager.services.common import clocks, outcomes, upgrades
+from store_manager.services.common import outcomes, upgrades
 from store_manager.services.common.idempotency_keys import key_spent_error
 from store_manager.services.consignments import settling
 from store_manager.services.documents.intents import Intent

@@ -7,8 +7,8 @@ from itertools import chain
 from typing import TYPE_CHECKING, NamedTuple
 from uuid import UUID
 
+from store_manager import clocks
 from store_manager.models.consignments import CLOSING, PURCHASE_ORDER, TRANSFER, sum_goods
-from store_manager.services.common import clocks
 from store_manager.services.consignments import finding
 
 if TYPE_CHECKING:

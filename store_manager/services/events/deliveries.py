@@ -15,6 +15,7 @@ from uuid import UUID, uuid4, uuid5
 
 import structlog
 
+from store_manager import clocks
 from store_manager.dao import commits, listings
 from store_manager.dao import webhooks as rows
 from store_manager.errors import StoreError
@@ -25,7 +26,7 @@ from store_manager.models.orders import PENDING, REJECTED, VOID, Order, OrderRow
 from store_manager.models.products import Product
 from store_manager.models.stocks import Stock
 from store_manager.models.users import User
-from store_manager.services.common import clocks, leases
+from store_manager.services.common import leases
 from store_manager.services.events import feed, horizon, posting, webhooks
 
 if TYPE_CHECKING:

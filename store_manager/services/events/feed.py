@@ -10,6 +10,7 @@ import re
 from datetime import timedelta
 from typing import TYPE_CHECKING, NamedTuple
 
+from store_manager import clocks
 from store_manager.dao import consignments, intents, listings, orders, stocks
 from store_manager.dao.keyspaces import current_keyspace
 from store_manager.errors import CursorExpired, RequestInvalid, field_error
@@ -18,7 +19,7 @@ from store_manager.models.events import ORDER, PRODUCT, ROW_KINDS, STOCK, Event
 from store_manager.models.locations import MAIN
 from store_manager.models.orders import REJECTED, VOID
 from store_manager.models.stocks import stock_id_of
-from store_manager.services.common import clocks, pages, restores, upgrades
+from store_manager.services.common import pages, restores, upgrades
 from store_manager.services.events import horizon
 
 if TYPE_CHECKING:

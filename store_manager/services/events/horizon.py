@@ -14,6 +14,7 @@ from uuid import uuid4
 
 import structlog
 
+from store_manager import clocks
 from store_manager.dao import intents, listings, recovery, stocks
 from store_manager.database import context
 from store_manager.errors import StoreError
@@ -24,7 +25,7 @@ from store_manager.models.orders import INTENT_TTL_S
 from store_manager.models.stocks import StockPlace
 from store_manager.services.access import callers
 from store_manager.services.catalogue.products import PRODUCTS
-from store_manager.services.common import clocks, leases
+from store_manager.services.common import leases
 from store_manager.services.customers.users import USERS
 from store_manager.services.orders.intents import ADVANCING, CHANGING, PLACING
 from store_manager.services.stock import balances

@@ -24,7 +24,7 @@ from urllib.parse import quote, urlsplit
 
 import orjson
 
-from store_manager import __version__
+from store_manager import __version__, clocks
 from store_manager.dao import listings
 from store_manager.errors import field_error
 
@@ -130,7 +130,10 @@ def post(
     """Post a message; return None if the endpoint responded with 2xx."""
     events = [event._asdict() for event in message.events]
     body = orjson.dumps({"type": message.type, "timestamp": listings.time_of(message.at), "events": events})
-    sent_s, key = str(int(time.time())), base64.b64decode(webhook.secret.removeprefix(SECRET_PREFIX))
+    sent_s, key = (
+        str(int(clocks.system_time().timestamp())),
+        base64.b64decode(webhook.secret.removeprefix(SECRET_PREFIX)),
+    )
     signature = hmac.digest(key, f"{message.message_id}.{sent_s}.".encode() + body, "sha256")
     headers = {
         "Content-Type": "application/json",

@@ -5,13 +5,14 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, NamedTuple
 from uuid import UUID, uuid4
 
+from store_manager import clocks
 from store_manager.dao import conditional
 from store_manager.dao import webhooks as rows
 from store_manager.database import context
 from store_manager.errors import Conflict, Contended, WebhookNotFound
 from store_manager.models.events import KINDS, MAX_WEBHOOKS, Webhook
 from store_manager.services.access import callers
-from store_manager.services.common import clocks, restores, upgrades
+from store_manager.services.common import restores, upgrades
 from store_manager.services.events import feed, posting
 
 if TYPE_CHECKING:

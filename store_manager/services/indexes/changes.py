@@ -24,6 +24,7 @@ from functools import lru_cache
 from operator import attrgetter
 from typing import TYPE_CHECKING, Any
 
+from store_manager import clocks
 from store_manager.dao import changes as change_rows
 from store_manager.dao import listings, orders
 from store_manager.errors import DatabaseUnavailable, OutcomeUnknown
@@ -32,7 +33,7 @@ from store_manager.models.handovers import HANDED_OVER
 from store_manager.models.order_money import CORRECTION, PAYMENT
 from store_manager.models.orders import CANCELLED, CONFIRMED, FULFILLED, PAID, PENDING
 from store_manager.money import ZERO
-from store_manager.services.common import clocks, signatures
+from store_manager.services.common import signatures
 from store_manager.services.common.pages import Page, decode_cursor, encode_cursor
 from store_manager.services.common.texts import identity_of
 from store_manager.services.indexes import busy_days

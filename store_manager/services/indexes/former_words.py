@@ -11,8 +11,9 @@ import threading
 from datetime import datetime, timedelta
 from typing import TYPE_CHECKING, Any
 
+from store_manager import clocks
 from store_manager.dao import facts, indexes, words
-from store_manager.services.common import clocks, texts
+from store_manager.services.common import texts
 from store_manager.services.common.words import UNSPACED
 from store_manager.services.indexes import changes
 from store_manager.services.indexes.search import LENGTHS

@@ -18,6 +18,7 @@ from datetime import timedelta
 from functools import partial
 from typing import TYPE_CHECKING, NamedTuple
 
+from store_manager import clocks
 from store_manager.dao import indexes, products, stocks
 from store_manager.dao import low_stock as rows
 from store_manager.dao.indexes import SETTLED_S, IndexRow
@@ -25,7 +26,7 @@ from store_manager.database import context
 from store_manager.models.claims import ACTIVE, DRAFT
 from store_manager.models.products import Product
 from store_manager.models.stocks import stock_id_of
-from store_manager.services.common import clocks, outcomes, parallel
+from store_manager.services.common import outcomes, parallel
 from store_manager.services.indexes.sources import Source
 
 if TYPE_CHECKING:

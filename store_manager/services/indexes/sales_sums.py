@@ -29,6 +29,7 @@ from typing import TYPE_CHECKING, NamedTuple
 
 from cassandra import ConsistencyLevel
 
+from store_manager import clocks
 from store_manager.dao import chunks, sales_sums
 from store_manager.dao.sales_sums import MAX_DAYS, NO_LIMIT, Place
 from store_manager.database import context
@@ -36,7 +37,7 @@ from store_manager.errors import DatabaseUnavailable, OutcomeUnknown, ReportNotR
 from store_manager.models.locations import ALL, MAIN
 from store_manager.models.orders import SALE_STATUSES
 from store_manager.models.sales import LARGE
-from store_manager.services.common import clocks, leases, parallel
+from store_manager.services.common import leases, parallel
 from store_manager.services.indexes import periods, tallies
 from store_manager.services.indexes.periods import Length, Period
 from store_manager.services.indexes.tallies import EPOCH, Dimension

@@ -13,12 +13,13 @@ from itertools import islice
 from typing import TYPE_CHECKING, Any
 from uuid import UUID, uuid4
 
+from store_manager import clocks
 from store_manager.dao import conditional, facts, listings, mails
 from store_manager.dao.versioned import MAX_KEYS
 from store_manager.errors import Contended, MailNotFailed, MailNotFound, MailNotSetUp, TooManyMails
 from store_manager.models.mails import DELETED, FAILED, KEPT, RECEIPT, WAITING, Mail
 from store_manager.services.access import callers
-from store_manager.services.common import clocks, outcomes, pages, restores, texts
+from store_manager.services.common import outcomes, pages, restores, texts
 from store_manager.services.shop import locations
 
 if TYPE_CHECKING:

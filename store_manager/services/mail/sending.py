@@ -11,10 +11,11 @@ from typing import TYPE_CHECKING, Any
 
 import structlog
 
+from store_manager import clocks
 from store_manager.dao import listings, mails, users
 from store_manager.models.mails import FAILED, SENT, WAITING
 from store_manager.models.users import DELETED
-from store_manager.services.common import clocks, leases
+from store_manager.services.common import leases
 from store_manager.services.mail import messages, outbox, smtp
 
 if TYPE_CHECKING:

@@ -10,6 +10,7 @@ from dataclasses import replace
 from typing import TYPE_CHECKING, NamedTuple
 from uuid import uuid4, uuid5
 
+from store_manager import clocks
 from store_manager.dao import gift_cards as card_rows
 from store_manager.dao import intents as intent_rows
 from store_manager.models.changes import IMPORT_UNDONE, IMPORTED, PAID_OUT, VOIDED
@@ -17,7 +18,7 @@ from store_manager.models.gift_cards import OPENING, VOID
 from store_manager.models.journal import Figure, Figures
 from store_manager.models.order_money import PAYMENT, Entry
 from store_manager.money import ZERO
-from store_manager.services.common import clocks, outcomes, till_notes
+from store_manager.services.common import outcomes, till_notes
 from store_manager.services.indexes import changes
 from store_manager.services.money import bookings, books, gift_cards
 

@@ -16,6 +16,7 @@ from operator import attrgetter
 from typing import TYPE_CHECKING
 from uuid import UUID, uuid4, uuid5
 
+from store_manager import clocks
 from store_manager.dao import conditional, gift_cards
 from store_manager.errors import Contended, GiftCardNotFound, InsufficientBalance
 from store_manager.models.changes import CODE_REPLACED
@@ -23,7 +24,7 @@ from store_manager.models.gift_cards import HEAD, NEW_CODE, VOID, CardOperation,
 from store_manager.models.orders import NUMBER_DIGITS
 from store_manager.money import ZERO
 from store_manager.services.access import approvals, callers
-from store_manager.services.common import clocks, outcomes, texts, till_notes, upgrades
+from store_manager.services.common import outcomes, texts, till_notes, upgrades
 from store_manager.services.indexes import changes
 
 if TYPE_CHECKING:

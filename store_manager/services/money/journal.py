@@ -16,11 +16,12 @@ from datetime import datetime, timedelta
 from itertools import groupby
 from typing import TYPE_CHECKING
 
+from store_manager import clocks
 from store_manager.dao import journal
 from store_manager.database import context
 from store_manager.errors import DatabaseUnavailable, OutcomeUnknown, ReportNotReady
 from store_manager.models.journal import Figure, Figures
-from store_manager.services.common import clocks, leases
+from store_manager.services.common import leases
 from store_manager.services.indexes import periods
 from store_manager.services.indexes.periods import Length, Period
 from store_manager.services.indexes.sales_sums import CLOSED_AFTER, LAST_S, MAX_CLOCK_SKEW, SAFE_LEVELS

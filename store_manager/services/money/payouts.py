@@ -10,12 +10,12 @@ from dataclasses import dataclass
 from typing import TYPE_CHECKING, NamedTuple
 from uuid import UUID, uuid4
 
+from store_manager import clocks
 from store_manager.errors import GiftCardNotFound, InsufficientBalance, KeyReused, field_error
 from store_manager.models.gift_cards import CardOperation, GiftCard
 from store_manager.models.order_money import REFUND, Entry
 from store_manager.money import ZERO
 from store_manager.services.access import callers
-from store_manager.services.common import clocks
 from store_manager.services.money import card_bookings, gift_cards, methods, pricing, shifts
 from store_manager.services.shop import shop
 

@@ -21,6 +21,7 @@ from functools import partial
 from typing import TYPE_CHECKING, Any
 from uuid import uuid4
 
+from store_manager import clocks
 from store_manager.dao import conditional, shifts
 from store_manager.dao.keyspaces import current_keyspace
 from store_manager.database import context
@@ -40,7 +41,7 @@ from store_manager.models.locations import MAIN
 from store_manager.models.tills import CASH_MOVEMENT, HEAD, MAX_POSTINGS, RECEIPT, Posting, Shift
 from store_manager.money import ZERO
 from store_manager.services.access import callers
-from store_manager.services.common import clocks, outcomes, upgrades, versions
+from store_manager.services.common import outcomes, upgrades, versions
 from store_manager.services.money import drawer_changes, journal, summaries
 from store_manager.services.money.bookings import TILL, Booking, Position
 from store_manager.services.shop import shop

@@ -14,6 +14,7 @@ from typing import TYPE_CHECKING, NamedTuple
 from uuid import UUID, uuid4
 from zoneinfo import ZoneInfo
 
+from store_manager import clocks
 from store_manager.dao import products, users
 from store_manager.errors import FieldError, GiftCardNotFound, ReferenceInvalid, TotalChanged, field_error
 from store_manager.models.base import MAX_QUANTITY
@@ -25,7 +26,7 @@ from store_manager.models.products import RETIRED
 from store_manager.money import ZERO, line_total
 from store_manager.services.access import callers
 from store_manager.services.catalogue.products import is_on_sale
-from store_manager.services.common import clocks, parallel, texts
+from store_manager.services.common import parallel, texts
 from store_manager.services.money import gift_cards, pricing
 from store_manager.services.orders import promoting
 from store_manager.services.shop import locations, shop

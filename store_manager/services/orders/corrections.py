@@ -6,6 +6,7 @@ from dataclasses import replace
 from functools import partial
 from typing import TYPE_CHECKING
 
+from store_manager import clocks
 from store_manager.dao import listings
 from store_manager.dao import orders as order_rows
 from store_manager.errors import OrderStateConflict, field_error
@@ -13,7 +14,7 @@ from store_manager.models.order_money import CORRECTION, REFUND, Review
 from store_manager.models.orders import FLAGGED
 from store_manager.money import ZERO
 from store_manager.services.access import callers
-from store_manager.services.common import clocks, upgrades
+from store_manager.services.common import upgrades
 from store_manager.services.common.pages import Page, read_page
 from store_manager.services.indexes import changes
 from store_manager.services.money import bookings, methods, shifts

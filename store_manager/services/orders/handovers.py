@@ -12,11 +12,11 @@ from __future__ import annotations
 from dataclasses import replace
 from typing import TYPE_CHECKING
 
+from store_manager import clocks
 from store_manager.dao import orders as order_rows
 from store_manager.errors import OrderStateConflict
 from store_manager.models.handovers import GIVEN_UP, HANDED_OVER, RETURNED, Handover, HandoverItem
 from store_manager.models.orders import CANCELLED, FULFILLED, PAID
-from store_manager.services.common import clocks
 from store_manager.services.documents.kinds import step_key_of
 from store_manager.services.indexes import changes
 from store_manager.services.money import pricing

@@ -12,6 +12,7 @@ from hashlib import sha256
 from typing import Any
 from uuid import UUID, uuid4, uuid5
 
+from store_manager import clocks
 from store_manager.dao import orders
 from store_manager.errors import Contended, field_error
 from store_manager.models.order_money import LinePricing, Terms
@@ -19,7 +20,7 @@ from store_manager.models.orders import FULFILLED, VOID, Order, OrderRow
 from store_manager.models.products import Product
 from store_manager.money import ZERO, round_amount
 from store_manager.services.catalogue import products
-from store_manager.services.common import clocks, texts
+from store_manager.services.common import texts
 from store_manager.services.common.idempotency_keys import IdempotencyKey, derive_id
 from store_manager.services.indexes import order_listings, sales_sums
 from store_manager.services.indexes.tallies import EPOCH

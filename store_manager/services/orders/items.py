@@ -17,6 +17,7 @@ from datetime import UTC
 from functools import partial
 from typing import TYPE_CHECKING
 
+from store_manager import clocks
 from store_manager.dao import orders as order_rows
 from store_manager.dao import products, users
 from store_manager.errors import (
@@ -31,7 +32,7 @@ from store_manager.models.orders import CONFIRMED, MAX_ROWS, Order, OrderRow
 from store_manager.money import ZERO, round_amount
 from store_manager.services.access import callers
 from store_manager.services.catalogue.products import is_on_sale
-from store_manager.services.common import clocks, outcomes, parallel
+from store_manager.services.common import outcomes, parallel
 from store_manager.services.indexes import changes, sales_sums
 from store_manager.services.orders import baskets, concessions, lifecycle, promoting, settling
 from store_manager.services.orders.intents import CHANGING, Intent

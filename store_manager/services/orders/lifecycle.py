@@ -10,6 +10,7 @@ from dataclasses import replace
 from datetime import datetime, timedelta
 from typing import TYPE_CHECKING, Any
 
+from store_manager import clocks
 from store_manager.dao import conditional, orders
 from store_manager.errors import (
     Contended,
@@ -29,7 +30,7 @@ from store_manager.models.orders import (
     Order,
 )
 from store_manager.services.access import callers
-from store_manager.services.common import clocks, outcomes
+from store_manager.services.common import outcomes
 from store_manager.services.common.versions import check_version
 from store_manager.services.documents.kinds import DocumentKind, is_repeated, step_key_of
 from store_manager.services.indexes import changes, order_listings

@@ -11,6 +11,7 @@ from datetime import timedelta
 from enum import StrEnum
 from typing import TYPE_CHECKING
 
+from store_manager import clocks
 from store_manager.dao import orders as order_rows
 from store_manager.errors import GiftCardNotFound, OperationNotAllowed, RequestInvalid
 from store_manager.models.locations import MAIN
@@ -19,7 +20,6 @@ from store_manager.models.orders import CARD_NOT_LOADED, PENDING
 from store_manager.models.products import Product
 from store_manager.money import ZERO, round_amount, round_to_step
 from store_manager.services.catalogue.products import is_on_sale
-from store_manager.services.common import clocks
 from store_manager.services.indexes import order_listings, sales_sums
 from store_manager.services.money import gift_cards, methods, shifts
 from store_manager.services.orders import baskets, entries, promoting, store_credit, unpaid_loads

@@ -12,10 +12,11 @@ from functools import partial
 from typing import TYPE_CHECKING, Any, Protocol, TypeAlias, TypeVar
 from uuid import UUID, uuid4
 
+from store_manager import clocks
 from store_manager.dao import orders as order_rows
 from store_manager.errors import InsufficientBalance, OrderGivenUp, StockShort, StoreError
 from store_manager.models.orders import FINAL_STATUSES, PENDING, REJECTED, VOID, Order
-from store_manager.services.common import clocks, outcomes, parallel
+from store_manager.services.common import outcomes, parallel
 from store_manager.services.common.idempotency_keys import IdempotencyKey, key_spent_error
 from store_manager.services.indexes import order_listings
 from store_manager.services.orders import lifecycle, settling

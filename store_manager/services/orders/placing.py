@@ -10,11 +10,12 @@ from datetime import UTC
 from functools import partial
 from typing import TYPE_CHECKING, Any
 
+from store_manager import clocks
 from store_manager.dao import orders as order_rows
 from store_manager.dao import products
 from store_manager.errors import ReferenceInvalid
 from store_manager.models.orders import CARD_NOT_LOADED, CONFIRMED, PENDING, Order
-from store_manager.services.common import clocks, outcomes, parallel
+from store_manager.services.common import outcomes, parallel
 from store_manager.services.indexes import order_listings, sales_sums
 from store_manager.services.orders import baskets, lifecycle, pending, promoting
 from store_manager.services.orders.baskets import FIRST_VERSION, Basket, Draft, Item

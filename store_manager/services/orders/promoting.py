@@ -10,12 +10,12 @@ from fractions import Fraction
 from typing import TYPE_CHECKING, NamedTuple
 from uuid import UUID
 
+from store_manager import clocks
 from store_manager.database import context
 from store_manager.errors import NotFound, RequestInvalid
 from store_manager.models.locations import MAIN
 from store_manager.models.order_money import AppliedPromotion, Flag, read_pricing
 from store_manager.money import ZERO, round_amount
-from store_manager.services.common import clocks
 from store_manager.services.shop import promotions, savings, shop
 
 if TYPE_CHECKING:

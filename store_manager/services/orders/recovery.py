@@ -16,6 +16,7 @@ from uuid import uuid4
 
 import structlog
 
+from store_manager import clocks
 from store_manager.dao import intents as intent_rows
 from store_manager.dao import listings, recovery
 from store_manager.dao import orders as order_rows
@@ -26,7 +27,7 @@ from store_manager.models.consignments import CONSIGNING
 from store_manager.models.orders import CONFIRMED, FINAL_STATUSES, REJECTED, VOID, Order, OrderRow
 from store_manager.models.orders import PENDING as PENDING_ORDER
 from store_manager.services.access import callers
-from store_manager.services.common import clocks, leases
+from store_manager.services.common import leases
 from store_manager.services.consignments import settling as consignment_settling
 from store_manager.services.indexes import order_listings
 from store_manager.services.money import card_bookings

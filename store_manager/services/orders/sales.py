@@ -12,6 +12,7 @@ from functools import partial
 from typing import TYPE_CHECKING, NamedTuple
 from uuid import uuid5
 
+from store_manager import clocks
 from store_manager.dao import orders as order_rows
 from store_manager.errors import (
     Contended,
@@ -24,7 +25,7 @@ from store_manager.errors import (
 )
 from store_manager.models.orders import PENDING, REJECTED, VOID, Order, number_of
 from store_manager.money import ZERO
-from store_manager.services.common import clocks, outcomes, parallel, upgrades
+from store_manager.services.common import outcomes, parallel, upgrades
 from store_manager.services.indexes import order_listings, sales_sums
 from store_manager.services.money import books, methods
 from store_manager.services.orders import baskets, entries, offline, pending, settling, sold_units

@@ -13,12 +13,12 @@ from itertools import dropwhile, islice
 from typing import TYPE_CHECKING, NamedTuple
 from uuid import UUID, uuid5
 
+from store_manager import clocks
 from store_manager.errors import FieldError, RequestInvalid
 from store_manager.models.journal import Figure, Figures
 from store_manager.models.locations import ALL
 from store_manager.models.orders import number_of
 from store_manager.money import ZERO
-from store_manager.services.common import clocks
 from store_manager.services.common.pages import Page, decode_cursor, encode_cursor
 from store_manager.services.indexes import periods
 from store_manager.services.money import bookings, journal, methods, summaries

@@ -5,11 +5,11 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
+from store_manager import clocks
 from store_manager.dao import gift_cards as card_rows
 from store_manager.database import context
 from store_manager.models.gift_cards import KINDS
 from store_manager.money import ZERO
-from store_manager.services.common import clocks
 from store_manager.services.indexes import periods
 from store_manager.services.money import journal
 from store_manager.services.reports import accounting

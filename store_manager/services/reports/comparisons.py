@@ -6,9 +6,9 @@ from dataclasses import dataclass, replace
 from functools import cache, partial
 from typing import TYPE_CHECKING
 
+from store_manager import clocks
 from store_manager.models.locations import ALL
 from store_manager.money import ZERO, round_amount
-from store_manager.services.common import clocks
 from store_manager.services.indexes import sales_sums
 from store_manager.services.indexes.tallies import COSTS, Dimension, to_money
 from store_manager.services.money import journal, summaries

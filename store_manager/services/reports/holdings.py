@@ -9,10 +9,11 @@ from datetime import datetime, timedelta
 from typing import TYPE_CHECKING, NamedTuple
 from uuid import UUID
 
+from store_manager import clocks
 from store_manager.errors import field_error
 from store_manager.models.stocks import StockId, StockPlace
 from store_manager.money import ZERO
-from store_manager.services.common import clocks, pages
+from store_manager.services.common import pages
 from store_manager.services.consignments import transit
 from store_manager.services.reports import stock_scans
 from store_manager.services.stock import values

@@ -7,9 +7,10 @@ from decimal import Decimal
 from typing import TYPE_CHECKING, Any
 from uuid import UUID
 
+from store_manager import clocks
 from store_manager.dao import products
 from store_manager.money import ZERO, round_amount, round_to_step
-from store_manager.services.common import clocks, texts
+from store_manager.services.common import texts
 from store_manager.services.indexes.tallies import COSTS, Dimension, to_money, to_time
 from store_manager.services.reports.sales import DayRange, sum_with_write_offs
 

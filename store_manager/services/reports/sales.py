@@ -7,10 +7,10 @@ from heapq import nsmallest
 from typing import TYPE_CHECKING
 from uuid import UUID
 
+from store_manager import clocks
 from store_manager.dao import users
 from store_manager.errors import FieldError, RequestInvalid
 from store_manager.models.locations import ALL
-from store_manager.services.common import clocks
 from store_manager.services.indexes import sales_sums
 from store_manager.services.indexes.tallies import EPOCH, Dimension, to_money, to_time
 

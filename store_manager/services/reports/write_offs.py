@@ -9,8 +9,9 @@ from itertools import chain, takewhile
 from typing import TYPE_CHECKING
 from uuid import UUID
 
+from store_manager import clocks
 from store_manager.models.stocks import StockId, StockPlace
-from store_manager.services.common import clocks, pages
+from store_manager.services.common import pages
 from store_manager.services.common.pages import Page
 from store_manager.services.consignments import transit
 from store_manager.services.reports import stock_scans

@@ -11,6 +11,7 @@ from uuid import uuid4
 import orjson
 from cassandra.cqlengine.usertype import UserType
 
+from store_manager import clocks
 from store_manager.dao import products
 from store_manager.dao.listings import position_of
 from store_manager.errors import Conflict, FieldError, NotFound, RequestInvalid
@@ -19,7 +20,7 @@ from store_manager.models.claims import ACTIVE
 from store_manager.models.locations import ALL
 from store_manager.models.shop import EACH, GROUP, SPEND, Promotion, PromotionPart
 from store_manager.services.access import callers
-from store_manager.services.common import clocks, texts, versions
+from store_manager.services.common import texts, versions
 from store_manager.services.indexes import changes
 from store_manager.services.shop import locations, shop
 

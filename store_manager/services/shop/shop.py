@@ -12,6 +12,7 @@ from functools import cached_property
 from typing import TYPE_CHECKING, Any
 from uuid import UUID  # noqa: TC003
 
+from store_manager import clocks
 from store_manager.dao import conditional, products, scans, shop_versions
 from store_manager.dao.keyspaces import current_keyspace, find_keyspace
 from store_manager.database import context
@@ -21,7 +22,7 @@ from store_manager.models.locations import MAIN
 from store_manager.models.order_money import JsonValue
 from store_manager.models.shop import LoyaltyRule, Promotion, SavedDiscount, ShopVersion  # noqa: TC001
 from store_manager.services.access import callers
-from store_manager.services.common import clocks, scale_labels, texts, upgrades, versions
+from store_manager.services.common import scale_labels, texts, upgrades, versions
 from store_manager.services.shop import savings
 
 if TYPE_CHECKING:

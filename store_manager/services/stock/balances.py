@@ -11,6 +11,7 @@ from datetime import timedelta
 from typing import TYPE_CHECKING, Any, NamedTuple
 from uuid import UUID, uuid4, uuid5
 
+from store_manager import clocks
 from store_manager.dao import claims as claim_rows
 from store_manager.dao import listings, products, stocks
 from store_manager.database import context
@@ -40,7 +41,7 @@ from store_manager.models.stocks import (
 )
 from store_manager.services.access import callers
 from store_manager.services.catalogue.products import PRODUCTS, is_on_sale
-from store_manager.services.common import clocks, outcomes, upgrades
+from store_manager.services.common import outcomes, upgrades
 from store_manager.services.common.versions import version_stale_error
 from store_manager.services.indexes import changes
 from store_manager.services.stock.rules import Action, Balance, Decision, Operation, Refusal, decide

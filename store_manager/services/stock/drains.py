@@ -17,9 +17,10 @@ from uuid import uuid4
 
 import structlog
 
+from store_manager import clocks
 from store_manager.dao import stocks
 from store_manager.errors import StoreError
-from store_manager.services.common import clocks, leases
+from store_manager.services.common import leases
 
 if TYPE_CHECKING:
     from store_manager.models.stocks import Stock, StockId

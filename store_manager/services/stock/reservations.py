@@ -14,12 +14,12 @@ from uuid import UUID, uuid5
 
 import structlog
 
+from store_manager import clocks
 from store_manager.dao import products
 from store_manager.errors import Conflict, StoreError
 from store_manager.models.locations import MAIN
 from store_manager.models.orders import INTENT_TTL_S
 from store_manager.models.stocks import StockPlace, stock_id_of
-from store_manager.services.common import clocks
 from store_manager.services.stock import balances
 from store_manager.services.stock.balances import WRITERS, locate, read_back
 from store_manager.services.stock.rules import Action, Operation, Refusal

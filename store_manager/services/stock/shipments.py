@@ -9,11 +9,11 @@ from datetime import timedelta
 from typing import TYPE_CHECKING, NamedTuple
 from uuid import UUID, uuid5
 
+from store_manager import clocks
 from store_manager.dao import stocks
 from store_manager.errors import OutcomeUnknown
 from store_manager.models.orders import INTENT_TTL_S
 from store_manager.models.stocks import StockPlace
-from store_manager.services.common import clocks
 from store_manager.services.stock import balances
 from store_manager.services.stock.rules import Action, Operation
 

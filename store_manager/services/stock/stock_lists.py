@@ -9,6 +9,7 @@ from fractions import Fraction
 from functools import partial
 from typing import TYPE_CHECKING
 
+from store_manager import clocks
 from store_manager.dao import listings, products, stocks
 from store_manager.dao import low_stock as low_stock_rows
 from store_manager.errors import ProductNotFound
@@ -18,7 +19,7 @@ from store_manager.models.products import RETIRED, Product
 from store_manager.models.stocks import LedgerMovement, Stock, StockMovement, StockPlace, stock_id_of
 from store_manager.money import round_to_step
 from store_manager.services.catalogue.products import is_on_sale
-from store_manager.services.common import clocks, pages, parallel
+from store_manager.services.common import pages, parallel
 from store_manager.services.common.pages import Page
 from store_manager.services.indexes import low_stock
 from store_manager.services.shop import shop

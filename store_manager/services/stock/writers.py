@@ -24,6 +24,7 @@ from uuid import UUID, uuid5
 
 import structlog
 
+from store_manager import clocks
 from store_manager.dao import commits, conditional, intents, products, stocks
 from store_manager.database import context
 from store_manager.database.stats import StatementStats
@@ -45,7 +46,7 @@ from store_manager.models.stocks import (
     StockPlace,
 )
 from store_manager.services.access import callers
-from store_manager.services.common import clocks, outcomes, upgrades
+from store_manager.services.common import outcomes, upgrades
 from store_manager.services.common.versions import ABSENT
 from store_manager.services.indexes import low_stock
 from store_manager.services.stock.drains import MAX_REMEMBERED_PRODUCTS, Drains

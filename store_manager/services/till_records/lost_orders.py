@@ -11,6 +11,7 @@ from itertools import islice, takewhile
 from typing import TYPE_CHECKING
 from uuid import UUID, uuid5
 
+from store_manager import clocks
 from store_manager.dao import conditional, orders, products, users
 from store_manager.dao import gift_cards as card_rows
 from store_manager.errors import Conflict, Contended
@@ -18,7 +19,6 @@ from store_manager.models.gift_cards import GIFT_CARD, CardOperation
 from store_manager.models.orders import FLAGGED, FULFILMENT, OPEN_STATUSES, PENDING, REJECTED, VOID, Order
 from store_manager.models.stocks import StockPlace
 from store_manager.models.till_records import CUSTOMER_UNKNOWN, PRODUCT_UNKNOWN, STOCK_FOUND
-from store_manager.services.common import clocks
 from store_manager.services.indexes import changes, order_listings, sales_sums
 from store_manager.services.money import bookings, gift_cards
 from store_manager.services.orders import effects, following, lifecycle, settling

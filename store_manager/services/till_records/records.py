@@ -13,12 +13,12 @@ from uuid import UUID
 import orjson
 from cassandra.cqlengine import columns
 
+from store_manager import clocks
 from store_manager.dao.orders import LINE_COLUMNS
 from store_manager.errors import DatabaseUnavailable
 from store_manager.models.gift_cards import CardOperation, GiftCard
 from store_manager.models.orders import PENDING, REJECTED, VOID, Order, OrderRow
 from store_manager.models.tills import CASH_MOVEMENT, Posting, Shift
-from store_manager.services.common import clocks
 from store_manager.services.common.till_notes import CardNote
 from store_manager.services.money import bookings, card_bookings, shifts
 from store_manager.services.till_records import seals

@@ -7,13 +7,14 @@ from datetime import datetime
 from functools import partial
 from typing import TYPE_CHECKING, Any, NamedTuple
 
+from store_manager import clocks
 from store_manager.dao import scans, till_records
 from store_manager.dao import shifts as shift_rows
 from store_manager.errors import Conflict
 from store_manager.models.till_records import UNREADABLE
 from store_manager.models.tills import Shift
 from store_manager.services.access import callers
-from store_manager.services.common import clocks, parallel, restores, upgrades
+from store_manager.services.common import parallel, restores, upgrades
 from store_manager.services.money import bookings
 from store_manager.services.shop import shop
 from store_manager.services.till_records import lost_cards, lost_orders, lost_postings

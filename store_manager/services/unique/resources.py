@@ -28,6 +28,7 @@ from textwrap import shorten
 from typing import TYPE_CHECKING, Any, ClassVar, Generic, NamedTuple, Protocol, TypeVar, cast
 from uuid import UUID, uuid4
 
+from store_manager import clocks
 from store_manager.dao import claims as claim_rows
 from store_manager.dao import conditional, intents, listings
 from store_manager.errors import Contended, DatabaseUnavailable, KeyInUse, OutcomeUnknown
@@ -36,7 +37,7 @@ from store_manager.models.changes import CHANGED, CREATED, Change
 from store_manager.models.claims import ACTIVE, DRAFT, REFUSED
 from store_manager.models.exposure import changeable_columns
 from store_manager.services.access import callers
-from store_manager.services.common import clocks, outcomes
+from store_manager.services.common import outcomes
 from store_manager.services.common.idempotency_keys import IdempotencyKey, key_spent_error
 from store_manager.services.common.versions import check_version
 from store_manager.services.indexes import changes

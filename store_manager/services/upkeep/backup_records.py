@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from datetime import datetime
 
+from store_manager import clocks
 from store_manager.dao import facts
 from store_manager.errors import DatabaseUnavailable
-from store_manager.services.common import clocks
 
 LAST_BACKUP, RESTORING = "last_backup", "restoring"
 """The names of two facts. `RESTORING` is empty once the restore has finished."""

@@ -8,8 +8,8 @@ from __future__ import annotations
 from datetime import timedelta
 from typing import TYPE_CHECKING
 
+from store_manager import clocks
 from store_manager.dao import repairs
-from store_manager.services.common import clocks
 
 if TYPE_CHECKING:
     from datetime import datetime

@@ -13,6 +13,7 @@ from functools import partial
 from random import Random
 from typing import TYPE_CHECKING, NamedTuple
 
+from store_manager import clocks
 from store_manager.dao import orders, scans
 from store_manager.errors import Conflict
 from store_manager.models.locations import MAIN
@@ -21,7 +22,7 @@ from store_manager.money import round_amount
 from store_manager.services.access import callers
 from store_manager.services.catalogue import products
 from store_manager.services.catalogue.sample_products import PRODUCTS, is_untouched
-from store_manager.services.common import clocks, parallel, upgrades
+from store_manager.services.common import parallel, upgrades
 from store_manager.services.common.idempotency_keys import IdempotencyKey, derive_id
 from store_manager.services.orders import promoting, sales
 from store_manager.services.orders.baskets import Basket, Item

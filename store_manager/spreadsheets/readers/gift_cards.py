@@ -8,7 +8,7 @@ from datetime import UTC, datetime
 from decimal import Decimal
 from typing import TYPE_CHECKING
 
-from store_manager.services.common import clocks
+from store_manager import clocks
 from store_manager.services.money import gift_cards
 from store_manager.spreadsheets.faults import Fault
 from store_manager.spreadsheets.layout.guesses import is_nothing

@@ -3,16 +3,16 @@
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
 from dataclasses import replace
-from datetime import UTC, datetime, timedelta
+from datetime import timedelta
 from uuid import uuid4
 
 import pytest
 
+from store_manager import clocks
 from store_manager.app import create_app
 from store_manager.dao import staff as staff_rows
 from store_manager.http.contexts import EXTENSION
 from store_manager.services.access import keys, pins, staff
-from store_manager.services.common import clocks
 from tests.support.staff import OTHER_PIN, PIN, WRONG_PIN, Team, new_browser, reopen, sign_in
 
 
@@ -308,7 +308,7 @@ def test_an_offline_sale_keeps_its_seller_and_its_flags_whoever_sends_it(team):
     }
 
     def send(seller):
-        offline = {"sold_at": datetime.now(UTC).isoformat(), "sold_by": seller}
+        offline = {"sold_at": clocks.system_time().isoformat(), "sold_by": seller}
         booked = team.owner.post("/sales", json=sale | offline).json
         if booked.get("flags"):
             team.owner.post(f"/orders/{booked['order_id']}/review")

@@ -20,6 +20,7 @@ from uuid import UUID, uuid4
 import pytest
 from click.testing import CliRunner
 
+from store_manager import clocks
 from store_manager.audit import checksums
 from store_manager.audit import reservations as reservation_audits
 from store_manager.audit import runs as audit
@@ -52,7 +53,6 @@ from store_manager.schema.moves import Migrating
 from store_manager.schema.runner import SyncOptions
 from store_manager.schema.syncs import sync
 from store_manager.services.catalogue import products
-from store_manager.services.common import clocks
 from store_manager.services.common.idempotency_keys import IdempotencyKey
 from store_manager.services.customers import users
 from store_manager.services.indexes import former_words, order_listings

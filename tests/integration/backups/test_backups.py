@@ -15,6 +15,7 @@ from uuid import uuid4
 import orjson
 import pytest
 
+from store_manager import clocks
 from store_manager.audit.books import BookingCheck
 from store_manager.audit.findings import GracePeriod
 from store_manager.backups import files, restoring, saving, tables
@@ -24,7 +25,6 @@ from store_manager.dao import copies, facts, orders
 from store_manager.errors import DatabaseUnavailable, PinLocked, RecoveryCodeInvalid, StoreError
 from store_manager.services.access import devices, keys, staff
 from store_manager.services.catalogue import products, suppliers
-from store_manager.services.common import clocks
 from store_manager.services.consignments import purchases, steps, transfers
 from store_manager.services.customers import users
 from store_manager.services.mail import outbox

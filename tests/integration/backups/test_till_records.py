@@ -8,13 +8,14 @@ from uuid import uuid4
 import pytest
 from structlog.testing import capture_logs
 
+from store_manager import clocks
 from store_manager.app import create_app
 from store_manager.backups import saving
 from store_manager.dao import facts, orders
 from store_manager.errors import DatabaseUnavailable
 from store_manager.models.orders import Order
 from store_manager.models.shop import LoyaltyRule
-from store_manager.services.common import clocks, restores
+from store_manager.services.common import restores
 from store_manager.services.money import journal, shifts
 from store_manager.services.shop import locations, presets, shop
 from store_manager.services.till_records import lost_cards, seals, uploads

@@ -6,11 +6,11 @@ from uuid import uuid4
 
 import pytest
 
+from store_manager import clocks
 from store_manager.app import create_app
 from store_manager.errors import RequestInvalid
 from store_manager.services.batches import records, runs
 from store_manager.services.catalogue import products
-from store_manager.services.common import clocks
 from store_manager.services.orders import history
 from store_manager.services.stock import balances
 from tests.support import shops

@@ -8,6 +8,7 @@ from functools import partial
 import pytest
 from cassandra.cqlengine.connection import get_session
 
+from store_manager import clocks
 from store_manager.app import create_app
 from store_manager.audit import claims as claim_checks
 from store_manager.audit.findings import GracePeriod, Severity
@@ -21,7 +22,6 @@ from store_manager.services.access import callers
 from store_manager.services.batches import records, runs
 from store_manager.services.catalogue import copies, products
 from store_manager.services.catalogue.products import PRODUCTS
-from store_manager.services.common import clocks
 from store_manager.services.indexes import low_stock
 from store_manager.services.stock import balances, stock_lists
 from tests.support import shops

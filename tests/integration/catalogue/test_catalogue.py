@@ -10,6 +10,7 @@ from uuid import UUID, uuid4
 
 import pytest
 
+from store_manager import clocks
 from store_manager.dao import claims as claim_rows
 from store_manager.dao import indexes, listings
 from store_manager.dao import products as product_rows
@@ -26,7 +27,7 @@ from store_manager.errors import (
 from store_manager.models import Product, User
 from store_manager.models.claims import BARCODE, EMAIL, SKU
 from store_manager.services.catalogue import products
-from store_manager.services.common import clocks, pages, texts
+from store_manager.services.common import pages, texts
 from store_manager.services.common.idempotency_keys import IdempotencyKey
 from store_manager.services.customers import users
 from store_manager.services.unique import claims

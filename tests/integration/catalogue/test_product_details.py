@@ -10,12 +10,12 @@ from uuid import UUID, uuid4
 import pytest
 from PIL import ExifTags, Image
 
+from store_manager import clocks
 from store_manager.audit.order_money import find_wrong_money
 from store_manager.errors import DatabaseUnavailable
 from store_manager.http import access
 from store_manager.services.access.callers import AccessKeys, Caller
 from store_manager.services.catalogue import products
-from store_manager.services.common import clocks
 from store_manager.services.indexes import tallies
 from store_manager.services.orders import lifecycle
 from store_manager.services.unique import claims

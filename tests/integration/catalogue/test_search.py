@@ -7,10 +7,10 @@ from uuid import UUID
 
 import pytest
 
+from store_manager import clocks
 from store_manager.dao import indexes, words
 from store_manager.errors import RequestInvalid
 from store_manager.services.catalogue import products
-from store_manager.services.common import clocks
 from store_manager.services.customers import users
 from store_manager.services.indexes import search
 from tests.support import shops

@@ -7,10 +7,10 @@ from uuid import UUID, uuid4
 
 import pytest
 
+from store_manager import clocks
 from store_manager.audit.findings import Code
 from store_manager.dao import consignments
 from store_manager.errors import KeyReused, KeySpent
-from store_manager.services.common import clocks
 from store_manager.services.common.idempotency_keys import IdempotencyKey
 from store_manager.services.consignments import finding, purchases, settling, transfers, transit
 from store_manager.services.consignments.steps import Item

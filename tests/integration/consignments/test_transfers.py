@@ -6,8 +6,8 @@ from uuid import UUID, uuid4
 
 import pytest
 
+from store_manager import clocks
 from store_manager.dao import consignments
-from store_manager.services.common import clocks
 from store_manager.services.consignments import transit
 from store_manager.services.stock import balances
 from tests.support.consignments import held, item, new_goods, purchase, transfer

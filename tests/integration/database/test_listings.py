@@ -7,9 +7,9 @@ import uuid
 from datetime import datetime, timedelta
 from typing import TYPE_CHECKING
 
+from store_manager import clocks
 from store_manager.dao import indexes, listings
 from store_manager.database.queries import run_batch
-from store_manager.services.common import clocks
 from tests.support.statements import counted
 
 if TYPE_CHECKING:

@@ -7,9 +7,10 @@ from uuid import UUID, uuid4
 import pytest
 from PIL import Image
 
+from store_manager import clocks
 from store_manager.dao import facts, products, stocks
 from store_manager.services.catalogue import products as catalogue
-from store_manager.services.common import clocks, restores
+from store_manager.services.common import restores
 from store_manager.services.consignments import settling
 from store_manager.services.events import horizon
 from store_manager.services.orders import recovery

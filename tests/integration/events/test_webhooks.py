@@ -9,9 +9,10 @@ from uuid import UUID
 import pytest
 from standardwebhooks import Webhook
 
+from store_manager import clocks
 from store_manager.app import create_app
 from store_manager.dao import commits, facts
-from store_manager.services.common import clocks, restores
+from store_manager.services.common import restores
 from store_manager.services.events import posting
 from store_manager.services.events.deliveries import Deliveries
 from tests.support.certificates import make_certificate

@@ -10,13 +10,13 @@ from uuid import UUID, uuid4
 
 import pytest
 
+from store_manager import clocks
 from store_manager.dao import claims as claim_rows
 from store_manager.dao import orders as order_rows
 from store_manager.dao import products as product_rows
 from store_manager.dao import users as user_rows
 from store_manager.errors import OutcomeUnknown
 from store_manager.http import requests
-from store_manager.services.common import clocks
 from store_manager.services.orders import recovery
 from store_manager.services.stock import reservations
 from store_manager.services.unique import claims

@@ -5,12 +5,12 @@ from __future__ import annotations
 import re
 from collections import Counter
 from concurrent.futures import ThreadPoolExecutor
-from datetime import UTC, datetime
 from typing import TYPE_CHECKING, Any
 from uuid import uuid4
 
 import pytest
 
+from store_manager import clocks
 from store_manager.app import create_app
 from store_manager.dao import conditional
 from store_manager.errors import DatabaseUnavailable, OutcomeUnknown
@@ -415,7 +415,7 @@ def test_orders_are_listed_by_user_by_day_and_by_status(client: Any) -> None:
     product_id, user_id = new_product(client, 9), new_user(client)
     placed = [made(buy(client, user_id, (product_id, 1)))["order_id"] for _ in range(3)]
     client.post(f"/orders/{placed[1]}/payment")
-    today = datetime.now(UTC).date()
+    today = clocks.system_time().date()
 
     assert [one["order_id"] for one in pages_of(client, f"/orders?user_id={user_id}", "orders")] == placed[::-1]
     assert [one["order_id"] for one in pages_of(client, f"/orders?user_id={user_id}&status=PAID", "orders")] == [

@@ -8,8 +8,9 @@ from uuid import UUID, uuid4
 
 import pytest
 
+from store_manager import clocks
 from store_manager.dao import facts, mails
-from store_manager.services.common import clocks, leases, restores
+from store_manager.services.common import leases, restores
 from store_manager.services.mail import outbox
 from store_manager.services.mail.sending import Sender
 from tests.support.consignments import item, new_goods, new_supplier

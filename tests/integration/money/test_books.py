@@ -14,6 +14,7 @@ from zoneinfo import ZoneInfo
 
 import pytest
 
+from store_manager import clocks
 from store_manager.audit import runs
 from store_manager.audit.findings import Finding, GracePeriod
 from store_manager.audit.gift_cards import CardCheck
@@ -24,7 +25,6 @@ from store_manager.dao import journal as journal_rows
 from store_manager.dao import orders
 from store_manager.dao import shifts as shift_rows
 from store_manager.models.journal import Figure, Figures
-from store_manager.services.common import clocks
 from store_manager.services.common.idempotency_keys import IdempotencyKey
 from store_manager.services.money import bookings, books, gift_cards, journal, payouts, shifts
 from store_manager.services.orders import recovery, sales

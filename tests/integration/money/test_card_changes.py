@@ -7,10 +7,10 @@ from uuid import UUID, uuid4
 
 import pytest
 
+from store_manager import clocks
 from store_manager.app import create_app
 from store_manager.dao import intents as intent_rows
 from store_manager.errors import RequestInvalid, UpgradeUnfinished
-from store_manager.services.common import clocks
 from store_manager.services.money import gift_cards, journal, opening_balances
 from store_manager.services.money.opening_balances import Opening
 from store_manager.services.orders import recovery

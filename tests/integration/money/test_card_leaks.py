@@ -5,12 +5,13 @@ from uuid import UUID, uuid4
 
 import pytest
 
+from store_manager import clocks
 from store_manager.app import create_app
 from store_manager.audit.books import BookingCheck
 from store_manager.audit.findings import Finding
 from store_manager.audit.runs import run
 from store_manager.backups.rolling_forward import roll_forward
-from store_manager.services.common import clocks, upgrades
+from store_manager.services.common import upgrades
 from store_manager.services.money import gift_cards, methods
 from store_manager.services.reports import card_balances
 from tests.support.cards import NO_GRACE, Books, audit, look_up

@@ -5,8 +5,8 @@ from uuid import UUID
 
 import pytest
 
+from store_manager import clocks
 from store_manager.app import create_app
-from store_manager.services.common import clocks
 from tests.support.cards import Books, audit, look_up
 from tests.support.staff import PIN, Team, reopen
 from tests.support.tills import Counter, configured_shop, pick

@@ -7,7 +7,7 @@ import subprocess
 from datetime import datetime
 from unittest.mock import patch
 
-from store_manager.services.common import clocks
+from store_manager import clocks
 from store_manager.services.reports import accounting
 from tests.support.tills import Counter, configured_shop
 

@@ -6,11 +6,11 @@ from uuid import uuid4
 
 import pytest
 
+from store_manager import clocks
 from store_manager.audit.tills import ShiftCheck
 from store_manager.dao import orders as order_rows
 from store_manager.dao import shifts as shift_rows
 from store_manager.errors import DatabaseUnavailable
-from store_manager.services.common import clocks
 from store_manager.services.money import shifts
 from store_manager.services.orders import offline
 from tests.support.counters import CARD, as_clerk, balance_of, new_item, pick, stock_of

@@ -4,7 +4,7 @@ from uuid import UUID, uuid4
 
 import pytest
 
-from store_manager.services.common import clocks
+from store_manager import clocks
 from store_manager.services.money import gift_cards, voids
 from store_manager.services.orders import corrections
 from tests.support.cards import audit

@@ -7,11 +7,11 @@ from functools import partial
 
 import pytest
 
+from store_manager import clocks
 from store_manager.audit import runs as audit
 from store_manager.audit.findings import Code, Finding, GracePeriod
 from store_manager.dao import orders as order_rows
 from store_manager.errors import KeySpent
-from store_manager.services.common import clocks
 from store_manager.services.money import gift_cards
 from store_manager.services.orders import corrections, exchanges, handovers, lifecycle, placing, sales
 from store_manager.services.orders.baskets import Basket, CardLoad, Item

@@ -7,10 +7,10 @@ from uuid import UUID, uuid4
 
 import pytest
 
+from store_manager import clocks
 from store_manager.dao import gift_cards as card_rows
 from store_manager.dao import orders as order_rows
 from store_manager.errors import DatabaseUnavailable, VersionStale
-from store_manager.services.common import clocks
 from store_manager.services.money import gift_cards
 from store_manager.services.orders import entries, lifecycle, recovery, refunds, settling
 from tests.support.counters import CARD, as_clerk, balance_of, new_item, one, pick, stock_of

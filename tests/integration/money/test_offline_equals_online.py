@@ -11,8 +11,8 @@ from uuid import UUID, uuid4
 
 import pytest
 
+from store_manager import clocks
 from store_manager.audit.order_money import find_wrong_money
-from store_manager.services.common import clocks
 from store_manager.services.money import gift_cards
 from store_manager.services.orders import lifecycle
 from tests.support import shops

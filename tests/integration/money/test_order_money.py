@@ -6,7 +6,7 @@ from uuid import UUID, uuid4
 
 import pytest
 
-from store_manager.services.common import clocks
+from store_manager import clocks
 from store_manager.services.indexes import tallies
 from store_manager.services.money import gift_cards
 from store_manager.services.orders import lifecycle, recovery

@@ -6,8 +6,8 @@ from uuid import UUID, uuid4
 
 import pytest
 
+from store_manager import clocks
 from store_manager.models.shop import LoyaltyRule
-from store_manager.services.common import clocks
 from store_manager.services.money import gift_cards, journal, points
 from store_manager.services.orders import lifecycle, settling
 from tests.support import shops

@@ -4,8 +4,8 @@ from uuid import UUID
 
 import pytest
 
+from store_manager import clocks
 from store_manager.audit.order_money import find_wrong_money
-from store_manager.services.common import clocks
 from store_manager.services.money import gift_cards
 from store_manager.services.orders import lifecycle
 from tests.support.counters import CARD, balance_of, new_item, one, pick, stock_of, taxes_of

@@ -9,9 +9,9 @@ from uuid import uuid4
 
 import pytest
 
+from store_manager import clocks
 from store_manager.errors import DatabaseUnavailable, InsufficientBalance
 from store_manager.services.access import callers
-from store_manager.services.common import clocks
 from store_manager.services.money import gift_cards, shifts
 from store_manager.services.shop import presets, shop
 from tests.support import shops

@@ -15,12 +15,13 @@ from uuid import UUID, uuid4
 
 import pytest
 
+from store_manager import clocks
 from store_manager.audit import runs as audit
 from store_manager.audit.findings import Finding, GracePeriod
 from store_manager.dao import orders as order_rows
 from store_manager.errors import BarcodeTaken, StoreError
 from store_manager.services.catalogue import products
-from store_manager.services.common import clocks, parallel
+from store_manager.services.common import parallel
 from store_manager.services.common.idempotency_keys import IdempotencyKey
 from store_manager.services.orders import handovers, lifecycle, recovery
 from store_manager.services.orders import items as order_items

@@ -1,11 +1,12 @@
 """The sales of a locked till, and the numbers on offline slips."""
 
 from contextlib import nullcontext
-from datetime import UTC, datetime, timedelta
+from datetime import datetime, timedelta
 from uuid import uuid4
 
 import pytest
 
+from store_manager import clocks
 from store_manager.models.orders import number_of
 from store_manager.services.common.idempotency_keys import derive_id
 from tests.support.staff import Team, reopen
@@ -25,7 +26,7 @@ def sale_of(product_id, quantity=1):
 
 
 def offline():
-    return {"sold_at": datetime.now(UTC).isoformat()}
+    return {"sold_at": clocks.system_time().isoformat()}
 
 
 def test_a_locked_sale_names_only_its_sender_and_gets_nothing_from_his_role(team):
@@ -55,7 +56,7 @@ def test_a_locked_sale_names_only_its_sender_and_gets_nothing_from_his_role(team
     assert refused(sale | {"locked": True, "sold_by": "Ada"}) == "sold_by"
 
     ends_at = datetime.fromisoformat(team.owner.get("/session").json["ends_at"])
-    assert timedelta(hours=11) < ends_at - datetime.now(UTC) <= timedelta(hours=12)
+    assert timedelta(hours=11) < ends_at - clocks.system_time() <= timedelta(hours=12)
 
 
 @pytest.mark.parametrize("is_upgraded", [True, False])

@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
-from datetime import UTC, datetime
 from typing import TYPE_CHECKING, Any
 from uuid import uuid4
 
 import pytest
 
+from store_manager import clocks
 from store_manager.app import create_app
 from tests.support import shops
 
@@ -42,7 +42,7 @@ def found(client: Any, **filters: str) -> list[str]:
 
 def test_a_sale_without_a_customer_is_an_order_like_any_other(client: Any) -> None:
     product, jane = shops.new_product(5), shops.new_user()
-    today = datetime.now(UTC).date().isoformat()
+    today = clocks.system_time().date().isoformat()
     buy(client, product.product_id, user_id=str(jane.user_id))
     order = buy(client, product.product_id, 2)
     assert order["user_id"] is buy(client, product.product_id, user_id=None)["user_id"] is None

@@ -9,6 +9,7 @@ from uuid import UUID, uuid4
 
 import pytest
 
+from store_manager import clocks
 from store_manager.dao import orders as order_rows
 from store_manager.dao import stocks as stock_rows
 from store_manager.errors import (
@@ -19,7 +20,6 @@ from store_manager.errors import (
     RequestInvalid,
     VersionStale,
 )
-from store_manager.services.common import clocks
 from store_manager.services.common.idempotency_keys import IdempotencyKey
 from store_manager.services.indexes import changes
 from store_manager.services.orders import handovers, lifecycle, placing, settling

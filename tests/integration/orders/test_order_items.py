@@ -9,10 +9,10 @@ from uuid import UUID, uuid4
 
 import pytest
 
+from store_manager import clocks
 from store_manager.dao import orders as order_rows
 from store_manager.errors import OrderStateConflict, OutcomeUnknown, ReferenceInvalid, StockShort, VersionStale
 from store_manager.services.catalogue import products
-from store_manager.services.common import clocks
 from store_manager.services.orders import items as order_items
 from store_manager.services.orders import lifecycle, placing
 from store_manager.services.orders.placing import Item

@@ -13,6 +13,7 @@ from uuid import UUID, uuid4
 
 import pytest
 
+from store_manager import clocks
 from store_manager.dao import indexes
 from store_manager.dao import intents as intent_rows
 from store_manager.dao import listings as listing_rows
@@ -35,7 +36,7 @@ from store_manager.errors import (
 from store_manager.models import Product
 from store_manager.models.orders import Order
 from store_manager.services.catalogue import products
-from store_manager.services.common import clocks, parallel
+from store_manager.services.common import parallel
 from store_manager.services.common.idempotency_keys import IdempotencyKey
 from store_manager.services.customers import users
 from store_manager.services.indexes import order_listings
@@ -266,7 +267,7 @@ def long_ago(monkeypatch: pytest.MonkeyPatch) -> Iterator[datetime]:
     """Let this test's orders be placed in a month when no other one was."""
     begin, now = next(UNUSED_DAYS), clocks.now()
     with monkeypatch.context() as planted:
-        planted.setattr(clocks, "now", lambda: begin + (datetime.now(UTC).replace(tzinfo=None) - now))
+        planted.setattr(clocks, "now", lambda: begin + (clocks.system_time().replace(tzinfo=None) - now))
         planted.setattr(parallel, "run_in_background", lambda what: what())
         yield begin
 
@@ -360,7 +361,7 @@ def test_a_day_that_was_forgotten_is_announced_again_by_the_next_row(long_ago: d
         indexes.add([table.row("PAID", key, long_ago)])
         assert ids_with("PAID", long_ago) == [key]
         day, shard = listing_rows.bucket_of(table, key, long_ago)
-        now = indexes.microseconds_of(datetime.now(UTC).replace(tzinfo=None))
+        now = indexes.microseconds_of(clocks.system_time().replace(tzinfo=None))
         listing_rows._FORGET_OPEN_BUCKET.run(scope="PAID", day=day, shard=shard, timestamp=now)
         assert ids_with("PAID", long_ago) == []
 
@@ -454,7 +455,7 @@ def test_an_order_is_placed_though_its_stock_could_not_be_looked_at(monkeypatch:
 
 
 def test_a_listing_row_without_its_order_is_left_out() -> None:
-    user_id, now = uuid4(), datetime.now(UTC).replace(tzinfo=None)
+    user_id, now = uuid4(), clocks.system_time().replace(tzinfo=None)
     indexes.add([listing_rows.USER_ORDERS.row(str(user_id), uuid4(), now)])
     assert finding.find_page(user_id=user_id, limit=9, cursor=None).items == []
 
@@ -472,7 +473,7 @@ def test_a_status_is_changed_once_however_often_the_change_is_sent() -> None:
 
 def test_reports_sum_what_was_sold_and_leave_out_what_was_cancelled() -> None:
     product, user = shops.new_product(50), shops.new_user(name="Big spender")
-    today = datetime.now(UTC).date()
+    today = clocks.system_time().date()
     place(user.user_id, (product.product_id, 20))
     lifecycle.cancel(place(user.user_id, (product.product_id, 5)).head.order_id)
     days = DayRange(today, today, UTC)

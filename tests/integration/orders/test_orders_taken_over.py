@@ -8,10 +8,10 @@ from uuid import UUID, uuid4
 
 import pytest
 
+from store_manager import clocks
 from store_manager.dao import orders as order_rows
 from store_manager.errors import StockShort
 from store_manager.models.orders import CONFIRMED, FULFILLED, REJECTED, Order
-from store_manager.services.common import clocks
 from store_manager.services.common.idempotency_keys import IdempotencyKey
 from store_manager.services.orders import lifecycle, pending, placing
 from store_manager.services.orders.placing import Item

@@ -9,6 +9,7 @@ from uuid import UUID, uuid4
 
 import pytest
 
+from store_manager import clocks
 from store_manager.dao import indexes, listings, users
 from store_manager.dao import intents as intent_rows
 from store_manager.dao import leases as lease_rows
@@ -16,7 +17,7 @@ from store_manager.dao import orders as order_rows
 from store_manager.dao import recovery as marks
 from store_manager.dao import stocks as stock_rows
 from store_manager.errors import DatabaseUnavailable, OrderGivenUp, OrderNotFound, OutcomeUnknown, ReferenceInvalid
-from store_manager.services.common import clocks, parallel
+from store_manager.services.common import parallel
 from store_manager.services.common.idempotency_keys import IdempotencyKey
 from store_manager.services.indexes import order_listings
 from store_manager.services.orders import finding, lifecycle, placing, recovery, settling

@@ -7,13 +7,13 @@ from itertools import count
 
 import pytest
 
+from store_manager import clocks
 from store_manager.audit.findings import Code
 from store_manager.dao import orders as order_rows
 from store_manager.errors import InsufficientBalance, KeySpent, OrderGivenUp, StockShort, StoreError
 from store_manager.models.locations import MAIN
 from store_manager.models.order_values import value_goods
 from store_manager.services.batches import runs
-from store_manager.services.common import clocks
 from store_manager.services.money import books, gift_cards
 from store_manager.services.orders import entries, handovers, lifecycle, placing, recovery, sales, sold_units
 from store_manager.services.orders.baskets import Basket, CardLoad, Item

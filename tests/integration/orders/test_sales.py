@@ -7,8 +7,8 @@ from uuid import UUID, uuid4
 import pytest
 from cassandra.cqlengine.connection import get_session
 
+from store_manager import clocks
 from store_manager.database import context
-from store_manager.services.common import clocks
 from store_manager.services.common.idempotency_keys import IdempotencyKey
 from store_manager.services.money import gift_cards
 from store_manager.services.orders import lifecycle, sales

@@ -5,8 +5,8 @@ from functools import partial
 
 import pytest
 
+from store_manager import clocks
 from store_manager.dao import orders as order_rows
-from store_manager.services.common import clocks
 from store_manager.services.money import books
 from store_manager.services.orders import entries, sales, sold_units
 from store_manager.services.orders.entries import Tender

@@ -9,10 +9,10 @@ from zoneinfo import ZoneInfo
 
 import pytest
 
+from store_manager import clocks
 from store_manager.dao import sales_sums as sum_rows
 from store_manager.models.order_money import Terms
 from store_manager.services.access import callers
-from store_manager.services.common import clocks
 from store_manager.services.indexes import tallies
 from store_manager.services.orders import lifecycle
 from store_manager.services.shop import locations

@@ -9,6 +9,7 @@ from uuid import UUID, uuid4
 
 import pytest
 
+from store_manager import clocks
 from store_manager.app import create_app
 from store_manager.audit import runs
 from store_manager.audit.changes import ChangeCheck
@@ -20,7 +21,6 @@ from store_manager.dao.listings import position_of
 from store_manager.errors import DatabaseUnavailable
 from store_manager.models import Change
 from store_manager.services.catalogue import products
-from store_manager.services.common import clocks
 from store_manager.services.indexes import busy_days, changes
 from store_manager.services.orders import recovery, settling
 from tests.support.owners import made, sign_in

@@ -7,11 +7,11 @@ from decimal import Decimal
 
 import pytest
 
+from store_manager import clocks
 from store_manager.dao import sales_sums as sum_rows
 from store_manager.dao.indexes import microseconds_of
 from store_manager.models import JournalSum
 from store_manager.models.sales import LargeSalesSum, SalesSum
-from store_manager.services.common import clocks
 from store_manager.services.indexes import periods, sales_sums
 from store_manager.services.indexes.tallies import Dimension
 from tests.support import shops

@@ -17,12 +17,13 @@ from zoneinfo import ZoneInfo
 import pytest
 from cassandra import ConsistencyLevel
 
+from store_manager import clocks
 from store_manager.dao import sales_sums as sum_rows
 from store_manager.dao.indexes import microseconds_of
 from store_manager.database.context import deadline, statements
 from store_manager.errors import DatabaseUnavailable, ReportNotReady, RequestInvalid, StoreError
 from store_manager.models.sales import PARTS_PER_GROUP, SalesSum
-from store_manager.services.common import clocks, leases
+from store_manager.services.common import leases
 from store_manager.services.indexes import periods, sales_sums, tallies
 from store_manager.services.indexes.periods import Length
 from store_manager.services.indexes.tallies import Dimension

@@ -8,7 +8,7 @@ from uuid import UUID
 
 import pytest
 
-from store_manager.services.common import clocks
+from store_manager import clocks
 from store_manager.services.consignments import transfers
 from store_manager.services.consignments.steps import Item
 from store_manager.services.reports import stock_scans

@@ -4,8 +4,8 @@ from contextvars import ContextVar
 
 import pytest
 
+from store_manager import clocks
 from store_manager.http import fields
-from store_manager.services.common import clocks
 from store_manager.services.money import gift_cards
 from tests.support.counters import new_item, pick
 from tests.support.locations import NORTH, SOUTH, add_till, limit_caller

@@ -6,7 +6,7 @@ from uuid import UUID, uuid4
 
 import pytest
 
-from store_manager.services.common import clocks
+from store_manager import clocks
 from store_manager.services.indexes import sales_sums
 from store_manager.services.money import journal
 from store_manager.services.shop import locations

@@ -7,11 +7,11 @@ from uuid import UUID, uuid4
 
 import pytest
 
+from store_manager import clocks
 from store_manager.audit.order_money import find_wrong_money
 from store_manager.backups import tables
 from store_manager.dao import shop_versions
 from store_manager.dao.keyspaces import current_keyspace
-from store_manager.services.common import clocks
 from store_manager.services.orders import lifecycle
 from store_manager.services.shop import promotions, shop
 from tests.support import shops

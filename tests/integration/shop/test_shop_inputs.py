@@ -2,7 +2,7 @@
 
 import pytest
 
-from store_manager.services.common import clocks
+from store_manager import clocks
 from tests.support.counters import CARD, balance_of, new_item
 
 pytestmark = pytest.mark.usefixtures("database")

@@ -7,11 +7,12 @@ from uuid import uuid4
 
 import pytest
 
+from store_manager import clocks
 from store_manager.dao import indexes
 from store_manager.dao import low_stock as rows
 from store_manager.database import context
 from store_manager.services.catalogue import products
-from store_manager.services.common import clocks, parallel
+from store_manager.services.common import parallel
 from store_manager.services.indexes import low_stock
 from store_manager.services.orders import items as order_items
 from store_manager.services.orders import lifecycle, placing

@@ -6,9 +6,9 @@ from datetime import timedelta
 import pytest
 from structlog.testing import capture_logs
 
+from store_manager import clocks
 from store_manager.app import create_app
 from store_manager.database import connections, node_settings
-from store_manager.services.common import clocks
 from store_manager.services.upkeep import backup_records
 
 

@@ -1,8 +1,8 @@
 """Access keys, links and sessions."""
 
-from datetime import UTC, datetime
 from uuid import uuid4
 
+from store_manager import clocks
 from store_manager.http.contexts import EXTENSION
 from store_manager.services.access import keys
 from tests.support.effects import Call, Refused, case
@@ -128,5 +128,5 @@ def recover_access(shop):
 @case("make_sale")
 def send_offline_sale_of_colleague(shop):
     items = [{"product_id": shop.product(9), "quantity": 1}]
-    body = {"items": items, "payments": [{"method": "CARD"}], "sold_at": datetime.now(UTC).isoformat()}
+    body = {"items": items, "payments": [{"method": "CARD"}], "sold_at": clocks.system_time().isoformat()}
     return Call("/sales", body, {"sold_by": "Ada", "locked": True}, only=("history",))

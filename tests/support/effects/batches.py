@@ -4,7 +4,7 @@ from io import BytesIO
 
 from openpyxl import Workbook
 
-from store_manager.services.common import clocks
+from store_manager import clocks
 from tests.support.effects import Call, case
 from tests.support.effects.catalogue import product_values, user_values
 from tests.support.waiting import until

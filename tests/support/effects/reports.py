@@ -1,12 +1,13 @@
 """Sales reports, the list of changes, and traces."""
 
-from datetime import UTC, datetime, timedelta
+from datetime import timedelta
 
+from store_manager import clocks
 from tests.support.effects import FAR_AHEAD, Call, case
 
 
 def day(offset):
-    return str(datetime.now(UTC).date() + timedelta(days=offset))
+    return str(clocks.system_time().date() + timedelta(days=offset))
 
 
 def report(shop, name, more):

@@ -1,8 +1,9 @@
 """Discounts, payments, refunds, exchanges and sales in one call."""
 
-from datetime import UTC, datetime, timedelta
+from datetime import timedelta
 from functools import partial
 
+from store_manager import clocks
 from tests.support.effects import Call, Refused, case
 from tests.support.effects.orders import one_unit, other_item
 from tests.support.effects.tills import gift_card, open_till, sell, store_credit
@@ -13,7 +14,7 @@ WRONG_TOTAL = {"expected_total": Refused(999, "TOTAL_CHANGED")}
 
 
 def yesterday():
-    return (datetime.now(UTC) - timedelta(days=1)).isoformat()
+    return (clocks.system_time() - timedelta(days=1)).isoformat()
 
 
 def plain_call(operation, shop, product_id):

@@ -3,9 +3,10 @@
 import json
 import re
 from contextlib import ExitStack
-from datetime import UTC, datetime, timedelta
+from datetime import datetime, timedelta
 from uuid import uuid4
 
+from store_manager import clocks
 from tests.support.effects import Call
 
 _ID = re.compile(r"[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}")
@@ -72,5 +73,5 @@ class Shop(ExitStack):
 def _replace_time(found):
     """Keep a time that a case has chosen. Of a time from the clock, keep only how many days it is from now."""
     moment = datetime.fromisoformat(found[0])
-    days = (moment - datetime.now(UTC)) / timedelta(days=1)
+    days = (moment - clocks.system_time()) / timedelta(days=1)
     return found[0] if abs(days) > 1000 else f"in {round(days)} days"

@@ -1,7 +1,8 @@
 """Stocks by location, their value, and the reports on it."""
 
-from datetime import UTC, datetime, timedelta
+from datetime import timedelta
 
+from store_manager import clocks
 from tests.support.effects import LONG_AGO, Call, Refused, case
 from tests.support.effects.reports import day
 from tests.support.locations import chain_of_shops
@@ -72,7 +73,7 @@ list_at_north("report_low_stock", "/stocks/reports/low-stock")
 
 @case("report_stock_value")
 def stock_value(shop):
-    before = datetime.now(UTC).isoformat()
+    before = clocks.system_time().isoformat()
     stocked_twice(shop)
     future = Refused(day(3), "REQUEST_INVALID")
     return Call("/stocks/reports/value", vary=NORTH | {"?at": before, "?day": future})
@@ -81,7 +82,7 @@ def stock_value(shop):
 @case("report_inventory")
 def inventory(shop):
     url = f"/stocks/reports/inventory?location=all&product_id={stocked_twice(shop)}"
-    soon = f"{datetime.now(UTC) + timedelta(minutes=1):%FT%TZ}"
+    soon = f"{clocks.system_time() + timedelta(minutes=1):%FT%TZ}"
     call = shop.pages(f"{url}&at={soon}", NORTH | {"?product_id": shop.product(), "?at": f"{LONG_AGO}T00:00Z"})
     call.only = ("stocks",)
     return [call, Call(url, vary={"?day": LONG_AGO}, only=("stocks",))]

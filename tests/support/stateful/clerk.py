@@ -4,10 +4,11 @@ The clerk never knows which request must be refused. `oracle` judges what each o
 """
 
 from collections import Counter
-from datetime import UTC, datetime, timedelta
+from datetime import timedelta
 from random import Random
 from uuid import uuid4
 
+from store_manager import clocks
 from store_manager.app import create_app
 from tests.integration.reports.test_changes import made
 from tests.support.locations import chain_of_shops
@@ -71,7 +72,7 @@ def scheme(weight=1):
 
 
 def ago(**time):
-    return (datetime.now(UTC) - timedelta(**time)).isoformat()
+    return (clocks.system_time() - timedelta(**time)).isoformat()
 
 
 class Staff:

@@ -3,7 +3,7 @@
 from collections import Counter
 from contextlib import ExitStack
 from copy import deepcopy
-from datetime import UTC, datetime, timedelta
+from datetime import timedelta
 from fractions import Fraction
 from operator import itemgetter
 from random import Random
@@ -15,9 +15,9 @@ from hypothesis import strategies as st
 from hypothesis.internal.conjecture.providers import HypothesisProvider
 from hypothesis.stateful import RuleBasedStateMachine, initialize, invariant, rule, run_state_machine_as_test
 
+from store_manager import clocks
 from store_manager.app import create_app
 from store_manager.dao import consignments, orders
-from store_manager.services.common import clocks
 from store_manager.services.consignments import settling
 from store_manager.services.orders import recovery
 from tests.support.crashes import CrashError
@@ -149,7 +149,7 @@ class StoreMachine(RuleBasedStateMachine):
                 product.count_first(location, units, cost)
         customer = {"name": "Zoé", "email": f"{uuid4().hex}@example.ca", "tax_exemption": "Yes" if is_exempt else None}
         self.user_id, self.card = made(post("/users", json=customer))["user_id"], made(post("/gift-cards"))
-        self.first_day = datetime.now(UTC).date() - timedelta(days=1)
+        self.first_day = clocks.system_time().date() - timedelta(days=1)
         self.accounts_before = self.read_accounts()
         made(self.callers[0].patch("/shop", json={"loyalty": {"points": POINTS_PER_100_CENTS, "per": "1.00"}}))
         promotions = self.add_promotions(*products)
@@ -438,7 +438,7 @@ class StoreMachine(RuleBasedStateMachine):
     @action()
     def sell_offline(self):
         basket = {"user_id": self.user_id, "items": self.items_of(self.some_products())} | self.some_promotions()
-        rest = {"payments": [self.last_payment()], "sold_at": (datetime.now(UTC) - timedelta(hours=1)).isoformat()}
+        rest = {"payments": [self.last_payment()], "sold_at": (clocks.system_time() - timedelta(hours=1)).isoformat()}
         rest |= self.some_place()
         savings = [
             {"promotion_id": key, "line": line, "amount": f"{part / 100:.2f}"}

@@ -15,7 +15,7 @@ import structlog
 from click.testing import CliRunner
 from structlog.testing import capture_logs
 
-from store_manager import logs
+from store_manager import clocks, logs
 from store_manager.app import create_app
 from store_manager.cli import main
 from store_manager.database.connections import Database
@@ -28,7 +28,6 @@ from store_manager.models.orders import Order
 from store_manager.services.access import callers, roles
 from store_manager.services.access.callers import AccessKeys, digest_of, make_secret
 from store_manager.services.catalogue import products
-from store_manager.services.common import clocks
 from store_manager.services.orders import lifecycle, placing
 from store_manager.services.upkeep import jobs
 from store_manager.settings import Settings

@@ -15,6 +15,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
+from store_manager import clocks
 from store_manager.audit import stocks as stock_audits
 from store_manager.audit.findings import (
     MAX_INSPECTIONS,
@@ -31,7 +32,6 @@ from store_manager.dao.scans import ScannedMovement, StockPage
 from store_manager.database.statements import Rows
 from store_manager.errors import DatabaseUnavailable
 from store_manager.models.stocks import HEAD, HELD, NO_OPERATION, OPERATION, Stock, StockRow
-from store_manager.services.common import clocks
 
 if TYPE_CHECKING:
     from collections.abc import Iterator

@@ -1,10 +1,11 @@
 """A backup file is whole, or it is refused. A failed backup leaves the last one."""
 
 import gzip
-from datetime import UTC, datetime, timedelta
+from datetime import timedelta
 
 import pytest
 
+from store_manager import clocks
 from store_manager.backups import files, generations, saving, tables
 from store_manager.backups.errors import BackupFailed, BackupInvalid
 from store_manager.dao.copies import RowCopy
@@ -48,7 +49,7 @@ def test_a_full_disk_leaves_the_last_backup_and_nothing_else(path):
 
 @pytest.mark.parametrize(("hours_ago", "is_due"), [(23, False), (25, True), (-500, True)])
 def test_the_files_of_the_folder_decide_whether_a_backup_is_due(hours_ago, is_due):
-    name = f"store-{datetime.now(UTC) - timedelta(hours=hours_ago):%Y-%m-%dT%H%M%SZ}.backup"
+    name = f"store-{clocks.system_time() - timedelta(hours=hours_ago):%Y-%m-%dT%H%M%SZ}.backup"
     assert generations.is_due([name], "store", timedelta(hours=24)) == is_due
 
 

@@ -5,10 +5,10 @@ from uuid import UUID
 
 import pytest
 
+from store_manager import clocks
 from store_manager.dao import words
 from store_manager.models import Product
 from store_manager.services.catalogue.products import SOURCE
-from store_manager.services.common import clocks
 
 ROW_BYTES = 42
 """A row without its term, before compression: position, key, timestamp, and Cassandra's flags and lengths."""

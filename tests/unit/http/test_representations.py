@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import json
-from datetime import UTC, datetime, timedelta, timezone
+from datetime import datetime, timedelta, timezone
 from decimal import Decimal
 from typing import TYPE_CHECKING, Any
 from uuid import UUID, uuid4
@@ -16,6 +16,7 @@ from flask_restx import Api, Namespace, marshal
 from hypothesis import given
 from hypothesis import strategies as st
 
+from store_manager import clocks
 from store_manager.controllers.catalogue.products import PRODUCT, PRODUCT_CHANGE, PRODUCT_NEW
 from store_manager.controllers.orders.orders import ORDER, ORDER_NEW
 from store_manager.controllers.stock.stocks import MOVEMENT, STOCK, STOCK_LINE
@@ -154,7 +155,7 @@ def test_a_time_of_another_zone_is_answered_in_utc() -> None:
 
 
 def test_a_stock_is_answered_with_what_is_available() -> None:
-    stock = Stock(product_id=uuid4(), on_hand=56, reserved=2, version=17, updated_at=datetime.now(UTC))
+    stock = Stock(product_id=uuid4(), on_hand=56, reserved=2, version=17, updated_at=clocks.system_time())
 
     answered = as_json(STOCK, stock)
 

@@ -4,12 +4,13 @@ from __future__ import annotations
 
 import hashlib
 from dataclasses import replace
-from datetime import UTC, date, datetime, timedelta
+from datetime import date, timedelta
 from decimal import Decimal
 from typing import TYPE_CHECKING, Any
 
 import pytest
 
+from store_manager import clocks
 from store_manager.http.contexts import EXTENSION, StoreContext
 from store_manager.models import OrderRow, Stock, User
 from store_manager.models.handovers import RETURNED, Handover, HandoverItem
@@ -252,7 +253,7 @@ def test_a_report_covers_the_last_thirty_days_unless_it_is_told_otherwise(
     assert answered["highest_spenders"] == [{"user_id": str(ID), "name": None, "orders": 1, "total": "1.00"}]
     [days] = find.call_args.args
     assert days.end - days.start == timedelta(days=29)
-    assert abs(datetime.now(UTC).date() - days.end) <= timedelta(days=1)
+    assert abs(clocks.system_time().date() - days.end) <= timedelta(days=1)
 
 
 def test_a_report_on_the_first_days_of_the_calendar_does_not_fail(client: Any, monkeypatch: pytest.MonkeyPatch) -> None:

@@ -8,10 +8,10 @@ from uuid import uuid4
 
 import pytest
 
+from store_manager import clocks
 from store_manager.controllers.mail import bodies
 from store_manager.errors import SettingError
 from store_manager.models.mails import Mail
-from store_manager.services.common import clocks
 from store_manager.services.mail import messages, smtp
 from store_manager.settings import Settings
 from tests.support.certificates import make_certificate

@@ -6,6 +6,7 @@ from uuid import UUID
 
 import pytest
 
+from store_manager import clocks
 from store_manager.audit.order_money import find_wrong_money
 from store_manager.dao import conditional
 from store_manager.dao import orders as order_rows
@@ -13,7 +14,6 @@ from store_manager.models import Product, User
 from store_manager.models.handovers import RETURNED, Handover
 from store_manager.models.order_money import REFUND
 from store_manager.models.shop import LoyaltyRule
-from store_manager.services.common import clocks
 from store_manager.services.money import bookings, loyalty, methods, points, pricing
 from store_manager.services.orders import baskets, effects, entries, refunds, sales
 from store_manager.services.orders.baskets import Basket, Item

@@ -16,9 +16,9 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
+from store_manager import clocks
 from store_manager.errors import StoreError
 from store_manager.models.orders import CONFIRMED, OPEN_STATUSES, Order, OrderRow
-from store_manager.services.common import clocks
 from store_manager.services.indexes import tallies
 from store_manager.services.orders import handovers, lifecycle, recovery
 from store_manager.services.orders import items as order_items

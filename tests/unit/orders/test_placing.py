@@ -5,9 +5,9 @@ from uuid import UUID
 
 import pytest
 
+from store_manager import clocks
 from store_manager.errors import StockShort
 from store_manager.models.orders import CONFIRMED, REJECTED, VOID
-from store_manager.services.common import clocks
 from store_manager.services.common.idempotency_keys import IdempotencyKey
 from store_manager.services.orders import placing, recovery
 from store_manager.services.orders.placing import Item

@@ -13,6 +13,7 @@ from uuid import uuid4
 
 import pytest
 
+from store_manager import clocks
 from store_manager.errors import SettingError
 from store_manager.schema.backfills import put
 from store_manager.schema.errors import ConfirmationMissing, MigrationChanged, MigrationInvalid
@@ -29,7 +30,6 @@ from store_manager.schema.own_tables import APPLIED, NOT_NEEDED, Checkpoints, Sc
 from store_manager.schema.packaged import PACKAGED
 from store_manager.schema.runner import StepRunner, SyncOptions
 from store_manager.schema.tables import table_id
-from store_manager.services.common import clocks
 from store_manager.settings import Settings
 from tests.support.schemas import MIGRATIONS
 

@@ -8,13 +8,14 @@ from uuid import UUID
 import pytest
 from cassandra import ConsistencyLevel
 
+from store_manager import clocks
 from store_manager.dao import indexes, products, stocks
 from store_manager.dao import low_stock as rows
 from store_manager.dao.listings import Entry, Walk
 from store_manager.errors import DatabaseUnavailable, OutcomeUnknown
 from store_manager.models.claims import ACTIVE, DRAFT
 from store_manager.models.products import RETIRED, Product
-from store_manager.services.common import clocks, parallel
+from store_manager.services.common import parallel
 from store_manager.services.indexes import low_stock
 from store_manager.services.stock import stock_lists
 from tests.support.statements import counted

@@ -10,13 +10,13 @@ from unittest.mock import create_autospec
 
 import pytest
 
+from store_manager import clocks
 from store_manager.dao import repairs as records
 from store_manager.database.connections import Database
 from store_manager.database.health import Availability, Coverage, Health, NodeHealth
 from store_manager.database.keyspace_ages import KeyspaceAge
 from store_manager.errors import DatabaseUnavailable
 from store_manager.http.contexts import EXTENSION
-from store_manager.services.common import clocks
 from store_manager.services.events import horizon
 from store_manager.services.upkeep import backup_records, repair_alarms
 

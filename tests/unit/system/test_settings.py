@@ -4,13 +4,14 @@ from __future__ import annotations
 
 import shutil
 import subprocess
-from datetime import UTC, datetime, timedelta
+from datetime import timedelta
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 import pytest
 from click.testing import CliRunner
 
+from store_manager import clocks
 from store_manager.cli import main
 from store_manager.cli.settings import settings as command
 from store_manager.errors import SettingError
@@ -290,7 +291,7 @@ def certified(tmp_path: Path) -> Callable[..., str]:
     """Make a certificate that signs itself, good from one day to another, counted from now; its key is beside it."""
 
     def make(first: int, last: int, extension: str = "", key_of: str = ELLIPTIC.format("prime256v1")) -> str:
-        now = datetime.now(UTC)
+        now = clocks.system_time()
         key, own, config = tmp_path / "key", tmp_path / "own", tmp_path / "config"
         (tmp_path / "index").touch()
         config.write_text(

@@ -7,7 +7,7 @@ from zoneinfo import ZoneInfo
 
 import pytest
 
-from store_manager.services.common.clocks import TICK, bounds_of_day, day_of
+from store_manager.clocks import TICK, bounds_of_day, day_of
 
 
 @pytest.mark.parametrize(

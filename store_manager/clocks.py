@@ -1,4 +1,4 @@
-"""Times in the precision of the database, and the days of the store in its own time zone."""
+"""The only wall clock, and the days of the store in its own time zone."""
 
 from __future__ import annotations
 
@@ -14,9 +14,17 @@ WORST_SKEW = timedelta(days=1)
 """How far they may differ where a narrower margin would move stock twice, or hide a row."""
 
 
+def system_time() -> datetime:
+    """Return the machine's time (UTC), to compare with other programs' times: write times, files, certificates."""
+    return datetime.now(UTC)  # noqa: TID251
+
+
 def now() -> datetime:
-    """Return the present time as naive UTC in whole milliseconds, which is what a Cassandra timestamp holds."""
-    moment = datetime.now(UTC).replace(tzinfo=None)
+    """Return the store's time as naive UTC in whole milliseconds, which is what a Cassandra timestamp holds.
+
+    Tests move this time, and never `system_time`.
+    """
+    moment = system_time().replace(tzinfo=None)
     return moment.replace(microsecond=moment.microsecond // 1000 * 1000)
 
 
