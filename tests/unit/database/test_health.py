@@ -4,11 +4,13 @@ from __future__ import annotations
 
 import time
 from dataclasses import dataclass, field
+from datetime import UTC, datetime
 from types import SimpleNamespace
 from typing import TYPE_CHECKING, Any
 
 from cassandra import OperationTimedOut
 
+from store_manager import clocks
 from store_manager.database.health import Health, NodeHealth, ask_nodes
 
 if TYPE_CHECKING:
@@ -61,8 +63,8 @@ class FakeRaw:
 
 def ask(*nodes: FakeNode, monkeypatch: pytest.MonkeyPatch) -> Health:
     raw = FakeRaw(list(nodes))
-    for clock in ("time", "perf_counter"):
-        monkeypatch.setattr(time, clock, lambda: raw.now_s[0])
+    monkeypatch.setattr(clocks, "system_time", lambda: datetime.fromtimestamp(raw.now_s[0], UTC))
+    monkeypatch.setattr(time, "perf_counter", lambda: raw.now_s[0])
     return ask_nodes(raw, "dc1", TIMEOUT_S)
 
 
