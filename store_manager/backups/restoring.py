@@ -61,10 +61,17 @@ class Restore:
     """A verified backup, and a keyspace that can take it. Only `run` writes."""
 
     def __init__(
-        self, database: Database, settings: Settings, backup: files.Source, skipped: Collection[str] = ()
+        self,
+        database: Database,
+        settings: Settings,
+        backup: files.Source,
+        skipped: Collection[str] = (),
+        *,
+        servers_stopped: bool = False,
     ) -> None:
         """Raise `BackupInvalid` or `RestoreRefused` unless the restore can be done without the `skipped` leftovers."""
         self._database, self._settings, self.backup = database, settings, backup
+        self._servers_stopped = servers_stopped
         self._tables = tables.list_copiers()
         self.manifest = files.verify(backup)
         self._require_known_schema(set(skipped))
@@ -74,7 +81,7 @@ class Restore:
         self, on_progress: Callable[[str, int], object], *, keep_keys: bool = False, confirmed: Collection[str] = ()
     ) -> Restored:
         """Create the tables, write the rows, run later migrations, roll forward, and audit."""
-        options = SyncOptions(confirmed=confirmed)
+        options = SyncOptions(confirmed=confirmed, servers_stopped=self._servers_stopped)
         on_progress("tables", 0)
         self._require_empty()  # the operator may have taken long to answer
         # Empty tables too: a tombstone would hide a restored row. The table with the mark comes last.

@@ -22,6 +22,7 @@ from store_manager.database import connections
 from store_manager.lab import owners
 from store_manager.lab.errors import LabError
 from store_manager.lab.nodes import MAX_NODES
+from store_manager.schema.runner import SyncOptions
 from store_manager.schema.syncs import describe_progress, sync
 from store_manager.server import main as server
 from store_manager.services.common import upgrades
@@ -137,7 +138,7 @@ def _restore(
     settings = saving.with_long_timeouts(settings)
     with closing(connections.connect(settings)) as database:
         try:
-            planned = restoring.Restore(database, settings, backup, skip)
+            planned = restoring.Restore(database, settings, backup, skip, servers_stopped=own_nodes.are_used())
         except KeyspaceInUse as error:
             if not own_nodes.are_used():
                 raise
@@ -161,7 +162,10 @@ def _prepare(settings: Settings) -> None:
     with closing(connections.connect(settings)) as database:
         with showing_steps("Schema") as report:
             synced = sync(
-                database, settings, on_progress=lambda progress: report(f"Schema: {describe_progress(progress)}")
+                database,
+                settings,
+                options=SyncOptions(servers_stopped=own_nodes.are_used()),  # the server of these nodes starts later
+                on_progress=lambda progress: report(f"Schema: {describe_progress(progress)}"),
             )
         if not synced.was_empty:
             if own_nodes.are_used() and not upgrades.read():  # these nodes have no other server, so no old one

@@ -24,7 +24,7 @@ from store_manager.schema.comparisons import plan
 from store_manager.schema.errors import ConfirmationMissing
 from store_manager.schema.own_tables import Checkpoints
 from store_manager.schema.runner import BackfillProgress, SyncOptions
-from store_manager.schema.steps import Plan
+from store_manager.schema.steps import Plan, Safety
 from store_manager.schema.syncs import SyncResult, describe_progress, sync
 from store_manager.settings import load
 
@@ -86,10 +86,11 @@ def show_plan(*, directory: Path | None, as_json: bool) -> None:
     Then list the pending migrations, which sync runs after the additions of the Models.
 
     \b
-    safe              done in a moment; sync runs it
-    online but slow   nodes rewrite or read their data while the store works; sync runs it
-    needs a migration no statement can change this
-    refused           Cassandra refuses it: the Model or a setting has to change
+    safe                  done in a moment; sync runs it
+    online but slow       nodes rewrite or read their data while the store works; sync runs it
+    needs stopped servers a read meanwhile can damage a node; sync runs nothing without --servers-stopped
+    needs a migration     no statement can change this
+    refused               Cassandra refuses it: the Model or a setting has to change
 
     Sync runs a step that destroys something only with --allow NAME; the plan prints the names.
 
@@ -155,6 +156,7 @@ def run_check(*, despite_leftovers: bool, directory: Path | None, as_json: bool)
 @click.option("--allow", multiple=True, metavar="NAME", help="Destroy this (column:products.colour); repeatable.")
 @click.option("--confirm", multiple=True, metavar="NAME", help="Confirm what a migration asks for; repeatable.")
 @click.option("--without", multiple=True, metavar="ADDRESS", help="Skip this unreachable node; repeatable.")
+@click.option("--servers-stopped", is_flag=True, help="Confirm that no server or other reader uses the keyspace now.")
 @click.option(
     "--wait-s", type=click.FloatRange(min=0), default=600, show_default=True, help="How long to wait for the lock."
 )
@@ -172,6 +174,7 @@ def run_sync(
     allow: tuple[str, ...],
     confirm: tuple[str, ...],
     without: tuple[str, ...],
+    servers_stopped: bool,
     wait_s: float,
     rows_per_s: int,
     directory: Path | None,
@@ -185,6 +188,9 @@ def run_sync(
     Nothing is destroyed unless --allow names it or you agree to it on a terminal; `plan` prints the names. Every node
     must respond, except those named by --without.
 
+    A new column that sorts to place 33 or later can damage a cluster of several nodes while the store is in use. Unless
+    every node has Cassandra 4.1.12, 5.0.9 or later, stop all servers first, and pass --servers-stopped.
+
     \b
     Exit status:
     0    the keyspace is in line with the Models, except for what nobody has allowed
@@ -192,7 +198,7 @@ def run_sync(
     2    wrong usage of the command
     130  interrupted (143 by SIGTERM); run it again
     """  # noqa: D301 - how click is told not to wrap these lines
-    options = SyncOptions(allow, confirm, without, wait_s, rows_per_s, directory)
+    options = SyncOptions(allow, confirm, without, wait_s, rows_per_s, directory, servers_stopped)
     started_s = time.monotonic()
     with _connected(with_models=True) as (database, settings), _interruptible(), _show_progress() as on_progress:
         result = _sync_and_ask(database, settings, options, on_progress, ask=sys.stdin.isatty() and not as_json)
@@ -396,8 +402,10 @@ def _describe_safety(step: Step) -> str:
 
 def _count(steps: Sequence[Step]) -> str:
     found = Plan(tuple(steps))
+    stopped = sum(step.safety is Safety.STOPPED for step in steps)
     kinds = (
-        (len(found.runnable), "for sync to run"),
+        (len(found.runnable) - stopped, "for sync to run"),
+        (stopped, "only with --servers-stopped"),
         (len(found.destructive), "only with --allow"),
         (len(found.blocked), "blocked"),
     )

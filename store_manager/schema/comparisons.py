@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING, Any
 from cassandra.metadata import protect_name
 
 from store_manager.models import MODELS
-from store_manager.schema import own_tables, table_options
+from store_manager.schema import late_columns, own_tables, table_options
 from store_manager.schema.agreements import read_cluster_state
 from store_manager.schema.recorded_ddl import keyspace_ddl, table_ddl
 from store_manager.schema.replications import compare_replication, refuse_factor
@@ -88,6 +88,11 @@ def compare(settings: Settings, tables: tuple[Table, ...], state: ClusterState) 
             steps += _change_table(name, table, existing, state.supported_options)
             remarks += _remark_on_table(name, table, existing)
     remarks += _remark_on_functions(keyspace)
+    steps = late_columns.mark(
+        steps, {name: one.metadata for name, one in keyspace.tables.items()}, state.topology.hosts
+    )
+    if explanation := late_columns.explain(steps, state.topology.hosts):
+        remarks.append(explanation)
     return Plan((*steps, *_drop_undeclared(keyspace, tables, types)), tuple(remarks))
 
 

@@ -2,6 +2,7 @@
 
 StoreError
 ├── SchemaRefused          the Models ask for a change that no statement can make
+├── ServersMustStop        a new column can damage a node while the store is in use
 ├── SchemaDisagreement     the nodes have different schemas
 ├── NodeAway               a node does not answer
 ├── SchemaStepFailed       a step failed, or its outcome is unknown
@@ -26,6 +27,12 @@ class SchemaRefused(StoreError):
     """The Models ask for a change that no statement can make; nothing was run."""
 
     code = "SCHEMA_REFUSED"
+
+
+class ServersMustStop(StoreError):
+    """A new column can damage a node while the store is in use; it was not added."""
+
+    code = "SCHEMA_SERVERS_MUST_STOP"
 
 
 class SchemaDisagreement(StoreError):

@@ -11,7 +11,7 @@ from cassandra import RequestValidationException
 from cassandra.protocol import SyntaxException
 
 from store_manager.database.failures import DRIVER_ERRORS
-from store_manager.schema import own_tables
+from store_manager.schema import late_columns, own_tables
 from store_manager.schema.agreements import refresh_schema, require_agreement, require_nodes
 from store_manager.schema.errors import SchemaRefused, SchemaStepFailed, StepRefused
 from store_manager.schema.own_tables import APPLIED, FAILED, STEP, HistoryEntry
@@ -57,6 +57,7 @@ class SyncOptions:
 
     `allow` names what may be destroyed, `confirmed` what migrations ask to confirm, `without` the addresses of nodes
     that are known to be gone. `wait_s` limits the wait for the lock, `rows_per_s` the speed of back-fills; 0: no limit.
+    `servers_stopped` promises that nothing else reads the keyspace during the sync.
     """
 
     allow: Collection[str] = ()
@@ -65,6 +66,7 @@ class SyncOptions:
     wait_s: float = 600.0
     rows_per_s: int = 0
     migrations: Path | None = None
+    servers_stopped: bool = False
 
 
 @dataclass
@@ -86,10 +88,11 @@ class StepRunner:
         """Run a step, write it to the history, and return when all nodes have the new schema.
 
         Raises SchemaStepFailed if it failed or its outcome is unknown, NodeAway and SchemaDisagreement if not all nodes
-        have it, and LockLost, before anything is sent, if another process may hold the lock.
+        have it. Before anything is sent, it raises LockLost if another process may hold the lock, and ServersMustStop.
         """
         self._refuse_spent_name(step)
         require_nodes(self.database, self.options.without)
+        self._refuse_late_column(step)
         self.on_progress(step)
         entry = HistoryEntry(self.database, STEP, step.what, self.lease.holder, cql=step.cql, destroys=step.destroys)
         self.lease.require()
@@ -100,6 +103,16 @@ class StepRunner:
             raise
         entry.end(APPLIED)
         self.done.append(step)
+
+    def _refuse_late_column(self, step: Step) -> None:
+        """Raise ServersMustStop if a step can damage a node. No plan shows the steps of a migration beforehand."""
+        if self.options.servers_stopped or not late_columns.adds_column(step):
+            return
+        metadata = self.database.cluster.metadata
+        if late_columns.list_nodes_at_risk(hosts := metadata.all_hosts()):
+            refresh_schema(self.database)
+            marked = late_columns.mark([step], metadata.keyspaces[self.settings.cassandra_keyspace].tables, hosts)
+            late_columns.refuse(marked, hosts, f"The sync stopped before a step ({step.why})")
 
     def _refuse_spent_name(self, step: Step) -> None:
         """Raise SchemaRefused if a step creates a table whose name, and thus its id, belonged to a dropped table."""

@@ -21,6 +21,8 @@ class Safety(StrEnum):
     """It changes only metadata: done in a moment."""
     SLOW = "online but slow"
     """The store works, while the nodes read or rewrite their rows."""
+    STOPPED = "needs stopped servers"
+    """A read during this step can damage a node (`store_manager.schema.late_columns`)."""
     MIGRATION = "needs a migration"
     """No statement can change this: the rows have to move."""
     REFUSED = "refused"

@@ -10,7 +10,7 @@ from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
 from store_manager.models import MODELS
-from store_manager.schema import locks, migrations, own_tables
+from store_manager.schema import late_columns, locks, migrations, own_tables
 from store_manager.schema.agreements import refresh_schema, require_agreement, require_nodes
 from store_manager.schema.comparisons import create_keyspace, plan
 from store_manager.schema.errors import SchemaRefused
@@ -68,14 +68,15 @@ def sync(
     """Bring the keyspace of the settings in line with the Models, and run the pending migrations.
 
     Several processes may do this at once: one works, the others wait for it and find nothing to do. Raises
-    SchemaRefused before anything is run if the plan has a blocked step, MigrationChanged, MigrationInvalid, LockHeld,
-    LockLost, MigrationFailed, ConfirmationMissing, and what `StepRunner.run` raises at the first step that fails.
+    SchemaRefused or ServersMustStop before anything is run if the plan has such a step, MigrationChanged,
+    MigrationInvalid, LockHeld, LockLost, MigrationFailed, ConfirmationMissing, and what `StepRunner.run` raises at the
+    first step that fails.
     """
     if database.session.keyspace != settings.cassandra_keyspace:
         raise ValueError(f"This connection is for {database.session.keyspace}, not {settings.cassandra_keyspace}")
     options = options or SyncOptions()
     known = migrations.read_all(settings, options.migrations)
-    planned = _plan(database, settings, models)
+    planned = _plan(database, settings, models, options)
     pending = migrations.choose_pending(known, own_tables.find_migrations(database))
     if not (own_tables.is_keyspace_empty(database) or planned.allowing(options.allow) or pending):
         return SyncResult(left=planned.destructive)
@@ -104,13 +105,13 @@ def _run_all(
         for migration in not_needed:
             migrations.skip(migration, runner)
         runner.done += [step for step in created if step.what.startswith("create keyspace")]
-    planned = _plan(database, settings, models)
+    planned = _plan(database, settings, models, options)
     for step in planned.runnable:
         runner.run(step)
     for migration in pending:
         migrations.run(migration, runner)
     # Dropped last, because a migration may read it. The migrations may have changed tables, so compare again.
-    planned = _plan(database, settings, models) if pending else planned
+    planned = _plan(database, settings, models, options) if pending else planned
     for step in planned.allowing(options.allow):
         if pending or step.destroys:
             runner.run(step)
@@ -131,7 +132,7 @@ def _require_one_schema(database: Database, without: Collection[str]) -> None:
     refresh_schema(database)
 
 
-def _plan(database: Database, settings: Settings, models: tuple[type[StoreModel], ...]) -> Plan:
+def _plan(database: Database, settings: Settings, models: tuple[type[StoreModel], ...], options: SyncOptions) -> Plan:
     planned = plan(database, settings, models)
     if planned.blocked:
         differences = [f"{step.what}: {step.why}" for step in planned.blocked]
@@ -140,6 +141,8 @@ def _plan(database: Database, settings: Settings, models: tuple[type[StoreModel]
             f"nothing was run: {'; '.join(differences)}",
             differences=differences,
         )
+    if not options.servers_stopped:
+        late_columns.refuse(planned.steps, database.cluster.metadata.all_hosts(), "Nothing was run")
     return planned
 
 
