@@ -29,11 +29,11 @@ from store_manager.models import JournalDocument, LedgerMovement, OrderRow, Stoc
 from store_manager.models.orders import Order
 from store_manager.models.stocks import HEAD, LEDGER_SPAN, NO_OPERATION
 from store_manager.services.catalogue import products
-from store_manager.services.indexes import changes, order_listings
+from store_manager.services.indexes import change_log, order_listings
 from store_manager.services.money import bookings
 from store_manager.services.orders import lifecycle, sales
 from store_manager.services.orders.baskets import Basket, Item
-from store_manager.services.orders.entries import Tender
+from store_manager.services.orders.payment_entries import Tender
 from store_manager.services.stock import balances, reservations
 from store_manager.settings.loading import to_environment
 
@@ -96,9 +96,9 @@ def _sell(sale: OrderRow, product_id: UUID, times: int) -> Iterator[BatchPart]:
         order = Order((sale.replace(order_id=(order_id := uuid4()), product_id=product_id),))
         yield _ORDER.part(order.head)
         if number == 0:
-            order_listings.SOURCE.add(order)  # this also announces the buckets
-        yield from (row.addition() for row in order_listings.SOURCE.rows_of(order))
-        yield from changes.additions_of_order(order_id, at, "Marie")
+            order_listings.INDEXED.add(order)  # this also announces the buckets
+        yield from (row.addition() for row in order_listings.INDEXED.rows_of(order))
+        yield from change_log.additions_of_order(order_id, at, "Marie")
         [booking] = bookings.of_order(order)
         day, shard = journal.partition_of(position := str(booking.position))
         yield _DOCUMENT.part(day=day, shard=shard, position=position, figures=booking.figures.encode())

@@ -41,7 +41,7 @@ from store_manager.ring import cluster_api, page
 from store_manager.services.access import roles
 from store_manager.services.access.callers import AccessKeys
 from store_manager.services.common import upgrades
-from store_manager.services.indexes import former_words
+from store_manager.services.indexes import legacy_search
 from store_manager.services.till_records import seals
 from store_manager.services.upkeep import backup_records, currency_changes, jobs
 
@@ -140,7 +140,7 @@ def _check_data(settings: Settings, keys: AccessKeys) -> None:
     """Read what every request relies on, before the first one is answered from the database."""
     backup_records.require_finished_restore()
     currency_changes.prepare(settings)
-    former_words.read_state()
+    legacy_search.read_state()
     upgrades.read()
     seals.read_key()
     keys.read()

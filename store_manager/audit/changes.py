@@ -17,7 +17,7 @@ from store_manager.dao import scans
 from store_manager.models import Product
 from store_manager.models.changes import KEPT_DAYS
 from store_manager.models.claims import DRAFT, REFUSED
-from store_manager.services.indexes import changes
+from store_manager.services.indexes import change_log
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
@@ -63,6 +63,6 @@ class ChangeCheck(Check[Any, UUID]):
                 f"The list of changes lacks what {row.updated_by} did last",
                 f"changes of {self._resource.noun} {key}",
                 self.grace.judge_severity(row.updated_at),
-                repair=partial(changes.add, self._resource.last_change_of(row)),
+                repair=partial(change_log.add, self._resource.last_change_of(row)),
             )
         ]

@@ -10,13 +10,13 @@ from store_manager.audit.checksums import Checksums
 from store_manager.audit.findings import Check, Code, Finding, GracePeriod, Severity, inspect_unchanged
 from store_manager.dao import indexes, listings, scans, words, write_times
 from store_manager.dao.indexes import IndexRow, IndexTable
-from store_manager.services.indexes import order_listings, sources
+from store_manager.services.indexes import indexed_resources, order_listings
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Iterator
 
     from store_manager.dao.scans import ScanPage
-    from store_manager.services.indexes.sources import Source
+    from store_manager.services.indexes.indexed_resources import IndexedResource
 
 MAX_REMEMBERED = 50_000
 """Of how many resources the expected rows are kept in memory: a resource has many search terms, far from each other."""
@@ -26,7 +26,7 @@ class IndexChecksums(Checksums):
     """The sums of the index rows of orders. In a shared table, the rows of other resources differ."""
 
     def __init__(self) -> None:
-        source = order_listings.SOURCE
+        source = order_listings.INDEXED
         super().__init__(lambda order: ((row.table.name, row.values) for row in source.rows_of(order)))
         self.source = source
         self.tables = list(dict.fromkeys(index.table for index in source.indexes))
@@ -42,8 +42,8 @@ class IndexChecksums(Checksums):
 
 def plan(grace: GracePeriod, checksums: IndexChecksums) -> Iterator[Check[Any, Any]]:
     """Yield the checks of all indexes. Those of orders look only at what differs in the `checksums`."""
-    tables: dict[IndexTable, list[Source[Any]]] = {}
-    for source in sources.list_sources():
+    tables: dict[IndexTable, list[IndexedResource[Any]]] = {}
+    for source in indexed_resources.list_indexed_resources():
         yield MissingRowCheck(grace, source, checksums if source is checksums.source else None)
         for index in source.indexes:
             if index.is_exact:
@@ -56,7 +56,9 @@ def plan(grace: GracePeriod, checksums: IndexChecksums) -> Iterator[Check[Any, A
 class MissingRowCheck(Check[Any, UUID]):
     """Checks that every resource of one kind has its rows in all indexes."""
 
-    def __init__(self, grace: GracePeriod, source: Source[Any], checksums: IndexChecksums | None = None) -> None:
+    def __init__(
+        self, grace: GracePeriod, source: IndexedResource[Any], checksums: IndexChecksums | None = None
+    ) -> None:
         super().__init__(grace)
         self.name, self._source, self._checksums = f"indexes of {source.name}", source, checksums
 
@@ -91,7 +93,7 @@ class MissingRowCheck(Check[Any, UUID]):
                 "The index lacks a row, so readers miss the resource",
                 where,
                 Severity.WRONG if is_exact else self.grace.judge_severity(source.head_of(resource).updated_at),
-                repair=partial(sources.restore, rows),
+                repair=partial(indexed_resources.restore, rows),
             )
 
 
@@ -99,7 +101,11 @@ class DeadRowCheck(Check[Any, IndexRow]):
     """Checks every row of one index table, which several kinds of resources may share."""
 
     def __init__(
-        self, grace: GracePeriod, table: IndexTable, of_table: list[Source[Any]], checksums: Checksums | None = None
+        self,
+        grace: GracePeriod,
+        table: IndexTable,
+        of_table: list[IndexedResource[Any]],
+        checksums: Checksums | None = None,
     ) -> None:
         super().__init__(grace)
         self.name, self._table, self._sources = table.name, table, of_table

@@ -12,7 +12,7 @@ from store_manager.audit.order_money import find_wrong_money
 from store_manager.dao import listings, scans
 from store_manager.dao import orders as order_rows
 from store_manager.models.orders import STATUSES, VOID, Order
-from store_manager.services.orders import recovery
+from store_manager.services.orders import finishing
 from store_manager.services.orders.intents import PLACING, Intent
 
 if TYPE_CHECKING:
@@ -84,7 +84,7 @@ class OrderCheck(Check[Order, UUID]):
 
 def _finish(order_id: UUID, grace: GracePeriod) -> bool:
     Intent(PLACING, order_id, clocks.now()).write()  # for the event feed
-    return recovery.finish_placing(order_id, pending_before=grace.start())
+    return finishing.finish_placing(order_id, pending_before=grace.start())
 
 
 def inspect_order(order_id: UUID, judge: Callable[[Order], Iterator[Finding]]) -> list[Finding]:

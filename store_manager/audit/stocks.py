@@ -23,7 +23,7 @@ from store_manager.models.orders import CANCELLED, REJECTED, VOID
 from store_manager.models.stocks import HEAD, HELD, NO_OPERATION, StockId, StockPlace
 from store_manager.money import ZERO
 from store_manager.services.access import callers
-from store_manager.services.orders import recovery
+from store_manager.services.orders import finishing
 from store_manager.services.stock import reservations
 
 if TYPE_CHECKING:
@@ -111,7 +111,7 @@ class StockCheck(Check[UUID, UUID]):
         The order may have been placed meanwhile, by a repeated call with the same idempotency key. Then it needs the
         reservation.
         """
-        recovery.finish_placing(order_id, pending_before=self.grace.start())
+        finishing.finish_placing(order_id, pending_before=self.grace.start())
         if _why_dead(order_rows.find(order_id, serial=True), place.stock_id, held):
             reservations.release(order_id, [place.product_id], callers.caller_name(), place.location)
 

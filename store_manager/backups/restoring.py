@@ -21,14 +21,14 @@ from store_manager.audit import runs as audits
 from store_manager.audit.findings import Finding, GracePeriod
 from store_manager.backups import files, leftovers, rolling_forward, tables
 from store_manager.backups.errors import BackupInvalid, KeyspaceInUse, RestoreRefused
-from store_manager.dao import copies, facts
+from store_manager.dao import copies, metadata
 from store_manager.database.failures import DRIVER_ERRORS
 from store_manager.errors import OutcomeUnknown
 from store_manager.schema import migrations, syncs
 from store_manager.schema.runner import SyncOptions
 from store_manager.services.access import callers, keys, staff
 from store_manager.services.common import restores, upgrades
-from store_manager.services.indexes import former_words
+from store_manager.services.indexes import legacy_search
 from store_manager.services.till_records import uploads
 from store_manager.services.upkeep import backup_records
 from store_manager.services.upkeep.backup_records import RESTORING
@@ -88,11 +88,11 @@ class Restore:
         self._truncate(sorted(self._list_present() - {"schema_migrations"}, key=lambda name: name == "store_facts"))
         syncs.sync(self._database, self._settings, options=options)
         self._truncate(["schema_migrations", "schema_marks", "store_facts"])  # the backup says what was migrated
-        facts.record(RESTORING, self.manifest.began_at)
+        metadata.record(RESTORING, self.manifest.began_at)
         self._write_rows(on_progress)
         on_progress("migrations", 0)
         syncs.sync(self._database, self._settings, options=options)
-        former_words.read_state()
+        legacy_search.read_state()
         upgrades.read()
         on_progress("recent changes", 0)
         with callers.as_service():
@@ -107,7 +107,7 @@ class Restore:
         backup_records.record_backup(datetime.fromisoformat(self.manifest.began_at), str(self.backup))
         restores.record()
         uploads.await_tills()
-        facts.record(RESTORING, "")
+        metadata.record(RESTORING, "")
         return Restored(valid, members, wrong)
 
     def _require_known_schema(self, skipped: set[str]) -> None:
@@ -135,7 +135,7 @@ class Restore:
 
     def _require_empty(self) -> None:
         present = self._list_present()
-        if "store_facts" in present and facts.find(RESTORING):
+        if "store_facts" in present and metadata.find(RESTORING):
             return
         if used := [name for name in self._tables if name in present - tables.UPKEEP and copies.has_rows(name)]:
             raise KeyspaceInUse(

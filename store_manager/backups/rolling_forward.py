@@ -18,7 +18,7 @@ from store_manager.errors import InsufficientBalance, ShiftNotFound
 from store_manager.models.orders import PENDING, Order
 from store_manager.models.stocks import StockPlace
 from store_manager.services.indexes import sales_sums
-from store_manager.services.orders import effects, following, recovery
+from store_manager.services.orders import effects, finishing, stock_replay
 from store_manager.services.stock.rules import Action
 
 if TYPE_CHECKING:
@@ -35,7 +35,7 @@ def roll_forward(order_ids: Iterable[UUID]) -> None:
         for product_id in order.stock_demand:
             by_stock[StockPlace(product_id, order.location)].append(order)
     for place, of_stock in by_stock.items():
-        following.follow_orders(place, of_stock)
+        stock_replay.follow_orders(place, of_stock)
     for order in decided:
         _follow_returns_and_cards(order)
         sales_sums.note_change(order.head.created_at)
@@ -45,7 +45,7 @@ def roll_forward(order_ids: Iterable[UUID]) -> None:
             book.apply()
     for order in recent:
         if not order.head.settled:
-            recovery.finish_placing(order.head.order_id, pending_before=datetime.max)  # noqa: DTZ901 - naive UTC
+            finishing.finish_placing(order.head.order_id, pending_before=datetime.max)  # noqa: DTZ901 - naive UTC
 
 
 def _follow_returns_and_cards(order: Order) -> None:

@@ -8,8 +8,8 @@ import click
 
 from store_manager import logs
 from store_manager.database import connections
-from store_manager.services.events import horizon
-from store_manager.services.orders import recovery
+from store_manager.services.events import watermark
+from store_manager.services.recovery import recovery
 from store_manager.settings import load
 
 
@@ -25,7 +25,7 @@ def recover() -> None:
         database.prepare()
         limits = recovery.limits_of(settings.order_pending_limit_s, settings.order_unpaid_limit_s)
         left = 0
-        with horizon.advancing(limits.pending):
+        with watermark.advancing(limits.pending):
             for order in recovery.recover(limits):
                 click.echo(
                     f"{order.order_id}  {order.purpose}: {'finished' if order.finished else 'left for the next run'}"

@@ -22,13 +22,14 @@ from store_manager.database import connections
 from store_manager.lab import owners
 from store_manager.lab.errors import LabError
 from store_manager.lab.nodes import MAX_NODES
+from store_manager.samples import first_start
 from store_manager.schema.runner import SyncOptions
 from store_manager.schema.syncs import describe_progress, sync
 from store_manager.server import main as server
 from store_manager.services.common import upgrades
-from store_manager.services.indexes import former_words
+from store_manager.services.indexes import legacy_search
 from store_manager.services.shop import regions
-from store_manager.services.upkeep import currency_changes, finishing_upgrades, samples
+from store_manager.services.upkeep import currency_changes, finishing_upgrades
 from store_manager.settings import Settings, load
 
 if TYPE_CHECKING:
@@ -169,7 +170,7 @@ def _prepare(settings: Settings) -> None:
             )
         if not synced.was_empty:
             if own_nodes.are_used() and not upgrades.read():  # these nodes have no other server, so no old one
-                former_words.catch_up()
+                legacy_search.catch_up()
                 finishing_upgrades.finish()
             return
         if not own_nodes.are_used():
@@ -179,7 +180,7 @@ def _prepare(settings: Settings) -> None:
         database.prepare()
         currency_changes.prepare(settings)
         with showing_steps("Sample") as report:
-            for line in samples.load(regions.currency_of(settings)):
+            for line in first_start.load(regions.currency_of(settings)):
                 report(f"Sample: {line}")
 
 

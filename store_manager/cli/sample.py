@@ -8,9 +8,10 @@ import click
 
 from store_manager import logs
 from store_manager.database import connections
-from store_manager.services.indexes import former_words
+from store_manager.samples import first_start, full_shop
+from store_manager.services.indexes import legacy_search
 from store_manager.services.shop import regions
-from store_manager.services.upkeep import currency_changes, sample_shop, samples
+from store_manager.services.upkeep import currency_changes
 from store_manager.settings import load
 
 
@@ -28,13 +29,13 @@ def sample(*, full: bool, chain: bool) -> None:
     settings = load()
     with closing(connections.connect(settings)) as database:
         database.prepare()
-        former_words.read_state()
+        legacy_search.read_state()
         currency_changes.prepare(settings)
         currency = regions.currency_of(settings)
         is_whole = full or chain
         for line in (
-            sample_shop.load(currency, regions.timezone_of(settings), is_chain=chain)
+            full_shop.load(currency, regions.timezone_of(settings), is_chain=chain)
             if is_whole
-            else samples.load(currency)
+            else first_start.load(currency)
         ):
             click.echo(line)

@@ -31,7 +31,7 @@ from store_manager.services.batches.previews import COMPARED_KINDS, EXPECTED
 from store_manager.services.catalogue import products
 from store_manager.services.common import texts
 from store_manager.services.customers import users
-from store_manager.services.indexes import former_words
+from store_manager.services.indexes import legacy_search
 from store_manager.services.shop import locations, regions, shop
 from store_manager.services.stock import stock_lists
 from store_manager.services.upkeep import currency_changes
@@ -77,7 +77,7 @@ def _connected(settings: Settings) -> Iterator[None]:
     logs.configure("WARNING", "console")
     with closing(connections.connect(settings)) as database:
         database.prepare()
-        former_words.read_state()
+        legacy_search.read_state()
         currency_changes.prepare(settings)
         DECIMAL_PLACES.set(decimal_places(regions.currency_of(settings)))
         yield

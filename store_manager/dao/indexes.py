@@ -1,4 +1,4 @@
-"""Writes and checks the rows of any index table. `store_manager.services.indexes.sources` says which rows it needs."""
+"""Writes and checks the rows of any index table. `services.indexes.indexed_resources` says which rows it needs."""
 
 from __future__ import annotations
 

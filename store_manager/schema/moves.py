@@ -12,7 +12,7 @@ from dataclasses import dataclass
 from functools import partial
 from typing import TYPE_CHECKING, Any
 
-from store_manager.dao import conditional, facts, products, words
+from store_manager.dao import conditional, metadata, products, words
 from store_manager.dao.indexes import IndexTable, microseconds_of
 from store_manager.models.claims import ACTIVE
 from store_manager.schema import own_tables
@@ -21,7 +21,7 @@ from store_manager.schema.errors import TRANSIENT_ERRORS, ConfirmationMissing, M
 from store_manager.schema.steps import Step
 from store_manager.schema.tables import add_table_id
 from store_manager.services.common.texts import identity_of, identity_of_category, identity_of_email
-from store_manager.services.indexes.sources import Source, list_sources
+from store_manager.services.indexes.indexed_resources import IndexedResource, list_indexed_resources
 
 if TYPE_CHECKING:
     from collections.abc import Mapping, Sequence
@@ -66,7 +66,7 @@ def put_words(table: str, row: Mapping[str, Any]) -> list[Put]:
 
     The row needs `state`, `created_at`, `updated_at` and the columns that are searched.
     """
-    source = next(source for source in list_sources() if source.name == table)
+    source = next(source for source in list_indexed_resources() if source.name == table)
     one = source.model(**row)
     if one.state != ACTIVE or None in (one.created_at, one.updated_at):
         return []  # a draft gets its words when it is finished, and the audit names a row that lacks a column
@@ -89,7 +89,7 @@ def copy_product_details(row: Mapping[str, Any]) -> None:
     conditional.retry_until_answered(copy, TRANSIENT_ERRORS)
 
 
-def _rebuild_one(source: Source[Any], table: IndexTable, row: Mapping[str, Any]) -> None:
+def _rebuild_one(source: IndexedResource[Any], table: IndexTable, row: Mapping[str, Any]) -> None:
     conditional.retry_until_answered(partial(source.rebuild, row[source.id_column], table), TRANSIENT_ERRORS)
 
 
@@ -140,7 +140,10 @@ class Migrating:
     def rebuild(self, table: str) -> None:
         """Write every row that the services declare for an index table. The audit removes surplus rows."""
         found = {
-            source: index.table for source in list_sources() for index in source.indexes if index.table.name == table
+            source: index.table
+            for source in list_indexed_resources()
+            for index in source.indexes
+            if index.table.name == table
         }
         if not found:
             raise MigrationInvalid(f"Migration {self.name} rebuilds {table}, but no service declares an index there")
@@ -151,7 +154,7 @@ class Migrating:
     def record_fact(self, name: str, value: str) -> None:
         """Record a fact for the servers to read. A migration that is resumed keeps the first value."""
         if not self.checkpoints.is_done(step := f"fact {name}"):
-            conditional.retry_until_answered(partial(facts.record, name, value), TRANSIENT_ERRORS)
+            conditional.retry_until_answered(partial(metadata.record, name, value), TRANSIENT_ERRORS)
             self.checkpoints.add(step)
 
     def confirm(self, name: str, sentence: str) -> None:

@@ -1,6 +1,6 @@
 """A till uploads its records by itself, and the owner applies them. `drill_lost_store.py` really loses a store."""
 
-from store_manager.dao import facts
+from store_manager.dao import metadata
 from store_manager.services.common import restores
 from tests.support.clerks import booked, open_counter
 from tests.support.sites import unique_word
@@ -17,7 +17,7 @@ def test_an_owner_waives_a_till_and_applies_the_records_of_the_other(page, site,
         page.driver.execute_script("localStorage.setItem('/till/code', arguments[0])", here)
         sell(page, tea, 2, sell_card(page, "40"))
         take_back(page, booked(site, tea))
-        request.addfinalizer(lambda: facts.record(restores.RESTORED, ""))
+        request.addfinalizer(lambda: metadata.record(restores.RESTORED, ""))
         restores.record()
         open_counter(page)
         until(lambda: site.get("/restore/report")["tills"][0]["uploaded_at"], "the upload")

@@ -2,7 +2,7 @@
 
 import pytest
 
-from store_manager.dao import facts
+from store_manager.dao import metadata
 from store_manager.services.common import restores
 from store_manager.services.mail.sending import Sender
 from tests.support.clerks import booked, open_counter, pay, scan, total_is
@@ -13,10 +13,10 @@ from tests.support.tills import configured_shop
 
 @pytest.fixture
 def restored():
-    before = facts.find(restores.RESTORED)
+    before = metadata.find(restores.RESTORED)
     restores.record()
     yield
-    facts.record(restores.RESTORED, before or "")
+    metadata.record(restores.RESTORED, before or "")
 
 
 @pytest.mark.usefixtures("restored")

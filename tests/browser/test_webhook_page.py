@@ -4,12 +4,12 @@ from uuid import UUID
 
 from store_manager import clocks
 from store_manager.dao import webhooks
-from store_manager.services.events import posting
+from store_manager.services.events import http_sender
 from tests.support.receivers import receiving
 
 
 def test_an_owner_adds_tests_resumes_and_deletes_a_webhook(page, site, monkeypatch):
-    monkeypatch.setattr(posting, "is_public", lambda address: address == "127.0.0.1")
+    monkeypatch.setattr(http_sender, "is_public", lambda address: address == "127.0.0.1")
     with receiving() as receiver:
         page.open("/office#/webhooks")
         page.click("Add a webhook")

@@ -19,7 +19,7 @@ from store_manager.database.health import Coverage
 from store_manager.errors import DatabaseUnavailable, OutcomeUnknown
 from store_manager.services.orders import lifecycle, placing
 from store_manager.services.orders.placing import Item
-from store_manager.services.stock import balances, drains, reservations
+from store_manager.services.stock import balances, ledger_drains, reservations
 from tests.support import java_options, ledgers, shops
 from tests.support.beacons import CHANGE, KEYS, readers
 from tests.support.browsers import CHROMIUM, DRIVER
@@ -230,10 +230,10 @@ def test_orders_are_cancelled_and_their_movements_drained_while_a_node_is_away(
     for order_id in sold.order_ids:
         with deadline(20):
             lifecycle.cancel(order_id)
-    monkeypatch.setattr(drains, "MIN_AGE", timedelta(0))
+    monkeypatch.setattr(ledger_drains, "MIN_AGE", timedelta(0))
     for name in ("MIN_MOVEMENTS", "MIN_VERSIONS_BETWEEN", "PAUSE_S"):
-        monkeypatch.setattr(drains, name, 1)
-    monkeypatch.setattr(drains, "DRAIN_SIZE", 11)  # the count, five reservations, five releases
+        monkeypatch.setattr(ledger_drains, name, 1)
+    monkeypatch.setattr(ledger_drains, "DRAIN_SIZE", 11)  # the count, five reservations, five releases
     until(lambda: move_by_nothing(sold.product_id) == 11)
 
 

@@ -25,8 +25,9 @@ from store_manager.database.context import deadline, statements
 from store_manager.database.statements import Kind
 from store_manager.errors import KeySpent, OutcomeUnknown
 from store_manager.services.common.idempotency_keys import IdempotencyKey
-from store_manager.services.orders import finding, lifecycle, placing, recovery
+from store_manager.services.orders import finding, finishing, lifecycle, placing
 from store_manager.services.orders.placing import Item
+from store_manager.services.recovery import recovery
 from store_manager.services.stock import balances, reservations
 from tests.support import shops, workers
 from tests.support.ledgers import balance, movements_of, sums
@@ -157,7 +158,7 @@ def test_a_write_that_wakes_up_after_its_caller_gave_up_is_found_and_one_that_re
         shops.at_once(2, lambda which: (found, fenced)[which].give_up())
     with monkeypatch.context() as usual, deadline(20):  # what recovery sends overtakes the node that is frozen
         usual.setattr(conditional, "statements", statements)
-        assert recovery.finish_placing(fenced.key.resource_id, pending_before=clocks.now())
+        assert finishing.finish_placing(fenced.key.resource_id, pending_before=clocks.now())
     assert balance(found.product_id) == (5, 0)  # so it looks; it settles nothing
     three_nodes.thaw(1)
     wait_until_all_answer(database)

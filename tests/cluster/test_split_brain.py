@@ -10,7 +10,7 @@ import pytest
 from cassandra import ConsistencyLevel
 
 from store_manager.lab import cuts
-from store_manager.services.orders import recovery
+from store_manager.services.recovery import recovery
 from store_manager.services.stock import balances
 from tests.support import audits, shops, sides
 from tests.support.nodes import talk_to

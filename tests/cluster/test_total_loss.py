@@ -9,8 +9,9 @@ import pytest
 
 from store_manager.database.context import deadline
 from store_manager.errors import StoreError
-from store_manager.services.orders import lifecycle, placing, recovery
+from store_manager.services.orders import lifecycle, placing
 from store_manager.services.orders.placing import Item
+from store_manager.services.recovery import recovery
 from tests.support import audits, shops
 from tests.support.beacons import FIND, KEYS
 from tests.support.ledgers import balance, sums

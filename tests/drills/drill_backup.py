@@ -15,7 +15,7 @@ from store_manager.services.consignments import purchases, steps, transfers
 from store_manager.services.money import gift_cards, shifts
 from store_manager.services.orders import sales
 from store_manager.services.orders.baskets import Basket, CardLoad, Item
-from store_manager.services.orders.entries import Tender
+from store_manager.services.orders.payment_entries import Tender
 from store_manager.services.shop import locations
 from store_manager.services.stock import balances
 from tests.support import audits, backups, java_options, shops

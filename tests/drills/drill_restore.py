@@ -22,8 +22,9 @@ from store_manager.database.context import deadline
 from store_manager.errors import OrderNotFound
 from store_manager.schema.comparisons import plan
 from store_manager.schema.syncs import sync
-from store_manager.services.orders import lifecycle, placing, recovery
+from store_manager.services.orders import lifecycle, placing
 from store_manager.services.orders.placing import Item
+from store_manager.services.recovery import recovery
 from store_manager.services.stock import balances as stocks
 from tests.support import keyspaces, operators, shops
 from tests.support.documents import read_blocks

@@ -8,12 +8,12 @@ import pytest
 from store_manager.dao import scans
 from store_manager.errors import Conflict
 from store_manager.models.consignments import PURCHASE_ORDER
+from store_manager.samples import catalogue, full_shop
 from store_manager.services.catalogue import products
 from store_manager.services.consignments import finding, transit
 from store_manager.services.money import points
 from store_manager.services.shop import promotions, shop
 from store_manager.services.stock import balances
-from store_manager.services.upkeep import sample_catalogue, sample_shop
 from tests.support import audits, backups, shops
 from tests.support.keyspaces import own_keyspace, used
 
@@ -24,19 +24,19 @@ def test_the_full_sample_is_loaded_once_and_never_into_a_real_shop(database, set
     with own_keyspace(database, settings, kept=cassandra.temporary) as own, used(own):
         real = shops.new_product(1)
         with pytest.raises(Conflict, match="its own settings, products or orders"):
-            list(sample_shop.load("CAD", UTC))
+            list(full_shop.load("CAD", UTC))
         assert shop.read().version == 0
         products.retire(real.product_id, None)
 
-        interrupted = sample_shop.load("CAD", UTC)
+        interrupted = full_shop.load("CAD", UTC)
         next(line for line in interrupted if "catalogue" in line)
         backups.run(own, "sample", "--full")
 
         orders = [order for page in scans.scan_orders() for order in page.items]
-        assert len(Counter(order.head.created_at.date() for order in orders)) > sample_shop.DAYS
+        assert len(Counter(order.head.created_at.date() for order in orders)) > full_shop.DAYS
         assert {(order.head.status, order.terms.flags) for order in orders} == {("FULFILLED", ())}
         assert any(row.pricing and "QST" in row.pricing for order in orders for row in order.lines)
-        for values, stock in sample_catalogue.list_articles():
+        for values, stock in catalogue.list_articles():
             [product] = products.find_page(limit=1, cursor=None, sku=values["sku"]).items
             assert getattr(balances.find(product.product_id), "on_hand", None) == stock
         assert len({order.name_for("PENDING") for order in orders}) == 3
@@ -75,7 +75,7 @@ def test_the_full_sample_is_loaded_once_and_never_into_a_real_shop(database, set
 
 def test_a_sample_that_is_finished_later_offers_nothing_beside_an_owners_product(database, settings, cassandra):
     with own_keyspace(database, settings, kept=cassandra.temporary) as own, used(own):
-        next(sample_shop.load("CAD", UTC))
+        next(full_shop.load("CAD", UTC))
         shops.new_product(1)
-        next(line for line in sample_shop.load("CAD", UTC) if "supplier" in line)
+        next(line for line in full_shop.load("CAD", UTC) if "supplier" in line)
         assert (shop.read().loyalty, shop.read().promotions) == (None, ())

@@ -10,7 +10,15 @@ from store_manager.services.batches import stock_lines
 from store_manager.services.common.idempotency_keys import IdempotencyKey
 from store_manager.services.consignments import steps
 from store_manager.services.money import points
-from store_manager.services.orders import baskets, concessions, entries, promoting, store_credit, takings, unpaid_loads
+from store_manager.services.orders import (
+    baskets,
+    discount_limits,
+    money_taken,
+    payment_entries,
+    promotion_lines,
+    store_credit,
+    unpaid_loads,
+)
 from tests.support import planted_goods_bugs as goods
 from tests.support import planted_money_bugs as money
 from tests.support.audits import find_wrong
@@ -94,13 +102,18 @@ def test_a_dishonest_clerk_can_give_nothing_away_in_many_shops(database, setting
     ("module", "name", "result", "finding"),
     [
         (unpaid_loads, "list_flags", [], "a balance can be spent that nobody has paid"),
-        (concessions, "find_extended_discounts", [], "an order costs less than a manager approved"),
+        (discount_limits, "find_extended_discounts", [], "an order costs less than a manager approved"),
         (store_credit, "require_owner", None, "another customer's credit has paid"),
         (store_credit, "is_payout", False, "a customer's credit went onto a gift card"),
         (points, "find_missing", 0, "points were spent, and their sale was refunded"),
-        (takings, "money_in_points", 0, "points have become money"),
-        (entries, "_find_payable_in_points", 10**6, "a balance can be spent|points have become|went onto a gift card"),
-        (promoting, "list_flags", [], "an order costs less than a manager approved"),
+        (money_taken, "money_in_points", 0, "points have become money"),
+        (
+            payment_entries,
+            "_find_payable_in_points",
+            10**6,
+            "a balance can be spent|points have become|went onto a gift card",
+        ),
+        (promotion_lines, "list_flags", [], "an order costs less than a manager approved"),
         (approvals, "require_unchanged", None, "than a manager approved"),
         (transfers, "require_operation", None, "goods were called back without a manager"),
         (purchase_orders, "require_operation", None, "other units came than a manager ordered"),

@@ -15,8 +15,9 @@ from store_manager.dao import orders as order_rows
 from store_manager.errors import KeySpent
 from store_manager.models.orders import OPEN_STATUSES
 from store_manager.services.common.idempotency_keys import IdempotencyKey
-from store_manager.services.orders import placing, recovery
+from store_manager.services.orders import placing
 from store_manager.services.orders.placing import Item
+from store_manager.services.recovery import recovery
 from store_manager.services.stock import balances
 from tests.support import crashes, shops, workers
 

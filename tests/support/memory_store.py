@@ -15,7 +15,7 @@ from store_manager.models.orders import OPEN_STATUSES, Order, OrderRow
 from store_manager.models.products import Product
 from store_manager.models.stocks import HELD
 from store_manager.services.common import parallel
-from store_manager.services.indexes import busy_days, changes, order_listings, sales_sums
+from store_manager.services.indexes import busy_days, change_log, order_listings, sales_sums
 from store_manager.services.money import books
 from store_manager.services.orders import lifecycle
 from store_manager.services.orders.intents import Intent
@@ -60,7 +60,7 @@ class MemoryStore:
         planted.setattr(sales_sums, "note_change", lambda _: None)
         planted.setattr(books, "record_booking", lambda _: None)
         planted.setattr(shop_settings, "current", lambda **_: shop_settings.Shop())
-        planted.setattr(changes, "add", lambda *_: None)
+        planted.setattr(change_log, "add", lambda *_: None)
         planted.setattr(lifecycle, "CONCURRENT_CHANGE_WAIT", timedelta(-1))
         planted.setattr(conditional, "FIRST_PAUSE_S", 0.0)
         for name in ("change_status", "add_handover", "change_lines", "fence", "mark_settled"):

@@ -6,10 +6,11 @@ from uuid import uuid4
 
 from store_manager.services.common.idempotency_keys import IdempotencyKey
 from store_manager.services.money import gift_cards, shifts
-from store_manager.services.orders import recovery, sales
+from store_manager.services.orders import sales
 from store_manager.services.orders.baskets import Basket, CardLoad, Item
-from store_manager.services.orders.entries import Tender
+from store_manager.services.orders.payment_entries import Tender
 from store_manager.services.orders.refunds import ReturnedItem
+from store_manager.services.recovery import recovery
 from tests.support import crashes, shops
 from tests.support.dying_servers import AT_ONCE
 from tests.support.ledgers import balance

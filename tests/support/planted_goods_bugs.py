@@ -14,7 +14,7 @@ from store_manager.services.batches import stock_lines
 from store_manager.services.consignments import purchases, transfers
 from store_manager.services.documents import kinds
 from store_manager.services.orders import effects, sold_units
-from store_manager.services.stock import reservations, rules, shipments, values
+from store_manager.services.stock import consignment_moves, reservations, rules, values
 
 CENT = Decimal("0.01")
 
@@ -89,9 +89,11 @@ def repeat_a_step(planted):
 
 
 def receive_twice(planted):
-    receive = shipments.receive
-    planted.setattr(shipments, "arrival_id_of", lambda *_: uuid4())
-    planted.setattr(shipments, "receive", lambda *given, **more: receive(*given, **more) and receive(*given, **more))
+    receive = consignment_moves.receive
+    planted.setattr(consignment_moves, "arrival_id_of", lambda *_: uuid4())
+    planted.setattr(
+        consignment_moves, "receive", lambda *given, **more: receive(*given, **more) and receive(*given, **more)
+    )
 
 
 def lose_a_cent_in_transit(planted):

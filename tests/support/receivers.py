@@ -9,8 +9,8 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from store_manager import clocks
 from store_manager.dao import intents, listings
 from store_manager.dao import recovery as checkpoints
-from store_manager.services.events import horizon
-from store_manager.services.orders import recovery
+from store_manager.services.events import watermark
+from store_manager.services.recovery import recovery
 from tests.support.waiting import until
 
 
@@ -58,10 +58,10 @@ def _next_millisecond():
 
 
 def skip_earlier_events():
-    """Move recovery and the horizon to the present, past what other tests have left."""
+    """Move recovery and the watermark to the present, past what other tests have left."""
     _next_millisecond()
     now = listings.time_of(clocks.now())
-    for purpose in (*horizon.PURPOSES.values(), horizon.HORIZON):
+    for purpose in (*watermark.PURPOSES.values(), watermark.WATERMARK):
         for shard in range(intents.INTENTS.shards):
             checkpoints.save_checkpoint(purpose, shard, now)
 
@@ -69,5 +69,5 @@ def skip_earlier_events():
 def advance_feed():
     """Do a round of recovery that waits for no call, so that the feed has all changes until now."""
     _next_millisecond()
-    with horizon.advancing(timedelta(0)):
+    with watermark.advancing(timedelta(0)):
         list(recovery.recover(recovery.Limits(timedelta(0), None)))

@@ -13,7 +13,7 @@ from store_manager.database.context import deadline
 from store_manager.errors import StoreError
 from store_manager.services.catalogue import products
 from store_manager.services.customers import users
-from store_manager.services.stock import balances, drains
+from store_manager.services.stock import balances, ledger_drains
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -47,10 +47,10 @@ def new_user(**values: Any) -> User:
 def drain(monkeypatch: pytest.MonkeyPatch, product_id: UUID) -> None:
     """Let the movements of a product leave for the ledger."""
     with monkeypatch.context() as quick:
-        quick.setattr(drains, "MIN_AGE", timedelta(0))
-        quick.setattr(drains, "MIN_MOVEMENTS", 4)
-        quick.setattr(drains, "DRAIN_SIZE", 4)
-        quick.setattr(drains, "PAUSE_S", 0.0)
+        quick.setattr(ledger_drains, "MIN_AGE", timedelta(0))
+        quick.setattr(ledger_drains, "MIN_MOVEMENTS", 4)
+        quick.setattr(ledger_drains, "DRAIN_SIZE", 4)
+        quick.setattr(ledger_drains, "PAUSE_S", 0.0)
         end_s = time.monotonic() + PATIENCE_S
         while not balances.get(product_id).drained and time.monotonic() < end_s:
             balances.adjust(product_id, {"delta": 1, "reason": "RECEIVED"})

@@ -5,7 +5,7 @@ from contextlib import contextmanager
 import pytest
 from cassandra.cqlengine.connection import get_session
 
-from store_manager.dao import facts
+from store_manager.dao import metadata
 from store_manager.database.statements import Statement
 from store_manager.schema.own_tables import APPLIED, BOOK, NOT_NEEDED
 from store_manager.services.common import upgrades
@@ -26,7 +26,7 @@ def unfinished_upgrade():
 
 def _record(outcome):
     get_session().execute(_SET_OUTCOME, [outcome, BOOK, upgrades.MIGRATION])
-    facts.record(upgrades.FINISHED, "")
+    metadata.record(upgrades.FINISHED, "")
     upgrades.read()
 
 

@@ -16,7 +16,7 @@ from store_manager.http.operations import Answer, Contract, StoreResource, answe
 from store_manager.http.representations import Input, Representation, fields_on_create, shown_fields
 from store_manager.models.events import KINDS, PRODUCT, Webhook
 from store_manager.models.locations import ALL
-from store_manager.services.events import posting, webhooks
+from store_manager.services.events import http_sender, webhooks
 from store_manager.services.shop import locations
 
 if TYPE_CHECKING:
@@ -69,7 +69,7 @@ MESSAGE = Representation(
             description="`store.changed` has events. `store.reset` says that events were missed: copy everything "
             "again. `store.test` was sent by an owner",
             required=True,
-            limits={"enum": list(posting.TYPES)},
+            limits={"enum": list(http_sender.TYPES)},
         ),
         "timestamp": TimeField(description="The time up to which the events go, UTC", required=True),
         "events": restx.List(restx.Nested(EVENT.model), required=True, description="As in `GET /events`"),

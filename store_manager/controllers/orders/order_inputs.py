@@ -22,8 +22,8 @@ from store_manager.services.access import callers
 from store_manager.services.money import methods, shifts
 from store_manager.services.orders import lifecycle
 from store_manager.services.orders.baskets import Basket, CardLoad, Item, have_open_prices
-from store_manager.services.orders.entries import MAX_PAYMENTS, Tender
-from store_manager.services.orders.promoting import Asked, GivenSaving
+from store_manager.services.orders.payment_entries import MAX_PAYMENTS, Tender
+from store_manager.services.orders.promotion_lines import Asked, GivenSaving
 from store_manager.services.shop import locations
 
 if TYPE_CHECKING:

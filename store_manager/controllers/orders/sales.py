@@ -149,7 +149,7 @@ class Sales(StoreResource):
         may_discount = inputs.may_choose_prices() and not is_locked
         if is_locked:
             callers.credit_nobody()
-        elif "sold_by" in body and not callers.credit_seller(body["sold_by"]):
+        elif "sold_by" in body and not callers.attribute_to_seller(body["sold_by"]):
             may_discount = False
         basket = inputs.read_basket(body, is_offline="sold_at" in body)
         tenders, till = inputs.read_tenders(body), body.get("till")

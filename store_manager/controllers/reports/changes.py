@@ -1,4 +1,4 @@
-"""`/changes`: who did what. The use case is in `store_manager.services.indexes.changes`."""
+"""`/changes`: who did what. The use case is in `store_manager.services.indexes.change_log`."""
 
 from __future__ import annotations
 
@@ -17,8 +17,8 @@ from store_manager.models.changes import ACCESS_KEY, KINDS, STAFF, Change
 from store_manager.models.exposure import exposure_of
 from store_manager.services.access.roles import MANAGER
 from store_manager.services.common.pages import Page
-from store_manager.services.indexes import changes
-from store_manager.services.reports import own_changes
+from store_manager.services.indexes import change_log
+from store_manager.services.reports import visible_changes
 
 if TYPE_CHECKING:
     from flask import Response
@@ -56,7 +56,7 @@ CHANGE_QUERY = page_query(
         "only": TextField(
             description="Only the changes that gave a discount, or paid money back. A page may then be short or empty, "
             "and still have a `next`",
-            limits={"enum": list(changes.SELECTIONS)},
+            limits={"enum": list(change_log.SELECTIONS)},
         ),
     },
 )
@@ -85,9 +85,9 @@ class Changes(StoreResource):
             raise OperationNotAllowed(f"Your role lacks {SEES_PEOPLE}, so it can't filter by a name.")
         day = query.pop("since")
         since = bounds_of_day(day, store().timezone)[0] if day else None
-        page = changes.find_page(since=since, **query)
+        page = change_log.find_page(since=since, **query)
         for change in page.items:
             if change.kind in (ACCESS_KEY, STAFF) and not STAFF_IS_SHOWN.get():
                 change.label = None  # a key has the name of its holder
                 change.details = None if change.kind == STAFF else change.details
-        return answer(CHANGE_PAGE, Page(own_changes.select(page.items), page.next))
+        return answer(CHANGE_PAGE, Page(visible_changes.select(page.items), page.next))

@@ -18,7 +18,7 @@ from store_manager.http.fields import FlagField, NumberField, TextField
 from store_manager.http.operations import Answer, Contract, StoreResource, answer, operation
 from store_manager.http.representations import Representation
 from store_manager.services.access.roles import MONITOR, NO_KEY
-from store_manager.services.events import horizon
+from store_manager.services.events import watermark
 from store_manager.services.upkeep import backup_records, disks, repair_alarms
 
 if TYPE_CHECKING:
@@ -195,7 +195,7 @@ def _examine_with_upkeep() -> Condition:
         )
         age_s = backup_records.find_age_s()
         file, failure = backup_records.find_file_and_failure()
-        condition = replace(condition, events_lag_s=horizon.find_lag_s())
+        condition = replace(condition, events_lag_s=watermark.find_lag_s())
     except StoreError as error:
         reasons.append(f"It is not known whether a backup or a repair is overdue: {error.message}")
     else:

@@ -18,7 +18,7 @@ from store_manager.dao import approvals
 from store_manager.errors import ApprovalInvalid
 from store_manager.models.staff import Approval
 from store_manager.services.access import callers, staff
-from store_manager.services.common.outcomes import nothing_follows
+from store_manager.services.common.outcomes import unknown_as_unavailable
 
 if TYPE_CHECKING:
     from datetime import datetime
@@ -37,7 +37,7 @@ def create(approver: StaffMember, request_digest: str) -> Approval:
         pin_id=approver.pin_id,
         ends_at=clocks.now() + timedelta(minutes=MINUTES),
     )
-    with nothing_follows():  # nobody was told its id
+    with unknown_as_unavailable():  # nobody was told its id
         approvals.insert(approval)
     return approval
 
@@ -50,7 +50,7 @@ def use(approval_id: UUID, request_digest: str, *, is_repeatable: bool) -> tuple
     approver = next((member for member in staff.list_all() if member.pin_id == approval.pin_id), None)
     if approver is None or approval.ends_at <= clocks.now():
         raise ApprovalInvalid("This approval has ended.")
-    with nothing_follows():
+    with unknown_as_unavailable():
         if not is_repeatable and not approvals.use(approval):
             raise ApprovalInvalid("This approval was used already.")
     return approver, approval.ends_at - timedelta(minutes=MINUTES)

@@ -35,7 +35,7 @@ from store_manager.errors import (
     StoreError,
 )
 from store_manager.models.access_keys import LASTING, SESSION
-from store_manager.services.common import signatures, texts
+from store_manager.services.common import actor_names, texts
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Iterator
@@ -107,11 +107,11 @@ def caller_name() -> str | None:
     if present is None:
         return None
     if present.seller is not None:
-        return signatures.Signature(present.seller, sent_by=present.name).text
-    return signatures.Signature(present.name, approved_by=present.approver_name).text
+        return actor_names.Signature(present.seller, sent_by=present.name).text
+    return actor_names.Signature(present.name, approved_by=present.approver_name).text
 
 
-def credit_seller(name: str) -> bool:
+def attribute_to_seller(name: str) -> bool:
     """Note the rest of this request under the name of who made an offline sale; return whether that is the caller."""
     present = caller()
     if present is not None and texts.identity_of(name) == texts.identity_of(present.name):
@@ -135,7 +135,7 @@ def require_usable_name(name: str, param: str = "name") -> None:
     """Raise RequestInvalid for a name whose changes would seem the service's own work, or that of two people."""
     if texts.identity_of(name) == texts.identity_of(SERVICE.name):
         message = "is what the service calls itself"
-    elif signatures.has_mark(name):
+    elif actor_names.has_mark(name):
         message = "must not contain `(OK:` or `(via`"
     else:
         return

@@ -22,8 +22,8 @@ from store_manager.models.access_keys import DEVICE, KEY, LASTING, LINK, SESSION
 from store_manager.models.changes import ACCESS_KEY, CREATED, REVOKED, Change
 from store_manager.services.access import callers
 from store_manager.services.common import texts
-from store_manager.services.common.outcomes import nothing_follows, unknown_at
-from store_manager.services.indexes import changes
+from store_manager.services.common.outcomes import unknown_as_unavailable, unknown_at
+from store_manager.services.indexes import change_log
 
 if TYPE_CHECKING:
     from collections.abc import Collection
@@ -124,7 +124,7 @@ def insert(kind: str, name: str, role: str | None, ends_at: datetime, locations:
         ends_at=ends_at,
         locations=set(locations),
     )
-    with nothing_follows():  # a key whose secret nobody was told lets nobody in
+    with unknown_as_unavailable():  # a key whose secret nobody was told lets nobody in
         access_keys.insert(key, _ttl_s(key))
     _list_change(key, CREATED, key.created_at)
     return NewKey(key, secret)
@@ -142,7 +142,7 @@ def _list_change(key: AccessKey, action: str, at: datetime) -> None:
         label=key.name,
         details=f"kind: {key.kind}; role: {key.role}{limit}" if key.role else f"kind: {DEVICE}",
     )
-    changes.add(change)
+    change_log.add(change)
 
 
 def _ttl_s(key: AccessKey) -> int:

@@ -12,8 +12,8 @@ from typing import TYPE_CHECKING, NamedTuple
 from store_manager import clocks
 from store_manager.models.changes import ACCESS_KEY, CHANGED, CREATED, STAFF
 from store_manager.services.access import keys, staff
-from store_manager.services.common import signatures
-from store_manager.services.indexes import changes
+from store_manager.services.common import actor_names
+from store_manager.services.indexes import change_log
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
@@ -50,7 +50,7 @@ def find_suspects(leaked: list[AccessKey]) -> Suspects:
     grants += _read_grants(since=min(key.created_at for key in leaked))
     ids, names = set(leaked_ids), set[str]()
     for grant in sorted(grants, key=attrgetter("at")):
-        if grant.holder_id in ids or names.intersection(signatures.names_in(grant.made_by or "")):
+        if grant.holder_id in ids or names.intersection(actor_names.names_in(grant.made_by or "")):
             ids.add(grant.holder_id)
             names.add(grant.holder_name)
     now, made = clocks.now(), ids - leaked_ids
@@ -65,7 +65,7 @@ def _read_grants(since: datetime) -> Iterator[_Grant]:
     for kind in (ACCESS_KEY, STAFF):
         cursor = None
         while True:
-            page = changes.find_page(limit=CHANGES_PER_PAGE, cursor=cursor, kind=kind, since=since)
+            page = change_log.find_page(limit=CHANGES_PER_PAGE, cursor=cursor, kind=kind, since=since)
             for change in page.items:
                 if change.action in (CREATED, CHANGED):
                     yield _Grant(change.at, change.made_by, change.key, change.label)

@@ -33,8 +33,8 @@ from store_manager.models.staff import MAX_PIN_ATTEMPTS, StaffMember
 from store_manager.services.access import callers, pins
 from store_manager.services.access.roles import OWNER
 from store_manager.services.common import texts
-from store_manager.services.common.outcomes import nothing_follows, unknown_at
-from store_manager.services.indexes import changes
+from store_manager.services.common.outcomes import unknown_as_unavailable, unknown_at
+from store_manager.services.indexes import change_log
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Collection
@@ -154,10 +154,10 @@ def check_pin(staff_id: UUID, pin: str) -> StaffMember:
             raise _pin_locked_error(member)
         return member.replace(pin_attempts=member.pin_attempts + 1)
 
-    with nothing_follows():
+    with unknown_as_unavailable():
         counted = _save(count_attempt)
     if pins.is_right(pin, counted.pin_hash):
-        with nothing_follows():
+        with unknown_as_unavailable():
             return _update_with_same_pin(counted, {"pin_attempts": 0})
     if counted.is_locked:
         _list_change(counted, LOCKED)
@@ -271,7 +271,7 @@ def _save(decide: Callable[[list[StaffMember]], StaffMember], *, may_leave_no_ow
 
 
 def _list_change(member: StaffMember, action: str, details: str | None = None) -> None:
-    changes.add(
+    change_log.add(
         Change(
             kind=STAFF,
             key=member.staff_id,

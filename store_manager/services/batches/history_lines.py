@@ -7,8 +7,8 @@ from typing import TYPE_CHECKING
 from store_manager.errors import Conflict, RequestInvalid
 from store_manager.models.batches import CHANGED, CREATED, UNCHANGED
 from store_manager.services.batches.kinds import Batch, Kind, refuse_repeated
-from store_manager.services.orders import history
-from store_manager.services.orders.history import PastSale
+from store_manager.services.orders import imported_sales
+from store_manager.services.orders.imported_sales import PastSale
 
 if TYPE_CHECKING:
     from store_manager.services.batches.lines import Line
@@ -24,14 +24,14 @@ class HistoryKind(Kind):
     def plan(self, lines: list[Line]) -> None:
         """Compare each sale with the one that is stored under its number."""
         sales = [PastSale(**line.given) for line in lines]
-        found = history.find_products(sales)
+        found = imported_sales.find_products(sales)
         for line, sale in zip(lines, sales, strict=True):
-            order_id, stored = history.find(sale.number)
+            order_id, stored = imported_sales.find(sale.number)
             line.before, line.after = {} if stored else None, {"order_id": str(order_id), "number": sale.number}
             if stored and stored.head.request_digest != sale.digest:
                 line.note_error(Conflict(f"Sale {sale.number} was imported before, with another time or other items."))
             try:
-                history.check(sale, found)
+                imported_sales.check(sale, found)
             except RequestInvalid as error:
                 line.note_error(error)
         refuse_repeated(lines, lambda line: [line.planned_id])
@@ -45,9 +45,9 @@ class HistoryKind(Kind):
         """Store a new sale."""
         if line.before is not None:
             return UNCHANGED
-        is_new = history.add(line.planned_id, PastSale(**line.given), batch.currency)
+        is_new = imported_sales.add(line.planned_id, PastSale(**line.given), batch.currency)
         return CREATED if is_new or line.was_tried else UNCHANGED
 
     def undo(self, batch: Batch, line: Line) -> str:  # noqa: ARG002 - as other kinds
         """Remove the sale, if this line has stored it."""
-        return CHANGED if line.before is None and history.remove(line.planned_id) else UNCHANGED
+        return CHANGED if line.before is None and imported_sales.remove(line.planned_id) else UNCHANGED

@@ -23,7 +23,7 @@ from store_manager.services.batches import steps, stock_lines
 from store_manager.services.catalogue import copies, rules
 from store_manager.services.catalogue.products import PRODUCTS
 from store_manager.services.common import upgrades
-from store_manager.services.indexes import changes, low_stock
+from store_manager.services.indexes import change_log, low_stock
 from store_manager.services.shop import shop
 
 if TYPE_CHECKING:
@@ -102,10 +102,10 @@ def _write_and_claim(batch: Batch, line: Line) -> _Claimed | None:
 
 def _list_creation(draft: Product, count: FirstCount | None) -> Iterator[BatchPart]:
     """Yield the writes for the list of changes, and for the lists of low stock in which the product belongs."""
-    yield from changes.additions_of(PRODUCTS.last_change_of(draft))
+    yield from change_log.additions_of(PRODUCTS.last_change_of(draft))
     yield from low_stock.additions_of_new(draft, count.head.on_hand if count else 0)
     if count:
-        yield from changes.additions_of(count.listed)
+        yield from change_log.additions_of(count.listed)
 
 
 def _activate(draft: Product) -> str:

@@ -14,7 +14,12 @@ from store_manager.models.product_details import DEFAULTS, FIXED
 from store_manager.models.products import Product
 from store_manager.services.batches import new_products, steps, stock_lines
 from store_manager.services.batches.kinds import Batch, find_products, refuse_repeated
-from store_manager.services.batches.resources import ResourceKind, changed_since_error, has_values, refuse_overtaken
+from store_manager.services.batches.resources import (
+    ResourceKind,
+    changed_since_error,
+    has_values,
+    refuse_changed_since_preview,
+)
 from store_manager.services.batches.stock_lines import OTHER_STOCKS
 from store_manager.services.catalogue import products, rules
 from store_manager.services.shop import shop
@@ -203,5 +208,5 @@ class PriceKind(ProductKind):
             if line.given["price"] > MAX_PRICE:  # a percentage can lead there
                 problem = FieldError("price", f"must be at most {MAX_PRICE}")
                 line.note_error(RequestInvalid(f"A price can be at most {MAX_PRICE}.", [problem]))
-        refuse_overtaken(lines)
+        refuse_changed_since_preview(lines)
         refuse_repeated(lines, lambda line: [line.product_id])

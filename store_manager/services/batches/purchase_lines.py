@@ -45,7 +45,7 @@ from store_manager.models.consignments import (
 from store_manager.models.orders import number_of
 from store_manager.money import ZERO, round_to_step
 from store_manager.services.batches.kinds import Batch, Kind, fit_note, refuse_repeated
-from store_manager.services.batches.resources import refuse_overtaken
+from store_manager.services.batches.resources import refuse_changed_since_preview
 from store_manager.services.catalogue import products, suppliers
 from store_manager.services.common import texts, upgrades
 from store_manager.services.common.idempotency_keys import IdempotencyKey, derive_id
@@ -267,7 +267,7 @@ class ArrivalKind(_OrderKind):
                     _plan_arrival(line)
             except (Conflict, ReferenceInvalid, RequestInvalid) as error:
                 line.note_error(error)
-        refuse_overtaken(lines)
+        refuse_changed_since_preview(lines)
         refuse_repeated(lines, lambda line: [line.planned_id])
 
     def do(self, batch: Batch, line: Line) -> str:

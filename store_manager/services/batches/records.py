@@ -41,7 +41,7 @@ def begin(batch: Batch, lines: list[Line], *, is_new: bool) -> bool:
     From here on, nothing that the lines do can be missing from the record. Raises `DatabaseUnavailable`.
     """
     head, until = batch.head, clocks.now() + timedelta(seconds=context.require_time()) + LATE
-    with outcomes.nothing_follows():
+    with outcomes.unknown_as_unavailable():
         if not is_new:
             is_busy = head.busy_until is not None and clocks.now() < head.busy_until
             return not is_busy and _change(batch, lines, busy_until=until)

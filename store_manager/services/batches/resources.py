@@ -48,7 +48,7 @@ class ResourceKind(Kind):
                 self._compare(line, row)
             else:
                 self._plan_new(line)
-        refuse_overtaken(lines)
+        refuse_changed_since_preview(lines)
         refuse_repeated(lines, self._things_of)
         # Decided before any line runs: otherwise a value that another line releases would be free only by chance.
         possible = [line for line in lines if line.problem is None]
@@ -163,7 +163,7 @@ class ResourceKind(Kind):
         raise Contended(f"Other requests keep changing this {self.resource.noun}; nothing was changed.")
 
 
-def refuse_overtaken(lines: list[Line]) -> None:
+def refuse_changed_since_preview(lines: list[Line]) -> None:
     """Note a problem for each planned line whose values somebody has changed since its preview."""
     for line in lines:
         if line.problem is None:

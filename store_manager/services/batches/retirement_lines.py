@@ -11,7 +11,7 @@ from store_manager.errors import ProductNotFound, field_error
 from store_manager.models.batches import CHANGED, UNCHANGED
 from store_manager.services.batches.kinds import find_products, refuse_repeated
 from store_manager.services.batches.product_lines import ProductKind
-from store_manager.services.batches.resources import refuse_overtaken
+from store_manager.services.batches.resources import refuse_changed_since_preview
 from store_manager.services.catalogue import products
 from store_manager.services.common import upgrades
 
@@ -36,7 +36,7 @@ class ProductWithRetirementKind(ProductKind):
                 elif product is not None:
                     line.product_id = product.product_id
                     line.before, line.after = {RETIRED_FIELD: False, "version": product.version}, {RETIRED_FIELD: True}
-            refuse_overtaken(retiring)
+            refuse_changed_since_preview(retiring)
         super().plan([line for line in lines if RETIRED_FIELD not in line.given])
         refuse_repeated(lines, lambda line: [line.planned_id])
 

@@ -11,7 +11,7 @@ from store_manager.models.batches import CHANGED, CREATED, UNCHANGED
 from store_manager.models.consignments import PURCHASE_ORDER
 from store_manager.services.batches.kinds import NAMES, Batch, find_products, refuse_repeated
 from store_manager.services.batches.product_lines import ProductKind
-from store_manager.services.batches.resources import changed_since_error, has_values, refuse_overtaken
+from store_manager.services.batches.resources import changed_since_error, has_values, refuse_changed_since_preview
 from store_manager.services.catalogue import suppliers
 from store_manager.services.common import upgrades
 from store_manager.services.common.idempotency_keys import IdempotencyKey
@@ -53,7 +53,7 @@ class SupplierKind(ProductKind):
         found = supplier_rows.find_many({suppliers.id_of(line.given["supplier"]) for line in others})
         for line in others:
             _plan_supplier(line, found.get(suppliers.id_of(line.given["supplier"])))
-        refuse_overtaken(lines)
+        refuse_changed_since_preview(lines)
         refuse_repeated(lines, lambda line: [line.planned_id])
 
     def preview(self, lines: list[Line]) -> None:

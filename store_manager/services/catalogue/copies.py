@@ -20,7 +20,7 @@ from store_manager.models.locations import MAIN
 from store_manager.models.stocks import stock_id_of
 from store_manager.services.catalogue import products
 from store_manager.services.common import parallel
-from store_manager.services.indexes import changes
+from store_manager.services.indexes import change_log
 
 if TYPE_CHECKING:
     from collections.abc import Iterable
@@ -72,7 +72,7 @@ def find_page(*, limit: int, cursor: str | None, since: datetime | None) -> Cata
         return CataloguePage(page.items, [], page.next, now - OVERLAP)
     if since < now - timedelta(days=KEPT_DAYS):
         raise field_error("since", f"must be at most {KEPT_DAYS} days ago; leave it out to read all products")
-    changed = changes.find_page(limit=limit, cursor=cursor, kind=PRODUCT, since=since)
+    changed = change_log.find_page(limit=limit, cursor=cursor, kind=PRODUCT, since=since)
     return CataloguePage(*_read(change.key for change in changed.items), changed.next, now - OVERLAP)
 
 

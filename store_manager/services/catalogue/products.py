@@ -21,7 +21,7 @@ from store_manager.models.products import RETIRED, Product
 from store_manager.services.catalogue import rules, sample_products
 from store_manager.services.common import barcodes, outcomes, texts, words
 from store_manager.services.common.pages import Page, read_page
-from store_manager.services.indexes import former_words, low_stock
+from store_manager.services.indexes import legacy_search, low_stock
 from store_manager.services.indexes.search import Search
 from store_manager.services.shop import currencies, shop
 from store_manager.services.unique import several_claims
@@ -30,7 +30,7 @@ from store_manager.services.unique.resources import (
     ClaimKey,
     UniqueColumn,
     UniqueResource,
-    source_of,
+    declare_indexed,
 )
 
 if TYPE_CHECKING:
@@ -62,12 +62,12 @@ _UNIQUE_DETAILS = (
 )
 
 
-SOURCE = source_of(Product, products)
-SOURCE.listing(listings.PRODUCTS, lambda _: [listings.ALL])
-SOURCE.listing(listings.CATEGORIES, lambda product: category_scopes(product.category))
+INDEXED = declare_indexed(Product, products)
+INDEXED.listing(listings.PRODUCTS, lambda _: [listings.ALL])
+INDEXED.listing(listings.CATEGORIES, lambda product: category_scopes(product.category))
 SEARCH = Search(
     "product",
-    SOURCE,
+    INDEXED,
     names=("name", "category"),
     codes={"sku": words.words_of_code, "barcode": words.words_of_code},
     exact={
@@ -79,14 +79,14 @@ SEARCH = Search(
     },
     read=words.readings_of_product,
 )
-former_words.keep_for(SEARCH)
+legacy_search.keep_for(SEARCH)
 
 
 class _Products(UniqueResource[Product]):
     """Products, each with a SKU of its own, and with a barcode of its own if it has one."""
 
     noun, path, model, rows = "product", "/products", Product, products
-    source, event_kind = SOURCE, PRODUCT
+    source, event_kind = INDEXED, PRODUCT
     unique, changeable = (_BARCODE, *_UNIQUE_DETAILS, _SKU, _SKU_AS_WRITTEN), _BARCODE
     label = "sku"
     ended = RETIRED

@@ -26,7 +26,7 @@ from store_manager.services.access import callers
 from store_manager.services.common import outcomes, texts, upgrades, words
 from store_manager.services.common.pages import MAX_PORTION, Page, decode_cursor, encode_cursor
 from store_manager.services.common.versions import check_version
-from store_manager.services.indexes.sources import Source
+from store_manager.services.indexes.indexed_resources import IndexedResource
 
 if TYPE_CHECKING:
     from store_manager.services.common.idempotency_keys import IdempotencyKey
@@ -47,8 +47,8 @@ def id_of(name: str) -> UUID:
     return uuid5(_NAMESPACE, identity_of(name))
 
 
-SOURCE = Source("suppliers", Supplier, suppliers.find, suppliers.find_many)
-SOURCE.index(
+INDEXED = IndexedResource("suppliers", Supplier, suppliers.find, suppliers.find_many)
+INDEXED.index(
     suppliers.LISTING, lambda one: [IndexRow(suppliers.LISTING, (listings.ALL, identity_of(one.name), one.supplier_id))]
 )
 
@@ -75,8 +75,8 @@ def create(values: dict[str, Any], key: IdempotencyKey | None = None) -> Supplie
             if changed := _update(found, given | request | {"retired_at": None}):
                 return changed
             continue
-        with outcomes.nothing_follows():
-            SOURCE.add(new)  # first, so that a crash can't hide the supplier
+        with outcomes.unknown_as_unavailable():
+            INDEXED.add(new)  # first, so that a crash can't hide the supplier
         with outcomes.unknown_at(f"/suppliers/{new.supplier_id}", may_have_written=False):
             if suppliers.insert(new):
                 return new

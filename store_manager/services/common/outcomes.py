@@ -12,7 +12,7 @@ if TYPE_CHECKING:
 
 
 @contextmanager
-def nothing_follows() -> Iterator[None]:
+def unknown_as_unavailable() -> Iterator[None]:
     """Raise `DatabaseUnavailable` for an unknown outcome, because the write inside has no effect by itself."""
     try:
         yield

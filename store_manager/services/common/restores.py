@@ -9,7 +9,7 @@ from __future__ import annotations
 from datetime import datetime
 
 from store_manager import clocks
-from store_manager.dao import facts
+from store_manager.dao import metadata
 
 RESTORED = "restored_at"
 """The name of the fact."""
@@ -17,10 +17,10 @@ RESTORED = "restored_at"
 
 def find_time() -> datetime | None:
     """Return when the last restore ended (naive UTC), or None if the store was never restored. Sends one statement."""
-    restored_at = facts.find(RESTORED)
+    restored_at = metadata.find(RESTORED)
     return datetime.fromisoformat(restored_at) if restored_at else None
 
 
 def record() -> None:
     """Record that a restore ends now. No server may have answered from the restored data yet."""
-    facts.record(RESTORED, clocks.now().isoformat())
+    metadata.record(RESTORED, clocks.now().isoformat())

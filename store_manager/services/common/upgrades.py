@@ -10,7 +10,7 @@ from __future__ import annotations
 from datetime import datetime
 
 from store_manager import clocks
-from store_manager.dao import facts
+from store_manager.dao import metadata
 from store_manager.dao.keyspaces import current_keyspace
 from store_manager.errors import UpgradeUnfinished
 
@@ -43,18 +43,18 @@ def require_finished(what: str) -> None:
 
 def was_unfinished_at(moment: datetime) -> bool:
     """Tell whether servers of 1.0.0 may have run at this time (naive UTC)."""
-    finished_at = facts.find(FINISHED)
+    finished_at = metadata.find(FINISHED)
     return moment <= datetime.fromisoformat(finished_at) if finished_at else not is_finished()
 
 
 def read() -> bool:
     """Read the state from the database, remember it, and return whether the upgrade is finished."""
     keyspace = current_keyspace()
-    _is_finished[keyspace] = bool(facts.find(FINISHED)) or facts.was_created_after(MIGRATION)
+    _is_finished[keyspace] = bool(metadata.find(FINISHED)) or metadata.was_created_after(MIGRATION)
     return _is_finished[keyspace]
 
 
 def finish() -> None:
     """Open the gate. No server of 1.0.0 may run from now on. Idempotent."""
-    facts.record(FINISHED, clocks.now().isoformat())
+    metadata.record(FINISHED, clocks.now().isoformat())
     _is_finished[current_keyspace()] = True

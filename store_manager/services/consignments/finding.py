@@ -9,7 +9,7 @@ from store_manager.dao import consignments, indexes, listings
 from store_manager.dao.consignments import LISTING
 from store_manager.models.consignments import CLOSED, DRAFT, SENT, TRANSFER, VOID, Consignment, ConsignmentRow
 from store_manager.services.common import pages
-from store_manager.services.indexes.sources import Source
+from store_manager.services.indexes.indexed_resources import IndexedResource
 from store_manager.services.shop import locations
 
 if TYPE_CHECKING:
@@ -45,7 +45,7 @@ def _open_row(head: ConsignmentRow) -> IndexRow:
     return LISTING.row(f"{head.kind} {OPEN}", head.consignment_id, head.created_at)
 
 
-SOURCE = Source[Consignment](
+INDEXED = IndexedResource[Consignment](
     "consignments",
     ConsignmentRow,
     consignments.find,
@@ -54,13 +54,13 @@ SOURCE = Source[Consignment](
     is_settled=lambda one: bool(one.head.settled),
     head_of=lambda one: one.head,
 )
-SOURCE.index(LISTING, _rows_of)
+INDEXED.index(LISTING, _rows_of)
 
 
 def update_lists(consignment: Consignment) -> None:
     """List a new draft, or move a closed consignment from the open ones to the closed ones. Idempotent."""
     if consignment.head.status != SENT:
-        SOURCE.add(consignment)
+        INDEXED.add(consignment)
     if consignment.head.status == CLOSED:
         indexes.remove([_open_row(consignment.head)], for_good=True)
 

@@ -13,7 +13,7 @@ from store_manager.dao import conditional, consignments
 from store_manager.errors import OutcomeUnknown
 from store_manager.models.consignments import VOID, Consignment, ConsignmentRow
 from store_manager.services.consignments import finding
-from store_manager.services.stock import shipments
+from store_manager.services.stock import consignment_moves
 
 if TYPE_CHECKING:
     from uuid import UUID
@@ -46,7 +46,7 @@ def move_stock(step: Step) -> list[ConsignmentRow]:
     if step.is_outflow:
         wanted = {item.product_id: item.requested for item in items}
         values = {item.product_id: item.value for item in items}
-        moved = shipments.send(
+        moved = consignment_moves.send(
             row.consignment_id, row.step, wanted, row.location, values=values, made_by=row.made_by, since=row.made_at
         )
         items = tuple(
@@ -54,7 +54,7 @@ def move_stock(step: Step) -> list[ConsignmentRow]:
         )
     else:
         come = {item.product_id: (item.quantity, item.value) for item in items}
-        moved = shipments.receive(
+        moved = consignment_moves.receive(
             row.consignment_id, row.step, come, row.location, made_by=row.made_by, since=row.made_at
         )
     return [
@@ -64,7 +64,7 @@ def move_stock(step: Step) -> list[ConsignmentRow]:
 
 def operation_id_of(step: Step, item: ConsignmentRow) -> UUID:
     """Return the id of the stock's operation for an item."""
-    id_of = shipments.sending_id_of if step.is_outflow else shipments.arrival_id_of
+    id_of = consignment_moves.sending_id_of if step.is_outflow else consignment_moves.arrival_id_of
     return id_of(item.consignment_id, item.product_id, item.step)
 
 

@@ -21,11 +21,11 @@ from store_manager.models.exposure import changeable_columns
 from store_manager.models.users import DELETED, User
 from store_manager.services.common import phones, texts, words
 from store_manager.services.common.pages import Page, read_page
-from store_manager.services.indexes import former_words
+from store_manager.services.indexes import legacy_search
 from store_manager.services.indexes.search import Search
 from store_manager.services.mail import outbox
 from store_manager.services.shop import shop
-from store_manager.services.unique.resources import UniqueColumn, UniqueResource, source_of
+from store_manager.services.unique.resources import UniqueColumn, UniqueResource, declare_indexed
 
 if TYPE_CHECKING:
     from uuid import UUID
@@ -35,24 +35,24 @@ if TYPE_CHECKING:
 _EMAIL = UniqueColumn("email", EMAIL, texts.identity_of_email, "e-mail address", EmailTaken, pending="pending_email")
 
 
-SOURCE = source_of(User, users)
-SOURCE.listing(listings.USERS, lambda _: [listings.ALL])
+INDEXED = declare_indexed(User, users)
+INDEXED.listing(listings.USERS, lambda _: [listings.ALL])
 SEARCH = Search(
     "user",
-    SOURCE,
+    INDEXED,
     names=("name",),
     codes={"email": words.words_of_code, "phone": phones.words_of_phone},
     exact={"email": lambda text: [texts.identity_of_email(text)]},
     read=phones.readings_of_person,
 )
-former_words.keep_for(SEARCH)
+legacy_search.keep_for(SEARCH)
 
 
 class _Users(UniqueResource[User]):
     """Users, each with an e-mail address of their own or none."""
 
     noun, path, model, rows = "user", "/users", User, users
-    source, event_kind = SOURCE, CUSTOMER
+    source, event_kind = INDEXED, CUSTOMER
     unique, changeable = (_EMAIL,), _EMAIL
     ended = DELETED
     erased = (*changeable_columns(User), "pending_email")

@@ -27,7 +27,7 @@ from store_manager.models.products import Product
 from store_manager.models.stocks import Stock
 from store_manager.models.users import User
 from store_manager.services.common import leases
-from store_manager.services.events import feed, horizon, posting, webhooks
+from store_manager.services.events import feed, http_sender, watermark, webhooks
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Collection, Iterable, Iterator
@@ -60,7 +60,7 @@ class Deliveries:
         self._lock = threading.Lock()
         self._waiting: dict[UUID, dict[Event, None]] = {}
         self._passed: dict[UUID, tuple[int, str]] = {}
-        """The version and the horizon with which each webhook was last found to have nothing to get."""
+        """The version and the watermark with which each webhook was last found to have nothing to get."""
 
     def wait_and_send(self) -> None:
         """Wait for a commit of this process, and then `send_committed`."""
@@ -87,14 +87,16 @@ class Deliveries:
                 if not events:
                     return
                 self._waiting[row.webhook_id] = dict.fromkeys(events[feed.ENOUGH_EVENTS :])
-            message = posting.Message(f"msg_{uuid4().hex}", posting.CHANGED, clocks.now(), events[: feed.ENOUGH_EVENTS])
-            posting.post(row, message, self._private_hosts)
+            message = http_sender.Message(
+                f"msg_{uuid4().hex}", http_sender.CHANGED, clocks.now(), events[: feed.ENOUGH_EVENTS]
+            )
+            http_sender.post(row, message, self._private_hosts)
 
     def start_passes(self) -> None:
         """Start the pass of each webhook that is due, unless it is still running."""
         now = clocks.now()
         found = [one.row for one in webhooks.list_all() if one.state in (webhooks.ACTIVE, webhooks.FAILING)]
-        until = horizon.find() if found else ""
+        until = watermark.find() if found else ""
         for row in found:
             running = self._threads.get(("pass", row.webhook_id))
             is_due = (row.retry_at or now) <= now and self._passed.get(row.webhook_id) != (row.version, until)
@@ -124,9 +126,9 @@ class Deliveries:
         if not (events or row.has_gap):
             return rows.change(row, position=page.next, **webhooks.HEALTHY)
         message_id = uuid5(row.webhook_id, f"{row.restored_at} {row.position} {page.next} {events}")
-        kind = posting.RESET if row.has_gap else posting.CHANGED
-        message = posting.Message(f"msg_{message_id.hex}", kind, listings.moment_of(page.next), events)
-        failure = posting.post(row, message, self._private_hosts)
+        kind = http_sender.RESET if row.has_gap else http_sender.CHANGED
+        message = http_sender.Message(f"msg_{message_id.hex}", kind, listings.moment_of(page.next), events)
+        failure = http_sender.post(row, message, self._private_hosts)
         if failure is None:
             return rows.change(row, position=page.next, has_gap=False, delivered_at=now, **webhooks.HEALTHY)
         now = clocks.now()

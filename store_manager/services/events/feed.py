@@ -1,7 +1,7 @@
-"""The event feed: the intents up to the horizon, as events (ADR 040).
+"""The event feed: the intents up to the watermark, as events (ADR 040).
 
 Invariant: every committed change is followed by an event that names its resource, and a read after the event shows the
-change. Each change writes an intent first, and the `horizon` passes an intent only when its call can change no more.
+change. Each change writes an intent first, and the `watermark` passes an intent only when its call can change no more.
 """
 
 from __future__ import annotations
@@ -20,7 +20,7 @@ from store_manager.models.locations import MAIN
 from store_manager.models.orders import REJECTED, VOID
 from store_manager.models.stocks import stock_id_of
 from store_manager.services.common import pages, restores, upgrades
-from store_manager.services.events import horizon
+from store_manager.services.events import watermark
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Iterator
@@ -65,7 +65,7 @@ def read(cursor: str | None, limit: int = MAX_INTENTS) -> Page:
     if cursor is None:
         page = Page([], find_start(), has_more=False)
     else:
-        page = read_after(_position_of(cursor, restore), horizon.find(), limit)
+        page = read_after(_position_of(cursor, restore), watermark.find(), limit)
     return page._replace(next=pages.encode_cursor(f"{page.next}|{restore}"))
 
 
@@ -88,13 +88,13 @@ def has_expired(position: str) -> bool:
 
 
 def find_start() -> str:
-    """Return the position for a new follower. It is the horizon, because a later intent's call may still be running."""
-    return max(horizon.find(), listings.time_of(clocks.now() - MAX_AGE / 2))
+    """Return the position for a new follower. It is the watermark: a later intent's call may still be running."""
+    return max(watermark.find(), listings.time_of(clocks.now() - MAX_AGE / 2))
 
 
 def read_after(position: str, until: str, limit: int = MAX_INTENTS) -> Page:
-    """Return the events after a position and up to another, which the horizon has passed."""
-    found = intents.list_between(horizon.SCOPES, after=position, until=until, limit=limit)
+    """Return the events after a position and up to another, which the watermark has passed."""
+    found = intents.list_between(watermark.SCOPES, after=position, until=until, limit=limit)
     keyspace = current_keyspace()
     known = {one.position: events for one in found if (events := _remembered.get((keyspace, one.position))) is not None}
     known |= _read_events([one for one in found if one.position not in known])
@@ -115,7 +115,9 @@ def _read_events(found: list[OrderIntent]) -> dict[str, list[Event]]:
     def keys_in(*scopes: str) -> set[UUID]:
         return {one.subject for one in found if one.scope in scopes}
 
-    of_documents = {key: list(_of_order(one)) for key, one in orders.find_many(keys_in(*horizon.ORDER_SCOPES)).items()}
+    of_documents = {
+        key: list(_of_order(one)) for key, one in orders.find_many(keys_in(*watermark.ORDER_SCOPES)).items()
+    }
     of_documents |= {
         key: list(_of_consignment(one)) for key, one in consignments.find_many(keys_in(CONSIGNING)).items()
     }

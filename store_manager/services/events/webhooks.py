@@ -13,7 +13,7 @@ from store_manager.errors import Conflict, Contended, WebhookNotFound
 from store_manager.models.events import KINDS, MAX_WEBHOOKS, Webhook
 from store_manager.services.access import callers
 from store_manager.services.common import restores, upgrades
-from store_manager.services.events import feed, posting
+from store_manager.services.events import feed, http_sender
 
 if TYPE_CHECKING:
     from collections.abc import Collection
@@ -46,14 +46,14 @@ def _show(row: Webhook, restored_at: datetime | None) -> Shown:
 def create(url: str, kinds: Collection[str], private_hosts: Collection[str]) -> Shown:
     """Add a webhook that gets these kinds, or all. Raises `UpgradeUnfinished`, `RequestInvalid`, `Conflict`."""
     upgrades.require_finished("Adding a webhook")
-    posting.check_url(url, private_hosts)
+    http_sender.check_url(url, private_hosts)
     if len(rows.list_all()) >= MAX_WEBHOOKS:
         raise Conflict(f"A store can have {MAX_WEBHOOKS} webhooks. Delete one first.")
     row = Webhook(
         webhook_id=uuid4(),
         url=url,
         kinds=set(kinds),
-        secret=posting.make_secret(),
+        secret=http_sender.make_secret(),
         created_at=clocks.now(),
         created_by=callers.caller_name(),
         position=feed.find_start(),
@@ -80,11 +80,11 @@ def get(webhook_id: UUID) -> Shown:
     return _show(row, restores.find_time())
 
 
-def send_test(webhook_id: UUID, private_hosts: Collection[str]) -> posting.Failure | None:
+def send_test(webhook_id: UUID, private_hosts: Collection[str]) -> http_sender.Failure | None:
     """Post a message without events, also to a paused webhook. Raises `WebhookNotFound`."""
     row = get(webhook_id).row
-    message = posting.Message(f"msg_{uuid4().hex}", posting.TEST, clocks.now())
-    return posting.post(row, message, private_hosts, min(posting.TIMEOUT_S, context.require_time() / 2))
+    message = http_sender.Message(f"msg_{uuid4().hex}", http_sender.TEST, clocks.now())
+    return http_sender.post(row, message, private_hosts, min(http_sender.TIMEOUT_S, context.require_time() / 2))
 
 
 def resume(webhook_id: UUID) -> Shown:

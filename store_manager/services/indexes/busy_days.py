@@ -11,7 +11,7 @@ from collections import Counter
 from datetime import date
 from functools import partial
 
-from store_manager.dao import changes, facts
+from store_manager.dao import changes, metadata
 from store_manager.dao.keyspaces import current_keyspace
 from store_manager.services.common import parallel
 
@@ -38,6 +38,6 @@ def count_change(scope: str, day: date) -> bool:
 
 
 def _announce(place: tuple[str, str, date]) -> None:
-    if not facts.find(facts.UPGRADE_BEGUN) or facts.find(facts.UPGRADE_FINISHED):
+    if not metadata.find(metadata.UPGRADE_BEGUN) or metadata.find(metadata.UPGRADE_FINISHED):
         changes.announce_day(*place[1:])
         _announced.add(place)

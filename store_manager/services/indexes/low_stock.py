@@ -27,7 +27,7 @@ from store_manager.models.claims import ACTIVE, DRAFT
 from store_manager.models.products import Product
 from store_manager.models.stocks import stock_id_of
 from store_manager.services.common import outcomes, parallel
-from store_manager.services.indexes.sources import Source
+from store_manager.services.indexes.indexed_resources import IndexedResource
 
 if TYPE_CHECKING:
     from collections.abc import Iterable
@@ -100,7 +100,7 @@ def _find_many(keys: Iterable[UUID]) -> dict[UUID, _Stocked]:
     return {key: _join(product, counted.get(stock_id_of(key))) for key, product in found.items()}
 
 
-SOURCE = Source[_Stocked](
+INDEXED = IndexedResource[_Stocked](
     "stocks",
     Product,
     _find,
@@ -108,7 +108,7 @@ SOURCE = Source[_Stocked](
     is_settled=lambda one: one.product.state == ACTIVE,
     head_of=lambda one: one.product,
 )
-SOURCE.index(rows.TABLE, lambda one: _rows_of(*one), is_exact=False)
+INDEXED.index(rows.TABLE, lambda one: _rows_of(*one), is_exact=False)
 
 
 def additions_of_new(product: Product, units: int = 0) -> Iterable[BatchPart]:
@@ -133,14 +133,14 @@ def add_before_fall(product_id: UUID, product: Product | None, before: int, afte
     if product is None:
         product = products.find(product_id)
     if product is not None and (needed := _rows_between(product, after, before)):
-        with outcomes.nothing_follows():
+        with outcomes.unknown_as_unavailable():
             rows.add(needed)
 
 
 def add_before_raise(product: Product, low_stock_at: int | None) -> None:
     """List a product if its minimum is about to be raised, however many units it has. Raises `DatabaseUnavailable`."""
     if minimum_of(product.replace(low_stock_at=low_stock_at)) > minimum_of(product):
-        with outcomes.nothing_follows():
+        with outcomes.unknown_as_unavailable():
             rows.add(rows.rows_of(product, [OWN]))
 
 
@@ -149,7 +149,7 @@ def add_before_return(before: Product, after: Product) -> None:
     if _has_stock(after) and not _has_stock(before):
         # The removal of a retired product is dated ahead, and must not hide these rows.
         at = max(clocks.now(), before.updated_at + timedelta(seconds=SETTLED_S) + clocks.TICK)
-        with outcomes.nothing_follows():
+        with outcomes.unknown_as_unavailable():
             indexes.add([], others=[row.addition(at) for row in _rows_of(after, 0)])
 
 

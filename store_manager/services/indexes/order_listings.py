@@ -26,8 +26,8 @@ from store_manager.models.orders import (
     OrderRow,
 )
 from store_manager.services.common import outcomes
-from store_manager.services.indexes import changes
-from store_manager.services.indexes.sources import Source
+from store_manager.services.indexes import change_log
+from store_manager.services.indexes.indexed_resources import IndexedResource
 
 if TYPE_CHECKING:
     from collections.abc import Iterable
@@ -52,7 +52,7 @@ def _number_rows(order: Order) -> list[IndexRow]:
     return [order_numbers.row_of(order.head.order_id, number) for number in numbers]
 
 
-SOURCE = Source[Order](
+INDEXED = IndexedResource[Order](
     "orders",
     OrderRow,
     orders.find,
@@ -61,10 +61,10 @@ SOURCE = Source[Order](
     is_settled=lambda order: order.head.status == VOID or bool(order.head.settled),
     head_of=lambda order: order.head,
 )
-SOURCE.listing(listings.ORDERS, lambda _: [listings.ALL])
-SOURCE.listing(listings.USER_ORDERS, lambda order: [str(order.head.user_id)] if order.head.user_id else [])
-SOURCE.listing(listings.OPEN_ORDERS, _lists_of)
-SOURCE.index(order_numbers.TABLE, _number_rows)
+INDEXED.listing(listings.ORDERS, lambda _: [listings.ALL])
+INDEXED.listing(listings.USER_ORDERS, lambda order: [str(order.head.user_id)] if order.head.user_id else [])
+INDEXED.listing(listings.OPEN_ORDERS, _lists_of)
+INDEXED.index(order_numbers.TABLE, _number_rows)
 
 
 def _as_confirmed(order: Order) -> Order:
@@ -72,23 +72,23 @@ def _as_confirmed(order: Order) -> Order:
 
 
 def _status_row(order: Order, status: str) -> IndexRow:
-    return listings.OPEN_ORDERS.row(status, *SOURCE.place_of(order))
+    return listings.OPEN_ORDERS.row(status, *INDEXED.place_of(order))
 
 
 def add(order: Order) -> None:
     """List an order that is about to be CONFIRMED, and this change, by one statement."""
-    SOURCE.add(_as_confirmed(order), others=changes.additions_of_placing(order))
+    INDEXED.add(_as_confirmed(order), others=change_log.additions_of_placing(order))
 
 
 def add_interrupted(order: Order) -> None:
     """List an order that a crash interrupted and recovery has rejected, wherever the crash was. Idempotent."""
-    SOURCE.add(order)
+    INDEXED.add(order)
 
 
 def remove(order: Order) -> None:
     """Take a refused order off its listings; without an answer of the database, they show it as REJECTED."""
     with suppress(DatabaseUnavailable, OutcomeUnknown):
-        indexes.remove(SOURCE.rows_of(_as_confirmed(order)), for_good=True)
+        indexes.remove(INDEXED.rows_of(_as_confirmed(order)), for_good=True)
 
 
 def add_to_status(order: Order, status: str, *, others: Iterable[BatchPart] = ()) -> None:
@@ -96,7 +96,7 @@ def add_to_status(order: Order, status: str, *, others: Iterable[BatchPart] = ()
 
     Raises `DatabaseUnavailable`.
     """
-    with outcomes.nothing_follows():
+    with outcomes.unknown_as_unavailable():
         indexes.add([_status_row(order, status)], others=others)
 
 

@@ -22,7 +22,7 @@ if TYPE_CHECKING:
     from uuid import UUID
 
     from store_manager.dao.indexes import IndexRow
-    from store_manager.services.indexes.sources import Source
+    from store_manager.services.indexes.indexed_resources import IndexedResource
 
 T = TypeVar("T")
 
@@ -54,7 +54,7 @@ class Search(Generic[T]):
     """Declares that the resources of a source are searched. A column may hold one text or several."""
 
     kind: str
-    source: Source[T]
+    source: IndexedResource[T]
     names: tuple[str, ...]
     """The columns in which a sign between digits is part of the number."""
     codes: Mapping[str, Callable[[str], list[str]]] = field(default_factory=dict)

@@ -16,7 +16,7 @@ from store_manager.models.handovers import RETURNED
 from store_manager.models.order_values import value_goods
 from store_manager.models.orders import PENDING
 from store_manager.money import round_amount
-from store_manager.services.common import signatures, texts
+from store_manager.services.common import actor_names, texts
 from store_manager.services.indexes import periods
 
 if TYPE_CHECKING:
@@ -130,7 +130,7 @@ def tally_order(order: Order, placed_at: datetime) -> dict[Dimension, Tally]:
 def _tally_clerk(order: Order, sale: list[Any]) -> Tally:
     """Count a sale for the one who made it. An imported sale was not made by the one who imported it."""
     signature = None if order.terms.imported_number else order.name_for(PENDING)
-    name = signatures.names_in(signature)[0] if signature else None
+    name = actor_names.names_in(signature)[0] if signature else None
     return {texts.identity_of(name or "").encode().hex(): [*sale[:3], name, *sale[COSTS:]]}
 
 

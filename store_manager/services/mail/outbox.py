@@ -14,7 +14,7 @@ from typing import TYPE_CHECKING, Any
 from uuid import UUID, uuid4
 
 from store_manager import clocks
-from store_manager.dao import conditional, facts, listings, mails
+from store_manager.dao import conditional, listings, mails, metadata
 from store_manager.dao.versioned import MAX_KEYS
 from store_manager.errors import Contended, MailNotFailed, MailNotFound, MailNotSetUp, TooManyMails
 from store_manager.models.mails import DELETED, FAILED, KEPT, RECEIPT, WAITING, Mail
@@ -130,13 +130,13 @@ def delete(mail_id: UUID) -> None:
 def is_paused() -> bool:
     """Tell whether the store was restored, and no owner has resumed mail since."""
     restored_at = restores.find_time()
-    return restored_at is not None and facts.find(RESUMED) != restored_at.isoformat()
+    return restored_at is not None and metadata.find(RESUMED) != restored_at.isoformat()
 
 
 def resume() -> None:
     """Let the job send again after a restore. Idempotent."""
     if restored_at := restores.find_time():
-        facts.record(RESUMED, restored_at.isoformat())
+        metadata.record(RESUMED, restored_at.isoformat())
 
 
 def as_of_now(mail: Mail) -> Mail:

@@ -19,7 +19,7 @@ from store_manager.models.journal import Figure, Figures
 from store_manager.models.order_money import PAYMENT, Entry
 from store_manager.money import ZERO
 from store_manager.services.common import outcomes, till_notes
-from store_manager.services.indexes import changes
+from store_manager.services.indexes import change_log
 from store_manager.services.money import bookings, books, gift_cards
 
 if TYPE_CHECKING:
@@ -69,7 +69,7 @@ def list_bookings(card: GiftCard) -> list[bookings.Booking]:
 
 def apply_and_book(card: GiftCard, key: str, build: Callable[[GiftCard], CardOperation]) -> Booked:
     """Do what `gift_cards.apply_once` does, then book the operation and list it among the changes. Idempotent."""
-    with outcomes.nothing_follows():
+    with outcomes.unknown_as_unavailable():
         intent_rows.note_intent(PAYING_OUT, card.card_id, clocks.now(), uuid4())
     operation = gift_cards.apply_once(card.card_id, key, build)
     till_notes.add(till_notes.CardNote(card, operation))
@@ -78,7 +78,7 @@ def apply_and_book(card: GiftCard, key: str, build: Callable[[GiftCard], CardOpe
         return Booked(operation, None)
     with outcomes.unknown_at(f"/gift-cards/{card.card_id}"):
         posting = books.record_booking(booking)
-    changes.add_card_operation(card, operation, action_of(operation), operation.owed)
+    change_log.add_card_operation(card, operation, action_of(operation), operation.owed)
     return Booked(operation, posting)
 
 

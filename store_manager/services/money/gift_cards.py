@@ -25,7 +25,7 @@ from store_manager.models.orders import NUMBER_DIGITS
 from store_manager.money import ZERO
 from store_manager.services.access import approvals, callers
 from store_manager.services.common import outcomes, texts, till_notes, upgrades
-from store_manager.services.indexes import changes
+from store_manager.services.indexes import change_log
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -58,7 +58,7 @@ def replace_code(card_id: UUID) -> tuple[GiftCard, str]:
     if not get(card_id).is_gift_card:
         raise GiftCardNotFound("This card holds store credit or points, so it has no code.")
     code = _make_code()
-    with outcomes.nothing_follows():
+    with outcomes.unknown_as_unavailable():
         gift_cards.create(empty_card(id_of(code)).replace(leads_to=card_id))
 
     def build(_: GiftCard) -> CardOperation:
@@ -68,7 +68,7 @@ def replace_code(card_id: UUID) -> tuple[GiftCard, str]:
     done = apply_once(card_id, f"code {uuid4()}", build, code_id=id_of(code), last4=code[-4:])
     card = get(card_id)
     till_notes.add(till_notes.CardNote(card.replace(code_id=id_of(code), last4=code[-4:]), done))
-    changes.add_card_operation(card, done, CODE_REPLACED, done.balance_after)
+    change_log.add_card_operation(card, done, CODE_REPLACED, done.balance_after)
     return card, code
 
 

@@ -65,7 +65,7 @@ def current(till: str) -> Shift:
     """Return the open shift of a till, usually by one read. Raises `RequestInvalid` for a till that never existed."""
     seen = _last_seen.get((current_keyspace(), till))
     shift = (seen and shifts.find(till, seen.shift)) or _find_last(till)
-    with outcomes.nothing_follows():
+    with outcomes.unknown_as_unavailable():
         if shift is None:
             shift = open_shift(till, 1, clocks.now(), ZERO, 0, shop.current(till=till).location_of_till(till))
         while shift.closed_at:

@@ -1,1 +1,1 @@
-"""Orders: placing, changing, handing over and returning them, and recovery after a crash."""
+"""Orders: placing, changing, handing over and returning them."""

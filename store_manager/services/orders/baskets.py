@@ -28,7 +28,7 @@ from store_manager.services.access import callers
 from store_manager.services.catalogue.products import is_on_sale
 from store_manager.services.common import parallel, texts
 from store_manager.services.money import gift_cards, pricing
-from store_manager.services.orders import promoting
+from store_manager.services.orders import promotion_lines
 from store_manager.services.shop import locations, shop
 
 if TYPE_CHECKING:
@@ -90,7 +90,7 @@ class Basket:
     note: str | None = None
     pickup_at: datetime | None = None
     location: str = MAIN
-    promotions: promoting.Asked | None = None
+    promotions: promotion_lines.Asked | None = None
 
 
 class Draft(NamedTuple):
@@ -125,7 +125,7 @@ def draft(basket: Basket, order_id: UUID, at: datetime, *, allows_retired: bool 
         raise ReferenceInvalid("The order names a user or products that don't exist.", invalid)
     check_items(enumerate(basket.items), found)
     if basket.promotions:
-        promoting.require_codes(basket.promotions.codes, at, basket.location)
+        promotion_lines.require_codes(basket.promotions.codes, at, basket.location)
     order = build_order(basket, order_id, at, found, user)
     check_discounts(order)
     check_total(order, basket.expected_total)
@@ -201,7 +201,7 @@ def build_order(
     )
     terms.discounts = tuple(basket.discounts)
     if basket.promotions:
-        lines, terms = promoting.apply(basket.promotions, shop.current(), lines[0], lines, terms, found=found)
+        lines, terms = promotion_lines.apply(basket.promotions, shop.current(), lines[0], lines, terms, found=found)
     return price(lines, terms, basket.currency)
 
 

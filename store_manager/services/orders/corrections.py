@@ -16,9 +16,9 @@ from store_manager.money import ZERO
 from store_manager.services.access import callers
 from store_manager.services.common import upgrades
 from store_manager.services.common.pages import Page, read_page
-from store_manager.services.indexes import changes
+from store_manager.services.indexes import change_log
 from store_manager.services.money import bookings, methods, shifts
-from store_manager.services.orders import entries, lifecycle, settling, takings
+from store_manager.services.orders import lifecycle, money_taken, payment_entries, settling
 from store_manager.services.shop import locations
 
 if TYPE_CHECKING:
@@ -48,10 +48,12 @@ def correct_method(order_id: UUID, method: str, number: int | None = None, versi
         if sum(entry.kind == CORRECTION for entry in order.entries) >= 2 * MAX_CORRECTIONS:
             message = f"The order has {MAX_CORRECTIONS} corrections, and can't have more."
             raise OrderStateConflict(message, order_status=order.head.status)
-        stamp = entries.make_stamp(clocks.now(), wrong.till, allows_removed=True)._replace(location=wrong.location)
+        stamp = payment_entries.make_stamp(clocks.now(), wrong.till, allows_removed=True)._replace(
+            location=wrong.location
+        )
         shown = method if wrong.completes else order.head.payment_method
         planned = _plan_correction(order, wrong, method, stamp)
-        with lifecycle.changing(order, stamp.at, changes.additions_of_order(order_id, stamp.at, stamp.by)):
+        with lifecycle.changing(order, stamp.at, change_log.additions_of_order(order_id, stamp.at, stamp.by)):
             changed = order_rows.add_entries(order, planned, payment_method=shown)
             return changed and settling.ensure_settled(changed)
 
@@ -60,7 +62,7 @@ def correct_method(order_id: UUID, method: str, number: int | None = None, versi
 
 def _find_entry(order: Order, number: int | None) -> Entry:
     """Return a payment or a refund as it stands after its corrections."""
-    payments, refunds = takings.present_payments(order), takings.present_refunds(order)
+    payments, refunds = money_taken.present_payments(order), money_taken.present_refunds(order)
     found = payments | refunds
     if not found:
         raise OrderStateConflict("The order has no payment.", order_status=order.head.status)
@@ -75,13 +77,13 @@ def _find_entry(order: Order, number: int | None) -> Entry:
             given = "This refund went to the customer's points, which never become money."
         raise OrderStateConflict(given if number in refunds else taken, order_status=order.head.status)
     reverses = payments.get(found[number].payment or 0)
-    if reverses and takings.is_uncovered(order, reverses):
+    if reverses and money_taken.is_uncovered(order, reverses):
         message = f"This refund only reverses payment {reverses.number}, which no card covered. Correct that first."
         raise OrderStateConflict(message, order_status=order.head.status)
     return found[number]
 
 
-def _plan_correction(order: Order, wrong: Entry, method: str, stamp: entries.Stamp) -> list[Entry]:
+def _plan_correction(order: Order, wrong: Entry, method: str, stamp: payment_entries.Stamp) -> list[Entry]:
     """Return the entry that takes money off its wrong method, and the one that puts it on the right one."""
     sign, source = -1 if wrong.kind == REFUND else 1, _find_source(order, wrong.number)
     off = replace(
@@ -105,7 +107,7 @@ def _find_source(order: Order, number: int) -> bookings.Booking | None:
     """
     for booking in bookings.of_order(order):
         own = [one for one in booking.entries if number == (one.payment if one.kind == CORRECTION else one.number)]
-        if own and not takings.is_uncovered(order, own[-1]):
+        if own and not money_taken.is_uncovered(order, own[-1]):
             return booking
     return None
 
@@ -113,14 +115,14 @@ def _find_source(order: Order, number: int) -> bookings.Booking | None:
 def _find_rounding(order: Order, wrong: Entry, method: str) -> Decimal:
     """Return the rounding that a payment or a refund has with another method."""
     first = order.entries[wrong.number - 1]
-    if takings.differs_from_total(order):  # it is part of what the till really took
+    if money_taken.differs_from_total(order):  # it is part of what the till really took
         return first.rounding
     if not methods.is_cash(method):
         return ZERO
     if wrong.kind != REFUND:
         return first.rounding
-    others = [one for one in takings.present_refunds(order).values() if one.number != wrong.number]
-    return entries.round_cash(order, replace(wrong, method=method), others, is_chosen=True)
+    others = [one for one in money_taken.present_refunds(order).values() if one.number != wrong.number]
+    return payment_entries.round_cash(order, replace(wrong, method=method), others, is_chosen=True)
 
 
 def find_flagged(*, limit: int, cursor: str | None, location: str | None = None) -> Page[Order]:
@@ -150,7 +152,7 @@ def clear_flags(order_id: UUID, note: str | None = None) -> Order:
             return order
         if known or not order.terms.flags:
             raise OrderStateConflict("The order has no flags to clear.", order_status=order.head.status)
-        with lifecycle.changing(order, review.at, changes.additions_of_order(order_id, review.at, review.by)):
+        with lifecycle.changing(order, review.at, change_log.additions_of_order(order_id, review.at, review.by)):
             changed = order_rows.change_terms(order, replace(order.terms, review=review))
             return changed and settling.ensure_settled(changed)
 

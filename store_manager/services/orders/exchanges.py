@@ -15,17 +15,17 @@ from store_manager.services.common import till_notes
 from store_manager.services.money import loyalty, methods, points, pricing
 from store_manager.services.orders import (
     baskets,
-    entries,
     handovers,
     lifecycle,
+    money_taken,
+    payment_entries,
     pending,
     placing,
     refunds,
     sales,
     settling,
-    takings,
 )
-from store_manager.services.orders.entries import Tender
+from store_manager.services.orders.payment_entries import Tender
 from store_manager.services.stock import balances
 from store_manager.services.stock.reservations import ShortProduct
 
@@ -109,19 +109,25 @@ def _choose_returned(order: Order, returned: Sequence[ReturnedItem]) -> list[Han
         raise type(error)(error.message, named) from error
 
 
-def _find_spendable(order: Order, returned: list[HandoverItem], stamp: entries.Stamp) -> tuple[Decimal, Decimal]:
+def _find_spendable(
+    order: Order, returned: list[HandoverItem], stamp: payment_entries.Stamp
+) -> tuple[Decimal, Decimal]:
     """Return what a return can pay for new goods: in points that the customer still has afterwards, and in money."""
     refund, money = sum((item.refund for item in returned), ZERO), refunds.money_for(order, returned)
-    in_points = takings.money_in_points(order, refund, money)
+    in_points = money_taken.money_in_points(order, refund, money)
     if not in_points:
         return ZERO, money
     taxes = sum_taxes(item.taxes for item in returned)
-    planned = entries.plan_refunds(order, pricing.Refund(refund, taxes), [Tender(methods.STORE_CREDIT)], stamp)
+    planned = payment_entries.plan_refunds(order, pricing.Refund(refund, taxes), [Tender(methods.STORE_CREDIT)], stamp)
     return min(in_points, max(points.read_value_after(order, planned), ZERO)), money - in_points
 
 
 def _check_sale(
-    basket: Basket, returned: list[HandoverItem], refund: Decimal, tenders: Sequence[Tender], stamp: entries.Stamp
+    basket: Basket,
+    returned: list[HandoverItem],
+    refund: Decimal,
+    tenders: Sequence[Tender],
+    stamp: payment_entries.Stamp,
 ) -> Decimal:
     """Raise what the sale would raise now, before anything is written. Return how much of it the return pays."""
     order = baskets.quote(basket)
@@ -152,7 +158,7 @@ def return_without_order(
 
     def make_draft(order_id: UUID, at: datetime) -> Draft:
         priced, found = baskets.draft(basket, order_id, at, allows_retired=True)
-        stamp = entries.make_stamp(at, till)
+        stamp = payment_entries.make_stamp(at, till)
         items = tuple(
             HandoverItem(
                 line.row.line,
@@ -166,7 +172,7 @@ def return_without_order(
         )
         handover = Handover(1, RETURNED, baskets.FIRST_VERSION, at, stamp.by, items, location=priced.location)
         refund = pricing.Refund(handover.refund, handover.taxes)
-        paid_back = entries.plan_refunds(priced.replace(version=0), refund, [way], stamp, handover.number)
+        paid_back = payment_entries.plan_refunds(priced.replace(version=0), refund, [way], stamp, handover.number)
         empty = [row.replace(quantity=0) for row in priced.lines]
         order = baskets.price(empty, replace(priced.terms, is_sale=True), basket.currency).replace(
             status=FULFILLED,

@@ -18,9 +18,9 @@ from store_manager.errors import OrderStateConflict
 from store_manager.models.handovers import GIVEN_UP, HANDED_OVER, RETURNED, Handover, HandoverItem
 from store_manager.models.orders import CANCELLED, FULFILLED, PAID
 from store_manager.services.documents.kinds import step_key_of
-from store_manager.services.indexes import changes
+from store_manager.services.indexes import change_log
 from store_manager.services.money import pricing
-from store_manager.services.orders import entries, lifecycle, refunds, settling
+from store_manager.services.orders import lifecycle, payment_entries, refunds, settling
 from store_manager.services.orders.refunds import ReturnedItem
 from store_manager.services.shop import locations
 
@@ -32,7 +32,7 @@ if TYPE_CHECKING:
     from store_manager.models.orders import Order
     from store_manager.services.common.idempotency_keys import IdempotencyKey
     from store_manager.services.orders.baskets import Item
-    from store_manager.services.orders.entries import Stamp, Tender
+    from store_manager.services.orders.payment_entries import Stamp, Tender
 
 MAX_HANDOVERS = 100
 """How many hand-overs in parts and returns one order can have, because each reader gets them all."""
@@ -73,7 +73,7 @@ def return_items(
 ) -> Order:
     """Take back units that were handed over, or pay back a `refund` without units, and return the order.
 
-    By default, the refund is what the units had cost. `refund_methods` are those of `entries.plan_refunds`.
+    By default, the refund is what the units had cost. `refund_methods` are those of `payment_entries.plan_refunds`.
     Raises as `lifecycle.advance`, `refunds.for_return` and `make_return_stamp`.
     """
 
@@ -133,7 +133,7 @@ def add_handover(
 ) -> Order | None:
     """Store a handover and its refunds by one write, and settle the order. Return None if the order has changed.
 
-    `refund_methods` and `money` are those of `entries.plan_refunds`.
+    `refund_methods` and `money` are those of `payment_entries.plan_refunds`.
     """
     head, number = order.head, len(order.handovers) + 1
     if number > MAX_HANDOVERS:
@@ -143,17 +143,17 @@ def add_handover(
     handover = Handover(
         number, kind, head.version + 1, stamp.at, stamp.by, tuple(items), note, stamp.step_key, location
     )
-    paid_back = entries.plan_refunds(
+    paid_back = payment_entries.plan_refunds(
         order, pricing.Refund(handover.refund, handover.taxes), refund_methods, stamp, number, money
     )
-    with lifecycle.changing(order, stamp.at, changes.additions_of_order(head.order_id, stamp.at, stamp.by)):
+    with lifecycle.changing(order, stamp.at, change_log.additions_of_order(head.order_id, stamp.at, stamp.by)):
         changed = order_rows.add_handover(order, handover, paid_back, fulfils=fulfils)
         return changed and settling.ensure_settled(changed)
 
 
 def make_stamp(till: str | None, key: IdempotencyKey | None) -> Stamp:
     """Return the stamp of a handover that is made now."""
-    return entries.make_stamp(clocks.now(), till, step_key_of(key))
+    return payment_entries.make_stamp(clocks.now(), till, step_key_of(key))
 
 
 def make_return_stamp(order: Order, till: str | None, location: str | None, key: IdempotencyKey | None) -> Stamp:

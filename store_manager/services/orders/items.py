@@ -33,8 +33,8 @@ from store_manager.money import ZERO, round_amount
 from store_manager.services.access import callers
 from store_manager.services.catalogue.products import is_on_sale
 from store_manager.services.common import outcomes, parallel
-from store_manager.services.indexes import changes, sales_sums
-from store_manager.services.orders import baskets, concessions, lifecycle, promoting, settling
+from store_manager.services.indexes import change_log, sales_sums
+from store_manager.services.orders import baskets, discount_limits, lifecycle, promotion_lines, settling
 from store_manager.services.orders.intents import CHANGING, Intent
 from store_manager.services.shop import locations
 from store_manager.services.stock import reservations
@@ -74,20 +74,20 @@ def change(
     def step(order: Order) -> Order | None:
         planned = _plan(order, items, discounts, _choose_promotions(order, apply_promotions, codes), timezone)
         baskets.check_total(planned, expected_total)
-        extended = concessions.find_extended_discounts(order, planned) if discounts is None else []
+        extended = discount_limits.find_extended_discounts(order, planned) if discounts is None else []
         if extended:
             require_price_change("increase a discount or its share of the price, or move it to other goods")
-            planned = concessions.sign(planned, extended, callers.caller_name())
-        if concessions.extends_withdrawn_exemption(order, planned):
+            planned = discount_limits.sign(planned, extended, callers.caller_name())
+        if discount_limits.extends_withdrawn_exemption(order, planned):
             require_price_change("add units under a tax exemption that the customer no longer has")
-        if promoting.extends_ended_promotion(order, planned):
+        if promotion_lines.extends_ended_promotion(order, planned):
             require_price_change("save more, or on other products, by a promotion that has ended or changed")
         if _content_of(planned) == _content_of(order):
             return order
         changed = _change_lines(order, list(planned.lines), items)
         if changed is not None:
             given = changed.discount if discounts else sum((one.applied for one in extended), ZERO)
-            changes.add_items_of_order(changed, given, at=changed.head.updated_at, made_by=callers.caller_name())
+            change_log.add_items_of_order(changed, given, at=changed.head.updated_at, made_by=callers.caller_name())
         return changed
 
     confirmed = replace(lifecycle.ORDERS, require_changeable=_require_confirmed, is_busy=lifecycle.was_just_changed)
@@ -145,21 +145,21 @@ def _content_of(order: Order) -> tuple[object, ...]:
     return order.terms, *map(order_rows.line_values, order.lines)
 
 
-def _choose_promotions(order: Order, applies: bool | None, codes: Sequence[str] | None) -> promoting.Asked | None:  # noqa: FBT001
-    kept = promoting.asked_by(order)
+def _choose_promotions(order: Order, applies: bool | None, codes: Sequence[str] | None) -> promotion_lines.Asked | None:  # noqa: FBT001
+    kept = promotion_lines.asked_by(order)
     if applies is False or not (applies or codes or kept):
         return None
     if codes is None:
-        return kept or promoting.Asked()
-    promoting.require_codes(codes, order.head.created_at, order.location, promoting.settings_of(order))
-    return promoting.Asked(codes)
+        return kept or promotion_lines.Asked()
+    promotion_lines.require_codes(codes, order.head.created_at, order.location, promotion_lines.settings_of(order))
+    return promotion_lines.Asked(codes)
 
 
 def _plan(
     order: Order,
     items: list[Item],
     discounts: Sequence[Discount] | None,
-    asked: promoting.Asked | None,
+    asked: promotion_lines.Asked | None,
     timezone: tzinfo,
 ) -> Order:
     """Return the order with the wanted units, promotions and discounts, priced again."""
@@ -189,7 +189,7 @@ def _plan(
         raise OrderStateConflict(message, order_status=head.status)
     if asked or order.terms.promotions_version is not None:
         sold = products.find_many({line.product_id for line in lines if line.quantity}) if asked else {}
-        lines, terms = promoting.apply(asked, promoting.settings_of(order), head, lines, terms, found=sold)
+        lines, terms = promotion_lines.apply(asked, promotion_lines.settings_of(order), head, lines, terms, found=sold)
     if discounts is None:
         kept = tuple(one for one in order.terms.discounts if one.line is None or lines[one.line].quantity)
         return baskets.price(lines, replace(terms, discounts=kept), head.currency)

@@ -33,11 +33,11 @@ from store_manager.services.access import callers
 from store_manager.services.common import outcomes
 from store_manager.services.common.versions import check_version
 from store_manager.services.documents.kinds import DocumentKind, is_repeated, step_key_of
-from store_manager.services.indexes import changes, order_listings
+from store_manager.services.indexes import change_log, order_listings
 from store_manager.services.money import methods
-from store_manager.services.orders import effects, entries, settling
-from store_manager.services.orders.entries import Tender
+from store_manager.services.orders import effects, payment_entries, settling
 from store_manager.services.orders.intents import ADVANCING, CHANGING, Intent
+from store_manager.services.orders.payment_entries import Tender
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Sequence
@@ -93,7 +93,7 @@ def change(order_id: UUID, values: dict[str, Any], version: int | None = None) -
         if changed is not None:
             names = [name for name, value in values.items() if value != getattr(order.head, name)]
             if names:
-                changes.add_fields_of_order(changed, *names, at=clocks.now(), made_by=callers.caller_name())
+                change_log.add_fields_of_order(changed, *names, at=clocks.now(), made_by=callers.caller_name())
             return changed
     raise Contended("Other requests keep changing this order; nothing was changed.")
 
@@ -144,18 +144,18 @@ def pay(
 ) -> Order:
     """Record a payment of a confirmed order, which is PAID once nothing is due. `details` are fields of a `Tender`.
 
-    Raises as `advance` and `entries.plan_payment`.
+    Raises as `advance` and `payment_entries.plan_payment`.
     """
     has_card = details.get("gift_card") or details.get("store_credit") or method == methods.POINTS
     tender = Tender(method if has_card else methods.without_card(method), reference, **details)
 
     def step(order: Order) -> Order | None:
         check_allowed(order, PAID)
-        stamp = entries.make_stamp(clocks.now(), till, step_key_of(key))
-        payment = entries.plan_payment(order, (), tender, stamp)
+        stamp = payment_entries.make_stamp(clocks.now(), till, step_key_of(key))
+        payment = payment_entries.plan_payment(order, (), tender, stamp)
         if payment.card_id and len(order.head.card_debits) >= MAX_CARD_DEBITS:
             raise OrderStateConflict("Cards were tried too often; pay in another way.", order_status=CONFIRMED)
-        with changing(order, stamp.at, changes.additions_of_order(order_id, stamp.at, stamp.by)):
+        with changing(order, stamp.at, change_log.additions_of_order(order_id, stamp.at, stamp.by)):
             ready = _debit_card(order, payment) if payment.card_id else order
             paid = ready and _add_payment(
                 ready, replace(payment, version=ready.head.version + 1), None if has_card else method
@@ -175,7 +175,7 @@ def _debit_card(order: Order, payment: Entry) -> Order | None:
     noted = orders.note_debit(order, payment)
     if noted is not None:
         try:
-            entries.debit(noted, payment)
+            payment_entries.debit(noted, payment)
         except InsufficientBalance:  # the next attempt reads the balance again, and refuses if it is too low
             settling.ensure_settled(noted)
             return None
@@ -223,19 +223,19 @@ def _end_once(order_id: UUID, status: str, version: int | None, key: Idempotency
         check_allowed(order, status)
         if not order.head.settled:
             settling.ensure_settled(order)
-        elif ended := end(order, status, entries.make_stamp(clocks.now(), None, step_key_of(key))):
+        elif ended := end(order, status, payment_entries.make_stamp(clocks.now(), None, step_key_of(key))):
             return ended
     raise Contended("Other requests keep changing this order; nothing was changed.")
 
 
-def end(order: Order, status: str, stamp: entries.Stamp, refund_methods: Sequence[Tender] = ()) -> Order | None:
+def end(order: Order, status: str, stamp: payment_entries.Stamp, refund_methods: Sequence[Tender] = ()) -> Order | None:
     """Fulfil or cancel a settled order. Return None if it has changed.
 
-    `refund_methods` are those of `entries.plan_refunds`.
+    `refund_methods` are those of `payment_entries.plan_refunds`.
     """
     order_id = order.head.order_id
-    refunds = entries.plan_cancellation(order, refund_methods, stamp) if status == CANCELLED else []
-    Intent(ADVANCING, order_id, stamp.at).write(others=changes.additions_of_order(order_id, stamp.at, stamp.by))
+    refunds = payment_entries.plan_cancellation(order, refund_methods, stamp) if status == CANCELLED else []
+    Intent(ADVANCING, order_id, stamp.at).write(others=change_log.additions_of_order(order_id, stamp.at, stamp.by))
     with outcomes.unknown_at(f"/orders/{order_id}"):
         changed = orders.change_status(
             order, status, at=stamp.at, by=stamp.by, settled=False, entries=refunds, step_key=stamp.step_key

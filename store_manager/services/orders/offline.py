@@ -22,7 +22,7 @@ from store_manager.money import ZERO, round_amount, round_to_step
 from store_manager.services.catalogue.products import is_on_sale
 from store_manager.services.indexes import order_listings, sales_sums
 from store_manager.services.money import gift_cards, methods, shifts
-from store_manager.services.orders import baskets, entries, promoting, store_credit, unpaid_loads
+from store_manager.services.orders import baskets, payment_entries, promotion_lines, store_credit, unpaid_loads
 from store_manager.services.shop import locations, shop
 from store_manager.services.stock import reservations
 
@@ -48,8 +48,8 @@ class Difference(StrEnum):
 
     PRICE = "PRICE"
     DISCOUNT = "DISCOUNT"
-    PROMOTION = promoting.PROMOTION
-    PROMOTION_CODE = promoting.PROMOTION_CODE
+    PROMOTION = promotion_lines.PROMOTION
+    PROMOTION_CODE = promotion_lines.PROMOTION_CODE
     TOTAL = "TOTAL"
     STOCK = "STOCK"
     PRODUCT = "PRODUCT"
@@ -74,7 +74,7 @@ class OfflineSale:
     """
 
     basket: baskets.Basket
-    tenders: Sequence[entries.Tender]
+    tenders: Sequence[payment_entries.Tender]
     sold_at: datetime
     till: str | None = None
     may_discount: bool = False
@@ -108,7 +108,7 @@ def draft(sale: OfflineSale, order_id: UUID, now: datetime) -> baskets.Draft:
         if row.product_id == CARD_NOT_LOADED
     ]
     flags += _compare_discounts(order, sale)
-    flags += promoting.list_flags(order, found, basket.promotions, stamp.at if sale.may_discount else now)
+    flags += promotion_lines.list_flags(order, found, basket.promotions, stamp.at if sale.may_discount else now)
     payments = _plan_payments(order, sale, stamp, flags)
     if basket.gift_cards and not sale.may_pay_out:
         flags += [
@@ -116,7 +116,7 @@ def draft(sale: OfflineSale, order_id: UUID, now: datetime) -> baskets.Draft:
             for one in payments
             if one.collected and not methods.key(one.method)
         ]
-    sold = entries.as_sale(order, payments, received_at=now, flags=tuple(flags), slip_number=sale.slip_number)
+    sold = payment_entries.as_sale(order, payments, received_at=now, flags=tuple(flags), slip_number=sale.slip_number)
     return baskets.Draft(sold, found)
 
 
@@ -129,16 +129,16 @@ def _is_beyond_locked_till(sale: OfflineSale, found: dict[UUID, Product]) -> boo
     return bool(reductions or basket.gift_cards or basket.user_id or has_open_price or not is_cash_or_card)
 
 
-def _make_stamp(sale: OfflineSale, now: datetime, flags: list[Flag]) -> entries.Stamp:
+def _make_stamp(sale: OfflineSale, now: datetime, flags: list[Flag]) -> payment_entries.Stamp:
     at = min(sale.sold_at, now)
     if not now - MAX_AGE <= sale.sold_at <= now + MAX_AHEAD:
         flags.append(Flag(Difference.TIME, actual=_write_time(sale.sold_at)))
         at = now
     try:
-        stamp = entries.make_stamp(at, sale.till, allows_removed=True)
+        stamp = payment_entries.make_stamp(at, sale.till, allows_removed=True)
     except RequestInvalid:
         flags.append(Flag(Difference.TILL, actual=sale.till))
-        stamp = entries.make_stamp(at, None)
+        stamp = payment_entries.make_stamp(at, None)
     if (stamp.till or not sale.may_discount) and at < (earliest := _find_earliest(stamp, now)):
         flags.append(Flag(Difference.TIME, None, _write_time(earliest), _write_time(at)))
     return stamp
@@ -160,7 +160,7 @@ def _choose_location(named: str | None, of_till: str | None, flags: list[Flag]) 
     return location
 
 
-def _find_earliest(stamp: entries.Stamp, now: datetime) -> datetime:
+def _find_earliest(stamp: payment_entries.Stamp, now: datetime) -> datetime:
     """Return a time from which on a sale needs no flag for its age: the till's previous shift had begun by then."""
     if stamp.till is None or stamp.shift is None:
         return now - MAX_AGE_WITHOUT_TILL
@@ -219,14 +219,14 @@ def _stand_in(product_id: UUID, retired: Product | None) -> Product:
     return retired if shop.current().find_class(retired.tax_class or "") else retired.replace(tax_class=None)
 
 
-def _plan_payments(order: Order, sale: OfflineSale, stamp: entries.Stamp, flags: list[Flag]) -> list[Entry]:
+def _plan_payments(order: Order, sale: OfflineSale, stamp: payment_entries.Stamp, flags: list[Flag]) -> list[Entry]:
     """Return payments whose amounts add up to the total, and which have collected exactly what the till did.
 
     The difference between the two is their rounding.
     """
     total, step = order.head.order_total, shop.current().cash_step
     charged = total if sale.basket.expected_total is None else sale.basket.expected_total
-    tenders, covered = list(map(_with_owner, sale.tenders)) or [entries.Tender(amount=ZERO)], 0 * total
+    tenders, covered = list(map(_with_owner, sale.tenders)) or [payment_entries.Tender(amount=ZERO)], 0 * total
     payments: list[Entry] = []
     for number, tender in enumerate(tenders, 1):
         is_last = number == len(tenders)
@@ -243,7 +243,7 @@ def _plan_payments(order: Order, sale: OfflineSale, stamp: entries.Stamp, flags:
         due = total - sum(payment.amount for payment in payments)
         entry = stamp.entry(order, payments, PAYMENT, due if is_last else min(amount, due))
         entry.rounding, entry.completes = collected - entry.amount, is_last
-        payments.append(entries.with_points(order, payments, _with_tender(entry, tender)))
+        payments.append(payment_entries.with_points(order, payments, _with_tender(entry, tender)))
         if tender.store_credit and not _may_spend(order, payments, tender.store_credit, sale):
             payments[-1] = replace(payments[-1], card_id=None, operation=None)
         if methods.claims_card(payments[-1].method) and payments[-1].card_id is None:
@@ -255,14 +255,14 @@ def _plan_payments(order: Order, sale: OfflineSale, stamp: entries.Stamp, flags:
     return payments
 
 
-def _with_tender(entry: Entry, tender: entries.Tender) -> Entry:
+def _with_tender(entry: Entry, tender: payment_entries.Tender) -> Entry:
     try:
-        return entries.with_tender(entry, tender)
+        return payment_entries.with_tender(entry, tender)
     except GiftCardNotFound:
         return replace(entry, method=methods.GIFT_CARD)
 
 
-def _with_owner(tender: entries.Tender) -> entries.Tender:
+def _with_owner(tender: payment_entries.Tender) -> payment_entries.Tender:
     """Return a tender that names the owner of its store credit, in place of an order that only leads to it."""
     named_id = tender.store_credit
     return replace(tender, store_credit=store_credit.find(named_id).owner_id) if named_id else tender
@@ -278,7 +278,7 @@ def _may_spend(order: Order, payments: Sequence[Entry], owner_id: UUID, sale: Of
 
 
 def _find_share_of_card(
-    card: entries.Tender, due: Decimal, earlier: Sequence[Entry], later: Sequence[entries.Tender]
+    card: payment_entries.Tender, due: Decimal, earlier: Sequence[Entry], later: Sequence[payment_entries.Tender]
 ) -> Decimal:
     """Return what a card without an amount has paid: its balance, as online, unless the later payments tell more."""
     try:

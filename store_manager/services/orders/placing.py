@@ -17,7 +17,7 @@ from store_manager.errors import ReferenceInvalid
 from store_manager.models.orders import CARD_NOT_LOADED, CONFIRMED, PENDING, Order
 from store_manager.services.common import outcomes, parallel
 from store_manager.services.indexes import order_listings, sales_sums
-from store_manager.services.orders import baskets, lifecycle, pending, promoting
+from store_manager.services.orders import baskets, lifecycle, pending, promotion_lines
 from store_manager.services.orders.baskets import FIRST_VERSION, Basket, Draft, Item
 from store_manager.services.stock import reservations
 
@@ -59,7 +59,7 @@ def repeat(order_id: UUID, currency: str, key: IdempotencyKey | None = None, tim
         Item(row.product_id, row.quantity, row.unit_price if row.product_id in with_open_price else None, pricing.unit)
         for row, *_, pricing in lines
     ]
-    asked = None if former.terms.promotions_version is None else promoting.Asked()
+    asked = None if former.terms.promotions_version is None else promotion_lines.Asked()
     return place(
         former.head.user_id, items, currency, key, timezone=timezone, location=former.location, promotions=asked
     )

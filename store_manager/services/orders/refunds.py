@@ -14,7 +14,7 @@ from store_manager.errors import FieldError, OrderStateConflict, ReferenceInvali
 from store_manager.models.handovers import GIVEN_UP, HANDED_OVER, RETURNED, HandoverItem
 from store_manager.money import ZERO, split_refund
 from store_manager.services.money import pricing
-from store_manager.services.orders import takings
+from store_manager.services.orders import money_taken
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
@@ -123,7 +123,7 @@ def for_return(order: Order, items: Sequence[ReturnedItem], refund: Decimal | No
     """Return the items of a return. A given `refund` takes the cheapest units that cover it.
 
     Without units, the refund is shared among all lines. Raises as `choose`, and `RequestInvalid` if it is too large.
-    `refund` is the money to pay out, and the items have the amounts that `takings.money_for` turns into it.
+    `refund` is the money to pay out, and the items have the amounts that `money_taken.money_for` turns into it.
     """
     if refund is None:
         return for_units(order, choose(order, items, RETURNED))
@@ -142,7 +142,7 @@ def for_return(order: Order, items: Sequence[ReturnedItem], refund: Decimal | No
 
 def money_for(order: Order, items: Sequence[HandoverItem]) -> Decimal:
     """Return the money that a return of these items pays out, before cash rounding."""
-    return takings.money_for(order, sum((item.refund for item in items), ZERO))
+    return money_taken.money_for(order, sum((item.refund for item in items), ZERO))
 
 
 def for_units(order: Order, chosen: Sequence[Units]) -> list[HandoverItem]:
@@ -214,7 +214,7 @@ def _reduce(order: Order, items: list[HandoverItem], refund: Decimal) -> list[Ha
     most = money_for(order, items)
     if refund > most:
         raise RequestInvalid("The refund is too large.", [FieldError("refund", f"must be at most {most}")])
-    refund = takings.scale(sum((item.refund for item in items), ZERO), refund, most, order.head.currency)
+    refund = money_taken.scale(sum((item.refund for item in items), ZERO), refund, most, order.head.currency)
     reduced = []
     for item, part in zip(items, split_refund(refund, [item.refund for item in items]), strict=True):
         scaled = pricing.scale_refund(pricing.Refund(item.refund, item.taxes), part, order.head.currency)

@@ -28,7 +28,7 @@ from store_manager.money import ZERO
 from store_manager.services.common import outcomes, parallel, upgrades
 from store_manager.services.indexes import order_listings, sales_sums
 from store_manager.services.money import books, methods
-from store_manager.services.orders import baskets, entries, offline, pending, settling, sold_units
+from store_manager.services.orders import baskets, offline, payment_entries, pending, settling, sold_units
 from store_manager.services.stock import reservations
 
 if TYPE_CHECKING:
@@ -41,7 +41,7 @@ if TYPE_CHECKING:
     from store_manager.models.products import Product
     from store_manager.services.common.idempotency_keys import IdempotencyKey
     from store_manager.services.orders.baskets import Basket
-    from store_manager.services.orders.entries import Stamp, Tender
+    from store_manager.services.orders.payment_entries import Stamp, Tender
 
 MAX_PLAIN_SETTLING_DELAY = timedelta(seconds=5)
 """How long after its decision a sale may be booked and still be settled by a plain write.
@@ -103,7 +103,7 @@ def _decide(order: Order, found: Mapping[UUID, Product] | None = None, scarce: C
     payments = [replace(entry, version=head.version + 1) for entry in order.stored_entries]
     try:
         for payment in payments:
-            entries.debit(order, payment)
+            payment_entries.debit(order, payment)
     except InsufficientBalance:
         return pending.reject(order, [], _decide, is_listed=is_listed)
     if not is_listed:
@@ -117,7 +117,7 @@ def _settle(order: Order) -> Sale:
     """Do steps 6 and 7, unless they are done."""
     head = order.head
     with outcomes.unknown_at(f"/orders/{head.order_id}"):
-        if not settling.is_just_sold(order):
+        if not settling.is_unsettled_sale(order):
             posting = books.find_posting(order, order.entries[0].version)
             return Sale(order.lines, posting.number if posting else None)
         # 6. Book the payments at the till and in the journal, and load the cards that were sold.
@@ -138,10 +138,10 @@ def resume(order: Order) -> Order:
 def _draft(basket: Basket, tenders: Sequence[Tender], till: str | None, order_id: UUID, at: datetime) -> _Draft:
     (order, found), stamp, stocks = parallel.run(
         partial(baskets.draft, basket, order_id, at),
-        partial(entries.make_stamp, at, till),
+        partial(payment_entries.make_stamp, at, till),
         partial(sold_units.read_stocks, basket),
     )
-    order, scarce = sold_units.note_stocks(entries.as_sale(order, plan_payments(order, tenders, stamp)), stocks)
+    order, scarce = sold_units.note_stocks(payment_entries.as_sale(order, plan_payments(order, tenders, stamp)), stocks)
     return _Draft(order, found, scarce)
 
 
@@ -150,10 +150,10 @@ def plan_payments(order: Order, tenders: Sequence[Tender], stamp: Stamp) -> list
     if order.due and not tenders:
         raise field_error("payments", f"must cover {order.due}")
     payments: list[Entry] = []
-    for number, tender in enumerate(tenders or [entries.Tender()]):
+    for number, tender in enumerate(tenders or [payment_entries.Tender()]):
         if payments and payments[-1].completes:
             raise field_error(f"payments[{number}]", "is too much: the earlier payments cover the total")
-        payments.append(entries.plan_payment(order, payments, tender, stamp, f"payments[{number}]."))
+        payments.append(payment_entries.plan_payment(order, payments, tender, stamp, f"payments[{number}]."))
         if order.cards_sold:
             _check_pays_for_load(payments[-1], tender, f"payments[{number}].method")
     if missing := order.due - sum(payment.amount for payment in payments):

@@ -107,8 +107,8 @@ def _list_index_changes(order: Order) -> Iterator[Callable[[], object]]:
 def _list_status_changes(order: Order) -> Iterator[Callable[[], object]]:
     head = order.head
     if order.terms.imported_number:
-        yield partial(order_listings.SOURCE.add, order)
-    elif is_just_sold(order):
+        yield partial(order_listings.INDEXED.add, order)
+    elif is_unsettled_sale(order):
         if order.terms.flags:
             yield partial(order_listings.add_to_status, order, FLAGGED)
     elif head.status == REJECTED and not order.was_refused:
@@ -124,6 +124,6 @@ def _list_status_changes(order: Order) -> Iterator[Callable[[], object]]:
         yield partial(order_listings.remove_from_statuses, order, *OPEN_STATUSES)
 
 
-def is_just_sold(order: Order) -> bool:
+def is_unsettled_sale(order: Order) -> bool:
     """Tell whether an order is a sale in one call that was decided and is not settled yet."""
     return order.terms.is_sale and not order.head.settled and any(entry.completes for entry in order.latest_entries)

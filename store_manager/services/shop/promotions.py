@@ -21,7 +21,7 @@ from store_manager.models.locations import ALL
 from store_manager.models.shop import EACH, GROUP, SPEND, Promotion, PromotionPart
 from store_manager.services.access import callers
 from store_manager.services.common import texts, versions
-from store_manager.services.indexes import changes
+from store_manager.services.indexes import change_log
 from store_manager.services.shop import locations, shop
 
 if TYPE_CHECKING:
@@ -277,4 +277,4 @@ def _write(value: object) -> str:
 def _list_change(promotion: Promotion, action: str, details: str | None = None) -> None:
     key, by = promotion.promotion_id, callers.caller_name()
     named = {"action": action, "made_by": by, "label": promotion.name, "details": details}
-    changes.add(Change(kind=PROMOTION, key=key, position=position_of(key, clocks.now()), **named))
+    change_log.add(Change(kind=PROMOTION, key=key, position=position_of(key, clocks.now()), **named))

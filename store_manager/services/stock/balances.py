@@ -43,7 +43,7 @@ from store_manager.services.access import callers
 from store_manager.services.catalogue.products import PRODUCTS, is_on_sale
 from store_manager.services.common import outcomes, upgrades
 from store_manager.services.common.versions import version_stale_error
-from store_manager.services.indexes import changes
+from store_manager.services.indexes import change_log
 from store_manager.services.stock.rules import Action, Balance, Decision, Operation, Refusal, decide
 from store_manager.services.stock.writers import (
     CompletedOperation,
@@ -175,7 +175,7 @@ def _bind_key(key: IdempotencyKey, product_id: UUID) -> None:
     The path of `POST /stocks` does not name the product, so another one could follow with the same key.
     """
     claim_id = uuid5(key.resource_id, key.body_digest)
-    with outcomes.nothing_follows():
+    with outcomes.unknown_as_unavailable():
         is_bound = claim_rows.acquire(KEY, str(key.resource_id), product_id, claim_id)
     if is_bound:
         return
@@ -401,7 +401,7 @@ def _run_operation(product: Product, place: StockPlace, operation: Operation) ->
     if completed.decision.refusal is not None:
         raise _refusal_error(place.product_id, completed.decision)
     if completed.movement is not None:
-        changes.add(_describe(product, place.location, completed.movement, completed.decision.after.on_hand))
+        change_log.add(_describe(product, place.location, completed.movement, completed.decision.after.on_hand))
     return completed
 
 

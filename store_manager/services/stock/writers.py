@@ -2,7 +2,7 @@
 
 A conditional write locks its partition for several round trips, so a hot product sells faster when many sales share one
 write. Callers submit their operation and wait; a thread of the pool writes. Each batch is conditioned on the stock's
-version: when several processes compete, the one that loses reads the new balance and tries again (`rivals`).
+version: when several processes compete, the one that loses reads the new balance and tries again (`backoff`).
 
 The balance and the reservations that a batch starts from may be outdated: they are left from the last batch, assumed,
 or from a plain read. Then the batch does not apply. But no condition checks an operation that writes nothing. So an
@@ -49,8 +49,8 @@ from store_manager.services.access import callers
 from store_manager.services.common import outcomes, upgrades
 from store_manager.services.common.versions import ABSENT
 from store_manager.services.indexes import low_stock
-from store_manager.services.stock.drains import MAX_REMEMBERED_PRODUCTS, Drains
-from store_manager.services.stock.rivals import Rivals
+from store_manager.services.stock.backoff import Backoff
+from store_manager.services.stock.ledger_drains import MAX_REMEMBERED_PRODUCTS, Drains
 from store_manager.services.stock.rules import (
     BY_HAND,
     Action,
@@ -117,7 +117,7 @@ class StockWriters:
         self._pool = ThreadPoolExecutor(THREADS, thread_name_prefix="stock-writer")
         self._prefetched: dict[StockId, Stock] = {}
         self._drains = Drains()
-        self._rivals = Rivals()
+        self._backoff = Backoff()
 
     def prefetch_heads(self, stock_ids: Iterable[StockId], *, skips_busy: bool = True) -> dict[StockId, Stock]:
         """Read the balances of these products for writers that will start soon; raises as `dao.stocks.find_many`.
@@ -162,7 +162,7 @@ class StockWriters:
                 if end_s == math.inf:  # a caller without a deadline
                     end_s = started_s + conditional.MAX_RETRY_S
                 head = self._write_batch(stock_id, batch, head, end_s)
-                if pause_s := self._rivals.choose_pause_s(stock_id):
+                if pause_s := self._backoff.choose_pause_s(stock_id):
                     time.sleep(pause_s)
                 elif len(batch) > 1 or self._queues.get(stock_id):
                     self._regroup(stock_id, len(batch))
@@ -221,7 +221,7 @@ class StockWriters:
         self, stock_id: StockId, batch: list[_QueuedOperation], head: Stock | None, end_s: float
     ) -> Stock | None:
         """Write a batch and answer its callers; return the new balance, None if it is not known."""
-        started_s, is_shared = time.monotonic(), self._rivals.is_shared(stock_id)
+        started_s, is_shared = time.monotonic(), self._backoff.is_shared(stock_id)
         try:
             stats = StatementStats()
             with context.statements(end_s=end_s, stats=stats):
@@ -237,12 +237,12 @@ class StockWriters:
             batch[0].stats.absorb(stats)
         for queued, one in zip(batch, completed, strict=True):
             queued.future.set_result(one)
-        self._rivals.note_batch(stock_id, lost_races=lost, took_s=time.monotonic() - started_s)
+        self._backoff.note_batch(stock_id, lost_races=lost, took_s=time.monotonic() - started_s)
         if head is not None:
             # Replace what was read before this batch, and keep the balance for a sale that takes its units next.
             if stock_id in self._prefetched or any(one.is_sale and one.action is Action.RESERVE for one in operations):
                 self._prefetched[stock_id] = head
-            self._drains.consider(head, is_shared=self._rivals.is_shared(stock_id))
+            self._drains.consider(head, is_shared=self._backoff.is_shared(stock_id))
         return head
 
 
@@ -318,7 +318,7 @@ def _note_intent(place: StockPlace, version: int, operations: list[Operation]) -
     They do not cover the service's own operations: the audit repairs long after them.
     """
     if any(not (one.order_id or one.consignment_id) or one.made_by == callers.SERVICE.name for one in operations):
-        with outcomes.nothing_follows():
+        with outcomes.unknown_as_unavailable():
             intents.note_versions(STOCK, [(place.product_id, version)], place.location)
 
 

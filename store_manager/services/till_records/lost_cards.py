@@ -14,7 +14,7 @@ from store_manager.models.changes import CODE_REPLACED
 from store_manager.models.gift_cards import NEW_CODE, OPENING, CardOperation
 from store_manager.models.till_records import CARD_SHORT
 from store_manager.money import ZERO
-from store_manager.services.indexes import changes
+from store_manager.services.indexes import change_log
 from store_manager.services.money import card_bookings, gift_cards, payouts
 from store_manager.services.shop import shop
 from store_manager.services.till_records import lost_postings
@@ -53,7 +53,7 @@ def bring_back(card: GiftCard, operation: CardOperation | None, record: Record) 
     done = card_rows.find_operation(card.card_id, operation.operation) or operation
     if booking := card_bookings.booking_of(card, done):
         lost_postings.book(booking, next(iter(record.postings), None), record)
-        changes.add_card_operation(card, done, card_bookings.action_of(done), done.owed)
+        change_log.add_card_operation(card, done, card_bookings.action_of(done), done.owed)
     return remarks
 
 
@@ -62,7 +62,7 @@ def _replace_code(card: GiftCard, operation: CardOperation) -> None:
     card_rows.create(gift_cards.empty_card(card.code_id).replace(leads_to=card.card_id))
     code = {} if is_outdated else {"code_id": card.code_id, "last4": card.last4}
     done = gift_cards.apply_once(card.card_id, operation.operation, lambda _: operation.replace(), **code)
-    changes.add_card_operation(card, done, CODE_REPLACED, done.balance_after)
+    change_log.add_card_operation(card, done, CODE_REPLACED, done.balance_after)
 
 
 def apply(card_id: UUID, operation: CardOperation) -> set[str]:

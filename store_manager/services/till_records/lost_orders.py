@@ -19,9 +19,9 @@ from store_manager.models.gift_cards import GIFT_CARD, CardOperation
 from store_manager.models.orders import FLAGGED, FULFILMENT, OPEN_STATUSES, PENDING, REJECTED, VOID, Order
 from store_manager.models.stocks import StockPlace
 from store_manager.models.till_records import CUSTOMER_UNKNOWN, PRODUCT_UNKNOWN, STOCK_FOUND
-from store_manager.services.indexes import changes, order_listings, sales_sums
+from store_manager.services.indexes import change_log, order_listings, sales_sums
 from store_manager.services.money import bookings, gift_cards
-from store_manager.services.orders import effects, following, lifecycle, settling
+from store_manager.services.orders import effects, lifecycle, settling, stock_replay
 from store_manager.services.shop import currencies, shop
 from store_manager.services.stock import balances, reservations
 from store_manager.services.stock.rules import Action, Operation
@@ -52,7 +52,7 @@ def bring_back(lost: Order, record: Record, restored_at: datetime) -> set[str]:
         raise Conflict(f"It is in {lost.head.currency}, but the prices of this store are in {currencies.current()}.")
     order = _write(lost, restored_at)
     head = order.head
-    order_listings.SOURCE.add(order, others=changes.additions_of_placing(order))
+    order_listings.INDEXED.add(order, others=change_log.additions_of_placing(order))
     if not order.terms.is_sale or order.terms.review:
         left = [status for status in OPEN_STATUSES if status != head.status and status in head.reached]
         order_listings.remove_from_statuses(order, *left, *([FLAGGED] if order.terms.review else []))
@@ -125,7 +125,7 @@ def _write(original: Order, restored_at: datetime) -> Order:
         head = order.head
         currencies.fix(head.currency)  # the backup may be older than the choice of the currency
         by = order.entries[-1].by if order.entries else order.name_for(head.status)
-        listed = changes.additions_of_order(head.order_id, head.updated_at, by) if stored else []
+        listed = change_log.additions_of_order(head.order_id, head.updated_at, by) if stored else []
         with lifecycle.changing(order, clocks.now(), listed):
             if orders.overwrite(stored, order) if stored else orders.insert(order):
                 return order
@@ -137,7 +137,7 @@ def _move_units(order: Order, restored_at: datetime) -> set[str]:
     values: dict[int, dict[UUID, Decimal]] = {}
     remarks = set()
     for product_id in order.stock_demand:
-        followed = following.follow_orders(StockPlace(product_id, order.location), [order], finds_missing=True)
+        followed = stock_replay.follow_orders(StockPlace(product_id, order.location), [order], finds_missing=True)
         for move, left in followed.values:
             version = move.handover.version if move.handover else FULFILMENT
             values.setdefault(version, dict(order.head.stock_values.get(version, {}))).update(left)

@@ -12,7 +12,7 @@ import zlib
 from cryptography.exceptions import InvalidTag
 from cryptography.hazmat.primitives.ciphers.aead import AESGCM
 
-from store_manager.dao import facts
+from store_manager.dao import metadata
 from store_manager.dao.keyspaces import current_keyspace
 from store_manager.database import context
 
@@ -26,7 +26,7 @@ _ciphers: dict[str, AESGCM] = {}
 
 def read_key() -> AESGCM:
     """Read the key, or create it if the store has none, and remember it."""
-    key = facts.find(KEY) or facts.record_once(KEY, secrets.token_hex(32))
+    key = metadata.find(KEY) or metadata.record_once(KEY, secrets.token_hex(32))
     cipher = _ciphers[current_keyspace()] = AESGCM(bytes.fromhex(key))
     return cipher
 

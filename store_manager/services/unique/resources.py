@@ -40,8 +40,8 @@ from store_manager.services.access import callers
 from store_manager.services.common import outcomes
 from store_manager.services.common.idempotency_keys import IdempotencyKey, key_spent_error
 from store_manager.services.common.versions import check_version
-from store_manager.services.indexes import changes
-from store_manager.services.indexes.sources import Source
+from store_manager.services.indexes import change_log
+from store_manager.services.indexes.indexed_resources import IndexedResource
 from store_manager.services.unique import claims
 
 if TYPE_CHECKING:
@@ -76,9 +76,9 @@ class Rows(Protocol[RowT]):
         """Change a row if it still has the version that was read; return whether it had."""
 
 
-def source_of(model: type[RowT], rows: Rows[RowT]) -> Source[RowT]:
+def declare_indexed(model: type[RowT], rows: Rows[RowT]) -> IndexedResource[RowT]:
     """Return the source on which a resource declares its indexes. A draft is listed before it becomes active."""
-    return Source(
+    return IndexedResource(
         model.__table_name__,
         model,
         rows.find,
@@ -137,7 +137,7 @@ class UniqueResource(ABC, Generic[RowT]):
     """The path of the collection in the API."""
     model: type[RowT]
     rows: Rows[RowT]
-    source: Source[RowT]
+    source: IndexedResource[RowT]
     unique: tuple[UniqueColumn, ...]
     """In the order in which a draft claims them. Servers of version 0.1.0 know only the last one."""
     changeable: UniqueColumn
@@ -160,7 +160,7 @@ class UniqueResource(ABC, Generic[RowT]):
 
     def writes_on_creation(self, row: RowT) -> Iterable[BatchPart]:
         """Return the idempotent writes that are sent with the index rows of a new resource."""
-        return changes.additions_of(self.last_change_of(row))
+        return change_log.additions_of(self.last_change_of(row))
 
     def writes_on_end(self, _row: RowT, /) -> Iterable[BatchPart]:
         """Return the idempotent writes that are sent when the index rows of an ended resource are removed."""
@@ -170,14 +170,14 @@ class UniqueResource(ABC, Generic[RowT]):
         """Change a row and its indexes if it still has the version that was read; return whether it had."""
         values = values | {"updated_at": time_next_change(row), "updated_by": callers.caller_name()}
         changed = row.replace(**values)
-        with outcomes.nothing_follows():
+        with outcomes.unknown_as_unavailable():
             intents.note_versions(self.event_kind, [(self.id_of(row), row.version)])
         afterwards = self.writes_on_end(changed) if changed.state == self.ended else ()
         if not self.source.change(row, changed, lambda: self.rows.change(row, values), afterwards=afterwards):
             return False
         # The former change, too: the process that made it may have died before it was listed.
         former = [self.last_change_of(row)] if row.updated_by else []
-        changes.add(*former, self.last_change_of(changed, details=self._compare(row, changed)))
+        change_log.add(*former, self.last_change_of(changed, details=self._compare(row, changed)))
         return True
 
     def last_change_of(self, row: RowT, *, details: str | None = None) -> Change:

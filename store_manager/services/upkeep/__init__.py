@@ -1,1 +1,1 @@
-"""Sample data, and the checks of currency and repairs."""
+"""Background jobs, and the checks of backups, disks, currency and repairs."""

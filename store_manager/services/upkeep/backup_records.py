@@ -5,7 +5,7 @@ from __future__ import annotations
 from datetime import datetime
 
 from store_manager import clocks
-from store_manager.dao import facts
+from store_manager.dao import metadata
 from store_manager.errors import DatabaseUnavailable
 
 LAST_BACKUP, RESTORING = "last_backup", "restoring"
@@ -17,24 +17,24 @@ LAST_FILE, FAILURE = "last_backup_file", "backup_failure"
 
 def record_backup(began_at: datetime, file: str = "") -> None:
     """Record that a verified backup has everything up to this time (naive UTC)."""
-    facts.record(LAST_BACKUP, began_at.isoformat())
-    facts.record(LAST_FILE, file)
-    facts.record(FAILURE, "")
+    metadata.record(LAST_BACKUP, began_at.isoformat())
+    metadata.record(LAST_FILE, file)
+    metadata.record(FAILURE, "")
 
 
 def record_failure(reason: str) -> None:
     """Record why a scheduled backup failed. The next good backup clears it."""
-    facts.record(FAILURE, reason)
+    metadata.record(FAILURE, reason)
 
 
 def find_file_and_failure() -> tuple[str | None, str | None]:
     """Return the address of the last good backup, and why a later one failed."""
-    return facts.find(LAST_FILE) or None, facts.find(FAILURE) or None
+    return metadata.find(LAST_FILE) or None, metadata.find(FAILURE) or None
 
 
 def find_time() -> datetime | None:
     """Return when the last good backup began (naive UTC), or None if there was none."""
-    began = facts.find(LAST_BACKUP)
+    began = metadata.find(LAST_BACKUP)
     return datetime.fromisoformat(began) if began else None
 
 
@@ -54,7 +54,7 @@ def describe_overdue(age_s: float | None, alarm_hours: int) -> str | None:
 
 def require_finished_restore() -> None:
     """Raise `DatabaseUnavailable` while the keyspace has only a part of a backup."""
-    if facts.find(RESTORING):
+    if metadata.find(RESTORING):
         raise DatabaseUnavailable(
             "A restore has not finished. If it was interrupted, run `store-manager restore` again"
         )

@@ -11,7 +11,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from store_manager.dao import conditional, facts, gift_cards, scans
+from store_manager.dao import conditional, gift_cards, metadata, scans
 from store_manager.errors import Conflict, Contended, SettingError, field_error
 from store_manager.models.claims import ACTIVE, REFUSED
 from store_manager.models.consignments import ConsignmentRow
@@ -113,17 +113,17 @@ def _read_finished(first: str = "") -> State:
     for _ in conditional.attempts():
         if state is None:
             newest = products.find_page(limit=1, cursor=None).items
-            used = facts.find(CURRENCY) or (newest[0].currency if newest else None) or first or currencies.DEFAULT
-            facts.record(CURRENCY, used)
+            used = metadata.find(CURRENCY) or (newest[0].currency if newest else None) or first or currencies.DEFAULT
+            metadata.record(CURRENCY, used)
             state = currencies.advance(None, State(used, OPEN))
         elif state.stage == CHANGING:
             convert_samples()
-            facts.record(CURRENCY, state.currency)
+            metadata.record(CURRENCY, state.currency)
             state = currencies.advance(state, State(state.currency, OPEN))
         elif (
             state.stage == OPEN
             and not upgrades.is_finished()
-            and (used := facts.find(CURRENCY) or "") not in ("", state.currency)
+            and (used := metadata.find(CURRENCY) or "") not in ("", state.currency)
         ):
             state = currencies.advance(state, State(used, OPEN))  # a server of version 1.0.0 has changed it
         else:

@@ -6,12 +6,12 @@ from functools import partial
 
 from store_manager.dao import conditional, products, scans
 from store_manager.services.common import upgrades
-from store_manager.services.indexes import former_words
+from store_manager.services.indexes import legacy_search
 
 
 def finish() -> None:
     """Take over what those servers have written, then open the gate. After a crash, the next call does the rest."""
-    former_words.finish()
+    legacy_search.finish()
     for page in scans.scan_products():
         for product in page.items:  # if one has changed since the scan, that change has copied it
             conditional.retry_until_answered(partial(products.copy_details, product))

@@ -14,11 +14,11 @@ import structlog
 from store_manager.errors import StoreError
 from store_manager.services.access import callers
 from store_manager.services.common import upgrades
-from store_manager.services.events import deliveries, horizon
-from store_manager.services.indexes import former_words, sales_sums, tallies
+from store_manager.services.events import deliveries, watermark
+from store_manager.services.indexes import legacy_search, sales_sums, tallies
 from store_manager.services.mail.sending import Sender
 from store_manager.services.money import journal
-from store_manager.services.orders import recovery
+from store_manager.services.recovery import recovery
 from store_manager.services.shop import shop
 from store_manager.services.upkeep import currency_changes
 
@@ -37,7 +37,7 @@ class Job:
     name: str
     run: Callable[[], object]
     interval_s: float
-    put_off_event: str
+    postponed_event: str
     """The warning for a `StoreError`, which is logged once for each outage."""
     failed_event: str
     """The log event for any other exception."""
@@ -57,7 +57,7 @@ def list_jobs(settings: Settings, keys: callers.AccessKeys) -> list[Job]:
         Job("access-keys", keys.read, callers.REFRESH_S, "access_keys_not_read", "access_keys_not_read", jitter=0),
         Job("recovery", partial(_recover, limits), interval_s, "recovery_put_off", "recovery_failed", jitter=0.3),
         Job("sales-sums", _SalesSums().catch_up, interval_s, "sales_sums_put_off", "sales_sums_failed"),
-        Job("former-words", former_words.catch_up, former_words.INTERVAL_S, "words_not_copied", "words_not_copied"),
+        Job("former-words", legacy_search.catch_up, legacy_search.INTERVAL_S, "words_not_copied", "words_not_copied"),
         Job(
             "journal-sums", journal.BackgroundSums().catch_up, interval_s, "journal_sums_put_off", "journal_sums_failed"
         ),
@@ -92,7 +92,7 @@ def repeat(job: Job, require_database: Callable[[], object]) -> None:
             job.run()
         except StoreError as error:
             if not is_logged:
-                log.warning(job.put_off_event, reason=error.message)
+                log.warning(job.postponed_event, reason=error.message)
             is_logged = True
         except Exception:
             log.exception(job.failed_event)
@@ -101,7 +101,7 @@ def repeat(job: Job, require_database: Callable[[], object]) -> None:
 
 
 def _recover(limits: recovery.Limits) -> None:
-    with horizon.advancing(limits.pending):
+    with watermark.advancing(limits.pending):
         for one in recovery.recover(limits, shares=True):
             log.info("order_recovered", purpose=one.purpose, order_id=str(one.order_id), finished=one.finished)
 

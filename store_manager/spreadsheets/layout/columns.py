@@ -16,7 +16,6 @@ from store_manager.spreadsheets import purchase_columns
 from store_manager.spreadsheets.balance_columns import recognise as recognise_balances
 from store_manager.spreadsheets.faults import Choice, Fault, Question
 from store_manager.spreadsheets.layout import guesses, kinds, programs
-from store_manager.spreadsheets.layout.doubts import Doubts, column_question
 from store_manager.spreadsheets.layout.headers import original_headers
 from store_manager.spreadsheets.layout.names import (
     NAMES,
@@ -28,6 +27,7 @@ from store_manager.spreadsheets.layout.names import (
     read_header,
     words_of,
 )
+from store_manager.spreadsheets.layout.questions import Questions, column_question
 from store_manager.spreadsheets.options import COMMAND_LIMITS
 from store_manager.spreadsheets.sales.columns import recognise as recognise_sales
 
@@ -111,8 +111,8 @@ class Layout:
             self._match_names()
             self._find_price()
             self._guess_from_values()
-            self._doubts = Doubts(header, self.fields, self._declared, target)
-            self.kind = self._doubts.find_kind(hints.kind or self.program.kind, is_export=bool(self.program.name))
+            self._questions = Questions(header, self.fields, self._declared, target)
+            self.kind = self._questions.find_kind(hints.kind or self.program.kind, is_export=bool(self.program.name))
             self._find_purchase_order(hints)
             self._fit_to_kind()
             self._choose_among_rivals()
@@ -330,7 +330,7 @@ class Layout:
 
     def _fit_to_supplier(self) -> None:
         """Read the price in a supplier's file as the cost."""
-        if costs := self._doubts.find_costs():
+        if costs := self._questions.find_costs():
             if self.kind.name != kinds.DELIVERY and "cost" not in self.fields:
                 self._require_one("cost", costs)
             self.fields["cost"] = costs
@@ -342,9 +342,9 @@ class Layout:
         if packs and "unit" not in self.fields:
             self.fields.setdefault("case_size", packs)
         if self.kind.name == kinds.DELIVERY:
-            self._doubts.require_clear_cases("received", "cases")
+            self._questions.require_clear_cases("received", "cases")
         else:
-            self._doubts.require_clear_cases("cost", "case_cost")
+            self._questions.require_clear_cases("cost", "case_cost")
             if self.kind.name == kinds.PURCHASES:
                 self._require_ordered_pieces()
             if self.fields.keys() & {"sku", "barcode", "id", "handle"}:
@@ -357,7 +357,7 @@ class Layout:
 
     def _try_supplier_skus(self) -> None:
         """Take the supplier's codes for SKUs if the store knows them, and the file has no better codes."""
-        fields, count = self.fields, self._doubts.count_known
+        fields, count = self.fields, self._questions.count_known
         if "supplier_sku" in fields and "barcode" not in fields and "sku" not in self._declared:
             known = list(filter(count, fields["supplier_sku"]))
             if known and not any(map(count, fields.get("sku", ()))):
@@ -419,7 +419,7 @@ class Layout:
 
     def _choose_codes(self, columns: list[int], by_name: list[int]) -> list[int]:
         """Return the columns of codes that are equally likely. What the store knows counts more than a header."""
-        known = {column: self._doubts.count_known(column) for column in columns}
+        known = {column: self._questions.count_known(column) for column in columns}
         best = [column for column in columns if known[column] == max(known.values())]
         if self.kind.name not in _OF_KNOWN_PRODUCTS:
             return by_name if known[by_name[0]] or not known[best[0]] else sorted({*by_name, *best})
@@ -455,7 +455,7 @@ class Layout:
     def _require_one(self, field: str, columns: list[int]) -> None:
         if len(columns) > 1:
             is_same = len({self._folded[column] for column in columns}) == 1
-            or_costs = field == "price" and self.kind.name != kinds.HISTORY and self._doubts.may_be_costs()
+            or_costs = field == "price" and self.kind.name != kinds.HISTORY and self._questions.may_be_costs()
             reason = "same_column" if is_same else "unclear_column"
             raise column_question(self.header, reason, field, columns, or_costs=or_costs)
 

@@ -12,7 +12,7 @@ from store_manager.money import round_to_step
 from store_manager.services.batches.purchase_lines import COST_STEP
 from store_manager.services.common.texts import identity_of
 from store_manager.spreadsheets.faults import Fault
-from store_manager.spreadsheets.layout.doubts import names_pieces
+from store_manager.spreadsheets.layout.questions import names_pieces
 from store_manager.spreadsheets.readers import units
 from store_manager.spreadsheets.readers.lines import GoodsReader, make_sku
 from store_manager.spreadsheets.readers.rows import Row, Skip

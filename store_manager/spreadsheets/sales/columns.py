@@ -9,9 +9,9 @@ import re
 from typing import TYPE_CHECKING
 
 from store_manager.spreadsheets.header_patterns import SUPPLIER, Headers, squeeze
-from store_manager.spreadsheets.layout.doubts import DOCUMENT_KINDS, kind_question
 from store_manager.spreadsheets.layout.kinds import HISTORY
 from store_manager.spreadsheets.layout.programs import Program
+from store_manager.spreadsheets.layout.questions import DOCUMENT_KINDS, kind_question
 
 if TYPE_CHECKING:
     from collections.abc import Mapping

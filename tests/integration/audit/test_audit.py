@@ -55,14 +55,15 @@ from store_manager.schema.syncs import sync
 from store_manager.services.catalogue import products
 from store_manager.services.common.idempotency_keys import IdempotencyKey
 from store_manager.services.customers import users
-from store_manager.services.indexes import former_words, order_listings
-from store_manager.services.indexes.sources import list_sources
-from store_manager.services.orders import finding, handovers, lifecycle, placing, recovery, settling
+from store_manager.services.indexes import legacy_search, order_listings
+from store_manager.services.indexes.indexed_resources import list_indexed_resources
+from store_manager.services.orders import finding, finishing, handovers, lifecycle, placing, settling
 from store_manager.services.orders.handovers import ReturnedItem
 from store_manager.services.orders.placing import Item
+from store_manager.services.recovery import recovery
 from store_manager.services.reports import sales
 from store_manager.services.reports.sales import DayRange
-from store_manager.services.stock import balances, drains, reservations
+from store_manager.services.stock import balances, ledger_drains, reservations
 from store_manager.services.unique import claims
 from store_manager.settings import to_environment
 from tests.support import rushes, shops
@@ -201,10 +202,10 @@ def is_beyond_repair(*about: object, code: Code) -> None:
 
 def use_everything(monkeypatch: pytest.MonkeyPatch) -> None:
     """Do whatever the store offers, crashes that a recovery finishes included."""
-    monkeypatch.setattr(drains, "MIN_AGE", timedelta(0))
-    monkeypatch.setattr(drains, "MIN_MOVEMENTS", 6)
-    monkeypatch.setattr(drains, "DRAIN_SIZE", 3)
-    monkeypatch.setattr(drains, "PAUSE_S", 0.0)
+    monkeypatch.setattr(ledger_drains, "MIN_AGE", timedelta(0))
+    monkeypatch.setattr(ledger_drains, "MIN_MOVEMENTS", 6)
+    monkeypatch.setattr(ledger_drains, "DRAIN_SIZE", 3)
+    monkeypatch.setattr(ledger_drains, "PAUSE_S", 0.0)
     mouse, keys = shops.new_product(9, category="peripherals"), shops.new_product(9)
     for end in rushes.ENDS:
         end(place((mouse.product_id, 1), (keys.product_id, 1), (mouse.product_id, 1)).head.order_id)
@@ -498,13 +499,13 @@ def test_what_an_order_needs_that_is_placed_while_a_repair_is_at_work_is_not_rel
     """As after a restore that brought back a reservation, but not its order, whose caller asks again."""
     product, user, key = shops.new_product(5), shops.new_user(), IdempotencyKey(uuid4(), "digest", timedelta(minutes=1))
     reservations.reserve(key.resource_id, {product.product_id: 2})
-    finish_placing = recovery.finish_placing
+    finish_placing = finishing.finish_placing
 
     def place_first(order_id: UUID, *, pending_before: datetime) -> bool:
         placing.place(user.user_id, [Item(product.product_id, 2)], shops.CURRENCY, key)
         return finish_placing(order_id, pending_before=pending_before)
 
-    monkeypatch.setattr(recovery, "finish_placing", place_first)
+    monkeypatch.setattr(finishing, "finish_placing", place_first)
     find_about(product.product_id, by=[Code.RESERVATION_DEAD], repair=True)
     assert lifecycle.get(key.resource_id).head.status == "CONFIRMED"
     assert balance(product.product_id) == (5, 2)
@@ -676,7 +677,7 @@ def test_an_order_that_is_not_listed_is_listed_again(plants: Plants) -> None:
     order_id, _ = place_one()
     order = lifecycle.get(order_id)
     head = order.head
-    indexes.remove(order_listings.SOURCE.rows_of(order))
+    indexes.remove(order_listings.INDEXED.rows_of(order))
     for filters in ({}, {"user_id": head.user_id}, {"status": "CONFIRMED"}):
         assert finding.find_page(**filters, limit=9, cursor=None).items == []
     assert len(find_about(order_id, by=[Code.LISTING_MISSING])) == 4
@@ -845,7 +846,7 @@ def test_a_listing_row_of_what_never_was_is_removed() -> None:
 
 def test_a_migration_rebuilds_each_index_from_its_declaration(database: Database, plants: Plants) -> None:
     place((shops.new_product(5, category="mice").product_id, 1))
-    tables = {index.table.name for source in list_sources() for index in source.indexes}
+    tables = {index.table.name for source in list_indexed_resources() for index in source.indexes}
     emptied = {"search_terms", "category_listing", "open_order_listing", "order_numbers", "low_stock"}
     assert emptied < tables
     for table in emptied:
@@ -917,7 +918,7 @@ def test_search_works_on_old_and_new_servers_until_the_upgrade_is_finished(
 ) -> None:
     """`former_words.json` has the rows that a release before 1.0.0 wrote for a product and a user."""
     recorded = json.loads((Path(__file__).parents[2] / "support" / "former_words.json").read_text(encoding="utf-8"))
-    monkeypatch.setattr(former_words, "_upgrading", threading.Event())
+    monkeypatch.setattr(legacy_search, "_upgrading", threading.Event())
 
     def on_old_server(call, **values):
         with monkeypatch.context() as old:
@@ -938,7 +939,7 @@ def test_search_works_on_old_and_new_servers_until_the_upgrade_is_finished(
 
     on_old_server(shops.new_product, name="Latecomer")
     assert products.find_page(search="late", cursor=None, limit=9).items == []
-    former_words.catch_up()
+    legacy_search.catch_up()
     assert len(products.find_page(search="late", cursor=None, limit=9).items) == 1
 
     shops.new_product(**recorded["product"]["values"])
@@ -947,11 +948,11 @@ def test_search_works_on_old_and_new_servers_until_the_upgrade_is_finished(
 
     assert run_here(plants, "--finish-upgrade")[0] == 0
     assert former("product") == []
-    assert former_words.read_state() is None
+    assert legacy_search.read_state() is None
 
 
 def test_the_shell_writes_for_old_servers_and_run_finishes_the_upgrade_of_its_own_nodes(database, plants, monkeypatch):
-    monkeypatch.setattr(former_words, "_upgrading", threading.Event())
+    monkeypatch.setattr(legacy_search, "_upgrading", threading.Event())
     migrate(database, plants.settings, "0006")
     script = "from tests.support import shops; shops.new_product(name='Lamp')"
     monkeypatch.setattr("store_manager.logs.configure", Mock())
@@ -967,7 +968,7 @@ def test_the_shell_writes_for_old_servers_and_run_finishes_the_upgrade_of_its_ow
         monkeypatch.setenv("CASSANDRA_HOSTS", hosts)
         with unfinished_upgrade():
             run_command._prepare(plants.settings)
-        assert bool(former_words.read_state()) == is_open
+        assert bool(legacy_search.read_state()) == is_open
     assert len(products.find_page(search="lamp", cursor=None, limit=9).items) == 1
 
 

@@ -21,7 +21,7 @@ from store_manager.audit.findings import GracePeriod
 from store_manager.backups import files, restoring, saving, tables
 from store_manager.backups.errors import BackupFailed, BackupInvalid, RestoreRefused
 from store_manager.backups.generations import Retention
-from store_manager.dao import copies, facts, orders
+from store_manager.dao import copies, metadata, orders
 from store_manager.errors import DatabaseUnavailable, PinLocked, RecoveryCodeInvalid, StoreError
 from store_manager.services.access import devices, keys, staff
 from store_manager.services.catalogue import products, suppliers
@@ -29,13 +29,13 @@ from store_manager.services.consignments import purchases, steps, transfers
 from store_manager.services.customers import users
 from store_manager.services.mail import outbox
 from store_manager.services.money import books, gift_cards, payouts, shifts, voids
-from store_manager.services.orders import exchanges, handovers, items, lifecycle, placing, recovery, sales
+from store_manager.services.orders import exchanges, finishing, handovers, items, lifecycle, placing, sales
 from store_manager.services.orders.baskets import Basket, CardLoad, Item
-from store_manager.services.orders.entries import Tender
 from store_manager.services.orders.offline import OfflineSale
+from store_manager.services.orders.payment_entries import Tender
 from store_manager.services.orders.refunds import ReturnedItem
 from store_manager.services.shop import locations
-from store_manager.services.stock import balances, shipments
+from store_manager.services.stock import balances, consignment_moves
 from store_manager.services.upkeep import backup_records
 from store_manager.settings import Settings
 from tests.support import audits, backups, crashes, shops
@@ -96,7 +96,7 @@ def sales_that_were_decided_before_the_backup_are_booked_during_it(shop):
         with crashes.crash_in(books, "record_booking"):
             sales.sell(basket, [CASH], None, key)
     yield "orders"
-    recovery.finish_placing(recovered.resource_id, pending_before=clocks.now())
+    finishing.finish_placing(recovered.resource_id, pending_before=clocks.now())
     with pytest.MonkeyPatch.context() as patch:
         patch.setattr(sales, "MAX_PLAIN_SETTLING_DELAY", timedelta(0))  # like the margin of this backup
         sales.sell(basket, [CASH], None, repeated)
@@ -119,7 +119,7 @@ def sales_are_rejected_after_their_stock_was_read(shop):
     yield "orders"
     late = take(8)
     for order_id in (counted, early, late):
-        recovery.finish_placing(order_id, pending_before=clocks.now() + timedelta(hours=1))
+        finishing.finish_placing(order_id, pending_before=clocks.now() + timedelta(hours=1))
     yield RESTORED
     assert shop.state() == (20, 0, 0, 0)
     assert lifecycle.get(pending).head.status == "REJECTED"
@@ -162,7 +162,7 @@ def goods_are_bought_and_transferred_between_the_reads(_shop):
     purchases.receive(order, units(4))
     transfers.dispatch(second)
     yield SECOND_ROUND
-    with crashes.crash_in(shipments, "receive"):
+    with crashes.crash_in(consignment_moves, "receive"):
         transfers.receive(second, units(1))
     yield RESTORED
     assert (held(goods), held(goods, "north")) == ((7, "15.40"), (4, "5.20"))
@@ -496,12 +496,16 @@ def test_an_older_backup_replaces_an_interrupted_restore_and_is_migrated(databas
     path.write_bytes(gzip.compress(b"\n".join([first, orjson.dumps(["store_facts", "expired", 0, [expired]]), rest])))
     (tmp_path / "0900_later.py").write_text(LATER_MIGRATION)
     with used(other):
-        facts.record(backup_records.RESTORING, "interrupted")
+        metadata.record(backup_records.RESTORING, "interrupted")
         with pytest.raises(DatabaseUnavailable, match="restore has not finished"):
             saving.save(database, path, on_progress=quiet)
         output = backups.run(replace(other, schema_migrations=str(tmp_path)), "restore", path, "--yes", "--keep-keys")
         assert "Marie (clerk)" in output
-        assert (keys.get(key.key_id).revoked_at, facts.find("expired"), facts.find("later")) == (None, None, "ran")
+        assert (keys.get(key.key_id).revoked_at, metadata.find("expired"), metadata.find("later")) == (
+            None,
+            None,
+            "ran",
+        )
     names = tables.list_copiers().keys() - tables.UPKEEP - {"restored_tills"}  # each restore adds rows there
     assert backups.dump(database, other, names) == backups.dump(database, target, names)
     times = "SELECT WRITETIME(key) AS written, TTL(key) AS left_s FROM {}.changes LIMIT 1"
@@ -510,8 +514,8 @@ def test_an_older_backup_replaces_an_interrupted_restore_and_is_migrated(databas
 
 
 LATER_MIGRATION = '''"""Note that it ran."""
-from store_manager.dao import facts
+from store_manager.dao import metadata
 
 def migrate(tools):
-    facts.record("later", "ran")
+    metadata.record("later", "ran")
 '''

@@ -11,7 +11,7 @@ from structlog.testing import capture_logs
 from store_manager import clocks
 from store_manager.app import create_app
 from store_manager.backups import saving
-from store_manager.dao import facts, orders
+from store_manager.dao import metadata, orders
 from store_manager.errors import DatabaseUnavailable
 from store_manager.models.orders import Order
 from store_manager.models.shop import LoyaltyRule
@@ -162,7 +162,7 @@ def story(database, settings, cassandra, tmp_path_factory):
         backups.run(own, "restore", path, "--yes")
         for till in tills:
             till.app = app
-        facts.record(restores.RESTORED, restored_at.isoformat())
+        metadata.record(restores.RESTORED, restored_at.isoformat())
         uploads.await_tills()
         sly.take_back(changed, 2)
         front.post("/restore/uploads", {"records": seen.late.records})

@@ -198,7 +198,7 @@ def test_a_user_is_found_by_name_address_and_phone_number_and_forgotten_when_del
         assert [one.user_id for one in users.find_users(typed, 5)] == [user.user_id], typed
     users.delete(user.user_id, None)
     assert users.find_users(own, 5) == []
-    rows = users.SOURCE.rows_of(user)
+    rows = users.INDEXED.rows_of(user)
     assert indexes.find_missing(rows) == rows
 
 

@@ -14,8 +14,8 @@ from store_manager.errors import KeyReused, KeySpent
 from store_manager.services.common.idempotency_keys import IdempotencyKey
 from store_manager.services.consignments import finding, purchases, settling, transfers, transit
 from store_manager.services.consignments.steps import Item
-from store_manager.services.orders import recovery
-from store_manager.services.stock import shipments
+from store_manager.services.recovery import recovery
+from store_manager.services.stock import consignment_moves
 from tests.support import crashes
 from tests.support.consignments import held, item, new_goods, purchase, transfer
 
@@ -133,20 +133,20 @@ def test_a_write_that_comes_after_recovery_is_not_applied(api, before):
 
 def _receive_with(change):
     def plant(planted):
-        receive = shipments.receive
+        receive = consignment_moves.receive
 
         def wrong(key, number, items, location, **more):
             return receive(key, number, {one: change(*items[one]) for one in items}, location, **more)
 
-        planted.setattr(shipments, "receive", wrong)
+        planted.setattr(consignment_moves, "receive", wrong)
 
     return plant
 
 
 def _receive_twice(planted):
-    receive = shipments.receive
+    receive = consignment_moves.receive
     planted.setattr(
-        shipments,
+        consignment_moves,
         "receive",
         lambda key, number, *rest, **more: receive(key, -number, *rest, **more) and receive(key, number, *rest, **more),
     )

@@ -15,7 +15,7 @@ from jsonschema import Draft4Validator
 
 from store_manager.backups import restoring, saving, tables
 from store_manager.backups.errors import BackupInvalid, RestoreRefused
-from store_manager.dao import copies, facts
+from store_manager.dao import copies, metadata
 from store_manager.database.queries import param, prepare
 from store_manager.errors import OutcomeUnknown
 from store_manager.http import apis, openapi, requests
@@ -146,7 +146,7 @@ def test_an_interrupted_restore_is_repeated_exactly(database, store, monkeypatch
         add(*arguments)
         raise OutcomeUnknown("No response")
 
-    facts.record(backup_records.RESTORING, "interrupted")
+    metadata.record(backup_records.RESTORING, "interrupted")
     with monkeypatch.context() as patch, pytest.raises(RestoreRefused, match="Run the restore again"):  # noqa: PT012
         patch.setattr(copies.TableCopier, "add_counts", lose_the_response)
         restoring.Restore(database, store.settings, store.path).run(quiet)
@@ -168,7 +168,7 @@ def test_what_is_gone_is_left_out_by_its_name(database, store, monkeypatch):
         points = columns.Set(columns.UserDefinedType(Point))
 
     declare(monkeypatch, Fewer, Shelf)
-    facts.record(backup_records.RESTORING, "interrupted")
+    metadata.record(backup_records.RESTORING, "interrupted")
     gone = {"table:tallies", "field:point.since"} | {f"column:specimens.{name}" for name in CASES if name != "points"}
     with pytest.raises(BackupInvalid) as refusal:
         restoring.Restore(database, store.settings, store.path, skipped=["table:tallies"])

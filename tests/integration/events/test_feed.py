@@ -8,12 +8,12 @@ import pytest
 from PIL import Image
 
 from store_manager import clocks
-from store_manager.dao import facts, products, stocks
+from store_manager.dao import metadata, products, stocks
 from store_manager.services.catalogue import products as catalogue
 from store_manager.services.common import restores
 from store_manager.services.consignments import settling
-from store_manager.services.events import horizon
-from store_manager.services.orders import recovery
+from store_manager.services.events import watermark
+from store_manager.services.orders import finishing
 from store_manager.services.stock import balances
 from tests.support.consignments import purchase
 from tests.support.counters import new_item
@@ -100,7 +100,7 @@ def test_photos_offline_sales_expiry_and_undo_have_events_for_the_roles_that_may
     api.app.test_client().put(f"/products/{key}/photo", data=photo.getvalue(), content_type="image/png")
     sale = api.sell(item, sold_at=f"{(clocks.now() - timedelta(days=2)).isoformat()}Z")
     assert news() == {("PRODUCT", key, None), ("ORDER", sale["order_id"], "main"), stock}
-    recovery.expire(UUID(unpaid), placed_before=clocks.now())
+    finishing.expire(UUID(unpaid), placed_before=clocks.now())
     assert news() == {("ORDER", unpaid, "main"), stock}
     api.sell(item, user_id=api.call("POST", "/users", name="Ann")["user_id"])
     advance_feed()
@@ -127,7 +127,7 @@ def test_the_feed_waits_for_recovery(api, news):
     order = api.place(new_item())
 
     def advance_without_recovery():
-        with horizon.advancing(timedelta(0)):
+        with watermark.advancing(timedelta(0)):
             pass
 
     assert ("ORDER", order["order_id"], "main") not in news(advance_without_recovery)
@@ -161,7 +161,7 @@ def test_a_cursor_expires_by_age_and_by_a_restore(api, monkeypatch):
         api.call("GET", url, status=410)
         api.call("GET", f"/events?after={api.call('GET', '/events')['next']}")
     finally:
-        facts.record(restores.RESTORED, "")
+        metadata.record(restores.RESTORED, "")
 
 
 @pytest.mark.usefixtures("during_upgrade")

@@ -11,9 +11,9 @@ from standardwebhooks import Webhook
 
 from store_manager import clocks
 from store_manager.app import create_app
-from store_manager.dao import commits, facts
+from store_manager.dao import commits, metadata
 from store_manager.services.common import restores
-from store_manager.services.events import posting
+from store_manager.services.events import http_sender
 from store_manager.services.events.deliveries import Deliveries
 from tests.support.certificates import make_certificate
 from tests.support.counters import Counter, new_item
@@ -123,7 +123,7 @@ def test_a_restore_pauses_a_webhook_and_its_endpoint_is_told_of_the_gap(owner, a
         run_pass(receiver)
         assert [one["type"] for one in take(receiver)] == ["store.reset"]
     finally:
-        facts.record(restores.RESTORED, "")
+        metadata.record(restores.RESTORED, "")
 
 
 def test_a_host_is_checked_when_it_is_added_and_for_each_message(api, owner, add, monkeypatch):
@@ -131,7 +131,7 @@ def test_a_host_is_checked_when_it_is_added_and_for_each_message(api, owner, add
     assert owner.call("POST", f"{receiver.path}/test") == {"delivered": True, "error": None}
     assert [one["type"] for one in take(receiver)] == ["store.test"]
     assert "not public" in api.call("POST", f"{receiver.path}/test")["error"]  # this server lists no private host
-    monkeypatch.setattr(posting, "resolve", lambda _: ["127.0.0.1"])
+    monkeypatch.setattr(http_sender, "resolve", lambda _: ["127.0.0.1"])
     for url in (f"http://shop.test:{receiver.server_port}/", "ftp://shop.test/", "http://a:b@shop.test/", "http://"):
         assert api.call("POST", "/webhooks", status=400, url=url)["errors"][0]["param"] == "url"
     assert receiver.requests == []
@@ -144,7 +144,7 @@ def test_https_needs_a_trusted_certificate_of_the_host(owner, add, tmp_path, mon
     right, other = add(make_certificate(tmp_path, "right")), add(make_certificate(tmp_path, "other", "127.0.0.2"))
     assert "certificate verify failed" in owner.call("POST", f"{right.path}/test")["error"]
     trusted = "".join(path.read_text() for path in tmp_path.glob("*.crt"))
-    monkeypatch.setattr(posting, "_tls", lambda: ssl.create_default_context(cadata=trusted))
+    monkeypatch.setattr(http_sender, "_tls", lambda: ssl.create_default_context(cadata=trusted))
     assert "mismatch" in owner.call("POST", f"{other.path}/test")["error"]
     assert owner.call("POST", f"{right.path}/test")["delivered"]
     assert ([one["type"] for one in take(right)], take(other)) == (["store.test"], [])
@@ -153,7 +153,7 @@ def test_https_needs_a_trusted_certificate_of_the_host(owner, add, tmp_path, mon
 def test_only_addresses_of_the_internet_are_public():
     inner = "127.0.0.1 10.1.2.3 169.254.1.1 100.64.0.1 0.1.2.3 224.0.0.1 ::1 fd00::1 fec0::1"
     inner += " ::ffff:10.0.0.1 2002:a00:1:: 64:ff9b::a00:1"
-    assert [one for one in (*inner.split(), "93.184.216.34", "2606:2800::1") if posting.is_public(one)] == [
+    assert [one for one in (*inner.split(), "93.184.216.34", "2606:2800::1") if http_sender.is_public(one)] == [
         "93.184.216.34",
         "2606:2800::1",
     ]

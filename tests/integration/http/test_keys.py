@@ -17,7 +17,7 @@ from store_manager.dao import products as product_rows
 from store_manager.dao import users as user_rows
 from store_manager.errors import OutcomeUnknown
 from store_manager.http import requests
-from store_manager.services.orders import recovery
+from store_manager.services.recovery import recovery
 from store_manager.services.stock import reservations
 from store_manager.services.unique import claims
 from tests.support import shops

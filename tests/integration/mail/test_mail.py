@@ -9,7 +9,7 @@ from uuid import UUID, uuid4
 import pytest
 
 from store_manager import clocks
-from store_manager.dao import facts, mails
+from store_manager.dao import mails, metadata
 from store_manager.services.common import leases, restores
 from store_manager.services.mail import outbox
 from store_manager.services.mail.sending import Sender
@@ -182,7 +182,7 @@ def test_deleting_a_customer_deletes_their_mail(api, post, sale, monkeypatch, is
 
 
 def test_a_restore_pauses_mail_until_an_owner_resumes_it(api, post, sale):
-    before = facts.find(restores.RESTORED)
+    before = metadata.find(restores.RESTORED)
     try:
         for _ in range(2):
             restores.record()
@@ -193,7 +193,7 @@ def test_a_restore_pauses_mail_until_an_owner_resumes_it(api, post, sale):
             post.sender.send_due()
             assert len(post.inbox.of(to)) == 1
     finally:
-        facts.record(restores.RESTORED, before or "")
+        metadata.record(restores.RESTORED, before or "")
 
 
 def test_a_crash_at_any_write_loses_no_mail(api, post, database, monkeypatch):

@@ -27,9 +27,10 @@ from store_manager.dao import shifts as shift_rows
 from store_manager.models.journal import Figure, Figures
 from store_manager.services.common.idempotency_keys import IdempotencyKey
 from store_manager.services.money import bookings, books, gift_cards, journal, payouts, shifts
-from store_manager.services.orders import recovery, sales
+from store_manager.services.orders import finishing, sales
 from store_manager.services.orders.baskets import Basket, Item
-from store_manager.services.orders.entries import Tender
+from store_manager.services.orders.payment_entries import Tender
+from store_manager.services.recovery import recovery
 from store_manager.services.reports import accounting
 from store_manager.services.reports.sales import DayRange
 from tests.support import shops
@@ -213,7 +214,7 @@ def test_sales_that_crash_skip_no_number_and_lose_no_cent(counter, database, noo
         died = crash_at_each_write(database, (partial(sales.sell, basket, tenders, counter.till, key) for key in keys))
     close(counter.till)
     tried = [key.resource_id for key in keys[: died + 1]]
-    assert all(recovery.finish_placing(key, pending_before=clocks.now()) for key in tried)
+    assert all(finishing.finish_placing(key, pending_before=clocks.now()) for key in tried)
 
     sold = sum(order.head.status == "FULFILLED" for order in orders.find_many(tried).values())
     assert 1 < sold < died

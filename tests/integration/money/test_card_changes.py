@@ -13,7 +13,7 @@ from store_manager.dao import intents as intent_rows
 from store_manager.errors import RequestInvalid, UpgradeUnfinished
 from store_manager.services.money import gift_cards, journal, opening_balances
 from store_manager.services.money.opening_balances import Opening
-from store_manager.services.orders import recovery
+from store_manager.services.recovery import recovery
 from tests.support import shops
 from tests.support.cards import Books, audit, look_up
 from tests.support.crashes import CrashError

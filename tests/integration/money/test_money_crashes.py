@@ -15,8 +15,8 @@ from store_manager.errors import KeySpent
 from store_manager.services.money import gift_cards
 from store_manager.services.orders import corrections, exchanges, handovers, lifecycle, placing, sales
 from store_manager.services.orders.baskets import Basket, CardLoad, Item
-from store_manager.services.orders.entries import Tender
 from store_manager.services.orders.offline import OfflineSale
+from store_manager.services.orders.payment_entries import Tender
 from tests.support import shops
 from tests.support.dying_servers import AT_ONCE
 from tests.support.keyspaces import own_keyspace, used

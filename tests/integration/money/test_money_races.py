@@ -12,7 +12,7 @@ from store_manager.dao import gift_cards as card_rows
 from store_manager.dao import orders as order_rows
 from store_manager.errors import DatabaseUnavailable, VersionStale
 from store_manager.services.money import gift_cards
-from store_manager.services.orders import entries, lifecycle, recovery, refunds, settling
+from store_manager.services.orders import finishing, lifecycle, payment_entries, refunds, settling
 from tests.support.counters import CARD, as_clerk, balance_of, new_item, one, pick, stock_of
 from tests.support.tills import configured_shop
 
@@ -36,7 +36,7 @@ def test_a_manager_is_not_told_to_pay_back_what_a_colleague_has_just_refunded(ap
 def test_a_refused_payment_gives_the_debit_back_though_the_colleague_who_interrupted_it_died(api, before):
     code, order_id = api.new_card("30.00"), UUID(api.place(new_item())["order_id"])
     version = lifecycle.get(order_id).head.version
-    before(entries, "debit", lambda: order_rows.fence(lifecycle.get(order_id, serial=True)))
+    before(payment_entries, "debit", lambda: order_rows.fence(lifecycle.get(order_id, serial=True)))
     with pytest.raises(VersionStale):
         lifecycle.pay(order_id, None, None, version, gift_card=code)
     assert balance_of(code) == 30
@@ -50,7 +50,7 @@ def test_a_repeated_payment_is_not_refused_because_its_first_call_has_just_empti
     def pay():
         return api.on(order, "payment", gift_card=code, key=key)
 
-    before(entries, "plan_payment", lambda: elsewhere(pay))
+    before(payment_entries, "plan_payment", lambda: elsewhere(pay))
     paid = pay()
     assert (paid["status"], len(paid["entries"]), balance_of(code)) == ("PAID", 1, 0)
 
@@ -111,7 +111,7 @@ def test_an_offline_sale_waits_for_its_online_attempt_that_crashed_at_another_pr
     lost = api.send("POST", "/sales", key, items=[item], payments=[CARD])
     charged, offline = one(item, unit_price="10.00"), {"key": key, "sold_at": days_ago(0)}
     api.sell(charged, **offline, status=503)
-    assert recovery.finish_placing(UUID(lost.headers["Location"][-36:]), pending_before=clocks.now())
+    assert finishing.finish_placing(UUID(lost.headers["Location"][-36:]), pending_before=clocks.now())
     assert (api.sell(charged, **offline)["total"], stock_of(item)) == ("10.00", (49, 0))
 
 

@@ -23,11 +23,12 @@ from store_manager.errors import BarcodeTaken, StoreError
 from store_manager.services.catalogue import products
 from store_manager.services.common import parallel
 from store_manager.services.common.idempotency_keys import IdempotencyKey
-from store_manager.services.orders import handovers, lifecycle, recovery
+from store_manager.services.orders import finishing, handovers, lifecycle
 from store_manager.services.orders import items as order_items
 from store_manager.services.orders.handovers import ReturnedItem
 from store_manager.services.orders.placing import Item
-from store_manager.services.stock import balances, drains, reservations
+from store_manager.services.recovery import recovery
+from store_manager.services.stock import balances, ledger_drains, reservations
 from tests.support import crashes, shops
 from tests.support.crashes import CrashError, crash_in
 from tests.support.dying_servers import AT_ONCE, Shop, place_in_dying_servers
@@ -201,7 +202,7 @@ def test_recovering_an_order(shop: Shop, where: object, name: str) -> None:
             placing = shop.placing()
             with crash_in(where, name):
                 placing()
-            yield partial(recovery.finish_placing, shop.last, pending_before=clocks.now() + timedelta(hours=1))
+            yield partial(finishing.finish_placing, shop.last, pending_before=clocks.now() + timedelta(hours=1))
 
     shop.crash_at_each_write(recovering())
     assert set(shop.recover()) == {"VOID" if name == "insert" else "REJECTED"}
@@ -271,7 +272,7 @@ def adjust_and_drain(product_id: UUID) -> None:
     """Change a stock, so that its movements are copied to the ledger, and once more, so that they leave."""
     with pytest.MonkeyPatch.context() as planted:  # no sooner: the movements of the preparation must stay
         for name, value in (("MIN_MOVEMENTS", 3), ("DRAIN_SIZE", 3), ("MIN_AGE", timedelta(0))):
-            planted.setattr(drains, name, value)
+            planted.setattr(ledger_drains, name, value)
         balances.adjust(product_id, {"delta": 1, "reason": "FOUND"})
         balances.WRITERS._drains._pool.shutdown()  # which waits for the copies
         balances.adjust(product_id, {"delta": 1, "reason": "FOUND"})

@@ -21,7 +21,7 @@ from store_manager.errors import (
     VersionStale,
 )
 from store_manager.services.common.idempotency_keys import IdempotencyKey
-from store_manager.services.indexes import changes
+from store_manager.services.indexes import change_log
 from store_manager.services.orders import handovers, lifecycle, placing, settling
 from store_manager.services.orders.handovers import ReturnedItem
 from store_manager.services.orders.placing import Item
@@ -193,9 +193,9 @@ def test_the_list_of_changes_tells_who_took_something_back() -> None:
     product = shops.new_product(5)
     order_id = sell((product, 1))
     handovers.return_items(order_id, [ReturnedItem(product.product_id, 1)])
-    found = changes.find_page(thing_id=order_id, limit=9, cursor=None).items
+    found = change_log.find_page(thing_id=order_id, limit=9, cursor=None).items
     assert [change.action for change in found] == ["RETURNED", "FULFILLED", "PAID", "CONFIRMED"]
-    recent = changes.find_page(kind="ORDER", limit=100, cursor=None).items
+    recent = change_log.find_page(kind="ORDER", limit=100, cursor=None).items
     assert [one.action for one in recent if one.key == order_id] == ["RETURNED", "FULFILLED", "PAID", "CONFIRMED"]
 
 

@@ -20,9 +20,10 @@ from store_manager.errors import DatabaseUnavailable, OrderGivenUp, OrderNotFoun
 from store_manager.services.common import parallel
 from store_manager.services.common.idempotency_keys import IdempotencyKey
 from store_manager.services.indexes import order_listings
-from store_manager.services.orders import finding, lifecycle, placing, recovery, settling
+from store_manager.services.orders import finding, lifecycle, placing, settling
 from store_manager.services.orders.intents import ADVANCING, PLACING, Intent
 from store_manager.services.orders.placing import Item
+from store_manager.services.recovery import recovery
 from store_manager.services.stock import balances, reservations
 from tests.support import shops
 from tests.support.crashes import crash_in

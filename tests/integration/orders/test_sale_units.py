@@ -15,9 +15,9 @@ from store_manager.models.locations import MAIN
 from store_manager.models.order_values import value_goods
 from store_manager.services.batches import runs
 from store_manager.services.money import books, gift_cards
-from store_manager.services.orders import entries, handovers, lifecycle, placing, recovery, sales, sold_units
+from store_manager.services.orders import finishing, handovers, lifecycle, payment_entries, placing, sales, sold_units
 from store_manager.services.orders.baskets import Basket, CardLoad, Item
-from store_manager.services.orders.entries import Tender
+from store_manager.services.orders.payment_entries import Tender
 from store_manager.services.orders.refunds import ReturnedItem
 from store_manager.services.stock import balances, rules
 from tests.support import audits, crashes, shops
@@ -59,7 +59,7 @@ class Sale:
         return self
 
     def recover(self):
-        assert recovery.finish_placing(self.order_id, pending_before=clocks.now() + timedelta(hours=1))
+        assert finishing.finish_placing(self.order_id, pending_before=clocks.now() + timedelta(hours=1))
         return self.read()
 
     def read(self):
@@ -81,8 +81,8 @@ def drain(monkeypatch, product_id):
     last = balances.get(product_id).version
     with monkeypatch.context() as quick:
         for name, value in {"MIN_AGE": timedelta(0), "MIN_MOVEMENTS": 2, "DRAIN_SIZE": 2, "PAUSE_S": 0.0}.items():
-            quick.setattr(f"store_manager.services.stock.drains.{name}", value)
-        quick.setattr("store_manager.services.stock.drains.MIN_VERSIONS_BETWEEN", 0)
+            quick.setattr(f"store_manager.services.stock.ledger_drains.{name}", value)
+        quick.setattr("store_manager.services.stock.ledger_drains.MIN_VERSIONS_BETWEEN", 0)
         while balances.get(product_id).drained < last:
             for delta in (1, -1):
                 balances.adjust(product_id, {"delta": delta, "reason": "CORRECTION"})
@@ -122,7 +122,7 @@ def test_a_refused_sale_dies_before_each_write(database, monkeypatch):
     def refuse(*_):
         raise InsufficientBalance("Another till was faster.")
 
-    monkeypatch.setattr(entries, "debit", refuse)
+    monkeypatch.setattr(payment_entries, "debit", refuse)
     product_id = new_product()
     for write in count(1):
         sale = Sale(product_id)
@@ -199,7 +199,7 @@ def test_a_late_plain_write_does_not_settle_a_later_change():
         handovers.return_items(sale.head.order_id, [ReturnedItem(product_id, 1)])
     order_rows.mark_sale_settled(sale)
     assert lifecycle.get(sale.head.order_id, serial=True).head.settled is False
-    assert recovery.finish_change(sale.head.order_id)
+    assert finishing.finish_change(sale.head.order_id)
 
 
 def test_during_an_upgrade_a_sale_reserves_and_stays_such_a_sale_afterwards():

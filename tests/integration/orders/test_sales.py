@@ -13,7 +13,7 @@ from store_manager.services.common.idempotency_keys import IdempotencyKey
 from store_manager.services.money import gift_cards
 from store_manager.services.orders import lifecycle, sales
 from store_manager.services.orders.baskets import Basket, Item
-from store_manager.services.orders.entries import Tender
+from store_manager.services.orders.payment_entries import Tender
 from tests.support import shops
 from tests.support.counters import CARD, as_clerk, balance_of, new_item, one, pick, stock_of, taxes_of
 from tests.support.statements import counted

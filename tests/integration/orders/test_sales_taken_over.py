@@ -8,9 +8,9 @@ import pytest
 from store_manager import clocks
 from store_manager.dao import orders as order_rows
 from store_manager.services.money import books
-from store_manager.services.orders import entries, sales, sold_units
-from store_manager.services.orders.entries import Tender
+from store_manager.services.orders import payment_entries, sales, sold_units
 from store_manager.services.orders.offline import OfflineSale
+from store_manager.services.orders.payment_entries import Tender
 from store_manager.services.stock import reservations
 from tests.support.money_shops import CASH, TOTAL, Shop, new_key
 from tests.support.tills import configured_shop
@@ -40,7 +40,7 @@ def overtake(monkeypatch, module, step, request):
     ("module", "step"),
     [
         (sold_units, "take"),
-        (entries, "debit"),
+        (payment_entries, "debit"),
         (order_rows, "complete_sale"),
         (books, "record_booking"),
         (order_rows, "mark_sale_settled"),

@@ -15,14 +15,14 @@ from store_manager.audit import runs
 from store_manager.audit.changes import ChangeCheck
 from store_manager.audit.findings import Code, Finding, GracePeriod
 from store_manager.dao import changes as change_rows
-from store_manager.dao import facts
+from store_manager.dao import metadata
 from store_manager.dao import orders as order_rows
 from store_manager.dao.listings import position_of
 from store_manager.errors import DatabaseUnavailable
 from store_manager.models import Change
 from store_manager.services.catalogue import products
-from store_manager.services.indexes import busy_days, changes
-from store_manager.services.orders import recovery, settling
+from store_manager.services.indexes import busy_days, change_log
+from store_manager.services.orders import finishing, settling
 from tests.support.owners import made, sign_in
 
 if TYPE_CHECKING:
@@ -107,7 +107,7 @@ def test_what_a_crash_left_to_recovery_keeps_the_name_of_who_asked_for_it(
         planted.setattr(settling, "apply_effects", lambda *_: None)
         made(marie.delete(f"/orders/{order_id}"))
 
-    assert recovery.finish_ending(UUID(order_id))
+    assert finishing.finish_ending(UUID(order_id))
 
     last = made(marie.get(f"/stocks/{product_id}/movements"))["movements"][0]
     assert (last["reason"], last["created_by"]) == ("RELEASED", "Marie")
@@ -227,10 +227,12 @@ def test_a_busy_day_gets_partitions_of_its_own_once_no_old_server_runs(
 
     def count_by_month() -> int:
         month = clocks.now().date().replace(day=1)
-        return len(Change.objects.filter(scope=changes._scopes_of("ORDER", name)[1], day=month, shard__in=[0, 1, 2, 3]))
+        return len(
+            Change.objects.filter(scope=change_log._scopes_of("ORDER", name)[1], day=month, shard__in=[0, 1, 2, 3])
+        )
 
     with monkeypatch.context() as upgrading:
-        upgrading.setattr(facts, "find", {facts.UPGRADE_BEGUN: "2026-12-25"}.get)
+        upgrading.setattr(metadata, "find", {metadata.UPGRADE_BEGUN: "2026-12-25"}.get)
         product_id = new_product(marie)
         for _ in range(2):
             place(marie, product_id)
@@ -246,8 +248,8 @@ def test_a_busy_day_gets_partitions_of_its_own_once_no_old_server_runs(
     change = Change(kind="USER", key=(key := uuid4()), position=position_of(key, clocks.now()), made_by=name)
     change.action = "CHANGED"
     assert change_rows.find_missing([change]) == [change]
-    changes.add(change)
+    change_log.add(change)
     assert change_rows.find_missing([change]) == []
     busy_days._announced.clear()  # another process repeats the write
-    changes.add(change)
+    change_log.add(change)
     assert listed(marie, by=name, kind="USER") == [("USER", "CHANGED", name), *[("USER", "CREATED", name)] * 5]

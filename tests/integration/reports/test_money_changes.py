@@ -6,7 +6,7 @@ from uuid import uuid4
 import pytest
 
 from store_manager.services.access import callers
-from store_manager.services.indexes import changes
+from store_manager.services.indexes import change_log
 from store_manager.services.money import opening_balances
 from tests.support.counters import new_item, one, pick
 from tests.support.tills import configured_shop
@@ -53,7 +53,7 @@ def test_the_drawer_is_listed_once_with_its_amounts(api, become):
 
 
 def test_discounts_are_listed_under_who_gave_them(api, become, monkeypatch):
-    monkeypatch.setattr(changes, "MAX_EXAMINED", 2)
+    monkeypatch.setattr(change_log, "MAX_EXAMINED", 2)
     item, seller = new_item("20.00"), become()
     api.sell(item, discounts=[DISCOUNT])
     order = api.place(item)

@@ -27,7 +27,7 @@ from store_manager.services.common import leases
 from store_manager.services.indexes import periods, sales_sums, tallies
 from store_manager.services.indexes.periods import Length
 from store_manager.services.indexes.tallies import Dimension
-from store_manager.services.orders import handovers, lifecycle, placing, recovery
+from store_manager.services.orders import finishing, handovers, lifecycle, placing
 from store_manager.services.orders.handovers import ReturnedItem
 from store_manager.services.orders.placing import Item
 from store_manager.services.reports import accounting, sales
@@ -150,7 +150,7 @@ def test_a_cancellation_that_a_crash_interrupts_is_in_the_report_after_recovery(
             crash.setattr(place, name, lambda *_: (_ for _ in ()).throw(DatabaseUnavailable("gone")))
         with pytest.raises(StoreError):
             lifecycle.cancel(order.head.order_id)
-    assert recovery.finish_ending(order.head.order_id)
+    assert finishing.finish_ending(order.head.order_id)
     assert units_of(whole(year)) == {}
 
 

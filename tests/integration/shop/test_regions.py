@@ -7,12 +7,13 @@ import pytest
 from cassandra.cqlengine.connection import get_session
 
 from store_manager.app import create_app
-from store_manager.dao import facts
+from store_manager.dao import metadata
 from store_manager.errors import DatabaseUnavailable, SettingError
 from store_manager.models.facts import CURRENCY
+from store_manager.samples import first_start, pictures
 from store_manager.services.catalogue import products
 from store_manager.services.shop import currencies, shop
-from store_manager.services.upkeep import currency_changes, sample_pictures, samples
+from store_manager.services.upkeep import currency_changes
 from tests.support.keyspaces import clear, own_keyspace, used
 from tests.support.upgrades import unfinished_upgrade
 
@@ -38,7 +39,7 @@ def api(own, database):
     with used(own):
         forget()
         currency_changes.prepare(own)
-        list(samples.load("CAD"))
+        list(first_start.load("CAD"))
         yield create_app(own, database).test_client()
 
 
@@ -63,7 +64,7 @@ def touch(api):
 
 
 def photograph(api):
-    return api.put(f"/products/{id_of(api, 'LAMP-1')}/photo", data=sample_pictures.draw("MUG"))
+    return api.put(f"/products/{id_of(api, 'LAMP-1')}/photo", data=pictures.draw("MUG"))
 
 
 def test_the_choice_takes_the_samples_along_and_outlasts_a_restart(api, own):
@@ -81,7 +82,7 @@ def test_the_choice_takes_the_samples_along_and_outlasts_a_restart(api, own):
     assert prices(api)["MOUSE-1"] == ("24.95", "EUR")
     assert products.restore(UUID(retired)).currency == "EUR"
     assert {api.get(f"/products/{id_of(api, sku)}/photo").mimetype for sku in prices(api)} == {"image/jpeg"}
-    assert (sell(api).json["currency"], facts.find(CURRENCY)) == ("EUR", "EUR")
+    assert (sell(api).json["currency"], metadata.find(CURRENCY)) == ("EUR", "EUR")
     assert [api.get("/shop").json[name] for name in names] == ["EUR", 2, "PRICES", "Asia/Tokyo", "CHOICE"]
 
 
@@ -154,7 +155,7 @@ def test_a_store_of_an_older_version_keeps_the_currency_of_its_prices(api, own, 
     create(api)
     for has_record in (True, False):
         database.raw.execute(f"DELETE FROM {own.cassandra_keyspace}.shop_versions WHERE scope = 'currency'")
-        facts.record(CURRENCY, "EUR" if has_record else "")
+        metadata.record(CURRENCY, "EUR" if has_record else "")
         forget()
         with pytest.raises(SettingError, match="STORE_CURRENCY is JPY, but the prices of this store are in EUR"):
             currency_changes.prepare(replace(own, store_currency="JPY"))

@@ -26,7 +26,7 @@ from store_manager.services.catalogue import products
 from store_manager.services.common.idempotency_keys import IdempotencyKey
 from store_manager.services.orders import placing
 from store_manager.services.orders.placing import Item
-from store_manager.services.stock import balances, drains, reservations, stock_lists
+from store_manager.services.stock import balances, ledger_drains, reservations, stock_lists
 from store_manager.services.stock import writers as stock_writers
 from store_manager.services.stock.rules import Action, Operation
 from tests.support import shops
@@ -252,10 +252,10 @@ def test_an_answer_that_was_lost_is_found_again(monkeypatch: pytest.MonkeyPatch)
 
 
 def test_old_movements_leave_for_the_ledger_and_nothing_is_lost(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(drains, "MIN_AGE", timedelta(0))
-    monkeypatch.setattr(drains, "MIN_MOVEMENTS", 20)
-    monkeypatch.setattr(drains, "DRAIN_SIZE", 10)
-    monkeypatch.setattr(drains, "MIN_VERSIONS_BETWEEN", 5)
+    monkeypatch.setattr(ledger_drains, "MIN_AGE", timedelta(0))
+    monkeypatch.setattr(ledger_drains, "MIN_MOVEMENTS", 20)
+    monkeypatch.setattr(ledger_drains, "DRAIN_SIZE", 10)
+    monkeypatch.setattr(ledger_drains, "MIN_VERSIONS_BETWEEN", 5)
     product, order_ids = shops.new_product(100), []
     while balances.get(product.product_id).drained < 20:
         order_ids.append(uuid4())

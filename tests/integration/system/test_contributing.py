@@ -89,14 +89,14 @@ from store_manager.app import create_app
 from store_manager.audit import runs
 from store_manager.audit.findings import Finding, GracePeriod
 from store_manager.dao import indexes
-from store_manager.services.catalogue.aisles import SOURCE, Aisle
+from store_manager.services.catalogue.aisles import INDEXED, Aisle
 
 
 def test_an_aisle_is_found_and_its_index_is_repaired(settings, database):
     client = create_app(settings, database).test_client()
     aisle = client.post("/aisles", json={"name": "Garden tools"}).json
     assert client.get("/aisles?search=tool").json["aisles"] == [aisle]
-    rows = SOURCE.rows_of(Aisle.get(aisle_id=aisle["aisle_id"]))
+    rows = INDEXED.rows_of(Aisle.get(aisle_id=aisle["aisle_id"]))
     indexes.remove(rows)
     checks = [check for check in runs.plan(GracePeriod(timedelta(0))) if "aisles" in check.name]
     assert [one.code for one in runs.run(checks, repair=True) if isinstance(one, Finding)] == ["WORD_MISSING"]

@@ -2,7 +2,7 @@
 
 import pytest
 
-from store_manager.dao import facts
+from store_manager.dao import metadata
 from store_manager.database.context import statements
 from store_manager.database.stats import StatementStats
 from store_manager.errors import UpgradeUnfinished
@@ -33,6 +33,6 @@ def test_asking_sends_no_statement():
 
 @pytest.mark.usefixtures("during_upgrade")
 def test_nothing_is_refused_once_another_process_has_finished_the_upgrade():
-    facts.record(upgrades.FINISHED, "just now")
+    metadata.record(upgrades.FINISHED, "just now")
     upgrades.require_finished("A gift")
     assert upgrades.is_finished()

@@ -1,7 +1,7 @@
 """The event feed and webhooks."""
 
 from store_manager.dao import webhooks
-from store_manager.services.events import feed, posting
+from store_manager.services.events import feed, http_sender
 from tests.support.effects import Call, case
 from tests.support.receivers import advance_feed, skip_earlier_events
 
@@ -18,8 +18,8 @@ def list_events(shop):
 
 @case("create_webhook")
 def create_webhook(shop):
-    shop.callback(setattr, posting, "resolve", posting.resolve)
+    shop.callback(setattr, http_sender, "resolve", http_sender.resolve)
     shop.callback(lambda: [webhooks.delete(one) for one in webhooks.list_all()])
-    posting.resolve = lambda _: []
+    http_sender.resolve = lambda _: []
     vary = {"url": "https://other.test/", "kinds": ["STOCK"]}
     return Call("/webhooks", {"url": "https://shop.test/"}, vary, only=("url", "kinds"))

@@ -1,6 +1,6 @@
 """The uploads and waivers of tills after a restore."""
 
-from store_manager.dao import facts
+from store_manager.dao import metadata
 from store_manager.services.common import restores
 from tests.support.effects import Call, Refused, case
 from tests.support.tills import configured_shop
@@ -8,7 +8,7 @@ from tests.support.tills import configured_shop
 
 def restored_till(shop):
     restores.record()
-    shop.callback(lambda: facts.record(restores.RESTORED, ""))
+    shop.callback(lambda: metadata.record(restores.RESTORED, ""))
     return shop.enter_context(configured_shop())
 
 

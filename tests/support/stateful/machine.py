@@ -19,7 +19,7 @@ from store_manager import clocks
 from store_manager.app import create_app
 from store_manager.dao import consignments, orders
 from store_manager.services.consignments import settling
-from store_manager.services.orders import recovery
+from store_manager.services.orders import finishing
 from tests.support.crashes import CrashError
 from tests.support.owners import made, sign_in
 from tests.support.stateful.amounts import RefusedError, cents
@@ -232,7 +232,7 @@ class StoreMachine(RuleBasedStateMachine):
     def interrupt_sale(self, caller, request):
         """Let the same sale die before its decision. Recovery must give back its units, their value and its debits."""
         order = self.crash(caller, request | {"headers": {}}, orders, "complete_sale")
-        recovery.finish_placing(order.head.order_id, pending_before=clocks.now() + timedelta(hours=1))
+        finishing.finish_placing(order.head.order_id, pending_before=clocks.now() + timedelta(hours=1))
 
     def interrupt_step(self, caller, request):
         """Let a step die before or after it moves the stock. Recovery or the repeated request finishes it."""

@@ -221,7 +221,7 @@ def test_every_event_of_the_log_is_documented_and_every_documented_one_exists() 
     sources = [path.read_text(encoding="utf-8") for path in (ROOT / "store_manager").rglob("*.py")]
     logged = {name for source in sources for name in re.findall(r'\blog\.[a-z]+[(,]\s*"(\w+)"', source)}
     for job in list_jobs(Settings(), AccessKeys(is_open=True)):
-        logged |= {job.put_off_event, job.failed_event}
+        logged |= {job.postponed_event, job.failed_event}
     rows = re.findall(r"^\| ([^|]+) \| (?:debug|info|warning|error)[ ,]", read("docs/how-to/monitor.md"), re.MULTILINE)
     assert {name for cell in rows for name in IN_CODE.findall(cell)} == logged
 

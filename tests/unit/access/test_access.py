@@ -379,7 +379,7 @@ def test_only_webhooks_have_a_client_for_addresses_that_callers_name() -> None:
     for layer in ("controllers", "http", "services", "dao", "models", "ring"):
         for path in (package / layer).rglob("*.py"):
             has_client = bool(clients.search(path.read_text(encoding="utf-8")))
-            assert has_client == (path == package / "services/events/posting.py"), path
+            assert has_client == (path == package / "services/events/http_sender.py"), path
 
 
 def test_no_traceback_shows_a_key(capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch) -> None:

@@ -4,14 +4,14 @@ from io import BytesIO
 
 from PIL import Image
 
+from store_manager.samples import pictures
+from store_manager.samples.catalogue import list_articles
 from store_manager.services.catalogue.sample_products import PRODUCTS
-from store_manager.services.upkeep import sample_pictures
-from store_manager.services.upkeep.sample_catalogue import list_articles
 
 
 def test_each_sample_product_has_a_small_picture_that_only_its_variants_share():
     owners = {}
     for values, _ in (*PRODUCTS, *list_articles()):
-        jpeg, name = sample_pictures.draw(values["sku"]), values.get("family", values["name"])
+        jpeg, name = pictures.draw(values["sku"]), values.get("family", values["name"])
         assert (Image.open(BytesIO(jpeg)).format, len(jpeg) < 16_000) == ("JPEG", True), name
         assert owners.setdefault(jpeg, name) == name

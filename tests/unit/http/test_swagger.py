@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Any
 import pytest
 
 from store_manager.models.batches import KINDS
-from store_manager.services.upkeep import samples
+from store_manager.samples import first_start
 
 if TYPE_CHECKING:
     from flask import Flask
@@ -332,7 +332,7 @@ def test_what_the_page_for_people_offers_to_create_is_not_taken_by_the_sample(sw
         definitions["ProductNew"]["properties"]["sku"]["example"],
         definitions["UserNew"]["properties"]["email"]["example"],
     }
-    assert offered.isdisjoint({samples.USER["email"], *(values["sku"] for values, _ in samples.PRODUCTS)})
+    assert offered.isdisjoint({first_start.USER["email"], *(values["sku"] for values, _ in first_start.PRODUCTS)})
 
 
 def test_the_page_for_people_loads_nothing_from_elsewhere_and_all_that_it_names_is_there(client: Any) -> None:

@@ -15,9 +15,9 @@ from store_manager.models.handovers import RETURNED, Handover
 from store_manager.models.order_money import REFUND
 from store_manager.models.shop import LoyaltyRule
 from store_manager.services.money import bookings, loyalty, methods, points, pricing
-from store_manager.services.orders import baskets, effects, entries, refunds, sales
+from store_manager.services.orders import baskets, effects, payment_entries, refunds, sales
 from store_manager.services.orders.baskets import Basket, Item
-from store_manager.services.orders.entries import Tender
+from store_manager.services.orders.payment_entries import Tender
 from store_manager.services.reports import accounting
 from store_manager.services.shop import presets, shop
 
@@ -36,18 +36,23 @@ class Customer:
 
     def buy(self, lines, tenders):
         found = {UUID(int=n): Product(product_id=UUID(int=n), price=price, state="ACTIVE") for n, price, _ in lines}
-        stamp, items = entries.make_stamp(clocks.now(), None), [Item(UUID(int=n), units) for n, _, units in lines]
+        stamp, items = (
+            payment_entries.make_stamp(clocks.now(), None),
+            [Item(UUID(int=n), units) for n, _, units in lines],
+        )
         order = baskets.build_order(Basket(items, "CAD"), UUID(int=9), stamp.at, found, CUSTOMER)
         payments = sales.plan_payments(order, tenders(order.due), stamp)
-        order = order_rows.complete_sale(entries.as_sale(order, payments), payments, order.terms, at=stamp.at)
+        order = order_rows.complete_sale(payment_entries.as_sale(order, payments), payments, order.terms, at=stamp.at)
         self.value += sum(one.amount for one in effects.credits_of(order))
         return order
 
     def take_back(self, order, product, ways=()):
-        stamp, number = entries.make_stamp(clocks.now(), None), len(order.handovers) + 1
+        stamp, number = payment_entries.make_stamp(clocks.now(), None), len(order.handovers) + 1
         moved = tuple(refunds.for_return(order, [refunds.ReturnedItem(UUID(int=product), 1)], None))
         handover = Handover(number, RETURNED, order.head.version + 1, stamp.at, None, moved)
-        planned = entries.plan_refunds(order, pricing.Refund(handover.refund, handover.taxes), ways, stamp, number)
+        planned = payment_entries.plan_refunds(
+            order, pricing.Refund(handover.refund, handover.taxes), ways, stamp, number
+        )
         order = order_rows.add_handover(order, handover, planned)
         self.value += sum(one.amount for one in effects.credits_of(order) if one.version == order.head.version)
         return order

@@ -20,7 +20,7 @@ from store_manager import clocks
 from store_manager.errors import StoreError
 from store_manager.models.orders import CONFIRMED, OPEN_STATUSES, Order, OrderRow
 from store_manager.services.indexes import tallies
-from store_manager.services.orders import handovers, lifecycle, recovery
+from store_manager.services.orders import finishing, handovers, lifecycle
 from store_manager.services.orders import items as order_items
 from store_manager.services.orders.handovers import ReturnedItem
 from store_manager.services.orders.placing import Item
@@ -78,7 +78,7 @@ class Shop(MemoryStore):
             *[lambda: handovers.return_items(order_id, [returned], refund=refund)] * 4,
             lambda: lifecycle.fulfil(order_id),
             lambda: lifecycle.cancel(order_id),
-            lambda: recovery.finish_change(order_id),
+            lambda: finishing.finish_change(order_id),
             lambda: self.change_stock(*self.dice.choice(self.sent)),
         ]
         self.writes_left = self.dice.choice([None, self.dice.randint(0, 12)])
@@ -129,7 +129,7 @@ def test_stock_and_money_add_up_whatever_is_changed_handed_over_returned_and_can
             shop.act()
         shop.sleeping = MAX_SLEEPING
         for order_id in shop.orders:
-            assert recovery.finish_change(order_id)
+            assert finishing.finish_change(order_id)
         for product_id, operation in shop.dice.sample(shop.sent, len(shop.sent)):
             shop.change_stock(product_id, operation)
         shop.check()

@@ -16,9 +16,9 @@ from store_manager.models.handovers import RETURNED, Handover
 from store_manager.models.order_money import Discount, sum_taxes
 from store_manager.models.products import Product
 from store_manager.services.money import pricing
-from store_manager.services.orders import baskets, entries, refunds, sales
+from store_manager.services.orders import baskets, payment_entries, refunds, sales
 from store_manager.services.orders.baskets import Basket, Item
-from store_manager.services.orders.entries import Tender
+from store_manager.services.orders.payment_entries import Tender
 from store_manager.services.shop import presets, shop
 
 CENT = Decimal("0.01")
@@ -36,20 +36,20 @@ def sell(dice):
     found = {key: Product(product_id=key, price=price, state="ACTIVE") for key, price in prices.items()}
     items = [Item(dice.choice(list(found)), dice.randint(1, 5)) for _ in range(dice.randint(1, 4))]
     discounts = [Discount("Sale", Decimal(dice.randint(0, 95)), line=dice.choice([None, 0]))]
-    stamp = entries.make_stamp(clocks.now(), None)
+    stamp = payment_entries.make_stamp(clocks.now(), None)
     order = baskets.build_order(Basket(items, "CAD", discounts=discounts), UUID(int=9), stamp.at, found, None)
     part = CENT * int(dice.random() * int(order.due / CENT))
     tenders = [*([Tender("CARD", amount=part)] if part else []), Tender(tendered=Decimal(2000))]
     payments = sales.plan_payments(order, tenders, stamp)
-    order = entries.as_sale(order, payments)
+    order = payment_entries.as_sale(order, payments)
     return order_rows.complete_sale(order, payments, order.terms, at=stamp.at)
 
 
 def take_back(order, items, refund=None):
-    stamp, number = entries.make_stamp(clocks.now(), None), len(order.handovers) + 1
+    stamp, number = payment_entries.make_stamp(clocks.now(), None), len(order.handovers) + 1
     moved = tuple(refunds.for_return(order, items, refund))
     handover = Handover(number, RETURNED, order.head.version + 1, stamp.at, None, moved)
-    planned = entries.plan_refunds(order, pricing.Refund(handover.refund, handover.taxes), (), stamp, number)
+    planned = payment_entries.plan_refunds(order, pricing.Refund(handover.refund, handover.taxes), (), stamp, number)
     return order_rows.add_handover(order, handover, planned)
 
 
@@ -89,9 +89,9 @@ def each(**changes):
         (baskets, "_to_price", lambda line: replace(line, discountable=False), "don't follow from"),
         (sales, "plan_payments", each(amount=lambda one: 2 * one.amount), "its payments add up to"),
         (sales, "plan_payments", each(rounding=lambda _: Decimal(5000)), "was tendered"),
-        (entries, "plan_refunds", lambda planned: planned[:-1], "its refunds add up to"),
-        (entries, "plan_refunds", each(payment=lambda _: 1), "of it was paid back"),
-        (entries, "plan_refunds", each(taxes=lambda _: {}), "have different taxes"),
+        (payment_entries, "plan_refunds", lambda planned: planned[:-1], "its refunds add up to"),
+        (payment_entries, "plan_refunds", each(payment=lambda _: 1), "of it was paid back"),
+        (payment_entries, "plan_refunds", each(taxes=lambda _: {}), "have different taxes"),
         (refunds, "for_units", each(taxes=lambda _: {}), "not exactly its taxes"),
         (refunds, "for_units", each(refund=lambda one: one.refund + CENT), "than it cost"),
     ],

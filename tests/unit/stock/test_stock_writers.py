@@ -19,9 +19,9 @@ from store_manager.dao.stocks import LedgerCopy
 from store_manager.database.context import deadline
 from store_manager.errors import Contended, DatabaseUnavailable, OutcomeUnknown
 from store_manager.services.common import leases
-from store_manager.services.stock import drains, rivals
+from store_manager.services.stock import backoff, ledger_drains
 from store_manager.services.stock import writers as stock_writers
-from store_manager.services.stock.rivals import Rivals
+from store_manager.services.stock.backoff import Backoff
 from store_manager.services.stock.rules import Action, Operation
 from store_manager.services.stock.writers import StockWriters, await_completion
 from tests.support.waiting import until
@@ -270,8 +270,8 @@ def test_whatever_happens_while_old_movements_leave_the_next_one_is_served(monke
     def fail(*_: object, **__: object) -> None:
         raise RuntimeError("planted")
 
-    monkeypatch.setattr(drains, "MIN_MOVEMENTS", 1)
-    monkeypatch.setattr(drains, "PAUSE_S", 0.0)
+    monkeypatch.setattr(ledger_drains, "MIN_MOVEMENTS", 1)
+    monkeypatch.setattr(ledger_drains, "PAUSE_S", 0.0)
     monkeypatch.setattr(stocks, "list_undrained", fail)
     writers, product_id = StockWriters(), uuid4()
     with capture_logs() as told, deadline(10):
@@ -283,10 +283,10 @@ def test_whatever_happens_while_old_movements_leave_the_next_one_is_served(monke
 @pytest.fixture
 def hasty(monkeypatch: pytest.MonkeyPatch) -> None:
     """Movements leave at once, four at a time, as soon as eight have gathered."""
-    monkeypatch.setattr(drains, "MIN_AGE", timedelta(seconds=-1))
-    monkeypatch.setattr(drains, "MIN_MOVEMENTS", 8)
-    monkeypatch.setattr(drains, "DRAIN_SIZE", 4)
-    monkeypatch.setattr(drains, "MIN_VERSIONS_BETWEEN", 2)
+    monkeypatch.setattr(ledger_drains, "MIN_AGE", timedelta(seconds=-1))
+    monkeypatch.setattr(ledger_drains, "MIN_MOVEMENTS", 8)
+    monkeypatch.setattr(ledger_drains, "DRAIN_SIZE", 4)
+    monkeypatch.setattr(ledger_drains, "MIN_VERSIONS_BETWEEN", 2)
 
 
 def change_until(writers: StockWriters, product_id: object, rows: Rows, drained: int) -> None:
@@ -354,7 +354,7 @@ def test_what_another_process_has_drained_meanwhile_is_not_taken_away_twice(rows
 
 @pytest.mark.usefixtures("hasty")
 def test_a_copy_that_fails_harms_no_sale_and_is_made_later(rows: Rows, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(drains, "PAUSE_S", 0.0)
+    monkeypatch.setattr(ledger_drains, "PAUSE_S", 0.0)
     rows.unreadable = DatabaseUnavailable("planted")
     writers, product_id = StockWriters(), uuid4()
     for number in range(1, 30):
@@ -366,7 +366,7 @@ def test_a_copy_that_fails_harms_no_sale_and_is_made_later(rows: Rows, monkeypat
 
 
 def test_the_pause_grows_while_races_are_lost_and_ends_with_the_rivalry(clock: list[float]) -> None:
-    seen, product_id = Rivals(), uuid4()
+    seen, product_id = Backoff(), uuid4()
     seen.note_batch(product_id, lost_races=1, took_s=0.02)  # its balance was old; reading it again may be enough
     assert (seen.is_shared(product_id), seen.choose_pause_s(product_id)) == (True, 0)
     for _ in range(9):
@@ -375,5 +375,5 @@ def test_the_pause_grows_while_races_are_lost_and_ends_with_the_rivalry(clock: l
     for _ in range(100):
         seen.note_batch(product_id, lost_races=0, took_s=0.01)
     assert seen.choose_pause_s(product_id) < 0.001
-    clock[0] += rivals.REMEMBERED_S + 1
+    clock[0] += backoff.REMEMBERED_S + 1
     assert not seen.is_shared(product_id)

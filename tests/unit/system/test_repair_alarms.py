@@ -17,7 +17,7 @@ from store_manager.database.health import Availability, Coverage, Health, NodeHe
 from store_manager.database.keyspace_ages import KeyspaceAge
 from store_manager.errors import DatabaseUnavailable
 from store_manager.http.contexts import EXTENSION
-from store_manager.services.events import horizon
+from store_manager.services.events import watermark
 from store_manager.services.upkeep import backup_records, repair_alarms
 
 if TYPE_CHECKING:
@@ -113,7 +113,7 @@ def overdue(store_app: Flask, monkeypatch: pytest.MonkeyPatch) -> Any:
     monkeypatch.setattr(records, "find_repair", lambda _: SimpleNamespace(started_at=MADE))
     monkeypatch.setattr(backup_records, "find_age_s", lambda: None)
     monkeypatch.setattr(backup_records, "find_file_and_failure", lambda: (None, None))
-    monkeypatch.setattr(horizon, "find_lag_s", lambda: None)
+    monkeypatch.setattr(watermark, "find_lag_s", lambda: None)
     return database
 
 

@@ -118,8 +118,8 @@ def test_on_other_systems_than_linux_one_sentence_says_what_to_do(monkeypatch: p
 @pytest.mark.parametrize(("hosts", "loads"), [("", 1), ("127.0.0.9", 0)])
 def test_sample_data_goes_only_into_nodes_that_run_has_started(monkeypatch, hosts, loads):
     monkeypatch.setenv("CASSANDRA_HOSTS", hosts)
-    for name in ("connections", "sync", "samples", "currency_changes", "regions"):
+    for name in ("connections", "sync", "first_start", "currency_changes", "regions"):
         monkeypatch.setattr(run, name, MagicMock())
     run.sync.return_value.was_empty = True
     run._prepare(Settings())
-    assert run.samples.load.call_count == loads
+    assert run.first_start.load.call_count == loads

@@ -32,7 +32,7 @@ T = TypeVar("T")
 
 BATCHES_AT_ONCE = 16
 
-_SOURCES: list[Source[Any]] = []
+_SOURCES: list[IndexedResource[Any]] = []
 
 
 @dataclass(frozen=True)
@@ -45,7 +45,7 @@ class Index(Generic[T]):
 
 
 @dataclass(eq=False)
-class Source(Generic[T]):
+class IndexedResource(Generic[T]):
     """A kind of resource and its indexes. Its Model has a UUID as partition key, `created_at` and `updated_at`."""
 
     name: str
@@ -143,7 +143,7 @@ def _send_by_partition(parts: Iterable[BatchPart]) -> None:
     parallel.run_each(indexes.send, indexes.group_by_partition(parts), at_once=BATCHES_AT_ONCE, pool="indexes")
 
 
-def list_sources() -> list[Source[Any]]:
+def list_indexed_resources() -> list[IndexedResource[Any]]:
     """Return the sources that any service declares, by name."""
     for module in pkgutil.walk_packages(services.__path__, f"{services.__name__}."):
         import_module(module.name)

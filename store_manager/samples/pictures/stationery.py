@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from functools import partial
 
-from store_manager.services.upkeep.sample_pictures.canvas import (
+from store_manager.samples.pictures.canvas import (
     AMBER,
     BLUE,
     BROWN,

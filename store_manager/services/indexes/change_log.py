@@ -33,7 +33,7 @@ from store_manager.models.handovers import HANDED_OVER
 from store_manager.models.order_money import CORRECTION, PAYMENT
 from store_manager.models.orders import CANCELLED, CONFIRMED, FULFILLED, PAID, PENDING
 from store_manager.money import ZERO
-from store_manager.services.common import signatures
+from store_manager.services.common import actor_names
 from store_manager.services.common.pages import Page, decode_cursor, encode_cursor
 from store_manager.services.common.texts import identity_of
 from store_manager.services.indexes import busy_days
@@ -89,7 +89,7 @@ def _scopes_of(kind: str, name: str | None) -> tuple[str, ...]:
 
 
 def _identities_in(name: str | None) -> list[str]:
-    return list(dict.fromkeys(map(identity_of, signatures.names_in(name)))) if name else []
+    return list(dict.fromkeys(map(identity_of, actor_names.names_in(name)))) if name else []
 
 
 def add(*changes: Change) -> None:

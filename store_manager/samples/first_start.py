@@ -49,9 +49,9 @@ def load_product(values: dict[str, Any], quantity: int | None, currency: str) ->
 
 
 def _create_product(values: dict[str, Any], currency: str) -> Product:
-    from store_manager.services.upkeep import sample_pictures  # noqa: PLC0415 - most processes never need Pillow
+    from store_manager.samples import pictures  # noqa: PLC0415 - most processes never need Pillow
 
-    picture = ProductPhoto(photo_id=new_picture_id(), jpeg=sample_pictures.draw(values["sku"]))
+    picture = ProductPhoto(photo_id=new_picture_id(), jpeg=pictures.draw(values["sku"]))
     photos.insert(picture)
     price = round_amount(values["price"], currency)
     return products.create(values | {"price": price, "photo_id": picture.photo_id}, currency)

@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-from store_manager.services.upkeep.sample_pictures.canvas import Canvas
-from store_manager.services.upkeep.sample_pictures.goods import GOODS
-from store_manager.services.upkeep.sample_pictures.stationery import STATIONERY
+from store_manager.samples.pictures.canvas import Canvas
+from store_manager.samples.pictures.goods import GOODS
+from store_manager.samples.pictures.stationery import STATIONERY
 
 _PICTURES = STATIONERY | GOODS
 

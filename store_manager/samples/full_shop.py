@@ -19,18 +19,18 @@ from store_manager.errors import Conflict
 from store_manager.models.locations import MAIN
 from store_manager.models.orders import FULFILLED
 from store_manager.money import round_amount
+from store_manager.samples import first_start, offers, supply
+from store_manager.samples.catalogue import CUSTOMERS, Article, list_articles
 from store_manager.services.access import callers
 from store_manager.services.catalogue import products
 from store_manager.services.catalogue.sample_products import PRODUCTS, is_untouched
 from store_manager.services.common import parallel, upgrades
 from store_manager.services.common.idempotency_keys import IdempotencyKey, derive_id
-from store_manager.services.orders import promoting, sales
+from store_manager.services.orders import promotion_lines, sales
 from store_manager.services.orders.baskets import Basket, Item
-from store_manager.services.orders.entries import Tender
 from store_manager.services.orders.offline import OfflineSale
+from store_manager.services.orders.payment_entries import Tender
 from store_manager.services.shop import presets, shop
-from store_manager.services.upkeep import sample_offers, sample_supply, samples
-from store_manager.services.upkeep.sample_catalogue import CUSTOMERS, Article, list_articles
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Iterator
@@ -89,7 +89,7 @@ def load(currency: str, timezone: tzinfo, *, is_chain: bool = False) -> Iterator
     if is_chain:
         upgrades.require_finished("A sample chain")
     yield _set_up_shop(currency)
-    yield from samples.load(currency)
+    yield from first_start.load(currency)
     _stock_electronics(currency)
     articles = list_articles()
     planned = plan_sales(articles)
@@ -99,19 +99,19 @@ def load(currency: str, timezone: tzinfo, *, is_chain: bool = False) -> Iterator
         loads = (partial(_load_article, one, sold, currency) for one in articles[start : start + AT_ONCE])
         found |= {product.sku: product for product in parallel.run(*loads, pool="sample")}
     yield f"catalogue of {len(found) + len(PRODUCTS)} products"
-    customers = [samples.load_user(values)[0].user_id for values in CUSTOMERS]
+    customers = [first_start.load_user(values)[0].user_id for values in CUSTOMERS]
     yield f"{len(customers) + 1} customers"
     now = clocks.now()
     # Points would also apply to an owner's products. After the first sale, what the owner switches off stays off.
     if upgrades.is_finished() and not _has_own_data(found):
-        yield sample_offers.switch_on(found, currency, now - timedelta(days=DAYS + 1))
+        yield offers.switch_on(found, currency, now - timedelta(days=DAYS + 1))
     if is_chain:
         at_branches = plan_branch_sales(planned)
-        yield sample_supply.open_branches(_plan_branch_stocks(articles, at_branches), found)
-        yield sample_supply.send_transfer(found, currency)
+        yield supply.open_branches(_plan_branch_stocks(articles, at_branches), found)
+        yield supply.send_transfer(found, currency)
         planned += at_branches
     if upgrades.is_finished():
-        yield sample_supply.order_goods(found, currency)
+        yield supply.order_goods(found, currency)
     if orders.find(derive_id("sample", "0")):  # version 1.0.0 has booked other sales, and counted the stock for those
         planned = [sale for sale in planned if sale.location != MAIN]
     book, booked = partial(_book, found, customers, currency, timezone), 0
@@ -144,7 +144,7 @@ def plan_branch_sales(at_main: list[PlannedSale]) -> list[PlannedSale]:
     """Return the sales of the other shops. Each repeats a different share of those of the main one."""
     repeated = [
         sale._replace(location=location)
-        for place, location in enumerate(sample_supply.BRANCHES)
+        for place, location in enumerate(supply.BRANCHES)
         for sale in at_main[::-1][place :: 4 + 2 * place]
     ]
     return [sale._replace(number=len(at_main) + place) for place, sale in enumerate(repeated)]
@@ -153,7 +153,7 @@ def plan_branch_sales(at_main: list[PlannedSale]) -> list[PlannedSale]:
 def _plan_branch_stocks(articles: list[Article], planned: list[PlannedSale]) -> dict[str, dict[str, int]]:
     """Return the first counts by location and SKU. After its sales, a shop has a part of the main one's stock."""
     counts = {}
-    for place, location in enumerate(sample_supply.BRANCHES):
+    for place, location in enumerate(supply.BRANCHES):
         sold = sum((Counter(sale.units) for sale in planned if sale.location == location), Counter[str]())
         left = {str(values["sku"]): stock for values, stock in articles if stock is not None}
         counts[location] = {sku: stock // (2 + place) + 8 + sold[sku] for sku, stock in left.items()}
@@ -195,7 +195,7 @@ def _load_article(article: Article, sold: Counter[str], currency: str) -> Produc
         for name, value in article.values.items()
     }
     first_count = None if article.stock is None else article.stock + sold[str(values["sku"])]
-    return samples.load_product(values, first_count, currency)[0]
+    return first_start.load_product(values, first_count, currency)[0]
 
 
 def _book(
@@ -208,7 +208,7 @@ def _book(
         return False
     items = [Item(found[sku].product_id, units, unit=found[sku].unit) for sku, units in sale.units.items()]
     user_id = None if sale.customer is None else customers[sale.customer]
-    basket = Basket(items, currency, timezone, user_id, promotions=promoting.Asked())
+    basket = Basket(items, currency, timezone, user_id, promotions=promotion_lines.Asked())
     sold_at = _time_of(sale, now, timezone)
     location = None if sale.location == MAIN else sale.location
     with callers.as_service():  # restores the caller afterwards

@@ -17,7 +17,7 @@ from store_manager.money import ZERO, share
 from store_manager.services.access import callers
 from store_manager.services.common import upgrades
 from store_manager.services.money import gift_cards, loyalty, methods, points, pricing, shifts
-from store_manager.services.orders import store_credit, takings
+from store_manager.services.orders import money_taken, store_credit
 from store_manager.services.shop import shop
 
 if TYPE_CHECKING:
@@ -128,7 +128,7 @@ def plan_payment(order: Order, earlier: Sequence[Entry], tender: Tender, stamp: 
             raise field_error(f"{place}tendered", f"must cover {entry.amount}")
         entry.amount, entry.rounding = cash.amount, cash.rounding
     entry.completes = entry.amount == due
-    if not entry.completes and len(takings.present_payments(order)) + len(earlier) + 1 >= MAX_PAYMENTS:
+    if not entry.completes and len(money_taken.present_payments(order)) + len(earlier) + 1 >= MAX_PAYMENTS:
         raise field_error(f"{place}amount", f"must be {due}: an order has at most {MAX_PAYMENTS} payments")
     return entry
 
@@ -184,18 +184,19 @@ def plan_refunds(
     handover: int | None = None,
     money: Decimal | None = None,
 ) -> list[Entry]:
-    """Return the entries of a refund. It counts against the payments as `takings.divide` says.
+    """Return the entries of a refund. It counts against the payments as `money_taken.divide` says.
 
-    The `money`, by default that of `takings.money_for`, goes out by each of the `refund_methods` up to its `amount`,
-    and the rest the way it was paid. Store credit goes to the order's customer, or to the order itself if it has none.
+    The `money`, by default that of `money_taken.money_for`, goes out by each of the `refund_methods` up to its
+    `amount`, and the rest the way it was paid. Store credit goes to the order's customer, or to the order itself if it
+    has none.
 
     What was paid in points always goes back as points. If the customer has spent the points that the refund takes back,
     their value goes to the points as well, from the money that no method has claimed by an `amount`.
     """
-    money = takings.money_for(order, refund.amount) if money is None else money
+    money = money_taken.money_for(order, refund.amount) if money is None else money
     chosen = [way for way in refund_methods if way.method == methods.POINTS]
     others = [way for way in refund_methods if way.method != methods.POINTS]
-    in_points = takings.money_in_points(order, refund.amount, money) - sum(way.amount or ZERO for way in chosen)
+    in_points = money_taken.money_in_points(order, refund.amount, money) - sum(way.amount or ZERO for way in chosen)
     ways = [*chosen, Tender(methods.POINTS, amount=in_points), *(way for way in others if way.amount is not None)]
     for_the_rest = [way for way in others if way.amount is None]
     planned = _divide_refund(order, refund, [*ways, *for_the_rest], stamp, handover, money)
@@ -213,7 +214,7 @@ def _divide_refund(
     handover: int | None,
     money: Decimal,
 ) -> list[Entry]:
-    payments, parts = takings.present_payments(order), takings.divide(order, refund.amount, money)
+    payments, parts = money_taken.present_payments(order), money_taken.divide(order, refund.amount, money)
     planned, in_cash = list[Entry](), ZERO
     for way in (*refund_methods, None):
         wanted = money if way is None or way.amount is None else way.amount
@@ -224,14 +225,16 @@ def _divide_refund(
             amount = left.amount if paid_out == left.money else min(paid_out, left.amount)
             entry = replace(stamp.entry(order, planned, REFUND, amount), transfer=handover, payment=source)
             entry = _with_way(entry, way, paid, order.head.user_id or order.head.order_id)
-            if paid is not None and takings.is_uncovered(order, paid):  # nobody gets this: it only reverses the payment
-                entry.rounding = takings.scale(paid.collected, amount, paid.amount, order.head.currency) - amount
-            elif takings.differs_from_total(order):  # the next refund shares out what cash rounding has left
+            if paid is not None and money_taken.is_uncovered(
+                order, paid
+            ):  # nobody gets this: it only reverses the payment
+                entry.rounding = money_taken.scale(paid.collected, amount, paid.amount, order.head.currency) - amount
+            elif money_taken.differs_from_total(order):  # the next refund shares out what cash rounding has left
                 step = _find_cash_step(entry, paid, is_chosen=way is not None)
                 entry.rounding = pricing.cash_out(in_cash, paid_out, step) - amount
                 in_cash += paid_out if step else ZERO
             else:
-                earlier = [*takings.present_refunds(order).values(), *planned]
+                earlier = [*money_taken.present_refunds(order).values(), *planned]
                 entry.rounding = round_cash(order, entry, earlier, is_chosen=way is not None)
             planned.append(entry)
             left.amount, left.money, wanted = left.amount - amount, left.money - paid_out, wanted - paid_out
@@ -266,7 +269,7 @@ def round_cash(order: Order, refund: Entry, earlier: Sequence[Entry], *, is_chos
     """
     if not methods.is_cash(refund.method):
         return ZERO
-    in_cash = {key: one for key, one in takings.present_payments(order).items() if methods.is_cash(one.method)}
+    in_cash = {key: one for key, one in money_taken.present_payments(order).items() if methods.is_cash(one.method)}
     step = _find_cash_step(refund, in_cash.get(refund.payment or 0), is_chosen=is_chosen)
     pooled = [
         one

@@ -12,31 +12,26 @@ from dataclasses import dataclass
 from datetime import date, timedelta
 from itertools import product
 from typing import TYPE_CHECKING
-from uuid import uuid4
 
 import structlog
 
 from store_manager import clocks
 from store_manager.dao import intents as intent_rows
 from store_manager.dao import listings, recovery
-from store_manager.dao import orders as order_rows
 from store_manager.dao.recovery import CHANGED, ENDING, PENDING, UNPAID
 from store_manager.database import context
-from store_manager.errors import DatabaseUnavailable, OutcomeUnknown, StoreError, VersionStale
+from store_manager.errors import DatabaseUnavailable, OutcomeUnknown, StoreError
 from store_manager.models.consignments import CONSIGNING
-from store_manager.models.orders import CONFIRMED, FINAL_STATUSES, REJECTED, VOID, Order, OrderRow
-from store_manager.models.orders import PENDING as PENDING_ORDER
 from store_manager.services.access import callers
 from store_manager.services.common import leases
 from store_manager.services.consignments import settling as consignment_settling
 from store_manager.services.indexes import order_listings
 from store_manager.services.money import card_bookings
-from store_manager.services.orders import lifecycle, sales, settling
+from store_manager.services.orders import finishing
 from store_manager.services.orders.intents import ADVANCING, CHANGING, PLACING
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterator
-    from datetime import datetime
     from uuid import UUID
 
 INTENTS_PER_PAGE = 100
@@ -114,15 +109,22 @@ def _plan_tasks(limits: Limits) -> list[tuple[_Task, str]]:
     """Return the tasks in their order, each with the position up to which its intents are read."""
     now = clocks.now()
     pending_before = now - limits.pending
-    placing = _Task(PENDING, PLACING, find_unfinished, lambda key: finish_placing(key, pending_before=pending_before))
-    ending = _Task(ENDING, ADVANCING, find_unended, finish_ending)
-    changing = _Task(CHANGED, CHANGING, find_existing, finish_change)
+    placing = _Task(
+        PENDING,
+        PLACING,
+        finishing.find_unfinished,
+        lambda key: finishing.finish_placing(key, pending_before=pending_before),
+    )
+    ending = _Task(ENDING, ADVANCING, finishing.find_unended, finishing.finish_ending)
+    changing = _Task(CHANGED, CHANGING, finishing.find_existing, finishing.finish_change)
     paying_out = _Task("payouts", card_bookings.PAYING_OUT, set, card_bookings.finish)
     consigning = _Task("consignments", CONSIGNING, set, consignment_settling.finish)
     tasks = [(task, listings.time_of(pending_before)) for task in (placing, ending, changing, paying_out, consigning)]
     if limits.unpaid is not None:
         placed_before = now - limits.unpaid
-        unpaid = _Task(UNPAID, PLACING, find_unpaid, lambda key: expire(key, placed_before=placed_before))
+        unpaid = _Task(
+            UNPAID, PLACING, finishing.find_unpaid, lambda key: finishing.expire(key, placed_before=placed_before)
+        )
         # Not beyond `pending_before`: the checkpoint could pass an order before it is confirmed.
         tasks.append((unpaid, listings.time_of(min(placed_before, pending_before))))
     return tasks
@@ -185,106 +187,3 @@ def _finish(order_id: UUID, finish: Callable[[UUID], bool]) -> bool | None:
     except Exception:  # an invalid row, which an audit will report, must not stop the recovery of other orders
         log.exception("recovery_put_off", order_id=str(order_id))
     return False
-
-
-def find_unfinished(order_ids: list[UUID]) -> set[UUID]:
-    """Return those of these orders that don't exist, are PENDING, or are not settled."""
-    found = order_rows.find_many(order_ids)
-    return {key for key in order_ids if key not in found or not found[key].head.settled}
-
-
-def find_unended(order_ids: list[UUID]) -> set[UUID]:
-    """Return those of these orders whose status is not final, or that are not settled."""
-    found = order_rows.find_many(order_ids)
-    return {key for key, order in found.items() if not (order.head.settled and order.head.status in FINAL_STATUSES)}
-
-
-def find_existing(order_ids: list[UUID]) -> set[UUID]:
-    """Return those of these orders that exist."""
-    return set(order_rows.find_many(order_ids))
-
-
-def find_unpaid(order_ids: list[UUID]) -> set[UUID]:
-    """Return those of these orders that are CONFIRMED, or still may be."""
-    found = order_rows.find_many(order_ids)
-    return {key for key, order in found.items() if order.head.status in (PENDING_ORDER, CONFIRMED)}
-
-
-def finish_placing(order_id: UUID, *, pending_before: datetime) -> bool:
-    """Finish an order that a call began to place; return whether it is finished.
-
-    If the order was never written, a VOID in its place keeps a late write out. If it is PENDING and older than
-    `pending_before` (naive UTC), it is rejected, unless it is an offline sale: that is completed. The call itself may
-    still run: the first conditional write wins.
-    """
-    order = order_rows.find(order_id, serial=True)
-    if order is None:
-        order = _build_void_order(order_id)
-        if not order_rows.insert(order):  # it was written meanwhile, by the call or by another recovery
-            return finish_placing(order_id, pending_before=pending_before)
-    head = order.head
-    if head.status == PENDING_ORDER:
-        if order.terms.received_at:
-            settling.ensure_settled(sales.resume(order))
-            return True
-        if head.created_at >= pending_before:
-            return False
-        rejected = order_rows.change_status(order, REJECTED, at=clocks.now(), by=callers.caller_name(), settled=False)
-        if rejected is None:  # its status was changed meanwhile
-            return finish_placing(order_id, pending_before=pending_before)
-        order = rejected
-    if not order.head.settled:
-        if order.was_refused:
-            order_listings.remove(order)  # the call may have died before it did so
-        elif order.head.status == REJECTED:
-            order_listings.remove_from_statuses(order, CONFIRMED)  # where it is listed before it is confirmed
-        return settling.apply_effects(order, order.demand) or finish_placing(order_id, pending_before=pending_before)
-    return True
-
-
-def _build_void_order(order_id: UUID) -> Order:
-    now = clocks.now()
-    row = OrderRow(order_id=order_id, line=0, status=VOID, created_at=now, updated_at=now, version=1, settled=True)
-    row.change_id = uuid4()
-    return Order((row,))
-
-
-def finish_ending(order_id: UUID) -> bool:
-    """Finish an order that a call began to fulfil or cancel; return whether it is finished.
-
-    If the status was changed, the order is settled. If not, its version is moved on, so that a late write of the call
-    fails. An order that does not exist, as after the restore of an older snapshot, is finished.
-    """
-    order = order_rows.find(order_id, serial=True)
-    if order is None or order.head.status == VOID:
-        return True
-    if not order.head.settled:
-        return settling.apply_effects(order, order.demand) or finish_ending(order_id)
-    return order.head.status in FINAL_STATUSES or order_rows.fence(order) or finish_ending(order_id)
-
-
-def finish_change(order_id: UUID) -> bool:
-    """Finish an order that a call began to change without ending it; return whether it is finished.
-
-    It is settled if it was changed. Then its version is moved on, so that a late write of the call fails: a call that
-    has ended well withdraws its intent, so this one has not.
-    """
-    order = order_rows.find(order_id, serial=True)
-    if order is None or order.head.status in (VOID, PENDING_ORDER):
-        return True
-    settling.ensure_settled(order)
-    return order_rows.fence(order) or finish_change(order_id)
-
-
-def expire(order_id: UUID, *, placed_before: datetime) -> bool:
-    """Cancel an unpaid order that was placed before this time (naive UTC); return whether it is finished."""
-    order = order_rows.find(order_id, serial=True)
-    if order is None or order.head.status not in (PENDING_ORDER, CONFIRMED) or order.paid:
-        return True
-    if order.head.status == PENDING_ORDER or order.head.created_at >= placed_before:
-        return False
-    try:
-        lifecycle.cancel(order_id, order.head.version)
-    except VersionStale:  # probably a payment: a paid order can be cancelled, but does not expire
-        return expire(order_id, placed_before=placed_before)
-    return True

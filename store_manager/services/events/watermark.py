@@ -1,8 +1,8 @@
-"""The horizon of the feed: the position up to which no intent's call can change anything more.
+"""The watermark of the feed: the position up to which no intent's call can change anything more.
 
 Recovery settles or fences orders and consignments before its checkpoints pass their intents. The intent of a product,
 a customer or a stock names the version that its write replaces. If the row still has that version, the write may be on
-its way, so the row is fenced here. An outdated horizon only delays events, so any process may save one.
+its way, so the row is fenced here. An outdated watermark only delays events, so any process may save one.
 """
 
 from __future__ import annotations
@@ -39,7 +39,7 @@ if TYPE_CHECKING:
     from store_manager.models.orders import OrderIntent
     from store_manager.services.unique.resources import UniqueResource
 
-HORIZON, FENCED = "events", "fenced rows"
+WATERMARK, FENCED = "events", "fenced rows"
 """The purposes of two checkpoints."""
 
 ORDER_SCOPES = (PLACING, ADVANCING, CHANGING)
@@ -65,31 +65,31 @@ log = structlog.get_logger(__name__)
 
 
 def find() -> str:
-    """Return the horizon, or "" if recovery has not run yet."""
-    return recovery.find_checkpoint(HORIZON, 0)
+    """Return the watermark, or "" if recovery has not run yet."""
+    return recovery.find_checkpoint(WATERMARK, 0)
 
 
 def find_lag_s() -> float | None:
-    """Return how far the horizon is behind the present, or None if there is none."""
+    """Return how far the watermark is behind the present, or None if there is none."""
     position = find()
     return max((clocks.now() - listings.moment_of(position)).total_seconds(), 0) if position else None
 
 
 @contextmanager
 def advancing(pending_limit: timedelta) -> Iterator[None]:
-    """Surround a round of recovery with this limit, and then move the horizon as far as the round has got."""
+    """Surround a round of recovery with this limit, and then move the watermark as far as the round has got."""
     now = clocks.now()
     until = listings.time_of(now - pending_limit)
     yield
     oldest = listings.time_of(now - timedelta(seconds=INTENT_TTL_S))
-    saved = recovery.find_checkpoints([HORIZON, FENCED, *PURPOSES.values()])
-    before = max(saved.get((HORIZON, 0), ""), oldest)
+    saved = recovery.find_checkpoints([WATERMARK, FENCED, *PURPOSES.values()])
+    before = max(saved.get((WATERMARK, 0), ""), oldest)
     reached = [_fence_rows(max(saved.get((FENCED, 0), ""), before), until)]
     for scope, shard, newest in intents.list_newest(PURPOSES, after=before, until=until):
         if newest > (checkpoint := saved.get((PURPOSES[scope], shard), "")):
             reached.append(checkpoint)
     if min(reached) > before:
-        recovery.save_checkpoint(HORIZON, 0, min(reached))
+        recovery.save_checkpoint(WATERMARK, 0, min(reached))
 
 
 def _fence_rows(position: str, until: str) -> str:

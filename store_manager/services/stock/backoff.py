@@ -11,7 +11,7 @@ import random
 import time
 from typing import TYPE_CHECKING, NamedTuple
 
-from store_manager.services.stock.drains import MAX_REMEMBERED_PRODUCTS
+from store_manager.services.stock.ledger_drains import MAX_REMEMBERED_PRODUCTS
 
 if TYPE_CHECKING:
     from store_manager.models.stocks import StockId
@@ -32,7 +32,7 @@ class _Rivalry(NamedTuple):
     end_s: float
 
 
-class Rivals:
+class Backoff:
     """The products that other processes write too. Only the writer of a product calls these methods for it."""
 
     def __init__(self) -> None:

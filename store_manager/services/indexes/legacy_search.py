@@ -12,10 +12,10 @@ from datetime import datetime, timedelta
 from typing import TYPE_CHECKING, Any
 
 from store_manager import clocks
-from store_manager.dao import facts, indexes, words
+from store_manager.dao import indexes, metadata, words
 from store_manager.services.common import texts
 from store_manager.services.common.words import UNSPACED
-from store_manager.services.indexes import changes
+from store_manager.services.indexes import change_log
 from store_manager.services.indexes.search import LENGTHS
 
 if TYPE_CHECKING:
@@ -24,7 +24,7 @@ if TYPE_CHECKING:
     from store_manager.dao.indexes import IndexRow
     from store_manager.services.indexes.search import Search
 
-COPIED_UNTIL, FINISHED = facts.UPGRADE_BEGUN, facts.UPGRADE_FINISHED
+COPIED_UNTIL, FINISHED = metadata.UPGRADE_BEGUN, metadata.UPGRADE_FINISHED
 """The names of two facts. They are separate, so that a late write of the first can't reopen the upgrade."""
 
 INTERVAL_S = 5.0
@@ -74,8 +74,8 @@ def _beginnings_of(kind: str, row: Any) -> Iterator[str]:
 
 def read_state() -> datetime | None:
     """Learn whether an upgrade is open. If so, return until when (naive UTC) the changes of 0.1.0 are copied."""
-    copied_until = facts.find(COPIED_UNTIL)
-    if copied_until is None or facts.find(FINISHED):
+    copied_until = metadata.find(COPIED_UNTIL)
+    if copied_until is None or metadata.find(FINISHED):
         _upgrading.clear()
         return None
     _upgrading.set()
@@ -91,7 +91,7 @@ def catch_up() -> None:
     for search in _searches:
         source, cursor = search.source, None
         while True:
-            page = changes.find_page(kind=search.kind.upper(), since=since, cursor=cursor, limit=PAGE_SIZE)
+            page = change_log.find_page(kind=search.kind.upper(), since=since, cursor=cursor, limit=PAGE_SIZE)
             found = source.find_many(change.key for change in page.items if change.position not in _copied)
             missing = indexes.find_missing(row for one in found.values() for row in source.rows_of(one, words.TABLE))
             for key in {row.key for row in missing}:
@@ -101,12 +101,12 @@ def catch_up() -> None:
                 break
     _copied.clear()
     _copied.update(seen)
-    facts.record(COPIED_UNTIL, now.isoformat())
+    metadata.record(COPIED_UNTIL, now.isoformat())
 
 
 def finish() -> None:
     """Stop writing the former index, and empty it. No server of 0.1.0 may run any more. Idempotent."""
-    facts.record(FINISHED, clocks.now().isoformat())
+    metadata.record(FINISHED, clocks.now().isoformat())
     _upgrading.clear()
     for search in _searches:
         words.clear_former(search.kind)

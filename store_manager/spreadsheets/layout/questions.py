@@ -64,7 +64,7 @@ _OF_A_SHOP = frozenset({"low_stock_at", "location", "sale_price", "tracked"})
 """Only a shop's own file has these fields, so its lead times and case sizes prove nothing."""
 
 
-class Doubts:
+class Questions:
     """The questions about one file. `settled` are the fields that the user or a recognised program has declared."""
 
     def __init__(self, header: HeaderRow, fields: dict[str, list[int]], settled: set[str], target: Target) -> None:

@@ -1,0 +1,1 @@
+"""Recovery: finishes what a crash left unfinished."""
