@@ -13,7 +13,7 @@ from contextlib import suppress
 from typing import TYPE_CHECKING
 
 if TYPE_CHECKING:
-    from collections.abc import Iterator
+    from collections.abc import Container, Iterator
 
 CHECK_S = 2.0
 """The interval at which connections are looked at."""
@@ -24,31 +24,37 @@ CLOSING_S, CLOSING_PAUSE_S = 1.0, 0.01
 _SENT_MS, _RECEIVED_MS, _SEGMENTS_RECEIVED, _SEGMENTS_SENT = 44, 52, 152, 156
 """Where `struct tcp_info` of Linux holds how long ago data was last sent and received, and how many segments were."""
 
+answering: dict[int, tuple[str, float]] = {}
+"""By thread: the address of the client whose complete request it is answering, and since when."""
+
 
 def cut_off_silent_clients(port: int, timeout_s: float) -> None:
     """Watch the connections to this port of this process, in the background.
 
-    A connection is cut off when its client has begun a request and sent nothing more for `timeout_s`, which must be
-    more than any answer takes. Only Linux tells when a connection was last used; elsewhere nobody is cut off.
+    A connection is cut off when its client has begun a request and sent nothing more for `timeout_s`. A client that
+    waits for a slow response looks the same, and granian does not name its port. So all connections from its address
+    stay until that response is sent. Only Linux tells when a connection was last used; elsewhere nobody is cut off.
     """
     if hasattr(socket, "TCP_INFO"):
         threading.Thread(target=_watch, args=(port, timeout_s), name="silent-clients", daemon=True).start()
 
 
 def _watch(port: int, timeout_s: float) -> None:
+    waiting: set[str] = set()
     while True:
         time.sleep(CHECK_S)
+        slow = {client for client, since_s in answering.copy().values() if time.monotonic() - since_s > timeout_s / 2}
+        spared, waiting = waiting | slow, slow  # a response that is just ready may not be sent yet
         for number in _list_sockets():
             with suppress(OSError):  # closed meanwhile, or no connection
-                cut_off_if_silent(number, port, timeout_s)
+                cut_off_if_silent(number, port, timeout_s, spared)
 
 
-def cut_off_if_silent(number: int, port: int, timeout_s: float) -> None:
-    """Cut off the client of this socket if it is silent in the middle of a request to this port."""
+def cut_off_if_silent(number: int, port: int, timeout_s: float, spared: Container[str] = ()) -> None:
+    """Cut off the client of this socket if it is silent in a request to this port, unless its address is spared."""
     with socket.socket(fileno=os.dup(number)) as connection:
-        if not _is_at(connection, port):
+        if not _is_at(connection, port) or connection.getpeername()[0] in spared:  # the listener raises OSError
             return
-        connection.getpeername()  # raises OSError for the socket that listens
         info = connection.getsockopt(socket.IPPROTO_TCP, socket.TCP_INFO, 256)
         sent_ms, received_ms, received, sent = (
             struct.unpack_from("I", info, place)[0]

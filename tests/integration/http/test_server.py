@@ -65,11 +65,12 @@ def listens(port: int) -> bool:
     return False
 
 
-def start(settings: Settings, **changes: Any) -> subprocess.Popen[bytes]:
+def start(settings: Settings, module: str = "", **changes: Any) -> subprocess.Popen[bytes]:
     """Start the service as a user would, by its command and its environment."""
     values = {name: getattr(settings, name) for name in Settings.__dataclass_fields__ if "secret" not in name} | changes
     environment = {name.upper(): format_value(value) for name, value in values.items()}
-    command = [sys.executable, "-c", "from store_manager.cli import main; main(['serve'])"]
+    program = ["-m", module] if module else ["-c", "from store_manager.cli import main; main(['serve'])"]
+    command = [sys.executable, *program]
     return subprocess.Popen(
         command, cwd=ROOT, env={**os.environ, **environment, "HTTP_HOST": HOST}, stderr=subprocess.PIPE
     )
@@ -400,3 +401,18 @@ def test_a_chunked_file_is_read_only_if_its_last_chunk_arrives(settings):
     with service(settings) as (_, port):
         until(lambda: get(port, "/readyz")[0] == 200)
         assert [upload(port, is_cut=True), upload(port, is_cut=False)] == [(408, False), (200, True)]
+
+
+@pytest.mark.usefixtures("database")
+def test_a_client_that_waits_for_a_slow_response_gets_it_and_a_silent_one_is_cut_off(settings):
+    def ask(port, method, path, body=None, **headers):
+        with closing(http.client.HTTPConnection(HOST, port, timeout=PATIENCE_S)) as caller:
+            caller.request(method, path, body, headers)
+            response = caller.getresponse()
+            return response.status, response.read()
+
+    with service(settings, module="tests.support.slow_server") as (_, port):
+        until(lambda: get(port, "/readyz")[0] == 200)
+        assert b"1299" in ask(port, "POST", "/spreadsheets", b"sku,name,price\nTV,TV,1299")[1]
+        assert ask(port, "GET", "/backup") == (200, b"backup")
+        assert ask(port, "POST", "/spreadsheets", b"5\r\nsku,n\r\n", **{"Transfer-Encoding": "chunked"})[0] == 408
