@@ -358,7 +358,7 @@ class LastOwner(Conflict):
 
 
 class UpgradeUnfinished(Conflict):
-    """Servers of version 1.0.0 may still run, and would misread or erase what the request stores."""
+    """Servers of an older version may still run, and would misread or erase what the request stores."""
 
     code = "UPGRADE_UNFINISHED"
 

@@ -47,7 +47,7 @@ def is_from_before_the_upgrade(order: Order) -> bool:
     named = (
         one for one in order.entries if one.kind == PAYMENT and methods.card_method(one.method) and not one.card_id
     )
-    return any(upgrades.was_unfinished_at(order.terms.received_at or one.at) for one in named)
+    return any(upgrades.TO_1_1.was_unfinished_at(order.terms.received_at or one.at) for one in named)
 
 
 def describe(shortfalls: Mapping[UUID, tuple[Decimal, ...]], severity: Severity = Severity.WRONG) -> Finding:

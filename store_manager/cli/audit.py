@@ -20,6 +20,7 @@ from store_manager.audit import runs as audits
 from store_manager.audit.findings import Finding, GracePeriod, Severity
 from store_manager.cli import checking
 from store_manager.database import connections
+from store_manager.services.common import upgrades
 from store_manager.services.upkeep import finishing_upgrades
 from store_manager.settings import load
 
@@ -44,6 +45,7 @@ class _AuditSummary:
     shown: list[Finding] = field(default_factory=list)
     looked_at: Counter[str] = field(default_factory=Counter)
     counts: Counter[str] = field(default_factory=Counter)
+    unfinished_upgrades: list[str] = field(default_factory=list)
     started_s: float = field(default_factory=time.monotonic)
 
     def add(self, finding: Finding) -> None:
@@ -67,6 +69,7 @@ class _AuditSummary:
             "wrong": self.wrong,
             "in_flight": self.counts[Severity.IN_FLIGHT],
             "repaired": self.counts[REPAIRED],
+            "unfinished_upgrades": self.unfinished_upgrades,
             "findings": [
                 {
                     "code": one.code,
@@ -88,7 +91,7 @@ def _state(finding: Finding) -> str:
 @click.command()
 @click.option("--repair", is_flag=True, help="Repair each finding that has only one correct fix, as recovery would.")
 @click.option(
-    "--finish-upgrade", is_flag=True, help="Once all servers run 1.1.0 or later: repair, and allow the new features."
+    "--finish-upgrade", is_flag=True, help="Once all servers run this version: repair, and allow the new features."
 )
 @click.option("--json", "as_json", is_flag=True, help="Print the result as one JSON object.")
 def audit(*, repair: bool, finish_upgrade: bool, as_json: bool) -> None:
@@ -113,6 +116,7 @@ def audit(*, repair: bool, finish_upgrade: bool, as_json: bool) -> None:
                     bars.update(event)
         if finish_upgrade:
             finishing_upgrades.finish()
+        summary.unfinished_upgrades = [upgrade.release for upgrade in upgrades.list_unfinished()]
     if as_json:
         click.echo(json.dumps(summary.to_json(settings.cassandra_keyspace), indent=2))
     else:
@@ -163,6 +167,8 @@ def _print(summary: _AuditSummary, keyspace: str) -> None:
     hidden = sum(summary.counts.values()) - len(summary.shown)
     if hidden:
         out.print(f"... and {hidden:,} more")
+    if summary.unfinished_upgrades:
+        out.print(finishing_upgrades.REMINDER, soft_wrap=True)
     looked_at = ", ".join(f"{number:,} {name}" for name, number in summary.looked_at.items() if number)
     out.print(f"Keyspace {keyspace}: checked {looked_at or 'nothing'} in {summary.duration_s} s")
     repaired, in_flight = summary.counts[REPAIRED], summary.counts[Severity.IN_FLIGHT]

@@ -53,7 +53,7 @@ def _check(settings: Settings, name: str, role: str) -> str:
 def _read_limit(named: tuple[str, ...]) -> set[str]:
     """Return the codes of the locations to which a key is limited. Raises BadParameter and `UpgradeUnfinished`."""
     if named:
-        upgrades.require_finished("A limit to locations")
+        upgrades.TO_1_1.require_finished("A limit to locations")
     try:
         return {locations.resolve(text, allows_closed=True) for text in named}
     except RequestInvalid as error:

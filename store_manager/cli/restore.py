@@ -15,6 +15,8 @@ from store_manager.backups import fetching, restoring, saving
 from store_manager.backups.errors import BackupInvalid
 from store_manager.cli.progress import showing_rows
 from store_manager.database import connections
+from store_manager.services.common import upgrades
+from store_manager.services.upkeep import finishing_upgrades
 from store_manager.settings import load
 
 if TYPE_CHECKING:
@@ -79,6 +81,8 @@ def restore(
             hosts = ", ".join(settings.cassandra_hosts)
             click.confirm(f"Restore it into keyspace {settings.cassandra_keyspace} on {hosts}?", abort=True)
         carry_out(planned, settings.cassandra_keyspace, confirm, skip, keep_keys=keep_keys)
+        if upgrades.list_unfinished():
+            click.echo(finishing_upgrades.REMINDER)
 
 
 def fetch(address: str, settings: Settings, key: Path | None) -> AbstractContextManager[OpenBackup]:

@@ -169,9 +169,7 @@ def _prepare(settings: Settings) -> None:
                 on_progress=lambda progress: report(f"Schema: {describe_progress(progress)}"),
             )
         if not synced.was_empty:
-            if own_nodes.are_used() and not upgrades.read():  # these nodes have no other server, so no old one
-                legacy_search.catch_up()
-                finishing_upgrades.finish()
+            _finish_upgrade()
             return
         if not own_nodes.are_used():
             console.print("The store is empty. `store-manager sample` loads sample data.")
@@ -182,6 +180,16 @@ def _prepare(settings: Settings) -> None:
         with showing_steps("Sample") as report:
             for line in first_start.load(regions.currency_of(settings)):
                 report(f"Sample: {line}")
+
+
+def _finish_upgrade() -> None:
+    if upgrades.read():
+        return
+    if own_nodes.are_used():  # these nodes have no other server, so no old one
+        legacy_search.catch_up()
+        finishing_upgrades.finish()
+    else:
+        console.print(finishing_upgrades.REMINDER)
 
 
 def _announce(settings: Settings) -> None:

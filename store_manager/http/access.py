@@ -137,7 +137,7 @@ def read_limit(named: Collection[str] | None) -> set[str]:
     """Return the locations to which a request limits somebody; none means all. Raises unless the caller has them."""
     limit = {locations.resolve(text, "locations", allows_closed=True) for text in named or ()}
     if limit:
-        upgrades.require_finished("A limit to locations")
+        upgrades.TO_1_1.require_finished("A limit to locations")
         if callers.caller() is None:
             raise field_error("locations", "must be empty for the first key, which has to manage all others")
     _require_within_own_limit(limit)

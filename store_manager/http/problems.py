@@ -139,7 +139,7 @@ PROBLEM_TYPES: dict[str, ProblemType] = {
     "UPGRADE_UNFINISHED": ProblemType(
         409,
         "The upgrade is not finished",
-        "Stop all servers before 1.1.0, then run `store-manager audit --finish-upgrade`.",
+        "Stop all servers of older versions, then run `store-manager audit --finish-upgrade`.",
     ),
     "MAIL_NOT_SET_UP": ProblemType(409, "Mail is not set up", "Set what `detail` names, and restart the store."),
     "MAIL_NOT_FAILED": ProblemType(409, "The mail was sent", "Request a new mail to send another copy."),

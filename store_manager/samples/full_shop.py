@@ -87,7 +87,7 @@ def load(currency: str, timezone: tzinfo, *, is_chain: bool = False) -> Iterator
     Raises `Conflict` in a store that has its own data, and for a chain `UpgradeUnfinished`.
     """
     if is_chain:
-        upgrades.require_finished("A sample chain")
+        upgrades.TO_1_1.require_finished("A sample chain")
     yield _set_up_shop(currency)
     yield from first_start.load(currency)
     _stock_electronics(currency)
@@ -103,14 +103,14 @@ def load(currency: str, timezone: tzinfo, *, is_chain: bool = False) -> Iterator
     yield f"{len(customers) + 1} customers"
     now = clocks.now()
     # Points would also apply to an owner's products. After the first sale, what the owner switches off stays off.
-    if upgrades.is_finished() and not _has_own_data(found):
+    if upgrades.TO_1_1.is_finished() and not _has_own_data(found):
         yield offers.switch_on(found, currency, now - timedelta(days=DAYS + 1))
     if is_chain:
         at_branches = plan_branch_sales(planned)
         yield supply.open_branches(_plan_branch_stocks(articles, at_branches), found)
         yield supply.send_transfer(found, currency)
         planned += at_branches
-    if upgrades.is_finished():
+    if upgrades.TO_1_1.is_finished():
         yield supply.order_goods(found, currency)
     if orders.find(derive_id("sample", "0")):  # version 1.0.0 has booked other sales, and counted the stock for those
         planned = [sale for sale in planned if sale.location != MAIN]

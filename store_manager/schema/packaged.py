@@ -13,4 +13,5 @@ PACKAGED: tuple[str, ...] = (
     "0007_write_the_journal",
     "0008_find_low_stock_by_weight",
     "0009_give_product_details_columns",
+    "0010_begin_the_upgrade_to_1_2",
 )

@@ -73,7 +73,7 @@ def target_of(settings: Settings, check: Check) -> Target:
         recall=lambda headers: column_choices.recall(original_headers(headers)),
         locations=current.all_locations,
         has_purchase_order=lambda number: purchase_lines.find_order(number) is not None,
-        is_upgraded=upgrades.is_finished(),
+        is_upgraded=upgrades.TO_1_1.is_finished(),
         check=check,
         find_products=_find_products,
         find_by_name=_find_by_name,

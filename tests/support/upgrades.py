@@ -1,4 +1,4 @@
-"""The gate of the upgrade in tests. It is open, as in every new store, unless a test closes it."""
+"""The gates of the upgrades in tests. They are open, as in every new store, unless a test closes them."""
 
 from contextlib import contextmanager
 
@@ -15,33 +15,42 @@ _SET_OUTCOME = Statement("UPDATE {keyspace}.schema_migrations SET outcome = ? WH
 
 
 @contextmanager
-def unfinished_upgrade():
-    """Close the gate of the keyspace in use. `upgrades.finish()` opens it before the end."""
-    _record(APPLIED)
+def unfinished_upgrade(first=upgrades.TO_1_1):
+    """Close this gate and all newer ones in the keyspace in use. `upgrades.finish()` opens them before the end."""
+    closed = upgrades.UPGRADES[upgrades.UPGRADES.index(first) :]
+    _record(closed, APPLIED)
     try:
         yield
     finally:
-        _record(NOT_NEEDED)
+        _record(closed, NOT_NEEDED)
 
 
-def _record(outcome):
-    get_session().execute(_SET_OUTCOME, [outcome, BOOK, upgrades.MIGRATION])
-    metadata.record(upgrades.FINISHED, "")
+def _record(closed, outcome):
+    for upgrade in closed:
+        get_session().execute(_SET_OUTCOME, [outcome, BOOK, upgrade.migration])
+        metadata.record(upgrade.fact, "")
     upgrades.read()
 
 
 @pytest.fixture
 def during_upgrade(database):  # noqa: ARG001
-    """Servers of version 1.0.0 may still run: the gate of the run's keyspace is closed for this test."""
+    """Servers of version 1.0.0 may still run: all gates of the run's keyspace are closed for this test."""
     with unfinished_upgrade():
+        yield
+
+
+@pytest.fixture
+def during_upgrade_to_1_2(database):  # noqa: ARG001
+    """Servers of version 1.1.0 may still run, but no older ones."""
+    with unfinished_upgrade(upgrades.TO_1_2):
         yield
 
 
 @pytest.fixture(autouse=True)
 def _open_without_database(request, monkeypatch):
-    """A unit test has no database to ask. To close its gate, it sets `upgrades.read` to `lambda: False`."""
+    """A unit test has no database to ask. To close gates, it lets `upgrades.list_unfinished` return them."""
     if request.path.is_relative_to(request.config.rootpath / "tests" / "unit"):
-        monkeypatch.setattr(upgrades, "current_keyspace", lambda: "no database")
+        monkeypatch.setattr(upgrades, "list_unfinished", list)
         monkeypatch.setattr(upgrades, "read", lambda: True)
         monkeypatch.setattr(currencies, "fix", lambda _: None)
         monkeypatch.setattr(currencies, "read", lambda **_: None)

@@ -47,7 +47,7 @@ class GiftCardKind(Kind):
 
     def plan(self, lines: list[Line]) -> None:
         """Find which balances are new, and which codes collide."""
-        upgrades.require_finished("An opening balance")
+        upgrades.TO_1_1.require_finished("An opening balance")
         for line in lines:
             opening = Opening(line.given["balance"], line.given["code"])
             line.after = {"card_id": str(opening.card_id), "balance": opening.amount}

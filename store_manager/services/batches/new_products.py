@@ -52,7 +52,7 @@ class _Claimed(NamedTuple):
 def create_all(batch: Batch, lines: list[Line]) -> list[Line]:
     """Create the products of these planned lines, and note their outcomes. Return the lines to do one by one."""
     # A server of 1.0.0 that resumes a batch would activate a draft that only one replica has.
-    if not (lines and upgrades.is_finished() and drafts.are_possible()):
+    if not (lines and upgrades.TO_1_1.is_finished() and drafts.are_possible()):
         return lines
     claimed: dict[int, _Claimed] = {}
 

@@ -128,7 +128,7 @@ class PurchaseKind(_OrderKind):
 
     def plan(self, lines: list[Line]) -> None:
         """Find the suppliers and the products, and compare each order with the one that has its number."""
-        upgrades.require_finished("A purchase order")
+        upgrades.TO_1_1.require_finished("A purchase order")
         _find_products(lines)
         stored = _find_imported(line.given["number"] for line in lines)
         known = supplier_rows.find_many({suppliers.id_of(line.given["supplier"]) for line in lines})

@@ -29,7 +29,7 @@ class ProductWithRetirementKind(ProductKind):
         """Find the products to retire, and plan the other lines. Raises `UpgradeUnfinished`."""
         retiring = [line for line in lines if RETIRED_FIELD in line.given]
         if retiring:
-            upgrades.require_finished("Retiring by a batch")  # a server of 1.0.0 could not resume or undo it
+            upgrades.TO_1_1.require_finished("Retiring by a batch")  # a server of 1.0.0 could not resume or undo it
             for line, product in zip(retiring, find_products(retiring), strict=True):
                 if not line.given[RETIRED_FIELD] or line.given.keys() != {"sku", RETIRED_FIELD}:
                     line.note_error(field_error(RETIRED_FIELD, "must be true, in a line without other values"))

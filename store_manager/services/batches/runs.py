@@ -194,7 +194,7 @@ def _carry_out(batch: Batch, key: IdempotencyKey | None) -> Batch:
     if is_new:
         head.batch_id, head.created_at = key.resource_id if key else uuid4(), clocks.now()
         head.created_by = callers.caller_name()
-    elif not upgrades.is_finished():
+    elif upgrades.list_unfinished():
         upgrades.read()  # the first call may have seen the gate open, and left what only such a call can finish
     kind.plan([line for line in todo if not line.was_tried])
     _refuse_problems(todo)

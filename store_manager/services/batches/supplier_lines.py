@@ -42,7 +42,7 @@ class SupplierKind(ProductKind):
 
     def plan(self, lines: list[Line]) -> None:
         """Compare each line with its product, or else with its supplier."""
-        upgrades.require_finished("A supplier")
+        upgrades.TO_1_1.require_finished("A supplier")
         offers = [line for line in lines if is_offer(line.given)]
         for line, product in zip(offers, find_products(offers), strict=True):
             if product is not None:

@@ -61,7 +61,7 @@ def _check_later_details(product: Product, before: Product | None) -> None:
     for name in LATER_DETAILS:
         value, former = getattr(product, name), getattr(before, name, None)
         if value is not None and value != former:
-            upgrades.require_finished(f"Setting `{name}`")
+            upgrades.TO_1_1.require_finished(f"Setting `{name}`")
             for code in sorted(value.keys() - (former or {}).keys()) if name in BY_LOCATION else ():
                 locations.resolve(code, name, allows_closed=True)
 

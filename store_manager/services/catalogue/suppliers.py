@@ -58,7 +58,7 @@ def create(values: dict[str, Any], key: IdempotencyKey | None = None) -> Supplie
 
     Raises `SupplierExists`, `UpgradeUnfinished`; with an idempotency key also `KeyReused`.
     """
-    upgrades.require_finished("A supplier")
+    upgrades.TO_1_1.require_finished("A supplier")
     now, request = clocks.now(), {"request_id": key and key.resource_id, "request_digest": key and key.digest}
     new = Supplier(supplier_id=id_of(values["name"]), created_at=now, updated_at=now, **request, **values)
     new = new.replace(updated_by=callers.caller_name(), version=1, change_id=uuid4())

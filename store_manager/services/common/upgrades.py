@@ -1,60 +1,108 @@
-"""The gate for data that servers of version 1.0.0 would misread or erase.
+"""The upgrades from one release to the next. Each is a gate for data that older servers would misread or erase.
 
-The gate is open in a store that was created by a later version. In an older store, and in one that was restored from
-its backup, the gate is closed until `store-manager audit --finish-upgrade`. Each process remembers the state, and a
-background job reads it again. So for a few seconds, some servers may see the gate open and others closed.
+A gate is open in a store that was created by its release or a later one. In an older store, and in one that was
+restored from its backup, the gate is closed until `store-manager audit --finish-upgrade`. Each process remembers the
+state, and a background job reads it again. So for a few seconds, some servers may see a gate open and others closed.
+
+Gates open from the oldest to the newest, so an open gate implies that all older ones are open.
+
+These shims let older servers run beside this one. The release that removes a shim must refuse a store whose upgrade is
+not finished, and its restore must finish the upgrade. Code that only reads what a release has stored is never removed.
+
+servers of  removed in  shim
+0.1.0       2.0.0       the former search index, with two facts as its own gate: `services/indexes/legacy_search.py`,
+                        `dao/words.py`, `models/words.py`, `services/indexes/busy_days.py`
+0.1.0       2.0.0       SKUs and categories are also stored as typed: `services/catalogue/products.py`
+0.1.0       2.0.0       payments and items keep their former form: `dao/orders.py`, `models/handovers.py`
+1.0.0       2.0.0       every use of `TO_1_1`, such as the sale that reserves: `services/orders/sold_units.py`
+1.0.0       2.0.0       a product's details are also written as JSON: `models/product_details.py`, `dao/products.py`
+1.0.0       2.0.0       sums are kept apart from theirs: `dao/sales_sums.py`, `services/indexes/sales_sums.py`,
+                        `models/sales.py`, `models/journal.py`
+1.0.0       2.0.0       a currency that they have changed is taken over: `services/upkeep/currency_changes.py`
+1.0.0       2.0.0       the till omits fields that they refuse: `web/static/till/basket/basket.js`,
+                        `web/static/till/till.js`
+1.1.0       2.0.0       every use of `TO_1_2`
 """
 
 from __future__ import annotations
 
+from dataclasses import dataclass
 from datetime import datetime
+from itertools import takewhile
 
 from store_manager import clocks
 from store_manager.dao import metadata
 from store_manager.dao.keyspaces import current_keyspace
 from store_manager.errors import UpgradeUnfinished
 
-MIGRATION = "0009_give_product_details_columns"
-"""The first migration after version 1.0.0. A store that did not need it has never had a server of that version."""
-
-FINISHED = "upgrade_from_1_0_finished"
-"""The name of the fact that opens the gate."""
-
 REFRESH_S = 5.0
 
-_is_finished: dict[str, bool] = {}
+
+@dataclass(frozen=True)
+class Upgrade:
+    """The upgrade to a release, from any older one."""
+
+    release: str
+    migration: str
+    """The first migration of the release. A store that did not need it has never had an older server."""
+    fact: str
+    """The name of the fact that opens the gate. Its value is the time. Servers of the release read it by this name."""
+
+    def is_finished(self) -> bool:
+        """Tell whether all older servers have stopped for good. Only a process's first call may send statements."""
+        return self not in list_unfinished()
+
+    def require_finished(self, what: str) -> None:
+        """Raise `UpgradeUnfinished` while the gate is closed. `what` begins the message, as in "An opening balance"."""
+        if not self.is_finished():
+            read()  # the operator may have finished the upgrade a moment ago
+        if not self.is_finished():
+            # Not only those before this release: the command opens the gates of later releases too.
+            raise UpgradeUnfinished(
+                f"{what} is not possible until the upgrade is finished: stop all servers of older versions, then "
+                "run `store-manager audit --finish-upgrade`"
+            )
+
+    def was_unfinished_at(self, moment: datetime) -> bool:
+        """Tell whether older servers may have run at this time (naive UTC)."""
+        finished_at = metadata.find(self.fact)
+        return moment <= datetime.fromisoformat(finished_at) if finished_at else not self.is_finished()
+
+
+UPGRADES = (
+    TO_1_1 := Upgrade("1.1.0", "0009_give_product_details_columns", "upgrade_from_1_0_finished"),
+    TO_1_2 := Upgrade("1.2.0", "0010_begin_the_upgrade_to_1_2", "upgrade_from_1_1_finished"),
+)
+"""One for each release, oldest first."""
+
+_unfinished: dict[str, list[Upgrade]] = {}
 """The state of each keyspace, as this process last read it."""
 
 
-def is_finished() -> bool:
-    """Tell whether all servers of 1.0.0 have stopped for good. Only the first call of a process may send statements."""
-    known = _is_finished.get(current_keyspace())
-    return read() if known is None else known
-
-
-def require_finished(what: str) -> None:
-    """Raise `UpgradeUnfinished` while the gate is closed. `what` begins the message, as in "An opening balance"."""
-    if not (is_finished() or read()):  # the operator may have finished the upgrade a moment ago
-        raise UpgradeUnfinished(
-            f"{what} is not possible until the upgrade is finished: stop all servers before version 1.1.0, then "
-            "run `store-manager audit --finish-upgrade`"
-        )
-
-
-def was_unfinished_at(moment: datetime) -> bool:
-    """Tell whether servers of 1.0.0 may have run at this time (naive UTC)."""
-    finished_at = metadata.find(FINISHED)
-    return moment <= datetime.fromisoformat(finished_at) if finished_at else not is_finished()
+def list_unfinished() -> list[Upgrade]:
+    """Return the upgrades whose gates are closed, oldest first. Only a process's first call may send statements."""
+    if current_keyspace() not in _unfinished:
+        read()
+    return _unfinished[current_keyspace()]
 
 
 def read() -> bool:
-    """Read the state from the database, remember it, and return whether the upgrade is finished."""
-    keyspace = current_keyspace()
-    _is_finished[keyspace] = bool(metadata.find(FINISHED)) or metadata.was_created_after(MIGRATION)
-    return _is_finished[keyspace]
+    """Read the state from the database, remember it, and return whether all upgrades are finished."""
+    unfinished = list(takewhile(_is_closed, reversed(UPGRADES)))[::-1]
+    _unfinished[current_keyspace()] = unfinished
+    return not unfinished
+
+
+def _is_closed(upgrade: Upgrade) -> bool:
+    return not (metadata.find(upgrade.fact) or metadata.was_created_after(upgrade.migration))
 
 
 def finish() -> None:
-    """Open the gate. No server of 1.0.0 may run from now on. Idempotent."""
-    metadata.record(FINISHED, clocks.now().isoformat())
-    _is_finished[current_keyspace()] = True
+    """Open all gates. No older server may run from now on. After a crash, the next call opens the rest.
+
+    An open gate keeps its time, because the audit excuses what older servers booked before it.
+    """
+    read()
+    for upgrade in list_unfinished():
+        metadata.record(upgrade.fact, clocks.now().isoformat())
+    _unfinished[current_keyspace()] = []

@@ -112,7 +112,7 @@ class ConsignmentKind:
 
         Raises `UpgradeUnfinished`, `KeyReused`, `KeySpent`, and as `plan`.
         """
-        upgrades.require_finished(f"A {self.noun}")
+        upgrades.TO_1_1.require_finished(f"A {self.noun}")
         if key and (first := self._find_first(key)):
             return first
         (head, *lines), at = plan(), clocks.now()

@@ -59,7 +59,7 @@ def read(cursor: str | None, limit: int = MAX_INTENTS) -> Page:
 
     Raises `UpgradeUnfinished`, `RequestInvalid`, `CursorExpired`.
     """
-    upgrades.require_finished("Reading events")
+    upgrades.TO_1_1.require_finished("Reading events")
     restored_at = restores.find_time()
     restore = restored_at.isoformat() if restored_at else ""
     if cursor is None:

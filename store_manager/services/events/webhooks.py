@@ -45,7 +45,7 @@ def _show(row: Webhook, restored_at: datetime | None) -> Shown:
 
 def create(url: str, kinds: Collection[str], private_hosts: Collection[str]) -> Shown:
     """Add a webhook that gets these kinds, or all. Raises `UpgradeUnfinished`, `RequestInvalid`, `Conflict`."""
-    upgrades.require_finished("Adding a webhook")
+    upgrades.TO_1_1.require_finished("Adding a webhook")
     http_sender.check_url(url, private_hosts)
     if len(rows.list_all()) >= MAX_WEBHOOKS:
         raise Conflict(f"A store can have {MAX_WEBHOOKS} webhooks. Delete one first.")

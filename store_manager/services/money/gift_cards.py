@@ -54,7 +54,7 @@ def replace_code(card_id: UUID) -> tuple[GiftCard, str]:
 
     Raises `ApprovalInvalid`, `GiftCardNotFound`, also for store credit, and `UpgradeUnfinished`.
     """
-    upgrades.require_finished("Replacing the code of a gift card")
+    upgrades.TO_1_1.require_finished("Replacing the code of a gift card")
     if not get(card_id).is_gift_card:
         raise GiftCardNotFound("This card holds store credit or points, so it has no code.")
     code = _make_code()

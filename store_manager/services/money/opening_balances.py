@@ -116,7 +116,7 @@ def _is_standing(openings: list[CardOperation]) -> bool:
 
 
 def _require_valid(opening: Opening) -> None:
-    upgrades.require_finished("An opening balance")
+    upgrades.TO_1_1.require_finished("An opening balance")
     if (opening.code is None) == (opening.user_id is None):
         raise field_error("code", "is required for a gift card, and must be left out for store credit")
     if opening.code is not None and not (

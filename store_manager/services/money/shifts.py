@@ -280,7 +280,7 @@ def _add_receipt(shift: Shift, booking: Booking, printed: int | None = None) -> 
 def _describe_late_cash(shift: Shift, moved_at: datetime, cash: Decimal) -> Figures:
     """Return the figures of cash that changed hands before a shift began. By default, it is the previous one's."""
     figures = Figures().add(Figure.LATE_CASH, cash)
-    if cash and upgrades.is_finished():  # the audit of version 1.0.0 would call these figures wrong
+    if cash and upgrades.TO_1_1.is_finished():  # the audit of version 1.0.0 would call these figures wrong
         origin = 1 + bisect_right(range(2, shift.shift), moved_at, key=partial(began_at, shift.till))
         figures.add(Figure.LATE_CASH_OF, cash, str(origin)).add(Figure.LATE_CASH_OF, -cash, str(shift.shift - 1))
     return figures

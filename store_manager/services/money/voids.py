@@ -26,7 +26,7 @@ def void(card_id: UUID, key: IdempotencyKey | None = None, note: str | None = No
     `OperationNotAllowed` unless the caller may work at the main location, where it is booked.
     """
     locations.require_allowed(MAIN)
-    upgrades.require_finished("Voiding a card")
+    upgrades.TO_1_1.require_finished("Voiding a card")
     card, operation = gift_cards.get(card_id), f"void {key.resource_id if key else uuid4()}"
     if key and (first := card_rows.find_operation(card_id, operation)):
         if first.note != note:

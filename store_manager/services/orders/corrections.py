@@ -44,7 +44,7 @@ def correct_method(order_id: UUID, method: str, number: int | None = None, versi
         if methods.key(wrong.method) == methods.key(method):
             return order
         if wrong.kind == REFUND:
-            upgrades.require_finished("The correction of a refund")
+            upgrades.TO_1_1.require_finished("The correction of a refund")
         if sum(entry.kind == CORRECTION for entry in order.entries) >= 2 * MAX_CORRECTIONS:
             message = f"The order has {MAX_CORRECTIONS} corrections, and can't have more."
             raise OrderStateConflict(message, order_status=order.head.status)
@@ -94,7 +94,7 @@ def _plan_correction(order: Order, wrong: Entry, method: str, stamp: payment_ent
         of_refund=wrong.kind == REFUND,
         moved_at=source.position.at if source else None,
         # Servers of version 1.0.0 would not reverse the difference. Then the shift shows late cash instead.
-        was_counted=source is not None and upgrades.is_finished() and shifts.was_counted(source),
+        was_counted=source is not None and upgrades.TO_1_1.is_finished() and shifts.was_counted(source),
     )
     rounding = sign * _find_rounding(order, wrong, method)
     return [off, replace(off, number=off.number + 1, amount=-off.amount, method=method, rounding=rounding)]

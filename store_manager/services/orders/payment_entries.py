@@ -134,7 +134,7 @@ def plan_payment(order: Order, earlier: Sequence[Entry], tender: Tender, stamp: 
 
 
 def _pay_in_points(order: Order, earlier: Sequence[Entry], entry: Entry, tender: Tender, place: str) -> Entry:
-    upgrades.require_finished("Paying with points")
+    upgrades.TO_1_1.require_finished("Paying with points")
     if order.head.user_id is None:
         raise field_error(f"{place}method", f"can be {methods.POINTS} only if the order has a `user_id`")
     most = _find_payable_in_points(order, earlier)

@@ -178,7 +178,7 @@ def book_offline(sale: offline.OfflineSale, key: IdempotencyKey | None = None) -
     """
     first_id = key.resource_id if key else None
     first = skip_failed_attempts(key) if key else None
-    if key and first_id and key.resource_id != first_id and upgrades.is_finished():
+    if key and first_id and key.resource_id != first_id and upgrades.TO_1_1.is_finished():
         sale = replace(sale, slip_number=number_of(first_id))  # a till derives the number on its slip from the key
     try:
         if key and first and not first.terms.received_at and offline.has_same_content(sale, first):

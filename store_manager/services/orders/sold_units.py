@@ -54,7 +54,7 @@ def note_stocks(order: Order, heads: Mapping[UUID, Stock]) -> tuple[Order, set[U
     The stocks may change before the units are taken, so no sale is refused because of that read.
     """
     scarce = {key for key, units in order.stock_demand.items() if key not in heads or heads[key].available < units}
-    if not upgrades.is_finished():
+    if not upgrades.TO_1_1.is_finished():
         return order, scarce
     versions = {product_id: head.version for product_id, head in heads.items()}
     head, *others = (row.replace(stock_version=versions.get(row.product_id, 0)) for row in order.lines)

@@ -34,7 +34,7 @@ def list_flags(order: Order, payments: Sequence[Entry]) -> list[Flag]:
     taken = sum((one.collected for one in payments if _counts(order, one)), ZERO)
     unpaid = order.head.order_total - taken
     # Servers of version 1.0.0 would neither hold the money back nor release it.
-    if not loads or unpaid <= _most_rounding(payments) or not upgrades.is_finished():
+    if not loads or unpaid <= _most_rounding(payments) or not upgrades.TO_1_1.is_finished():
         return []
     flags = []
     for line in loads:

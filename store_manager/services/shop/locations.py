@@ -94,7 +94,7 @@ def create(values: dict[str, Any], key: IdempotencyKey | None = None) -> Locatio
     Raises `UpgradeUnfinished`, `KeyReused`, `Conflict` if the code is taken or the chain is full, and `RequestInvalid`
     if the values contradict the settings.
     """
-    upgrades.require_finished("A second location")
+    upgrades.TO_1_1.require_finished("A second location")
     new = replace(Location.from_json(values), request=(str(key.resource_id), key.digest) if key else ())
     if new.location == ALL:
         raise field_error("location", f"can't be {ALL}: reports use that word for the whole chain")
@@ -116,7 +116,7 @@ def create(values: dict[str, Any], key: IdempotencyKey | None = None) -> Locatio
 
 def change(text: str, changes: dict[str, Any]) -> Location:
     """Change, close or reopen a location. Raises `NotFound`, `UpgradeUnfinished` and `RequestInvalid`."""
-    upgrades.require_finished("A change of a location")
+    upgrades.TO_1_1.require_finished("A change of a location")
 
     def apply(before: Shop) -> Shop:
         present = get(text, before)

@@ -336,9 +336,9 @@ def change(
             on_valid(after)
             return before
         if after.chosen_timezone != before.chosen_timezone:
-            upgrades.require_finished("A choice of the time zone")
+            upgrades.TO_1_1.require_finished("A choice of the time zone")
         if (after.scale_label_layout, after.scale_label_value) != (before.scale_label_layout, before.scale_label_value):
-            upgrades.require_finished("A change of how scale labels are read")
+            upgrades.TO_1_1.require_finished("A change of how scale labels are read")
         errors = [*_find_repeats(after), *_find_contradictions(after), *_find_empty_amounts(after)]
         errors += _find_unknown_favourites(before, after)
         if errors := errors or _find_classes_in_use(before, after):
@@ -363,7 +363,7 @@ def update(apply: Callable[[Shop], Shop]) -> Shop:
             return before
         for name, what in _IN_COLUMNS.items():
             if getattr(after, name) != getattr(before, name):
-                upgrades.require_finished(what)
+                upgrades.TO_1_1.require_finished(what)
         after = replace(after, version=before.version + 1, updated_at=clocks.now(), updated_by=callers.caller_name())
         if after.promotions != before.promotions:  # a list that no version comes to name does no harm
             after.promotions_id = shop_versions.insert_promotions(after.promotions) if after.promotions else None

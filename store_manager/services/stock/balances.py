@@ -166,7 +166,7 @@ def require_valid_cost(operation: Operation) -> None:
     if operation.action is not Action.REVALUE and operation.quantity <= 0:
         problem = FieldError("unit_cost", "needs a `delta` above 0")
         raise RequestInvalid("Only units that are added can have a cost.", [problem])
-    upgrades.require_finished("A unit cost of stock")
+    upgrades.TO_1_1.require_finished("A unit cost of stock")
 
 
 def _bind_key(key: IdempotencyKey, product_id: UUID) -> None:

@@ -334,7 +334,7 @@ def _without_early_costs(operations: list[Operation]) -> list[Operation]:
 
     A value that exists or is given shows that the upgrade is finished, even if this process does not know it yet.
     """
-    if upgrades.is_finished():
+    if upgrades.TO_1_1.is_finished():
         return operations
     return [replace(one, product=None) if one.value is None and one.unit_cost is None else one for one in operations]
 

@@ -74,7 +74,7 @@ def apply() -> None:
     Raises `UpgradeUnfinished`, and `Conflict` while a till is awaited or the currency has to be chosen again.
     """
     restored_at = uploads.require_restored()
-    upgrades.require_finished("Applying the records of tills")
+    upgrades.TO_1_1.require_finished("Applying the records of tills")
     if awaited := [one.name for one in _list_tills(restored_at, ()) if one.is_awaited]:
         raise Conflict(
             f"These tills have not uploaded their records: {', '.join(awaited)}. Sign in at each, or waive it."

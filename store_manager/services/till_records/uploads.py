@@ -71,7 +71,7 @@ def upload(texts: Sequence[str], till: str | None = None) -> Upload:
     rows += [{"position": hashlib.sha256(text.encode()).hexdigest(), "outcome": UNREADABLE} for text in unreadable]
     write = partial(till_records.write, restored_at)
     parallel.run_each(lambda row: write(**row), rows, at_once=PARALLEL_WRITES, pool="till records")
-    if upgrades.is_finished():  # a server of version 1.0.0 would not skip the numbers
+    if upgrades.TO_1_1.is_finished():  # a server of version 1.0.0 would not skip the numbers
         _reserve_numbers(restored_at, list(lost.values()))
     known = till_records.find_tills(restored_at).get(till or "")
     if till and not (known and known.uploaded_at):

@@ -78,7 +78,7 @@ def choose(currency: str, settings: shop.Shop) -> None:
         for name, amount in settings.list_amounts():
             if (amount or 0) % minor_unit(currency):
                 raise field_error("currency", f"does not fit the amount {amount} in the shop's {name}")
-        upgrades.require_finished("A choice of the currency")
+        upgrades.TO_1_1.require_finished("A choice of the currency")
         currencies.advance(state, State(currency, CHANGING))
     raise _contended_error()
 
@@ -122,7 +122,7 @@ def _read_finished(first: str = "") -> State:
             state = currencies.advance(state, State(state.currency, OPEN))
         elif (
             state.stage == OPEN
-            and not upgrades.is_finished()
+            and not upgrades.TO_1_1.is_finished()
             and (used := metadata.find(CURRENCY) or "") not in ("", state.currency)
         ):
             state = currencies.advance(state, State(used, OPEN))  # a server of version 1.0.0 has changed it

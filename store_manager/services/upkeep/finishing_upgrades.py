@@ -1,4 +1,4 @@
-"""The last step of an upgrade, after the last server of 1.0.0 or 0.1.0 has stopped."""
+"""The last step of an upgrade, after the last server of an older version has stopped."""
 
 from __future__ import annotations
 
@@ -8,9 +8,14 @@ from store_manager.dao import conditional, products, scans
 from store_manager.services.common import upgrades
 from store_manager.services.indexes import legacy_search
 
+REMINDER = (
+    "The upgrade is not finished, so some new features wait. Once all servers run this version, run "
+    "`store-manager audit --finish-upgrade`."
+)
+
 
 def finish() -> None:
-    """Take over what those servers have written, then open the gate. After a crash, the next call does the rest."""
+    """Take over what those servers have written, then open all gates. After a crash, the next call does the rest."""
     legacy_search.finish()
     for page in scans.scan_products():
         for product in page.items:  # if one has changed since the scan, that change has copied it

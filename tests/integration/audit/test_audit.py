@@ -53,6 +53,7 @@ from store_manager.schema.moves import Migrating
 from store_manager.schema.runner import SyncOptions
 from store_manager.schema.syncs import sync
 from store_manager.services.catalogue import products
+from store_manager.services.common import upgrades
 from store_manager.services.common.idempotency_keys import IdempotencyKey
 from store_manager.services.customers import users
 from store_manager.services.indexes import legacy_search, order_listings
@@ -970,6 +971,15 @@ def test_the_shell_writes_for_old_servers_and_run_finishes_the_upgrade_of_its_ow
             run_command._prepare(plants.settings)
         assert bool(legacy_search.read_state()) == is_open
     assert len(products.find_page(search="lamp", cursor=None, limit=9).items) == 1
+
+
+def test_the_audit_mentions_an_unfinished_upgrade_until_it_finishes_it(plants, monkeypatch):
+    monkeypatch.setattr(legacy_search, "finish", Mock())  # it would hide what another test writes to `words`
+    with unfinished_upgrade():
+        assert "The upgrade is not finished" in run_here(plants)[1]
+        assert json.loads(run_here(plants, "--json")[1])["unfinished_upgrades"][:2] == ["1.1.0", "1.2.0"]
+        assert "not finished" not in run_here(plants, "--finish-upgrade")[1]
+        assert upgrades.read()
 
 
 def change_and_create(made: list[Product], name: str, new_name: str) -> list[Product]:

@@ -119,8 +119,7 @@ def test_a_manager_neither_brings_in_nor_undoes_a_balance(api, monkeypatch):
 
 
 def test_until_the_upgrade_is_finished_customers_come_in_and_balances_wait(command, api, monkeypatch):
-    monkeypatch.setattr(upgrades, "is_finished", lambda: False)
-    monkeypatch.setattr(upgrades, "read", lambda: False)
+    monkeypatch.setattr(upgrades, "list_unfinished", lambda: upgrades.UPGRADES)
     email = f"{uuid4().hex}@example.com"
     said = command("import", "--yes", content=f"Name,Email,Balance¶Ann,{email},20.00")
     assert ("upgrade" in said, "Done: 1 new" in said) == (True, True)
