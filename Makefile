@@ -32,9 +32,16 @@ run: $(INSTALLED)  ## Start the store on a real Cassandra of its own (NODES=3 fo
 reset: $(INSTALLED)  ## Remove the data of `make run`; on a terminal, ask first if it has sales
 	@$(BIN)/store-manager reset --ask-if-sold
 
+FOR_TESTS := $(INSTALLED) $(MERMAID)/node_modules $(AXE)/node_modules
+PYTEST := $(BIN)/python -m pytest --numprocesses=2
+
 .PHONY: test
-test: $(INSTALLED) $(MERMAID)/node_modules $(AXE)/node_modules $(if $(TESTS),,$(CLASS_ARCHIVE) test-pages)  ## Run the tests on a real Cassandra (TESTS=… for some, ARGS=… for pytest)
-	@$(BIN)/python -m pytest --numprocesses=2 $(ARGS) $(TESTS)
+test: $(FOR_TESTS)  ## Run the quick tests on a real Cassandra (TESTS=… for any tests, quick or slow; ARGS=… for pytest)
+	@$(PYTEST) $(if $(TESTS),,--tier=quick) $(ARGS) $(TESTS)
+
+.PHONY: test-all
+test-all: $(FOR_TESTS) $(if $(TESTS),,$(CLASS_ARCHIVE))  ## Run all tests, also those of every page and of nodes that fail
+	@$(PYTEST) $(ARGS) $(TESTS)
 
 .PHONY: test-pages
 test-pages: $(PREACT)  ## Run the unit tests of the pages' JavaScript (needs Node.js)
@@ -155,7 +162,7 @@ $(PEERS)/vendure/.installed: $(SHOPS)/vendure_server/package-lock.json
 	@cd $(@D) && npm ci --ignore-scripts --no-progress --loglevel=error
 	@touch $@
 
-# The tests start some twenty nodes. Making it takes as long as it saves in one run; it is there for all later ones.
+# All tests together start some twenty nodes. Making it takes as long as it saves in one run; it is there for all later ones.
 $(CLASS_ARCHIVE): store_manager/lab/jars.lock $(INSTALLED)
 	@echo "Preparing Cassandra's classes, so that its nodes start sooner"
 	@$(BIN)/python -m store_manager.lab.archives .lab || echo "Without that, the tests take longer (see above)" >&2

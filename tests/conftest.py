@@ -31,12 +31,14 @@ if TYPE_CHECKING:
     from store_manager.settings import Settings
 
 pytest_plugins = (
+    "tests.support.durations",
     "tests.support.locations",
     "tests.support.order_pages",
     "tests.support.ordering",
     "tests.support.pages",
     "tests.support.races",
     "tests.support.skips",
+    "tests.support.tiers",
     "tests.support.upgrades",
     "tests.support.without_database",
 )

@@ -34,7 +34,7 @@ if TYPE_CHECKING:
 
     from store_manager.lab.nodes import Node
 
-pytestmark = pytest.mark.skipif(shutil.which("openssl") is None, reason="openssl makes the certificates")
+pytestmark = pytest.mark.skipif(shutil.which("openssl") is None, reason="needs openssl")
 
 ROOT = Path(__file__).parent.parent.parent
 HOST = "127.0.0.1"

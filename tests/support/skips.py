@@ -1,4 +1,6 @@
-"""A pytest plugin that fails the run if a test was skipped unexpectedly."""
+"""A pytest plugin that says why tests were skipped, and can fail the run if a skip was unexpected."""
+
+from collections import defaultdict
 
 import pytest
 
@@ -15,7 +17,14 @@ def pytest_sessionfinish(session):
         session.exitstatus = pytest.ExitCode.TESTS_FAILED
 
 
+@pytest.hookimpl(wrapper=True, tryfirst=True)  # below the list of failures
 def pytest_terminal_summary(terminalreporter, config):
+    yield
+    files = defaultdict(list)
+    for report in terminalreporter.stats.get("skipped", []):
+        files[report.longrepr[2].removeprefix("Skipped: ")].append(report.nodeid.partition("::")[0].rpartition("/")[2])
+    for reason, names in sorted(files.items()):
+        terminalreporter.write_line(f"Skipped {len(names)} in {', '.join(sorted(set(names)))}: {reason}", yellow=True)
     for report in find_unexpected(config):
         terminalreporter.write_line(f"UNEXPECTED SKIP {report.nodeid}: {report.longrepr[2]}", red=True)
 

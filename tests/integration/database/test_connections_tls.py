@@ -23,7 +23,7 @@ if TYPE_CHECKING:
 
     from store_manager.settings import Settings
 
-pytestmark = pytest.mark.skipif(shutil.which("openssl") is None, reason="openssl makes the certificates")
+pytestmark = pytest.mark.skipif(shutil.which("openssl") is None, reason="needs openssl")
 
 
 @contextmanager

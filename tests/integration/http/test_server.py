@@ -355,7 +355,7 @@ def test_a_service_that_is_told_to_end_finishes_what_is_under_way(
 
 
 @pytest.mark.usefixtures("database")
-@pytest.mark.skipif(shutil.which("openssl") is None, reason="openssl makes the certificate")
+@pytest.mark.skipif(shutil.which("openssl") is None, reason="needs openssl")
 def test_with_a_certificate_the_service_speaks_https_and_nothing_else_until_its_terminal_closes(
     settings: Settings, tmp_path: Path
 ) -> None:
