@@ -3,6 +3,7 @@
 import random
 from uuid import uuid4
 
+import pytest
 from selenium.webdriver import ActionChains, Keys
 
 from tests.support.clerks import (
@@ -24,6 +25,7 @@ from tests.support.tills import configured_shop
 SOLD = "Paid and handed over"
 
 
+@pytest.mark.smoke
 def test_a_clerk_scans_and_takes_a_card_without_a_mouse(page, site):
     tea = site.product(name=f"Tea <b>{unique_word()}</b>")
     page.sign_in("clerk")

@@ -41,6 +41,7 @@ def wait_until_installed(page):
     page.wait(lambda: page.driver.execute_async_script(script), "the catalogue on disk")
 
 
+@pytest.mark.smoke
 def test_the_counter_reopens_searches_sells_and_prints_without_the_server(page, site):
     word = unique_word()
     tea = site.product(4, name=f"Thé {word}", price="10.00")

@@ -20,6 +20,8 @@ if TYPE_CHECKING:
 
     from store_manager.settings import Settings
 
+pytestmark = pytest.mark.slow  # each test starts processes that make a keyspace
+
 
 @pytest.fixture
 def own(settings: Settings) -> Settings:

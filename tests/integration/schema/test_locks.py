@@ -28,6 +28,8 @@ if TYPE_CHECKING:
 
 LEASE_S = 3.0
 
+pytestmark = pytest.mark.slow  # each test makes a keyspace, and some wait for a lease
+
 
 @pytest.fixture(scope="module")
 def own(settings: Settings) -> Iterator[Settings]:
@@ -61,6 +63,7 @@ def vanish(lease: Lease) -> None:
     lease._thread.join()
 
 
+@pytest.mark.smoke
 def test_of_many_at_once_one_holds_it_at_a_time(cluster: Database) -> None:
     inside, most = [], []
 
