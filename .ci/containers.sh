@@ -7,7 +7,7 @@ job_images() {
     need_images
     check_files_of_compose
     start_store_of_compose
-    run_tests container tests/container tests/integration/http/test_store.py
+    run_tests containers --cassandra=container tests/container tests/integration/http/test_store.py
     drive_store_of_compose
 }
 

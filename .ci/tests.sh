@@ -5,9 +5,10 @@ readonly lab_test=test_whoever_works_through_a_lab_sees_what_its_page_says
 readonly short_labs=('[1-where-does-my-product-live]' '[6-a-race]') # of `make drill DRILLS=labs`
 
 job_tests() {
-    make --no-print-directory test-pages
     archive_classes
-    run_tests embedded tests/{cluster,lab,browser,integration,tools,unit} "${short_labs[@]/#/tests/drills/drill_labs.py::$lab_test}"
+    run_tests quick --cassandra=embedded
+    run_tests slow '--cassandra=embedded --tier=slow' tests/{cluster,lab,browser,integration,tools,unit} \
+        "${short_labs[@]/#/tests/drills/drill_labs.py::$lab_test}"
 }
 
 job_drills() {
@@ -22,16 +23,18 @@ archive_classes() { # nodes start sooner with this archive
     TMPDIR=$work make --no-print-directory .lab/jars/classes.jsa
 }
 
-run_tests() { # container|embedded TESTS...
-    local cassandra=$1 tee_pid status=0
-    shift
-    say "Tests, Cassandra: $cassandra"
+run_tests() { # NAME OPTIONS [TESTS...]: without TESTS, the quick tier
+    local name=$1 options=$2 durations=build/test-durations/$1.txt tee_pid status=0
+    shift 2
+    say "Tests: $name"
+    rm -f "$durations"
     exec 3> >(tee "$work/tests.log")
     tee_pid=$!
-    interruptible make --no-print-directory test ARGS="--cassandra=$cassandra --fail-on-skip --durations=25" \
-        TESTS="$*" >&3 2>&1 3>&- || status=$?
+    interruptible make --no-print-directory test TESTS="$*" \
+        ARGS="$options --fail-on-skip --durations=15 --file-durations=$durations" >&3 2>&1 3>&- || status=$?
     exec 3>&-
     wait "$tee_pid"
-    summary+=("Tests ($cassandra): $(grep -E '^=+ .*(passed|failed|error)' "$work/tests.log" | tail -n 1 || true)")
+    [ "$status" != 0 ] || cat "$durations" # after a failure, the log ends with its report
+    summary+=("Tests ($name): $(grep -E '^=+ .*(passed|failed|error)' "$work/tests.log" | tail -n 1 || true)")
     return "$status"
 }

@@ -1,4 +1,4 @@
-"""Servers that place orders, killed at each of their statements: real processes, not played ones as in `make test`."""
+"""Servers that place orders, killed at each of their statements: real processes, not played ones as in the tests."""
 
 from __future__ import annotations
 

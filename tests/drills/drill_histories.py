@@ -1,6 +1,6 @@
 """Shoppers who know of no bug meet each one that is planted in the store, and audits look on while many buy.
 
-No test of `make test`, which does not find it by its name: `make drill`.
+No test of `make test-all`, which does not find it by its name: `make drill`.
 """
 
 from __future__ import annotations

@@ -1,7 +1,7 @@
 """A node that joins a cluster with data while it sells, or takes the place of a dead one: afterwards it has what was
 written before and meanwhile.
 
-No test of `make test`, which does not find it by its name: `make drill`.
+No test of `make test-all`, which does not find it by its name: `make drill`.
 """
 
 from __future__ import annotations

@@ -1,6 +1,6 @@
 """Copies that differ, and what brings them together: a read that meets them, and a repair of all.
 
-No test of `make test`, which does not find it by its name: `make drill`.
+No test of `make test-all`, which does not find it by its name: `make drill`.
 """
 
 from __future__ import annotations

@@ -1,6 +1,6 @@
 """A restore, as docs/how-to/snapshots.md says it, on three real nodes: what is restored together agrees again.
 
-No test of `make test`, which does not find it by its name: `make drill`.
+No test of `make test-all`, which does not find it by its name: `make drill`.
 """
 
 from __future__ import annotations

@@ -22,3 +22,16 @@ def before(monkeypatch):
 
     yield plant
     assert not waiting
+
+
+def follow_once(monkeypatch, module, name, meanwhile):
+    """Let something happen after the next call of a function, before its caller goes on; it gets the arguments."""
+    function = getattr(module, name)
+
+    def call(*arguments):
+        monkeypatch.setattr(module, name, function)
+        result = function(*arguments)
+        meanwhile(*arguments)
+        return result
+
+    monkeypatch.setattr(module, name, call)

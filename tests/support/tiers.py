@@ -1,7 +1,7 @@
 """A pytest plugin that divides the tests into a quick tier, which `make test` runs, and a slow one.
 
-A test gets the mark `slow` from its folder, or because it or one of its fixtures uses a costly helper. A test that takes
-seconds for another reason carries that mark itself. The mark `smoke` keeps a slow test in the quick tier.
+A test gets the mark `slow` from its folder, or because it or one of its fixtures uses a costly helper. A test that
+takes seconds for another reason carries that mark itself. The mark `smoke` keeps a slow test in the quick tier.
 """
 
 import inspect
