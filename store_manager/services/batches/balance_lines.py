@@ -12,7 +12,6 @@ from typing import TYPE_CHECKING, Any
 from store_manager.errors import Conflict, FieldError, RequestInvalid, VersionStale
 from store_manager.models.batches import BALANCES, CHANGED, CREATED, UNCHANGED
 from store_manager.services.batches.kinds import Batch, Kind, refuse_repeated
-from store_manager.services.batches.resources import CustomerKind
 from store_manager.services.common import upgrades
 from store_manager.services.money import gift_cards, opening_balances
 from store_manager.services.money.opening_balances import Opening
@@ -79,14 +78,15 @@ class GiftCardKind(Kind):
         return CHANGED
 
 
-class CustomerWithCreditKind(CustomerKind):
-    """Customers, who may bring store credit. A line's `after` has that credit only if it has yet to come in."""
+class WithStoreCredit(Kind):
+    """Adds store credit to the lines of customers. A line's `after` has that credit only if it has yet to come in."""
 
-    foreign = (CREDIT,)
+    def __init__(self, customers: Kind) -> None:
+        self._customers = customers
 
     def plan(self, lines: list[Line]) -> None:
         """Compare each customer with the store, and find whose credit is new."""
-        super().plan(lines)
+        self._customers.plan(lines)
         for line in lines:
             if line.problem is None and line.given.get(CREDIT) is not None:
                 try:
@@ -99,11 +99,15 @@ class CustomerWithCreditKind(CustomerKind):
                     line.before = None if line.before is None else line.before | {CREDIT: None}
                     line.after = (line.after or {}) | {CREDIT: line.given[CREDIT]}
 
+    def preview(self, lines: list[Line]) -> None:
+        """Tell what each line would do. New credit counts as a change of its customer."""
+        self._customers.preview(lines)
+
     def do(self, batch: Batch, line: Line) -> str:
         """Create or change a customer, and then add the credit: a refused line has brought in no money."""
         if CREDIT not in (line.after or {}):
-            return super().do(batch, line)
-        outcome = super().do(batch, _without_credit(line))
+            return self._customers.do(batch, line)
+        outcome = self._customers.do(batch, _without_credit(line))
         with _explained(CREDIT):
             opening = Opening(line.given[CREDIT], user_id=line.planned_id)
             is_new = opening_balances.bring_in(opening, batch.operation_id_of(line))
@@ -112,11 +116,11 @@ class CustomerWithCreditKind(CustomerKind):
     def undo(self, batch: Batch, line: Line) -> str:
         """Take off credit that was not used since, and then undo the rest of the line."""
         if CREDIT not in (line.after or {}):
-            return super().undo(batch, line)
+            return self._customers.undo(batch, line)
         if not opening_balances.undo(gift_cards.credit_id(line.planned_id), batch.operation_id_of(line)):
             raise Conflict("This customer has used the store credit since; nothing was changed.")
         try:
-            super().undo(batch, _without_credit(line))
+            self._customers.undo(batch, _without_credit(line))
         except (Conflict, VersionStale) as error:
             raise Conflict(f"Only the store credit was taken off. {error.message}") from error
         return CHANGED

@@ -86,6 +86,50 @@ class Kind(ABC):
         """Take a line back, or find that it never was done; return the outcome."""
 
 
+class RoutedKind(Kind):
+    """A batch whose lines are of two kinds. No two lines may be about the same thing.
+
+    `is_first` must tell the kind of a line as it is given, and also as it is recorded, without its `given`.
+    """
+
+    def __init__(self, is_first: Callable[[Line], bool], first: Kind, *, otherwise: Kind) -> None:
+        self._is_first, self._first, self._other = is_first, first, otherwise
+
+    def _kind_of(self, line: Line) -> Kind:
+        return self._first if self._is_first(line) else self._other
+
+    def _split(self, lines: list[Line]) -> list[tuple[Kind, list[Line]]]:
+        return [(kind, [line for line in lines if self._kind_of(line) is kind]) for kind in (self._first, self._other)]
+
+    def locations_of(self, line: Line) -> Iterable[str]:
+        """Ask the kind of the line."""
+        return self._kind_of(line).locations_of(line)
+
+    def plan(self, lines: list[Line]) -> None:
+        """Let each kind plan its lines."""
+        for kind, own in self._split(lines):
+            kind.plan(own)
+        refuse_repeated(lines, lambda line: [line.planned_id])
+
+    def preview(self, lines: list[Line]) -> None:
+        """Let each kind preview its lines."""
+        for kind, own in self._split(lines):
+            kind.preview(own)
+
+    def do_all(self, batch: Batch, lines: list[Line]) -> None:
+        """Let each kind do its lines."""
+        for kind, own in self._split(lines):
+            kind.do_all(batch, own)
+
+    def do(self, batch: Batch, line: Line) -> str:
+        """Let the kind of the line do it."""
+        return self._kind_of(line).do(batch, line)
+
+    def undo(self, batch: Batch, line: Line) -> str:
+        """Let the kind of the line take it back."""
+        return self._kind_of(line).undo(batch, line)
+
+
 def find_products(lines: list[Line]) -> list[Product | None]:
     """Return the product of each line, or None and note the problem."""
     found = products.find_named([line.given for line in lines])

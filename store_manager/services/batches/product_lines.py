@@ -1,4 +1,4 @@
-"""The lines of a batch that create or change products, with their stock, or set prices."""
+"""The lines of a batch that create or change products, with their stock."""
 
 from __future__ import annotations
 
@@ -6,19 +6,18 @@ from dataclasses import replace
 from functools import partial
 from typing import TYPE_CHECKING, Any
 
-from store_manager.errors import Conflict, FieldError, RequestInvalid
+from store_manager.errors import Conflict
 from store_manager.models.batches import CHANGED, CREATED, REFUSED, UNCHANGED
-from store_manager.models.exposure import changeable_columns, exposure_of
+from store_manager.models.exposure import changeable_columns
 from store_manager.models.locations import MAIN
 from store_manager.models.product_details import DEFAULTS, FIXED
 from store_manager.models.products import Product
 from store_manager.services.batches import new_products, steps, stock_lines
-from store_manager.services.batches.kinds import Batch, find_products, refuse_repeated
+from store_manager.services.batches.product_value_lines import end_open_price
 from store_manager.services.batches.resources import (
     ResourceKind,
     changed_since_error,
     has_values,
-    refuse_changed_since_preview,
 )
 from store_manager.services.batches.stock_lines import OTHER_STOCKS
 from store_manager.services.catalogue import products, rules
@@ -27,13 +26,12 @@ from store_manager.services.stock import balances
 from store_manager.services.stock.balances import UnitsChange
 
 if TYPE_CHECKING:
+    from store_manager.services.batches.kinds import Batch
     from store_manager.services.batches.lines import Line
     from store_manager.services.common.idempotency_keys import IdempotencyKey
 
 STOCK_FIELDS = ("quantity", "initial_quantity", "counted_at", "location", OTHER_STOCKS)
 """The fields of a product's line that are about its stock."""
-
-MAX_PRICE = exposure_of(Product.column("price")).limits["maximum"]
 
 
 class ProductKind(ResourceKind):
@@ -64,14 +62,8 @@ class ProductKind(ResourceKind):
             balances.require_tracked(product)
 
     def _compare(self, line: Line, row: Any) -> None:
-        """Note what differs. A first price ends an open price, because the till would ignore it otherwise."""
         super()._compare(line, row)
-        is_unpriced = row.open_price and not row.price and not row.scale_code
-        if is_unpriced and line.given.get("price") and "open_price" not in line.given:
-            line.before, line.after = (
-                {**(line.before or {}), "open_price": True},
-                {**(line.after or {}), "open_price": False},
-            )
+        end_open_price(line, row)
 
     def plan(self, lines: list[Line]) -> None:
         """Compare each line with its product, and with the product's stock."""
@@ -193,20 +185,3 @@ def _without_stock(line: Line) -> Line:
         return values and {name: value for name, value in values.items() if name not in STOCK_FIELDS}
 
     return replace(line, before=of_product(line.before), after=of_product(line.after))
-
-
-class PriceKind(ProductKind):
-    """New prices for products that exist."""
-
-    changeable = ("price",)
-
-    def plan(self, lines: list[Line]) -> None:
-        """Find the products and their present prices."""
-        for line, product in zip(lines, find_products(lines), strict=True):
-            if product is not None:
-                self._compare(line, product)
-            if line.given["price"] > MAX_PRICE:  # a percentage can lead there
-                problem = FieldError("price", f"must be at most {MAX_PRICE}")
-                line.note_error(RequestInvalid(f"A price can be at most {MAX_PRICE}.", [problem]))
-        refuse_changed_since_preview(lines)
-        refuse_repeated(lines, lambda line: [line.product_id])

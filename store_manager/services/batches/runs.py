@@ -48,17 +48,19 @@ from store_manager.models.locations import ALL, MAIN
 from store_manager.money import round_amount
 from store_manager.services.access import callers
 from store_manager.services.batches import categories, records, steps
-from store_manager.services.batches.balance_lines import CustomerWithCreditKind, GiftCardKind
+from store_manager.services.batches.balance_lines import CREDIT, GiftCardKind, WithStoreCredit
+from store_manager.services.batches.customer_lines import CustomerKind
 from store_manager.services.batches.history_lines import HistoryKind
-from store_manager.services.batches.kinds import Batch, Kind
+from store_manager.services.batches.kinds import Batch, Kind, RoutedKind
 from store_manager.services.batches.lines import Line, Problem
 from store_manager.services.batches.previews import EXPECTED
-from store_manager.services.batches.product_lines import PriceKind
+from store_manager.services.batches.product_lines import ProductKind
+from store_manager.services.batches.product_value_lines import PriceKind
 from store_manager.services.batches.purchase_lines import ArrivalKind, PurchaseKind
 from store_manager.services.batches.records import scopes_of
-from store_manager.services.batches.retirement_lines import ProductWithRetirementKind
+from store_manager.services.batches.retirement_lines import RetirementKind, is_retirement
 from store_manager.services.batches.stock_lines import StockKind
-from store_manager.services.batches.supplier_lines import SupplierKind
+from store_manager.services.batches.supplier_lines import OfferKind, SupplierKind, is_offer_line
 from store_manager.services.common import upgrades
 from store_manager.services.common.idempotency_keys import IdempotencyKey, derive_id
 from store_manager.services.common.pages import Page, decode_cursor, encode_cursor
@@ -302,12 +304,12 @@ def undo(batch_id: UUID) -> Batch:
 KINDS: dict[str, Kind] = {
     ADJUSTMENTS: StockKind(),
     COUNTS: StockKind(),
-    PRODUCTS: ProductWithRetirementKind(),
+    PRODUCTS: RoutedKind(is_retirement, RetirementKind(), otherwise=ProductKind()),
     PRICES: PriceKind(),
-    CUSTOMERS: CustomerWithCreditKind(),
+    CUSTOMERS: WithStoreCredit(CustomerKind(foreign=(CREDIT,))),
     HISTORY: HistoryKind(),
     BALANCES: GiftCardKind(),
-    SUPPLIERS: SupplierKind(),
+    SUPPLIERS: RoutedKind(is_offer_line, OfferKind(), otherwise=SupplierKind()),
     PURCHASES: PurchaseKind(),
     ARRIVALS: ArrivalKind(),
 }

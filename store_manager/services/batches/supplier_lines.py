@@ -9,10 +9,16 @@ from store_manager.dao import suppliers as supplier_rows
 from store_manager.errors import Conflict
 from store_manager.models.batches import CHANGED, CREATED, UNCHANGED
 from store_manager.models.consignments import PURCHASE_ORDER
-from store_manager.services.batches.kinds import NAMES, Batch, find_products, refuse_repeated
-from store_manager.services.batches.product_lines import ProductKind
-from store_manager.services.batches.resources import changed_since_error, has_values, refuse_changed_since_preview
+from store_manager.services.batches.kinds import NAMES, Batch, Kind, refuse_repeated
+from store_manager.services.batches.product_value_lines import ProductValuesKind
+from store_manager.services.batches.resources import (
+    changed_since_error,
+    compare_values,
+    has_values,
+    refuse_changed_since_preview,
+)
 from store_manager.services.catalogue import suppliers
+from store_manager.services.catalogue.products import PRODUCTS
 from store_manager.services.common import upgrades
 from store_manager.services.common.idempotency_keys import IdempotencyKey
 from store_manager.services.consignments import finding
@@ -20,6 +26,7 @@ from store_manager.services.consignments import finding
 if TYPE_CHECKING:
     from typing import Any
 
+    from store_manager.models.products import Product
     from store_manager.models.suppliers import Supplier
     from store_manager.services.batches.lines import Line
 
@@ -35,23 +42,34 @@ def is_offer(given: dict[str, Any]) -> bool:
     return any(given.get(name) is not None for name in NAMES)
 
 
-class SupplierKind(ProductKind):
-    """Suppliers, and their offers. An offer makes its supplier that of a product."""
+def is_offer_line(line: Line) -> bool:
+    """Tell whether a given or recorded line is about a product."""
+    return line.product_id is not None or is_offer(line.given)
 
-    changeable = ("supplier", *OFFER)
+
+class OfferKind(ProductValuesKind):
+    """From whom and how products are bought. An offer makes its supplier that of a product."""
 
     def plan(self, lines: list[Line]) -> None:
-        """Compare each line with its product, or else with its supplier."""
+        """Compare each line with its product."""
         upgrades.TO_1_1.require_finished("A supplier")
-        offers = [line for line in lines if is_offer(line.given)]
-        for line, product in zip(offers, find_products(offers), strict=True):
-            if product is not None:
-                if product.supplier and suppliers.id_of(product.supplier) != suppliers.id_of(line.given["supplier"]):
-                    line.given = dict.fromkeys(OFFER) | line.given  # those were the former supplier's
-                self._compare(line, product)
-        others = [line for line in lines if not is_offer(line.given)]
-        found = supplier_rows.find_many({suppliers.id_of(line.given["supplier"]) for line in others})
-        for line in others:
+        super().plan(lines)
+
+    def compare(self, line: Line, product: Product) -> None:
+        """Note what differs. What a line leaves out ends with the former supplier."""
+        if product.supplier and suppliers.id_of(product.supplier) != suppliers.id_of(line.given["supplier"]):
+            line.given = dict.fromkeys(OFFER) | line.given
+        compare_values(PRODUCTS, line, product, ("supplier", *OFFER))
+
+
+class SupplierKind(Kind):
+    """New suppliers, and new values for those whose name exists."""
+
+    def plan(self, lines: list[Line]) -> None:
+        """Compare each line with its supplier."""
+        upgrades.TO_1_1.require_finished("A supplier")
+        found = supplier_rows.find_many({suppliers.id_of(line.given["supplier"]) for line in lines})
+        for line in lines:
             _plan_supplier(line, found.get(suppliers.id_of(line.given["supplier"])))
         refuse_changed_since_preview(lines)
         refuse_repeated(lines, lambda line: [line.planned_id])
@@ -61,14 +79,8 @@ class SupplierKind(ProductKind):
         for line in lines:
             line.outcome = CREATED if line.before is None else CHANGED if line.before else UNCHANGED
 
-    def do_all(self, batch: Batch, lines: list[Line]) -> None:
-        """Do the lines one by one: none creates a product."""
-        super(ProductKind, self).do_all(batch, lines)
-
     def do(self, batch: Batch, line: Line) -> str:
-        """Change a product, or create or change a supplier."""
-        if line.product_id:
-            return super().do(batch, line)
+        """Create or change a supplier."""
         if line.before is None:
             key = IdempotencyKey(batch.operation_id_of(line), batch.head.request_digest, timedelta(0))
             suppliers.create(_new_values(line), key)
@@ -78,8 +90,6 @@ class SupplierKind(ProductKind):
 
     def undo(self, batch: Batch, line: Line) -> str:
         """Restore the former values. Retire a new supplier that nobody has changed or ordered from."""
-        if line.product_id:
-            return super().undo(batch, line)
         if line.before is not None:
             return CHANGED if _replace(line, _new_values(line), line.before) else UNCHANGED
         supplier = supplier_rows.find(line.planned_id, serial=True)

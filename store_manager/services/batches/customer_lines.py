@@ -1,0 +1,84 @@
+"""The lines of a batch that create customers, or change their values."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Any
+
+from store_manager.errors import Conflict, VersionStale
+from store_manager.models.batches import CHANGED
+from store_manager.services.batches.previews import require_as_previewed
+from store_manager.services.batches.resources import ResourceKind
+from store_manager.services.customers import users
+from store_manager.services.orders import finding
+
+if TYPE_CHECKING:
+    from collections.abc import Hashable, Iterator
+    from uuid import UUID
+
+    from store_manager.services.batches.kinds import Batch
+    from store_manager.services.batches.lines import Line
+    from store_manager.services.common.idempotency_keys import IdempotencyKey
+
+
+def _named(customer: dict[str, Any]) -> dict[str, Any]:
+    """Return the values of a new customer, who without a name is called by the e-mail address."""
+    return customer | {"name": customer.get("name") or customer.get("email")}
+
+
+class CustomerKind(ResourceKind):
+    """New customers, and new values for those whose e-mail address exists. The record has no values of theirs."""
+
+    resource = users.USERS
+    named_by = "email"
+    required = ("name",)
+    changeable = ("name", "phone", "tax_exemption", "exempt_from")
+
+    def __init__(self, *, foreign: tuple[str, ...]) -> None:
+        self.foreign = foreign
+
+    def _set_id(self, line: Line, key: UUID) -> None:
+        line.user_id = key
+
+    def find_rows(self, lines: list[Line]) -> list[Any]:
+        """Find each customer by e-mail address, or without one by name and phone."""
+        return [
+            row if line.given.get("email") else users.find_same(line.given.get("name") or "", line.given.get("phone"))
+            for line, row in zip(lines, super().find_rows(lines), strict=True)
+        ]
+
+    def _plan_new(self, line: Line) -> None:
+        line.given = _named(line.given)
+        super()._plan_new(line)
+
+    def _things_of(self, line: Line) -> Iterator[Hashable]:
+        yield from super()._things_of(line)
+        if not line.given.get("email"):
+            yield users.identity_of(line.given["name"], line.given.get("phone"))
+
+    def do(self, batch: Batch, line: Line) -> str:
+        """Create or change a customer; after a crash, the values are those that were sent again."""
+        if line.was_tried and line.before:
+            self._compare(line, users.get(line.planned_id))
+            require_as_previewed(line)
+            super().do(batch, line)
+            return CHANGED
+        return super().do(batch, line)
+
+    def create(self, line: Line, batch: Batch, key: IdempotencyKey) -> None:  # noqa: ARG002 - as other kinds
+        """Create a customer."""
+        given = _named(line.given).items()
+        users.create({name: value for name, value in given if value is not None and name not in self.foreign}, key)
+
+    def undo(self, batch: Batch, line: Line) -> str:
+        """Delete a new customer; what others had before is not known."""
+        if line.before:
+            raise Conflict("The store keeps no former values of customers: change this one by hand.")
+        return super().undo(batch, line)
+
+    def end(self, row: Any) -> None:
+        """Delete a customer who was not changed since, and has not ordered: that can't be undone."""
+        if row.updated_at != row.created_at:
+            raise VersionStale("Somebody has changed this customer since; nothing was deleted.")
+        if finding.find_page(limit=1, cursor=None, user_id=row.user_id).items:
+            raise Conflict("This customer has ordered since; nothing was deleted.")
+        users.delete(row.user_id, row.version)

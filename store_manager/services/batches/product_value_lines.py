@@ -1,0 +1,76 @@
+"""The lines of a batch that set some values of products that exist, such as their prices."""
+
+from __future__ import annotations
+
+from abc import abstractmethod
+from typing import TYPE_CHECKING
+
+from store_manager.errors import FieldError, RequestInvalid
+from store_manager.models.batches import CHANGED, UNCHANGED
+from store_manager.models.exposure import exposure_of
+from store_manager.models.products import Product
+from store_manager.services.batches import resources
+from store_manager.services.batches.kinds import Batch, Kind, find_products, refuse_repeated
+from store_manager.services.catalogue.products import PRODUCTS
+
+if TYPE_CHECKING:
+    from store_manager.services.batches.lines import Line
+
+MAX_PRICE = exposure_of(Product.column("price")).limits["maximum"]
+
+
+class ProductValuesKind(Kind):
+    """New values for products that exist. It creates none, and touches no stock."""
+
+    def plan(self, lines: list[Line]) -> None:
+        """Find the products and their present values."""
+        for line, product in zip(lines, find_products(lines), strict=True):
+            if product is not None:
+                line.product_id = product.product_id
+                self.compare(line, product)
+            self.check(line)
+        resources.refuse_changed_since_preview(lines)
+        refuse_repeated(lines, lambda line: [line.product_id])
+
+    @abstractmethod
+    def compare(self, line: Line, product: Product) -> None:
+        """Note which values of its product a line changes."""
+
+    def check(self, line: Line) -> None:
+        """Note a problem if a value is wrong for any product."""
+
+    def preview(self, lines: list[Line]) -> None:
+        """Tell which lines change something."""
+        for line in lines:
+            line.outcome = CHANGED if line.after else UNCHANGED
+
+    def do(self, batch: Batch, line: Line) -> str:  # noqa: ARG002 - as other kinds
+        """Set the new values."""
+        return resources.change_values(PRODUCTS, line)
+
+    def undo(self, batch: Batch, line: Line) -> str:  # noqa: ARG002 - as other kinds
+        """Restore the former values."""
+        return resources.restore_values(PRODUCTS, line)
+
+
+class PriceKind(ProductValuesKind):
+    """New prices."""
+
+    def compare(self, line: Line, product: Product) -> None:
+        """Note whether the price differs."""
+        resources.compare_values(PRODUCTS, line, product, ["price"])
+        end_open_price(line, product)
+
+    def check(self, line: Line) -> None:
+        """Refuse a price that is too high: a percentage can lead there."""
+        if line.given["price"] > MAX_PRICE:
+            problem = FieldError("price", f"must be at most {MAX_PRICE}")
+            line.note_error(RequestInvalid(f"A price can be at most {MAX_PRICE}.", [problem]))
+
+
+def end_open_price(line: Line, product: Product) -> None:
+    """Let a line that gives a first price end the open price, because the till would ignore the price otherwise."""
+    is_unpriced = product.open_price and not product.price and not product.scale_code
+    if is_unpriced and line.given.get("price") and "open_price" not in line.given:
+        line.before = {**(line.before or {}), "open_price": True}
+        line.after = {**(line.after or {}), "open_price": False}
