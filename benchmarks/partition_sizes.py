@@ -159,7 +159,7 @@ def write_upkeep() -> None:
     large = type(figures)({name: amount * Decimal(SALES_A_DAY) for name, amount in figures.items()})
     journal_sums._store(dict.fromkeys(periods.containing(last_year)[1].split(), large), day.start)  # noqa: SLF001
     sold = {
-        uuid4().hex: [1_000, 2_000, 10**9, [f"SKU-{number:07}", random.choice(NAMES)], 10**9, 10**8]  # noqa: S311
+        uuid4().hex: tallies.Sold(1_000, 2_000, 10**9, [f"SKU-{number:07}", random.choice(NAMES)], 10**9, 10**8)  # noqa: S311
         for number in range(2 * tallies.ENTRIES_PER_PART)
     }
     place = sales_sums.Place(day.length, day.span, tallies.Dimension.PRODUCT, day.start)

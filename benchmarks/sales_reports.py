@@ -98,7 +98,8 @@ def write_sums(now: datetime, *, orders: int, customers: int, products: int) -> 
         for dimension, some in sold_by.items():
             counted = Counter(chance.choices(some, k=sold))
             tally = {
-                key: [number, 2 * number, 599_800 * number, names.get(str(key))] for key, number in counted.items()
+                key: tallies.Sold(number, 2 * number, 599_800 * number, names.get(str(key)))
+                for key, number in counted.items()
             }
             sales_sums.keep([(sums._place_of(period, dimension), tallies.encode(tally))], summed_at=now)  # noqa: SLF001
 

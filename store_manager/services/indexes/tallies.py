@@ -3,11 +3,12 @@
 from __future__ import annotations
 
 from collections import defaultdict
+from dataclasses import dataclass, replace
 from datetime import datetime
 from decimal import Decimal
 from enum import StrEnum
 from fractions import Fraction
-from itertools import repeat, zip_longest
+from itertools import repeat
 from typing import TYPE_CHECKING, Any, TypeAlias
 
 import orjson
@@ -34,9 +35,6 @@ MAX_JSON_NUMBER = 2**63 - 1
 
 ENTRIES_PER_PART = 2_000
 
-COSTS = 4
-"""Where the amounts about costs begin in an entry of a tally."""
-
 
 class Dimension(StrEnum):
     """By what sales are summed. The keys are the number of a quarter-hour since 1970, or an id as 32 digits.
@@ -55,12 +53,53 @@ FIRST_DIMENSIONS = (Dimension.TIME, Dimension.PRODUCT, Dimension.CUSTOMER)
 """The dimensions that servers of version 1.0.0 know."""
 
 
-Tally: TypeAlias = dict[Any, list[Any]]
-"""By key: the number of orders, the units, the amount in 1/10,000, and the latest SKU, name and any unit of a product.
+@dataclass(slots=True)
+class Sold:
+    """What was sold under one key of a tally. Amounts are in 1/10,000, and None where no sale had such an amount."""
 
-Where a cost is known, two more amounts follow: the revenue that has a cost, and that cost. If returned units
-were written off, their cost is a third. A promotion has its name as the label, and one more amount: what it took off.
-"""
+    orders: int
+    units: int
+    revenue: int
+    label: Any = None
+    """The latest SKU, name and any unit of a product; a promotion's name in a list; a clerk's name."""
+    costed_revenue: int | None = None
+    """The part of the revenue whose cost is known."""
+    cost: int | None = None
+    written_off: int | None = None
+    """The cost of returned units that did not go back into the stock."""
+    saving: int | None = None
+    """What a promotion took off."""
+
+    def add(self, later: Sold) -> None:
+        """Add the sales of a later period, whose label is newer."""
+        self.orders += later.orders
+        self.units += later.units
+        self.revenue += later.revenue
+        self.label = later.label
+        if later.cost is not None:
+            self.costed_revenue = (self.costed_revenue or 0) + (later.costed_revenue or 0)
+            self.cost = (self.cost or 0) + later.cost
+        if later.written_off is not None:
+            self.written_off = (self.written_off or 0) + later.written_off
+        if later.saving is not None:
+            self.saving = (self.saving or 0) + later.saving
+
+    def copy(self) -> Sold:
+        """Return a copy, several times faster than `dataclasses.replace`."""
+        return Sold(
+            self.orders,
+            self.units,
+            self.revenue,
+            self.label,
+            self.costed_revenue,
+            self.cost,
+            self.written_off,
+            self.saving,
+        )
+
+
+Tally: TypeAlias = dict[Any, Sold]
+"""What was sold, by the keys of a `Dimension`."""
 
 
 def to_time(number: int) -> datetime:
@@ -68,9 +107,9 @@ def to_time(number: int) -> datetime:
     return EPOCH + number * periods.QUARTER_HOUR
 
 
-def to_money(amount: int) -> Decimal:
-    """Return an amount of a tally in the store's currency."""
-    return Decimal(amount).scaleb(-MONEY_PLACES)
+def to_money(amount: int | None) -> Decimal:
+    """Return an amount of a tally in the store's currency; a missing one is zero."""
+    return Decimal(amount or 0).scaleb(-MONEY_PLACES)
 
 
 def tally_order(order: Order, placed_at: datetime) -> dict[Dimension, Tally]:
@@ -95,27 +134,27 @@ def tally_order(order: Order, placed_at: datetime) -> dict[Dimension, Tally]:
         row = line.row
         taxes = sum(line.pricing.taxes.values()) - taxes_refunded[row.line]
         units, amount = row.quantity - line.returned - line.given_up, _to_number(line.payable - line.refunded - taxes)
-        unit, costs = line.pricing.unit, _list_costs(line.pricing, units, amount, written_off[row.line])
-        if units or amount or any(costs):
-            is_sold = row.quantity > 0 and bool(units or amount)
-            label = [row.sku, row.name, unit] if unit else [row.sku, row.name]
-            add(products, {row.product_id.hex: [int(is_sold), units, amount, label, *costs]})
+        unit = line.pricing.unit
+        label = [row.sku, row.name, unit] if unit else [row.sku, row.name]
+        sold = Sold(int(row.quantity > 0 and bool(units or amount)), units, amount, label)
+        _note_costs(sold, line.pricing, written_off[row.line])
+        if units or amount or sold.cost or sold.written_off:
+            add(products, {row.product_id.hex: sold})
             pieces += max(-1, min(units, 1)) if unit else units
             add(promotions, _tally_savings(order, line, units, amount))
-    for product_id, goods in value_goods(
-        order
-    ).items():  # the value that left the stock replaces the costs of the lines
+    # The value that left the stock replaces the costs of the lines.
+    for product_id, goods in value_goods(order).items():
         if goods.value is not None and (product_id.hex in products or goods.written_off):
             row = next(line for line in order.lines if line.product_id == product_id)
-            sold = products.setdefault(product_id.hex, [0, 0, 0, [row.sku, row.name]])
-            sold[COSTS:] = [sold[2], _to_number(goods.value), *filter(None, [_to_number(goods.written_off)])]
+            sold = products.setdefault(product_id.hex, Sold(0, 0, 0, [row.sku, row.name]))
+            sold.costed_revenue, sold.cost = sold.revenue, _to_number(goods.value)
+            sold.written_off = _to_number(goods.written_off) or None
     if not products:
         return {dimension: {} for dimension in Dimension}
-    amount = sum(sold[2] for sold in products.values())
-    costed = (sold[COSTS:] for sold in products.values() if len(sold) > COSTS)
     for sold in (*products.values(), *promotions.values()):
-        sold[0] = min(sold[0], 1)
-    sale = [max(sold[0] for sold in products.values()), pieces, amount, None, *_add_costs(*costed)]
+        sold.orders = min(sold.orders, 1)
+    sale = total(products.values())
+    sale.orders, sale.units = min(sale.orders, 1), pieces
     number = (placed_at - EPOCH) // periods.QUARTER_HOUR
     customers: Tally = {head.user_id.hex: sale} if head.user_id else {}
     return {
@@ -127,11 +166,11 @@ def tally_order(order: Order, placed_at: datetime) -> dict[Dimension, Tally]:
     }
 
 
-def _tally_clerk(order: Order, sale: list[Any]) -> Tally:
+def _tally_clerk(order: Order, sale: Sold) -> Tally:
     """Count a sale for the one who made it. An imported sale was not made by the one who imported it."""
     signature = None if order.terms.imported_number else order.name_for(PENDING)
     name = actor_names.names_in(signature)[0] if signature else None
-    return {texts.identity_of(name or "").encode().hex(): [*sale[:3], name, *sale[COSTS:]]}
+    return {texts.identity_of(name or "").encode().hex(): replace(sale, label=name)}
 
 
 def _tally_savings(order: Order, line: OrderLine, units: int, amount: int) -> Tally:
@@ -141,21 +180,16 @@ def _tally_savings(order: Order, line: OrderLine, units: int, amount: int) -> Ta
         if (saving := line.pricing.savings.get(str(one.promotion_id))) and (units or amount):
             cost = saving - round_amount(Fraction(saving) * (sold - units) / sold, order.head.currency)
             pieces = min(units, 1) if line.pricing.unit else units
-            tally[one.promotion_id.hex] = [1, pieces, amount, [one.name], _to_number(cost)]
+            tally[one.promotion_id.hex] = Sold(1, pieces, amount, [one.name], saving=_to_number(cost))
     return tally
 
 
-def _list_costs(pricing: LinePricing, units: int, amount: int, not_restocked: int) -> list[int]:
+def _note_costs(sold: Sold, pricing: LinePricing, not_restocked: int) -> None:
     if pricing.cost is None:
-        return []
-    costs = [amount, _to_number(pricing.cost * units / pricing.price_per)]
+        return
+    sold.costed_revenue, sold.cost = sold.revenue, _to_number(pricing.cost * sold.units / pricing.price_per)
     if not_restocked and pricing.tracked:  # a product without a stock is never restocked
-        costs.append(_to_number(pricing.cost * not_restocked / pricing.price_per))
-    return costs
-
-
-def _add_costs(*costs: list[int]) -> list[int]:
-    return list(map(sum, zip_longest(*costs, fillvalue=0)))
+        sold.written_off = _to_number(pricing.cost * not_restocked / pricing.price_per)
 
 
 def _to_number(amount: Decimal) -> int:
@@ -166,26 +200,39 @@ def decode(parts: Iterable[str]) -> Tally:
     """Return the tally that was stored in these parts."""
     tally: Tally = {}
     for part in parts:
-        names, orders, units, amounts, labels, *costed = orjson.loads(part)
-        rows = zip(orders, units, map(int, amounts), labels or repeat(None), strict=False)
-        tally.update(zip(names, map(list, rows), strict=True))
-        for name, *costs in costed:
-            tally[name] += map(int, costs)
+        names, orders, units, revenues, labels, *further = orjson.loads(part)
+        tally.update(zip(names, map(Sold, orders, units, map(int, revenues), labels or repeat(None)), strict=True))
+        for name, *amounts in further:
+            sold = tally[name]
+            if len(amounts) == 1:
+                sold.saving = int(amounts[0])
+            else:
+                sold.costed_revenue, sold.cost = int(amounts[0]), int(amounts[1])
+                sold.written_off = int(amounts[2]) if amounts[2:] else None
     return tally
 
 
 def encode(tally: Tally) -> list[str]:
-    """Return a tally in parts, at least one; the same ones for the same sales."""
+    """Return a tally in parts, at least one; the same ones for the same sales.
+
+    A part is a JSON array: the keys, orders, units, revenues and labels, then each key that has further amounts.
+    """
     names = sorted(tally, key=lambda name: (isinstance(name, str), name))  # a branch's quarter-hours are texts
     parts = []
     for first in range(0, len(names) or 1, ENTRIES_PER_PART):
         some = names[first : first + ENTRIES_PER_PART]
-        orders, units, amounts, labels = zip(*(tally[name][:COSTS] for name in some), strict=True) if some else [()] * 4
+        sold = [tally[name] for name in some]
+        orders, units, labels = [one.orders for one in sold], [one.units for one in sold], [one.label for one in sold]
         # JSON's numbers end at 64 bits here.
-        written = [amount if abs(amount) <= MAX_JSON_NUMBER else str(amount) for amount in amounts]
-        costed = [[name, *map(str, tally[name][COSTS:])] for name in some if len(tally[name]) > COSTS]
-        parts.append(orjson.dumps([some, orders, units, written, labels if any(labels) else None, *costed]).decode())
+        revenues = [one.revenue if abs(one.revenue) <= MAX_JSON_NUMBER else str(one.revenue) for one in sold]
+        further = [[name, *amounts] for name in some if (amounts := _write_further_amounts(tally[name]))]
+        parts.append(orjson.dumps([some, orders, units, revenues, labels if any(labels) else None, *further]).decode())
     return parts
+
+
+def _write_further_amounts(sold: Sold) -> list[str]:
+    """Return two or three amounts about costs, or a promotion's saving alone, or none."""
+    return [str(one) for one in (sold.costed_revenue, sold.cost, sold.written_off, sold.saving) if one is not None]
 
 
 def add(tally: Tally, more: Tally) -> None:
@@ -195,9 +242,13 @@ def add(tally: Tally, more: Tally) -> None:
         if sum_ is None:
             tally[key] = sold.copy()
         else:
-            sum_[0] += sold[0]
-            sum_[1] += sold[1]
-            sum_[2] += sold[2]
-            sum_[3] = sold[3]
-            if len(sold) > COSTS:
-                sum_[COSTS:] = _add_costs(sum_[COSTS:], sold[COSTS:])
+            sum_.add(sold)
+
+
+def total(parts: Iterable[Sold]) -> Sold:
+    """Return the sum of these sales, without a label."""
+    whole = Sold(0, 0, 0)
+    for sold in parts:
+        whole.add(sold)
+    whole.label = None
+    return whole

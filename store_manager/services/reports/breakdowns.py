@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 from datetime import UTC
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING
 
 from store_manager.money import round_amount
 from store_manager.services.indexes import tallies
-from store_manager.services.indexes.tallies import COSTS, Dimension, to_money, to_time
+from store_manager.services.indexes.tallies import Dimension, Sold, to_money, to_time
 from store_manager.services.reports.sales import DayRange, sum_sales
 
 if TYPE_CHECKING:
@@ -43,11 +43,11 @@ def sum_by_hour(days: DayRange, currency: str, until: time | None = None) -> lis
 
 def sum_by_clerk(days: DayRange, currency: str) -> list[Share]:
     """Return what each clerk sold, the highest revenue first. The sales without a clerk have no name."""
-    shares = [_share_of(sold[3], sold, currency) for sold in sum_sales(Dimension.CLERK, days).values()]
+    shares = [_share_of(sold.label, sold, currency) for sold in sum_sales(Dimension.CLERK, days).values()]
     return sorted(shares, key=lambda share: (-share.revenue, share.name or ""))
 
 
-def _share_of(name: int | str | None, sold: list[Any], currency: str) -> Share:
-    costed_revenue, cost = map(to_money, sold[COSTS : COSTS + 2] or (0, 0))
-    margin = costed_revenue - round_amount(cost, currency)
-    return Share(name, sold[0], sold[1], to_money(sold[2]), costed_revenue, margin)
+def _share_of(name: int | str | None, sold: Sold, currency: str) -> Share:
+    costed_revenue = to_money(sold.costed_revenue)
+    margin = costed_revenue - round_amount(to_money(sold.cost), currency)
+    return Share(name, sold.orders, sold.units, to_money(sold.revenue), costed_revenue, margin)

@@ -9,8 +9,8 @@ from typing import TYPE_CHECKING
 from store_manager import clocks
 from store_manager.models.locations import ALL
 from store_manager.money import ZERO, round_amount
-from store_manager.services.indexes import sales_sums
-from store_manager.services.indexes.tallies import COSTS, Dimension, to_money
+from store_manager.services.indexes import sales_sums, tallies
+from store_manager.services.indexes.tallies import Dimension, to_money
 from store_manager.services.money import journal, summaries
 from store_manager.services.shop import locations, shop
 
@@ -52,17 +52,16 @@ def compare(days: DayRange, store_timezone: tzinfo, currency: str) -> list[Locat
         if not locations.is_allowed(one.location):
             continue
         bounds = replace(days, timezone=locations.timezone_of(one.location, store_timezone)).bounds
-        sold = find_sold(*bounds).get(one.location, {}).values()
-        costed_revenue, cost = (sum(entry[COSTS + place] for entry in sold if entry[COSTS:]) for place in (0, 1))
+        sold = tallies.total(find_sold(*bounds).get(one.location, {}).values())
         booked = summaries.Summary(find_booked(*bounds).at(one.location))
         found.append(
             LocationFigures(
                 one.location,
                 one.name,
-                orders=sum(entry[0] for entry in sold),
-                quantity=sum(entry[1] for entry in sold),
-                revenue=to_money(sum(entry[2] for entry in sold)),
-                margin=to_money(costed_revenue) - round_amount(to_money(cost), currency),
+                orders=sold.orders,
+                quantity=sold.units,
+                revenue=to_money(sold.revenue),
+                margin=to_money(sold.costed_revenue) - round_amount(to_money(sold.cost), currency),
                 takings=sum((method.total for method in booked.methods), ZERO),
                 taxes=sum((tax.total for tax in booked.taxes), ZERO),
             )

@@ -4,14 +4,14 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 from decimal import Decimal
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING
 from uuid import UUID
 
 from store_manager import clocks
 from store_manager.dao import products
 from store_manager.money import ZERO, round_amount, round_to_step
 from store_manager.services.common import texts
-from store_manager.services.indexes.tallies import COSTS, Dimension, to_money, to_time
+from store_manager.services.indexes.tallies import Dimension, Sold, to_money, to_time
 from store_manager.services.reports.sales import DayRange, sum_with_write_offs
 
 if TYPE_CHECKING:
@@ -47,26 +47,28 @@ def sum_margins(days: DayRange, by: str, currency: str) -> list[Margin]:
     """Return the margins by one of `GROUPS`: periods in their order, others with the highest margin first."""
     is_period, groups = by in ("day", "month"), dict[str, Margin]()
     for key, empty, sold in (_by_period if is_period else _by_product)(days, by):
-        group, (costed_revenue, cost, written_off, *_) = groups.setdefault(key, empty), [*sold[COSTS:], 0, 0, 0]
-        group.revenue += to_money(sold[2])
-        group.costed_revenue += to_money(costed_revenue)
-        group.cost += to_money(cost)
-        group.written_off += to_money(written_off)
+        group = groups.setdefault(key, empty)
+        group.revenue += to_money(sold.revenue)
+        group.costed_revenue += to_money(sold.costed_revenue)
+        group.cost += to_money(sold.cost)
+        group.written_off += to_money(sold.written_off)
     for group in groups.values():
         group.cost, group.written_off = round_amount(group.cost, currency), round_amount(group.written_off, currency)
     return sorted(groups.values(), key=lambda one: (0 if is_period else -one.margin, one.name or ""))
 
 
-def _by_period(days: DayRange, by: str) -> Iterator[tuple[str, Margin, list[Any]]]:
+def _by_period(days: DayRange, by: str) -> Iterator[tuple[str, Margin, Sold]]:
     for number, sold in sum_with_write_offs(Dimension.TIME, days).items():
         name = clocks.day_of(to_time(number), days.timezone).strftime("%Y-%m-%d" if by == "day" else "%Y-%m")
         yield name, Margin(name), sold
 
 
-def _by_product(days: DayRange, by: str) -> Iterator[tuple[str, Margin, list[Any]]]:
+def _by_product(days: DayRange, by: str) -> Iterator[tuple[str, Margin, Sold]]:
     tally = sum_with_write_offs(Dimension.PRODUCT, days)
     if by == "product":
-        yield from ((key, Margin(name=sold[3][1], sku=sold[3][0]), sold) for key, sold in tally.items())
+        for key, sold in tally.items():
+            sku, name, *_ = sold.label
+            yield key, Margin(name, sku), sold
         return
     categories = {key.hex: product.category for key, product in products.find_many(map(UUID, tally)).items()}
     for key, sold in tally.items():

@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, NamedTuple
 from uuid import UUID
 
-from store_manager.services.indexes.tallies import COSTS, Dimension, to_money
+from store_manager.services.indexes.tallies import Dimension, to_money
 from store_manager.services.reports.sales import DayRange, sum_sales
 from store_manager.services.shop import shop
 
@@ -29,7 +29,12 @@ def sum_promotions(days: DayRange) -> list[PromotionSales]:
     names = {one.promotion_id.hex: one.name for one in shop.current().promotions}
     found = [
         PromotionSales(
-            UUID(key), names.get(key, sold[3][0]), sold[0], sold[1], to_money(sold[2]), to_money(sold[COSTS])
+            UUID(key),
+            names.get(key, sold.label[0]),
+            sold.orders,
+            sold.units,
+            to_money(sold.revenue),
+            to_money(sold.saving),
         )
         for key, sold in sum_sales(Dimension.PROMOTION, days).items()
     ]

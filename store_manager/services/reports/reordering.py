@@ -86,7 +86,7 @@ class _Planner:
 
     @cached_property
     def _sold(self) -> dict[object, int]:
-        return {key: units for key, (_, units, *_) in sales.sum_sales(Dimension.PRODUCT, self._recent).items()}
+        return {key: sold.units for key, sold in sales.sum_sales(Dimension.PRODUCT, self._recent).items()}
 
     def find_page(self, *, limit: int, cursor: str | None) -> pages.Page[Suggestion]:
         walk = partial(listings.walk, listings.PRODUCTS, listings.ALL)

@@ -12,7 +12,7 @@ from store_manager.dao import users
 from store_manager.errors import FieldError, RequestInvalid
 from store_manager.models.locations import ALL
 from store_manager.services.indexes import sales_sums
-from store_manager.services.indexes.tallies import EPOCH, Dimension, to_money, to_time
+from store_manager.services.indexes.tallies import EPOCH, Dimension, Sold, to_money, to_time
 
 if TYPE_CHECKING:
     from datetime import date, datetime, tzinfo
@@ -82,44 +82,46 @@ def sum_by_day(days: DayRange) -> list[DaySales]:
 
     Each report counts confirmed, paid and fulfilled orders, on the day on which they were placed.
     """
-    found: dict[date, list[int]] = {}
-    end_of_day, totals = EPOCH, [0, 0, 0]
-    for number, (orders, units, amount, *_) in sorted(sum_sales(Dimension.TIME, days).items()):
+    found: dict[date, Sold] = {}
+    end_of_day, of_day = EPOCH, Sold(0, 0, 0)
+    for number, sold in sorted(sum_sales(Dimension.TIME, days).items()):
         start = to_time(number)
         if start >= end_of_day:
             day = clocks.day_of(start, days.timezone)
-            end_of_day, totals = clocks.bounds_of_day(day, days.timezone)[1], [0, 0, 0]
-            found[day] = totals
-        totals[0] += orders
-        totals[1] += units
-        totals[2] += amount
-    return [DaySales(day, orders, units, to_money(amount)) for day, (orders, units, amount) in found.items()]
+            end_of_day = clocks.bounds_of_day(day, days.timezone)[1]
+            of_day = found[day] = Sold(0, 0, 0)
+        of_day.add(sold)
+    return [DaySales(day, sold.orders, sold.units, to_money(sold.revenue)) for day, sold in found.items()]
 
 
 def find_best_sellers(days: DayRange, *, limit: int) -> list[BestSeller]:
     """Return the products with the most units sold. A weighed or measured product ranks by its number of orders."""
-    top = nsmallest(
-        limit,
-        sum_sales(Dimension.PRODUCT, days).items(),
-        key=lambda item: (-item[1][0 if item[1][3][2:] else 1], item[1][3]),
-    )
-    return [
-        BestSeller(UUID(key), sku, name, units, to_money(sum_), *unit)
-        for key, (_, units, sum_, (sku, name, *unit), *_) in top
-    ]
+    tally = sum_sales(Dimension.PRODUCT, days)
+
+    def rank(key: str) -> tuple[int, list[str]]:
+        sold = tally[key]
+        _sku, _name, *unit = sold.label
+        return -(sold.orders if unit else sold.units), sold.label
+
+    found = []
+    for key in nsmallest(limit, tally, key=rank):
+        sku, name, *unit = tally[key].label
+        found.append(BestSeller(UUID(key), sku, name, tally[key].units, to_money(tally[key].revenue), *unit))
+    return found
 
 
 def find_highest_spenders(days: DayRange, *, limit: int) -> list[Spender]:
     """Return the users who spent the most."""
-    top = nsmallest(limit, sum_sales(Dimension.CUSTOMER, days).items(), key=lambda item: (-item[1][2], item[0]))
+    top = nsmallest(limit, sum_sales(Dimension.CUSTOMER, days).items(), key=lambda item: (-item[1].revenue, item[0]))
     people = users.find_many(UUID(key) for key, _ in top)
     names = {user_id.hex: user.name for user_id, user in people.items()}
-    return [Spender(UUID(key), names.get(key), orders, to_money(amount)) for key, (orders, _, amount, *_) in top]
+    return [Spender(UUID(key), names.get(key), sold.orders, to_money(sold.revenue)) for key, sold in top]
 
 
 def sum_sales(dimension: Dimension, days: DayRange) -> Tally:
     """Return what was sold on these days, without the entries that have nothing but a write-off."""
-    return {key: sold for key, sold in sum_with_write_offs(dimension, days).items() if sold[0] or sold[1] or sold[2]}
+    tally = sum_with_write_offs(dimension, days)
+    return {key: sold for key, sold in tally.items() if sold.orders or sold.units or sold.revenue}
 
 
 def sum_with_write_offs(dimension: Dimension, days: DayRange) -> Tally:

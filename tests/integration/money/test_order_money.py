@@ -31,8 +31,8 @@ def refunds_of(order):
 
 def revenue_of(order):
     stored = lifecycle.get(UUID(order["order_id"]))
-    [[_, units, amount, _]] = tallies.tally_order(stored, stored.head.created_at)[tallies.Dimension.TIME].values()
-    return units, tallies.to_money(amount)
+    [sold] = tallies.tally_order(stored, stored.head.created_at)[tallies.Dimension.TIME].values()
+    return sold.units, tallies.to_money(sold.revenue)
 
 
 @pytest.mark.usefixtures("till")

@@ -104,7 +104,7 @@ def test_an_imported_sale_does_not_count_for_the_one_who_imported_it(shop):
     own = lifecycle.get(UUID(sale["order_id"]))
     imported = own.replace(terms=Terms(imported_number="1001").encode())
     sold = [tallies.tally_order(order, shop.now)[tallies.Dimension.CLERK] for order in (own, imported)]
-    assert [entry[3] for tally in sold for entry in tally.values()] == ["Ada", None]
+    assert [entry.label for tally in sold for entry in tally.values()] == ["Ada", None]
 
 
 def test_a_return_that_a_server_of_the_first_release_books_changes_the_sums_by_clerk(shop, monkeypatch):

@@ -111,10 +111,10 @@ def test_an_order_of_a_moment_ago_is_in_the_next_report() -> None:
     for number in (1, 2):
         order = placing.place(user.user_id, [Item(product.product_id, 1)], shops.CURRENCY)
         sold = sales.sum_sales(Dimension.PRODUCT, DayRange(today, clocks.now().date(), UTC))
-        assert sold[product.product_id.hex][1] == number
+        assert sold[product.product_id.hex].units == number
     lifecycle.cancel(order.head.order_id)
     sold = sales.sum_sales(Dimension.PRODUCT, DayRange(today, clocks.now().date(), UTC))
-    assert sold[product.product_id.hex][1] == 1
+    assert sold[product.product_id.hex].units == 1
 
 
 def test_what_was_summed_once_is_not_read_again(year: int) -> None:
@@ -229,8 +229,8 @@ def test_a_report_without_time_to_sum_its_orders_says_so_and_goes_on_next_time(
 
 def test_sums_of_any_size_are_kept(year: int) -> None:
     name = "é" * 200
-    large = {UUID(int=number).hex: [1, 1, 1, [name, name]] for number in range(2_500)}
-    small = {"a": [1, 1, 1, None]}
+    large = {UUID(int=number).hex: tallies.Sold(1, 1, 1, [name, name]) for number in range(2_500)}
+    small = {"a": tallies.Sold(1, 1, 1)}
     start = datetime(year, 5, 1)
     found = [
         (periods.Period(Length.DAY, start + timedelta(days=day)), large if day == 2 else small) for day in range(9)
@@ -253,7 +253,9 @@ def test_a_large_sum_is_whole_or_missing_and_one_of_an_older_release_is_missing(
     monkeypatch.setattr(tallies, "ENTRIES_PER_PART", 1)
     day = periods.Period(Length.DAY, datetime(year, 5, 1))
     place, times = sales_sums._place_of(day, Dimension.PRODUCT), [day.end + timedelta(hours=n) for n in range(5)]
-    sums: list[tallies.Tally] = [{f"{key:02}": [n, 1, 1, None] for key in range(PARTS_PER_GROUP + 1)} for n in range(4)]
+    sums: list[tallies.Tally] = [
+        {f"{key:02}": tallies.Sold(n, 1, 1) for key in range(PARTS_PER_GROUP + 1)} for n in range(4)
+    ]
 
     def keep_as_before(number: int) -> None:
         parts, at = tallies.encode(sums[number]), times[number]
@@ -299,7 +301,7 @@ def test_sums_are_left_to_the_process_that_makes_them_until_it_is_gone(year: int
             assert sales_sums.make_missing(since=since) == since
         assert sales_sums._find(Dimension.TIME, [day]) == sales_sums._find(Dimension.TIME, [month]) == {}
         assert sales_sums.make_missing(since=since) > since
-    assert read_stored(month)[product.product_id.hex][1] == 1
+    assert read_stored(month)[product.product_id.hex].units == 1
 
 
 def test_an_empty_range_is_refused() -> None:

@@ -110,11 +110,12 @@ def check_money(order: Order) -> None:
         assert 0 <= line.returned <= line.handed_over <= line.row.quantity
         assert 0 <= line.refunded <= line.returned * line.row.unit_price
     sold = tallies.tally_order(order, order.head.created_at)
-    [[_, units, amount, _]] = sold[tallies.Dimension.TIME].values() or [[0, 0, 0, None]]
+    [whole] = sold[tallies.Dimension.TIME].values() or [tallies.Sold(0, 0, 0)]
+    units, amount = whole.units, whole.revenue
     assert units == sum(line.row.quantity - line.returned for line in order.present_lines)
     assert tallies.to_money(amount) == order.head.order_total - order.refunded
     by_product = sold[tallies.Dimension.PRODUCT].values()
-    assert (units, amount) == (sum(one[1] for one in by_product), sum(one[2] for one in by_product))
+    assert (units, amount) == (sum(one.units for one in by_product), sum(one.revenue for one in by_product))
 
 
 @given(st.integers())

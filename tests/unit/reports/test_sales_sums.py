@@ -12,12 +12,11 @@ from hypothesis import strategies as st
 
 from store_manager.services.indexes import periods, tallies
 from store_manager.services.indexes.periods import QUARTER_HOUR, Length
+from store_manager.services.indexes.tallies import Sold
 
 MOMENTS = st.datetimes(datetime(1970, 1, 1), datetime(2199, 12, 31))
 SOLD = st.tuples(st.integers(0, 2**70), st.none() | st.tuples(st.text(), st.text()).map(list))
-TALLIES = st.dictionaries(
-    st.uuids().map(lambda key: key.hex), SOLD.map(lambda sold: [1, 2, sold[0], sold[1]]), max_size=9
-)
+TALLIES = st.dictionaries(st.uuids().map(lambda key: key.hex), SOLD.map(lambda sold: Sold(1, 2, *sold)), max_size=9)
 
 
 def quarter_hour(moment: datetime) -> datetime:
@@ -51,8 +50,23 @@ def test_a_stored_tally_comes_back_whatever_its_size(tally: tallies.Tally) -> No
     assert tallies.decode(tallies.encode(tally)) == tally
 
 
+def test_a_tally_is_stored_as_the_releases_store_it() -> None:
+    stored = (
+        '[["a","b","c","d"],[1,1,1,1],[2,2,2,2],[30,30,30,30],[null,["M","Mouse"],["K","Keys"],["Spring"]],'
+        '["b","20","7"],["c","20","7","0"],["d","5"]]'
+    )
+    tally = {
+        "a": Sold(1, 2, 30),
+        "b": Sold(1, 2, 30, ["M", "Mouse"], costed_revenue=20, cost=7),
+        "c": Sold(1, 2, 30, ["K", "Keys"], costed_revenue=20, cost=7, written_off=0),
+        "d": Sold(1, 2, 30, ["Spring"], saving=5),
+    }
+    assert tallies.decode([stored]) == tally
+    assert tallies.encode(tally) == [stored]
+
+
 def test_a_large_tally_is_stored_in_parts_that_do_not_depend_on_its_order() -> None:
-    tally: tallies.Tally = {number: [1, 2, 3, None] for number in range(5_000)}
+    tally: tallies.Tally = {number: Sold(1, 2, 3, None) for number in range(5_000)}
     parts = tallies.encode(tally)
     assert len(parts) == 3
     assert parts == tallies.encode(dict(reversed(tally.items())))
@@ -61,9 +75,9 @@ def test_a_large_tally_is_stored_in_parts_that_do_not_depend_on_its_order() -> N
 
 def test_sums_add_up_and_the_later_name_stays() -> None:
     tally: tallies.Tally = {}
-    tallies.add(tally, {"a": [1, 2, 299_900, ["M", "Mouse"]]})
-    tallies.add(tally, {"a": [1, 1, 100_000, ["M", "Gamer mouse"]], "b": [1, 1, 1, ["K", "Keys"]]})
-    assert tally == {"a": [2, 3, 399_900, ["M", "Gamer mouse"]], "b": [1, 1, 1, ["K", "Keys"]]}
+    tallies.add(tally, {"a": Sold(1, 2, 299_900, ["M", "Mouse"])})
+    tallies.add(tally, {"a": Sold(1, 1, 100_000, ["M", "Gamer mouse"]), "b": Sold(1, 1, 1, ["K", "Keys"])})
+    assert tally == {"a": Sold(2, 3, 399_900, ["M", "Gamer mouse"]), "b": Sold(1, 1, 1, ["K", "Keys"])}
     assert tallies.to_money(399_900) == Decimal("39.99")
 
 
