@@ -61,7 +61,7 @@ class CompareAndRetry(WithoutPrefetch):
         return _do(lambda: self._carry_out(product_id, operation))
 
     def _carry_out(self, product_id: UUID, operation: Operation) -> CompletedOperation:
-        for _ in conditional.attempts(pause=True):
+        for _ in conditional.attempts():
             attempt = try_once(product_id, operation, stocks.find(stock_id_of(product_id)))
             if attempt is not None:
                 return attempt.done
@@ -89,7 +89,7 @@ class LockPerProduct(WithoutPrefetch):
     def _carry_out(self, product_id: UUID, operation: Operation) -> CompletedOperation:
         product = self._locks[product_id]
         with product.lock:
-            for _ in conditional.attempts(pause=True):
+            for _ in conditional.attempts():
                 attempt = try_once(product_id, operation, product.head or stocks.find(stock_id_of(product_id)))
                 product.head = None if attempt is None else attempt.head
                 if attempt is not None:

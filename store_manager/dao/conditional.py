@@ -37,11 +37,11 @@ MAX_RETRY_S = 30.0
 """How long to retry without a deadline."""
 
 
-def attempts(*, pause: bool = False) -> Iterator[float]:
+def attempts(*, pause: bool = True) -> Iterator[float]:
     """Yield once for each attempt, until the request's deadline leaves no time for another one.
 
-    With `pause`, a random, growing wait follows each attempt. A caller that waits only after some attempts sleeps for
-    the yielded seconds itself.
+    A random, growing wait follows each attempt, so that the losers of a race don't meet again. Without `pause`, a
+    caller that waits only after some attempts sleeps for the yielded seconds itself.
     """
     end_s = time.monotonic() + MAX_RETRY_S
     longest_s = FIRST_PAUSE_S
@@ -62,7 +62,7 @@ def retry_until_answered(send: Callable[[], T], transient: tuple[type[StoreError
     `transient` are the errors after which another attempt may succeed.
     """
     failed: StoreError | None = None
-    for _ in attempts(pause=True):
+    for _ in attempts():
         try:
             return send()
         except transient as error:
@@ -79,7 +79,7 @@ def apply(write: Callable[[], bool], was_written: Callable[[], bool]) -> bool:
     """
     unanswered: OutcomeUnknown | None = None
     resends = Resends()
-    for _ in attempts(pause=True):
+    for _ in attempts():
         try:
             with statements(resends=resends):
                 if write():

@@ -217,7 +217,7 @@ class Backfill:
     def _process_row(self, row: Row) -> None:
         """Write what the function returns for a row; if a row has changed meanwhile, ask the function again."""
         current: Row | None = row
-        for pause_s in conditional.attempts():
+        for pause_s in conditional.attempts(pause=False):
             if current is None or self._write_all(self._decide(current)):
                 return
             time.sleep(pause_s)

@@ -254,7 +254,7 @@ def _update_all(values: dict[str, Any]) -> None:
 
 def _save(decide: Callable[[list[StaffMember]], StaffMember], *, may_leave_no_owner: bool = False) -> StaffMember:
     """Write the person that `decide` returns for the present staff; decide again if the staff has changed meanwhile."""
-    for _ in conditional.attempts(pause=True):
+    for _ in conditional.attempts():
         members, version = staff_rows.read()
         member = decide(members)
         others = [one for one in members if one.staff_id != member.staff_id]

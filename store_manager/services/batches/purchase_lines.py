@@ -352,7 +352,7 @@ def _complete(line: Line) -> dict[str, Any]:
 
 def _advance(order: Consignment, step: Callable[[Consignment], Consignment | None]) -> Consignment:
     """Make steps until none is left, and return the settled order."""
-    for _ in conditional.attempts():
+    for _ in conditional.attempts(pause=False):  # a pause would only age the order that was just read
         with suppress(VersionStale):
             while changed := step(order):
                 order = changed

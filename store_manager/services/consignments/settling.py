@@ -23,7 +23,7 @@ if TYPE_CHECKING:
 
 def settle(consignment: Consignment) -> Consignment:
     """Return the consignment once it is settled; a later version, if another call has gone on with it."""
-    for _ in conditional.attempts():
+    for _ in conditional.attempts(pause=False):  # the winner of a race has settled it
         if consignment.head.settled:
             return consignment
         last = consignment.steps[-1] if consignment.steps else None

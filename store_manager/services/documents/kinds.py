@@ -64,7 +64,7 @@ class DocumentKind(Generic[D]):
         `first` is the document for the first attempt, if the caller has read it.
         Raises `NotFound`, `VersionStale`, `KeyReused`, `ApprovalInvalid`, and as the step.
         """
-        for pause_s in conditional.attempts():
+        for pause_s in conditional.attempts(pause=False):
             document, first = first or self.read(document_id), None
             head = document.head
             if any(is_repeated(key, step_key) for step_key in self.step_keys_of(document)):

@@ -168,9 +168,8 @@ def require_as_approved(card_id: UUID) -> None:
 
 def get_with_history(card_id: UUID) -> tuple[GiftCard, list[CardOperation]]:
     """Return a card with the operations of the same version. Raises `GiftCardNotFound`."""
-    card = get(card_id)
     for _ in conditional.attempts():
-        version, operations, card = card.version, history(card_id), get(card_id)
+        version, operations, card = get(card_id).version, history(card_id), get(card_id)
         if card.version == version:
             return card, operations
     raise Contended("Other requests kept changing the gift card.")
@@ -211,7 +210,7 @@ def undo_debit(card_id: UUID, operation: str, order_id: UUID) -> None:
     key = operation_key(order_id, operation)
     if apply_once(card_id, key, lambda _: CardOperation(amount=ZERO, order_id=order_id, undone=True)).undone:
         return
-    for _ in conditional.attempts(pause=True):
+    for _ in conditional.attempts():
         card, found = _read(card_id, key)
         if found is None or found.undone:
             return
@@ -226,7 +225,7 @@ def apply_once(card_id: UUID, key: str, build: Callable[[GiftCard], CardOperatio
 
     `values` are columns of the card that change with the operation.
     """
-    for _ in conditional.attempts(pause=True):
+    for _ in conditional.attempts():
         card, found = _read(card_id, key)
         if found is not None:
             return found

@@ -221,7 +221,7 @@ def post(booking: Booking, printed: int | None = None) -> Posting | None:
         seen = _last_seen.get((current_keyspace(), till))
         if seen and seen.shift == number and not seen.closed_at and (posting := _add_receipt(seen, booking, printed)):
             return posting
-        for pause_s in conditional.attempts():
+        for pause_s in conditional.attempts(pause=False):
             shift = get(till, number, serial=True)
             if posting := shifts.find_posting(till, number, RECEIPT, str(booking.position), serial=True):
                 return posting
@@ -314,7 +314,7 @@ def move_cash(
     Raises `ShiftNotFound`, `ShiftClosed`, `InsufficientBalance`, `KeyReused`.
     """
     position, signed = str(key.resource_id if key else uuid4()), -amount if kind == "OUT" else amount
-    for _ in conditional.attempts(pause=True):
+    for _ in conditional.attempts():
         shift = get(till, number, serial=True)
         if key and (found := shifts.find_posting(till, number, CASH_MOVEMENT, position, serial=True)):
             key.require_same_request(found.request_digest)
@@ -350,7 +350,7 @@ def close(
     if left > counted:
         raise field_error("left_in_drawer", "must be at most `counted`")
     count = {"counted": counted, "left_in_drawer": left, "note": note}
-    for _ in conditional.attempts(pause=True):
+    for _ in conditional.attempts():
         shift = get(till, number, serial=True)
         if not shift.closed_at:
             versions.check_version(shift.version, version)

@@ -75,7 +75,7 @@ def fix(currency: str) -> None:
         return
     with context.statements(stats=None):  # once for each process, so no cost of this request
         state = read(serial=True)
-        for _ in conditional.attempts():
+        for _ in conditional.attempts(pause=False):  # each round is a step, and no retry
             if state not in (None, State(currency, OPEN)):
                 break
             state = advance(state, fixed)

@@ -269,7 +269,7 @@ def _commit_operations(
     is_main = place.location == MAIN  # only its stocks are in the lists of low stock
     # A first count needs no read: its batch applies only if there is no stock yet.
     is_known = head is not None or operations[0].expected_version == ABSENT
-    for pause_s in conditional.attempts():
+    for pause_s in conditional.attempts(pause=False):
         if not is_known:
             head = stocks.find(stock_id, serial=is_serial)
         balance = Balance.of(head)

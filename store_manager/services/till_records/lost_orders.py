@@ -102,7 +102,7 @@ def _covers(stored: Order, lost: Order) -> bool:
 
 def _write(original: Order, restored_at: datetime) -> Order:
     """Return the stored order, once it lacks nothing of the lost one."""
-    for _ in conditional.attempts(pause=True):
+    for _ in conditional.attempts():
         lost, stored = _locate(original)
         if stored and stored.head.status == PENDING:
             break

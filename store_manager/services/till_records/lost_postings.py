@@ -30,7 +30,7 @@ if TYPE_CHECKING:
 def reserve_numbers(till: str, until: int, record: Record) -> Shift:
     """Keep new receipts from taking the numbers up to `until`. Return the open shift as it was before."""
     _ensure_till(till, record)
-    for _ in conditional.attempts(pause=True):
+    for _ in conditional.attempts():
         shift = shifts.current(till)
         if (shift.reserved_until or 0) >= until or shift_rows.commit(shifts.next_version(shift, reserved_until=until)):
             return shift
@@ -83,7 +83,7 @@ def move_cash(record: Record) -> set[str]:
     """Post a cash movement once, and return the remarks."""
     (moved,) = record.postings
     _reach(moved.till, moved.shift, record)
-    for _ in conditional.attempts(pause=True):
+    for _ in conditional.attempts():
         for shift in _walk_from(moved.till, moved.shift):
             figures = Figures.decode(moved.figures)
             if _has(shift, moved) or (not shift.closed_at and shifts.add_posting(shift, moved.replace(), figures)):
@@ -100,7 +100,7 @@ def has_closing(closed: Shift) -> bool:
 def close(closed: Shift, record: Record) -> set[str]:
     """Repeat a closing once, with its difference and the cash that it took out. Return the remarks."""
     _reach(closed.till, closed.shift, record)
-    for _ in conditional.attempts(pause=True):
+    for _ in conditional.attempts():
         found = list(_walk_from(closed.till, closed.shift))
         shift = next((one for one in found if one.change_id == closed.change_id), found[-1])
         is_same = shift.shift == closed.shift
