@@ -7,7 +7,7 @@ from operator import attrgetter
 from typing import TYPE_CHECKING
 
 from store_manager.dao import chunks
-from store_manager.dao.listings import MAX_PARTITIONS, position_of
+from store_manager.dao.listings import MAX_PARTITIONS, Entry, Walk, position_of
 from store_manager.database.queries import BatchPart, param, params, prepare, run_batch
 from store_manager.models.changes import BusyDay, Change
 
@@ -108,6 +108,13 @@ def find(scopes: list[str], *, after: str, before: str, limit: int) -> list[Chan
     found += _find(sorted({one.scope for one in busy}), days, DAY_SHARDS, after, before, limit)
     once = {(change.position, change.kind): change for change in found}  # a repeated write may be in both places
     return sorted(once.values(), key=attrgetter("position"), reverse=True)[:limit]
+
+
+def walk(scope: str, *, after: str, before: str, limit: int) -> Walk:
+    """Return the newest keys of a scope between two positions, as a listing does. Reads as `find`."""
+    found = find([scope], after=after, before=before, limit=limit + 1)
+    entries = [Entry(change.position, change.key) for change in found[:limit]]
+    return Walk(entries, entries[-1].position if len(found) > limit else None)
 
 
 def _find(scopes: list[str], days: list[date], shards: range, after: str, before: str, limit: int) -> list[Change]:

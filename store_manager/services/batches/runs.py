@@ -63,7 +63,7 @@ from store_manager.services.batches.stock_lines import StockKind
 from store_manager.services.batches.supplier_lines import OfferKind, SupplierKind, is_offer_line
 from store_manager.services.common import upgrades
 from store_manager.services.common.idempotency_keys import IdempotencyKey, derive_id
-from store_manager.services.common.pages import Page, decode_cursor, encode_cursor
+from store_manager.services.common.pages import Page, read_page
 from store_manager.services.shop import locations
 
 if TYPE_CHECKING:
@@ -251,23 +251,16 @@ def _not_found_error(batch_id: UUID) -> BatchNotFound:
 def find_page(*, limit: int, cursor: str | None, reference: str | None = None) -> Page[BatchLine]:
     """Return a page of the batches, or of those with this reference, newest first: what belongs to all their lines."""
     now = clocks.now()
-    after = listings.time_of(now - timedelta(days=KEPT_DAYS))
-    before = min(decode_cursor(cursor) or listings.AFTER_ALL, listings.time_of(now + timedelta(days=1)))
-    found: list[BatchLine] = []
-    while True:
-        listed = change_rows.find([scopes_of(reference)[-1]], after=after, before=before, limit=limit + 1)
-        heads = rows.find_heads(entry.key for entry in listed)
-        for entry in listed:
-            head = heads.get(entry.key)
-            # A call that was sent again may have listed the batch twice: only one of the times is that of the batch.
-            if head is not None and listings.position_of(head.batch_id, head.created_at) == entry.position:
-                found.append(head)
-        if len(listed) <= limit or len(found) > limit:
-            break
-        before = listed[-1].position
-    page = found[:limit]
-    last = page[-1] if len(found) > limit else None
-    return Page(page, encode_cursor(listings.position_of(last.batch_id, last.created_at)) if last else None)
+    return read_page(
+        partial(change_rows.walk, scopes_of(reference)[-1]),
+        rows.find_heads,
+        cursor=cursor,
+        limit=limit,
+        keep=lambda _: True,
+        between=(now - timedelta(days=KEPT_DAYS), now + timedelta(days=1)),
+        # A call that was sent again may have listed the batch twice: only one of the times is that of the batch.
+        position_of=lambda head: listings.position_of(head.batch_id, head.created_at),
+    )
 
 
 def undo(batch_id: UUID) -> Batch:

@@ -81,10 +81,12 @@ def read_page(
     keep: Callable[[T], bool],
     between: tuple[datetime, datetime] | None = None,
     oldest_first: bool = False,
+    position_of: Callable[[T], str] | None = None,
 ) -> Page[T]:
     """Return a page of the rows in a listing that `keep` accepts, newest first or oldest first, as `walk` goes.
 
-    `between` limits it to the rows that were created from one time on and before another (naive UTC).
+    `between` limits it to the rows that were created from one time on and before another (naive UTC). If a row may
+    be listed several times, `position_of` says which of its entries counts.
     """
     after, before = map(listings.time_of, between) if between else (listings.BEFORE_ALL, listings.AFTER_ALL)
     position, items, examined, allowed_s = decode_cursor(cursor), list[T](), 0, context.require_time()
@@ -96,7 +98,7 @@ def read_page(
         found = read_many([entry.key for entry in part.entries])
         for entry in part.entries:
             row = found.get(entry.key)
-            if row is not None and keep(row):
+            if row is not None and keep(row) and (position_of is None or position_of(row) == entry.position):
                 items.append(row)
             if len(items) == limit:
                 has_more = part.next is not None or entry is not part.entries[-1]

@@ -1,4 +1,4 @@
-"""The protocol by which every document changes (ADR 035).
+"""The protocol by which every document changes (ADR 030).
 
 A document is one partition with a `version` and the flag `settled`. A step writes an intent, *decides* by a write on
 the version, and then *settles*: it applies its effects, each of which is idempotent, and sets the flag.
