@@ -26,11 +26,8 @@ from store_manager.http.operations import READS_OTHER, Answer, Contract, StoreRe
 from store_manager.http.pagination import page_of, page_query
 from store_manager.http.representations import Input, Representation, given_field
 from store_manager.models import OrderRow
-from store_manager.services.access import callers
 from store_manager.services.access.roles import CLERK, MANAGER
-from store_manager.services.common.texts import identity_of
-from store_manager.services.orders import corrections, exchanges, sales
-from store_manager.services.orders.offline import OfflineSale
+from store_manager.services.orders import corrections, exchanges, offline, sales
 from store_manager.services.orders.refunds import ReturnedItem
 from store_manager.services.shop import locations
 
@@ -143,26 +140,13 @@ class Sales(StoreResource):
                 raise field_error(name, "is only for an offline sale, which has `sold_at`")
         if body.get("locked") and "sold_by" in body:
             raise field_error("sold_by", "can't go with `locked`: nobody was signed in")
-        # Nobody gets the name of a locked till without its flag.
-        is_locked = body.get("locked") or identity_of(body.get("sold_by", "")) == identity_of(callers.LOCKED_TILL)
-        # The sender's role says nothing of what the seller may do, so a colleague's discounts are always flagged.
-        may_discount = inputs.may_choose_prices() and not is_locked
-        if is_locked:
-            callers.credit_nobody()
-        elif "sold_by" in body and not callers.attribute_to_seller(body["sold_by"]):
-            may_discount = False
+        sender = offline.Rights(inputs.may_choose_prices(), may(inputs.PAYS_OUT), is_locked=bool(body.get("locked")))
+        rights = offline.attribute_sale(body.get("sold_by"), sender)
         basket = inputs.read_basket(body, is_offline="sold_at" in body)
         tenders, till = inputs.read_tenders(body), body.get("till")
         if "sold_at" in body:
-            reported = OfflineSale(
-                basket,
-                tenders,
-                body["sold_at"],
-                till,
-                may_discount,
-                may_discount and may(inputs.PAYS_OUT),
-                body.get("location"),
-                is_locked=is_locked,
+            reported = offline.OfflineSale(
+                basket, tenders, body["sold_at"], till, location=body.get("location"), **rights._asdict()
             )
             sale = sales.book_offline(reported, key)
         else:

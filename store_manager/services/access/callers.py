@@ -125,7 +125,7 @@ LOCKED_TILL = "Locked till"
 """Stands in place of the seller of a sale that was made while nobody was signed in."""
 
 
-def credit_nobody() -> None:
+def attribute_to_locked_till() -> None:
     """Note the rest of this request as the sale of a locked till, which the caller only sends."""
     present = caller()
     set_caller(Caller(LOCKED_TILL, "", SERVICE.key_id) if present is None else present._replace(seller=LOCKED_TILL))

@@ -9,7 +9,7 @@ from __future__ import annotations
 from dataclasses import dataclass, replace
 from datetime import timedelta
 from enum import StrEnum
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, NamedTuple
 
 from store_manager import clocks
 from store_manager.dao import orders as order_rows
@@ -19,7 +19,9 @@ from store_manager.models.order_money import PAYMENT, Entry, Flag
 from store_manager.models.orders import CARD_NOT_LOADED, PENDING
 from store_manager.models.products import Product
 from store_manager.money import ZERO, round_amount, round_to_step
+from store_manager.services.access import callers
 from store_manager.services.catalogue.products import is_on_sale
+from store_manager.services.common.texts import identity_of
 from store_manager.services.indexes import order_listings, sales_sums
 from store_manager.services.money import gift_cards, methods, shifts
 from store_manager.services.orders import baskets, payment_entries, promotion_lines, store_credit, unpaid_loads
@@ -82,6 +84,30 @@ class OfflineSale:
     location: str | None = None
     is_locked: bool = False
     slip_number: str | None = None
+
+
+class Rights(NamedTuple):
+    """What an offline sale may have without a flag."""
+
+    may_discount: bool = False
+    may_pay_out: bool = False
+    is_locked: bool = False
+
+
+def attribute_sale(sold_by: str | None, sender: Rights) -> Rights:
+    """Note the rest of this request under the name of the seller, and return the rights of the sale.
+
+    Only the sender's own sale has the sender's rights: the sender's role says nothing of what a colleague may do.
+    Raises `RequestInvalid` for a name that nobody can have.
+    """
+    # Nobody gets the name of a locked till without its flag.
+    if sender.is_locked or identity_of(sold_by or "") == identity_of(callers.LOCKED_TILL):
+        callers.attribute_to_locked_till()
+        return Rights(is_locked=True)
+    has_no_role = sold_by is not None and callers.caller() is None  # a named seller in a store without keys
+    if sold_by is not None and not callers.attribute_to_seller(sold_by):
+        return Rights()
+    return Rights(sender.may_discount, sender.may_discount and sender.may_pay_out and not has_no_role)
 
 
 def draft(sale: OfflineSale, order_id: UUID, now: datetime) -> baskets.Draft:
