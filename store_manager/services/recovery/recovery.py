@@ -1,6 +1,6 @@
-"""Recovery: finishes the orders that a crash left unfinished, and cancels those that were not paid in time.
+"""Finishes the orders, card bookings and consignments that a crash left unfinished, and cancels unpaid orders.
 
-It reads the intents that each call writes before it changes an order, starting at a checkpoint. Everything it does is
+It reads the intents that each call writes before it changes one, starting at a checkpoint. Everything it does is
 idempotent, so several processes may recover at the same time. It can't conflict with a worker that was frozen and wakes
 up later: each of that worker's writes is conditioned on a version, and none is sent after its request's deadline.
 """
@@ -37,9 +37,9 @@ if TYPE_CHECKING:
 INTENTS_PER_PAGE = 100
 
 MAX_UNANSWERED = 10
-"""After this many orders in a row without an answer from the database, the rest of a shard is postponed."""
+"""After this many attempts in a row without an answer from the database, the rest of a shard is postponed."""
 
-ORDER_TIMEOUT_S = 30.0
+FINISH_TIMEOUT_S = 30.0
 
 TIDYING = "tidying"
 """The purpose under which the last day is noted on which the listings of open orders have forgotten past days."""
@@ -62,18 +62,19 @@ def limits_of(pending_s: float, unpaid_s: float) -> Limits:
 
 @dataclass(frozen=True)
 class Recovered:
-    """An order that recovery worked on, and whether it is finished."""
+    """What recovery worked on, and whether it is finished. `key_name` says what `key` is, such as `order_id`."""
 
     purpose: str
-    order_id: UUID
+    key_name: str
+    key: UUID
     finished: bool
 
 
 def recover(limits: Limits, *, shares: bool = False) -> Iterator[Recovered]:
-    """Finish every order that was left unfinished, and yield each one.
+    """Finish everything that was left unfinished, and yield each one.
 
     With `shares`, a shard that has a full page of intents is left to the process that is already working on it.
-    An order that can't be finished now is tried again next time. If the intents of a shard can't be read, the other
+    What can't be finished now is tried again next time. If the intents of a shard can't be read, the other
     shards are recovered first; then it raises `DatabaseUnavailable` or `OutcomeUnknown`.
     """
     failed: StoreError | None = None
@@ -97,12 +98,13 @@ def _tidy_once_a_day() -> None:
 
 @dataclass(frozen=True)
 class _Task:
-    """Which intents to read, how to find the unfinished ones of many orders, and how to finish an order."""
+    """Which intents to read, how to find the unfinished ones among many keys, and how to finish one."""
 
     purpose: str
     scope: str
     find_unfinished: Callable[[list[UUID]], set[UUID]]
     finish: Callable[[UUID], bool]
+    key_name: str = "order_id"
 
 
 def _plan_tasks(limits: Limits) -> list[tuple[_Task, str]]:
@@ -117,8 +119,8 @@ def _plan_tasks(limits: Limits) -> list[tuple[_Task, str]]:
     )
     ending = _Task(ENDING, ADVANCING, finishing.find_unended, finishing.finish_ending)
     changing = _Task(CHANGED, CHANGING, finishing.find_existing, finishing.finish_change)
-    paying_out = _Task("payouts", card_bookings.PAYING_OUT, set, card_bookings.finish)
-    consigning = _Task("consignments", CONSIGNING, set, consignment_settling.finish)
+    paying_out = _Task("payouts", card_bookings.PAYING_OUT, set, card_bookings.finish, "card_id")
+    consigning = _Task("consignments", CONSIGNING, set, consignment_settling.finish, "consignment_id")
     tasks = [(task, listings.time_of(pending_before)) for task in (placing, ending, changing, paying_out, consigning)]
     if limits.unpaid is not None:
         placed_before = now - limits.unpaid
@@ -131,7 +133,7 @@ def _plan_tasks(limits: Limits) -> list[tuple[_Task, str]]:
 
 
 def _run_task(task: _Task, shard: int, until: str, lease: ExitStack | None = None) -> Iterator[Recovered]:
-    """Finish the orders of one shard. The checkpoint stays before the first order that was postponed.
+    """Finish the keys of one shard. The checkpoint stays before the first key that was postponed.
 
     `lease` takes the shard's lease once there is enough work to be worth it; with None, the work is done anyway.
     """
@@ -145,9 +147,9 @@ def _run_task(task: _Task, shard: int, until: str, lease: ExitStack | None = Non
         position = checkpoint
         for entry in page:
             if entry.key in unfinished:
-                unfinished.remove(entry.key)  # an order may have several intents
-                is_finished = _finish(entry.key, task.finish)
-                yield Recovered(task.purpose, entry.key, bool(is_finished))
+                unfinished.remove(entry.key)  # a key may have several intents
+                is_finished = _finish(task, entry.key)
+                yield Recovered(task.purpose, task.key_name, entry.key, bool(is_finished))
                 has_postponed |= not is_finished
                 unanswered = unanswered + 1 if is_finished is None else 0
             if unanswered == MAX_UNANSWERED:
@@ -159,12 +161,12 @@ def _run_task(task: _Task, shard: int, until: str, lease: ExitStack | None = Non
             return
 
 
-def _find_unfinished_or_all(task: _Task, order_ids: list[UUID]) -> set[UUID]:
-    """Return the unfinished orders; all of them, to be tried one by one, if the replicas of some can't be reached."""
+def _find_unfinished_or_all(task: _Task, keys: list[UUID]) -> set[UUID]:
+    """Return the unfinished keys; all of them, to be tried one by one, if the replicas of some can't be reached."""
     try:
-        return task.find_unfinished(order_ids)
+        return task.find_unfinished(keys)
     except DatabaseUnavailable:
-        return set(order_ids)
+        return set(keys)
 
 
 def _read_pages(scope: str, shard: int, checkpoint: str, until: str) -> Iterator[list[listings.Entry]]:
@@ -176,14 +178,14 @@ def _read_pages(scope: str, shard: int, checkpoint: str, until: str) -> Iterator
             after = page[-1].position
 
 
-def _finish(order_id: UUID, finish: Callable[[UUID], bool]) -> bool | None:
-    """Return whether the order is finished, None if the database did not answer."""
+def _finish(task: _Task, key: UUID) -> bool | None:
+    """Return whether the task is finished for this key, None if the database did not answer."""
     try:
-        with context.deadline(ORDER_TIMEOUT_S), callers.as_service():
-            return finish(order_id)
+        with context.deadline(FINISH_TIMEOUT_S), callers.as_service():
+            return task.finish(key)
     except StoreError as error:
-        log.warning("recovery_put_off", order_id=str(order_id), reason=error.message)
+        log.warning("recovery_put_off", **{task.key_name: str(key)}, reason=error.message)
         return None if isinstance(error, (DatabaseUnavailable, OutcomeUnknown)) else False
-    except Exception:  # an invalid row, which an audit will report, must not stop the recovery of other orders
-        log.exception("recovery_put_off", order_id=str(order_id))
+    except Exception:  # an invalid row, which an audit will report, must not stop the recovery of others
+        log.exception("recovery_put_off", **{task.key_name: str(key)})
     return False

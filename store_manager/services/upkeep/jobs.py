@@ -103,7 +103,7 @@ def repeat(job: Job, require_database: Callable[[], object]) -> None:
 def _recover(limits: recovery.Limits) -> None:
     with watermark.advancing(limits.pending):
         for one in recovery.recover(limits, shares=True):
-            log.info("order_recovered", purpose=one.purpose, order_id=str(one.order_id), finished=one.finished)
+            log.info("order_recovered", purpose=one.purpose, **{one.key_name: str(one.key)}, finished=one.finished)
 
 
 class _SalesSums:

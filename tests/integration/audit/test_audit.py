@@ -733,7 +733,7 @@ def test_interrupted_orders_are_found_among_the_rejected_ones_and_refused_ones_i
         place((product.product_id, 10))
     with crash_in(order_listings, "add"):
         place((product.product_id, 1))
-    [interrupted] = [one.order_id for one in recovery.recover(recovery.Limits(pending=AT_ONCE, unpaid=None))]
+    [interrupted] = [one.key for one in recovery.recover(recovery.Limits(pending=AT_ONCE, unpaid=None))]
     head = lifecycle.get(interrupted).head
 
     def listed() -> list[list[UUID]]:

@@ -242,8 +242,9 @@ def test_recovery_books_a_payout_that_crashed(counter, database):
     )
     assert CardCheck(NO_GRACE).inspect(card_id)
     [(task, until)] = (one for one in recovery._plan_tasks(recovery.limits_of(0, 0)) if one[0].purpose == "payouts")
-    for shard in range(intent_rows.INTENTS.shards):
-        assert all(one.finished for one in recovery._run_task(task, shard, until))
+    recovered = [one for shard in range(intent_rows.INTENTS.shards) for one in recovery._run_task(task, shard, until)]
+    assert all(one.finished for one in recovered)
+    assert ("card_id", card_id) in {(one.key_name, one.key) for one in recovered}
     left = gift_cards.balance(card_id)
     assert read_till(counter) == (21 - left, left)
     assert CardCheck(NO_GRACE).inspect(card_id) == []

@@ -47,7 +47,7 @@ EXPIRED = recovery.Limits(pending=NOW, unpaid=NOW)
 
 
 def recover(limits: recovery.Limits = AT_ONCE) -> set[UUID]:
-    return {one.order_id for one in recovery.recover(limits) if one.finished}
+    return {one.key for one in recovery.recover(limits) if one.finished}
 
 
 def place_and_die(where: object, name: str) -> UUID:
@@ -204,7 +204,7 @@ def test_the_end_of_an_order_that_a_restored_snapshot_lacks_is_no_work_for_ever(
     order_id = uuid4()
     for scope in (PLACING, ADVANCING):
         Intent(scope, order_id, clocks.now()).write()
-    assert all(one.finished for one in recovery.recover(AT_ONCE) if one.order_id == order_id)
+    assert all(one.finished for one in recovery.recover(AT_ONCE) if one.key == order_id)
     with pytest.raises(OrderNotFound):
         lifecycle.get(order_id)
     assert order_id not in recover()
