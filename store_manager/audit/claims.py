@@ -154,7 +154,7 @@ class HolderCheck(Check[Any, UUID]):
         holders, resource = self._holders, self._holders.resource
         value = next((key.value for key in reversed(resource.claims_of(row))), "all that it needs")
         # An import writes its drafts at timestamp 1, so only `updated_at` tells their age.
-        severity = self.grace.judge_severity(resource.source.find_change_time(holders.id_of(row)), row.updated_at)
+        severity = self.grace.judge_severity(resource.indexed.find_change_time(holders.id_of(row)), row.updated_at)
         if resource.has_claims(row):
             text = f"It has the claim of {value}, but its creation was not finished"
             finish = partial(resource.find, holders.id_of(row))
@@ -204,7 +204,7 @@ class HolderCheck(Check[Any, UUID]):
             Code(f"{column.kind.upper()}_PENDING"),
             f"{text}, was not finished",
             holders.name(row),
-            self.grace.judge_severity(holders.resource.source.find_change_time(holder_id)),
+            self.grace.judge_severity(holders.resource.indexed.find_change_time(holder_id)),
             repair=partial(resource.finish_change, row)
             if is_claimed
             else partial(resource.rows.change, row, {column.pending: None}),
@@ -239,7 +239,7 @@ class ClaimCheck(Check[Claim, tuple[str, str]]):
         holder = holders.find(claim.holder_id)
         if holder is not None and holders.resource.wants(holder, ClaimKey(claim.kind, claim.value)):
             return []
-        changed_at = None if holder is None else holders.resource.source.find_change_time(claim.holder_id)
+        changed_at = None if holder is None else holders.resource.indexed.find_change_time(claim.holder_id)
         return [
             Finding(
                 Code.CLAIM_DEAD,

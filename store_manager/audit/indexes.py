@@ -11,6 +11,7 @@ from store_manager.audit.findings import Check, Code, Finding, GracePeriod, Seve
 from store_manager.dao import indexes, listings, scans, words, write_times
 from store_manager.dao.indexes import IndexRow, IndexTable
 from store_manager.services.indexes import indexed_resources, order_listings
+from store_manager.services.upkeep.indexed import INDEXED_RESOURCES
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Iterator
@@ -26,10 +27,10 @@ class IndexChecksums(Checksums):
     """The sums of the index rows of orders. In a shared table, the rows of other resources differ."""
 
     def __init__(self) -> None:
-        source = order_listings.INDEXED
-        super().__init__(lambda order: ((row.table.name, row.values) for row in source.rows_of(order)))
-        self.source = source
-        self.tables = list(dict.fromkeys(index.table for index in source.indexes))
+        indexed = order_listings.INDEXED
+        super().__init__(lambda order: ((row.table.name, row.values) for row in indexed.rows_of(order)))
+        self.indexed = indexed
+        self.tables = list(dict.fromkeys(index.table for index in indexed.indexes))
 
     def compare_tables(self) -> Iterator[ScanPage[Any]]:
         """Subtract the rows of all indexes of orders. Then yield the orders that differ."""
@@ -43,11 +44,11 @@ class IndexChecksums(Checksums):
 def plan(grace: GracePeriod, checksums: IndexChecksums) -> Iterator[Check[Any, Any]]:
     """Yield the checks of all indexes. Those of orders look only at what differs in the `checksums`."""
     tables: dict[IndexTable, list[IndexedResource[Any]]] = {}
-    for source in indexed_resources.list_indexed_resources():
-        yield MissingRowCheck(grace, source, checksums if source is checksums.source else None)
-        for index in source.indexes:
+    for indexed in INDEXED_RESOURCES:
+        yield MissingRowCheck(grace, indexed, checksums if indexed is checksums.indexed else None)
+        for index in indexed.indexes:
             if index.is_exact:
-                tables.setdefault(index.table, []).append(source)
+                tables.setdefault(index.table, []).append(indexed)
     for table, of_table in tables.items():
         yield DeadRowCheck(grace, table, of_table, checksums if table in checksums.tables else None)
     yield from (BucketCheck(grace, table) for table in tables if isinstance(table, listings.ListingTable))
@@ -57,42 +58,42 @@ class MissingRowCheck(Check[Any, UUID]):
     """Checks that every resource of one kind has its rows in all indexes."""
 
     def __init__(
-        self, grace: GracePeriod, source: IndexedResource[Any], checksums: IndexChecksums | None = None
+        self, grace: GracePeriod, indexed: IndexedResource[Any], checksums: IndexChecksums | None = None
     ) -> None:
         super().__init__(grace)
-        self.name, self._source, self._checksums = f"indexes of {source.name}", source, checksums
+        self.name, self._indexed, self._checksums = f"indexes of {indexed.name}", indexed, checksums
 
     def pages(self) -> Iterator[ScanPage[Any]]:
         """Yield the ids of the resources."""
-        return self._checksums.compare_tables() if self._checksums else scans.scan_keys(self._source.model)
+        return self._checksums.compare_tables() if self._checksums else scans.scan_keys(self._indexed.model)
 
     def select_suspects(self, items: list[Any]) -> list[UUID]:
         """Return the resources that lack a row."""
-        found = self._source.find_many([getattr(item, self._source.id_column) for item in items])
+        found = self._indexed.find_many([getattr(item, self._indexed.id_column) for item in items])
         return [row.key for row in self._find_missing(found.values())]
 
     def _find_missing(self, found: Iterable[Any]) -> list[IndexRow]:
-        settled = [one for one in found if one is not None and self._source.can_check(one)]
-        return indexes.find_missing(row for one in settled for row in self._source.rows_of(one))
+        settled = [one for one in found if one is not None and self._indexed.can_check(one)]
+        return indexes.find_missing(row for one in settled for row in self._indexed.rows_of(one))
 
     def inspect(self, key: UUID) -> list[Finding]:
         """Return a finding for each missing row; one for all missing search terms."""
-        changed_at = partial(self._source.find_change_time, key)
+        changed_at = partial(self._indexed.find_change_time, key)
         return inspect_unchanged(changed_at, lambda at: at, lambda _: list(self._judge(key)))
 
     def _judge(self, key: UUID) -> Iterator[Finding]:
-        source, missing = self._source, dict[str, list[IndexRow]]()
-        resource = source.find(key, serial=True)
+        indexed, missing = self._indexed, dict[str, list[IndexRow]]()
+        resource = indexed.find(key, serial=True)
         for row in self._find_missing([resource]):
             missing.setdefault(row.table.describe(row), []).append(row)
         for where, rows in missing.items():
             table = rows[0].table
-            is_exact = any(index.is_exact for index in source.indexes if index.table is table)
+            is_exact = any(index.is_exact for index in indexed.indexes if index.table is table)
             yield Finding(
                 Code.WORD_MISSING if table is words.TABLE else Code.LISTING_MISSING,
                 "The index lacks a row, so readers miss the resource",
                 where,
-                Severity.WRONG if is_exact else self.grace.judge_severity(source.head_of(resource).updated_at),
+                Severity.WRONG if is_exact else self.grace.judge_severity(indexed.head_of(resource).updated_at),
                 repair=partial(indexed_resources.restore, rows),
             )
 
@@ -108,7 +109,7 @@ class DeadRowCheck(Check[Any, IndexRow]):
         checksums: Checksums | None = None,
     ) -> None:
         super().__init__(grace)
-        self.name, self._table, self._sources = table.name, table, of_table
+        self.name, self._table, self._of_table = table.name, table, of_table
         self._checksums = checksums
         self._expected: dict[UUID, tuple[int, ...]] = {}
 
@@ -124,9 +125,9 @@ class DeadRowCheck(Check[Any, IndexRow]):
         if len(self._expected) > MAX_REMEMBERED:
             self._expected = {}
         expected, rows = self._expected, [self._table.row_from(item) for item in items]  # other threads may replace it
-        for source in self._sources:
-            for key, one in source.find_many({row.key for row in rows if row.key and row.key not in expected}).items():
-                expected[key] = tuple(map(hash, source.rows_of(one, self._table))) if source.can_check(one) else ()
+        for indexed in self._of_table:
+            for key, one in indexed.find_many({row.key for row in rows if row.key and row.key not in expected}).items():
+                expected[key] = tuple(map(hash, indexed.rows_of(one, self._table))) if indexed.can_check(one) else ()
         return [row for row in rows if hash(row) not in expected.get(row.key, ())]
 
     def inspect(self, key: IndexRow) -> list[Finding]:
@@ -134,12 +135,12 @@ class DeadRowCheck(Check[Any, IndexRow]):
         row, written_at, changed_at = key, indexes.find_write_time(key), None
         if written_at is None:
             return []
-        for source in self._sources if row.key else ():
-            resource = source.find(row.key, serial=True)
+        for indexed in self._of_table if row.key else ():
+            resource = indexed.find(row.key, serial=True)
             if resource is not None:
-                if not source.can_check(resource) or row in source.rows_of(resource, self._table):
+                if not indexed.can_check(resource) or row in indexed.rows_of(resource, self._table):
                     return []
-                changed_at = source.find_change_time(row.key)
+                changed_at = indexed.find_change_time(row.key)
         written_before = None if written_at == write_times.NEVER else self.grace.start()
         return [
             Finding(

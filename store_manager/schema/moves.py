@@ -21,7 +21,7 @@ from store_manager.schema.errors import TRANSIENT_ERRORS, ConfirmationMissing, M
 from store_manager.schema.steps import Step
 from store_manager.schema.tables import add_table_id
 from store_manager.services.common.texts import identity_of, identity_of_category, identity_of_email
-from store_manager.services.indexes.indexed_resources import IndexedResource, list_indexed_resources
+from store_manager.services.upkeep.indexed import INDEXED_RESOURCES
 
 if TYPE_CHECKING:
     from collections.abc import Mapping, Sequence
@@ -29,6 +29,7 @@ if TYPE_CHECKING:
     from store_manager.schema.backfills import Decide
     from store_manager.schema.own_tables import Checkpoints
     from store_manager.schema.runner import StepRunner
+    from store_manager.services.indexes.indexed_resources import IndexedResource
 
 __all__ = [
     "Change",
@@ -66,13 +67,13 @@ def put_words(table: str, row: Mapping[str, Any]) -> list[Put]:
 
     The row needs `state`, `created_at`, `updated_at` and the columns that are searched.
     """
-    source = next(source for source in list_indexed_resources() if source.name == table)
-    one = source.model(**row)
+    indexed = next(indexed for indexed in INDEXED_RESOURCES if indexed.name == table)
+    one = indexed.model(**row)
     if one.state != ACTIVE or None in (one.created_at, one.updated_at):
         return []  # a draft gets its words when it is finished, and the audit names a row that lacks a column
     return [
         put(words.TABLE.name, term.primary_key | {"key": term.key}, written_at=microseconds_of(one.updated_at))
-        for term in source.rows_of(one, words.TABLE)
+        for term in indexed.rows_of(one, words.TABLE)
     ]
 
 
@@ -89,8 +90,8 @@ def copy_product_details(row: Mapping[str, Any]) -> None:
     conditional.retry_until_answered(copy, TRANSIENT_ERRORS)
 
 
-def _rebuild_one(source: IndexedResource[Any], table: IndexTable, row: Mapping[str, Any]) -> None:
-    conditional.retry_until_answered(partial(source.rebuild, row[source.id_column], table), TRANSIENT_ERRORS)
+def _rebuild_one(indexed: IndexedResource[Any], table: IndexTable, row: Mapping[str, Any]) -> None:
+    conditional.retry_until_answered(partial(indexed.rebuild, row[indexed.id_column], table), TRANSIENT_ERRORS)
 
 
 @dataclass
@@ -140,16 +141,16 @@ class Migrating:
     def rebuild(self, table: str) -> None:
         """Write every row that the services declare for an index table. The audit removes surplus rows."""
         found = {
-            source: index.table
-            for source in list_indexed_resources()
-            for index in source.indexes
+            indexed: index.table
+            for indexed in INDEXED_RESOURCES
+            for index in indexed.indexes
             if index.table.name == table
         }
         if not found:
             raise MigrationInvalid(f"Migration {self.name} rebuilds {table}, but no service declares an index there")
-        for source, index_table in found.items():
-            write = partial(_rebuild_one, source, index_table)
-            self.backfill(f"{table} of {source.name}", table=source.model.__table_name__, columns=(), write=write)
+        for indexed, index_table in found.items():
+            write = partial(_rebuild_one, indexed, index_table)
+            self.backfill(f"{table} of {indexed.name}", table=indexed.model.__table_name__, columns=(), write=write)
 
     def record_fact(self, name: str, value: str) -> None:
         """Record a fact for the servers to read. A migration that is resumed keeps the first value."""

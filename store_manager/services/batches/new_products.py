@@ -68,7 +68,7 @@ def create_all(batch: Batch, lines: list[Line]) -> list[Line]:
     try:
         listed = [part for one in claimed.values() for part in _list_creation(*one)]
         listed += PRODUCTS.intents_of([one.draft for one in claimed.values()])
-        PRODUCTS.source.add_all([one.draft for one in claimed.values()], others=listed)
+        PRODUCTS.indexed.add_all([one.draft for one in claimed.values()], others=listed)
     except steps.UNDECIDED as error:
         for line in begun:
             line.note_error(error)

@@ -50,7 +50,7 @@ class ResourceKind(Kind):
         refuse_repeated(lines, self._things_of)
         # Decided before any line runs: otherwise a value that another line releases would be free only by chance.
         possible = [line for line in lines if line.problem is None]
-        id_column = self.resource.source.id_column
+        id_column = self.resource.indexed.id_column
         wanted = [self.resource.model(**line.after or {}, **{id_column: line.planned_id}) for line in possible]
         for line, taken in zip(possible, self.resource.find_taken(wanted), strict=True):
             if taken is not None:

@@ -86,7 +86,7 @@ class _Products(UniqueResource[Product]):
     """Products, each with a SKU of its own, and with a barcode of its own if it has one."""
 
     noun, path, model, rows = "product", "/products", Product, products
-    source, event_kind = INDEXED, PRODUCT
+    indexed, event_kind = INDEXED, PRODUCT
     unique, changeable = (_BARCODE, *_UNIQUE_DETAILS, _SKU, _SKU_AS_WRITTEN), _BARCODE
     label = "sku"
     ended = RETIRED

@@ -52,7 +52,7 @@ class _Users(UniqueResource[User]):
     """Users, each with an e-mail address of their own or none."""
 
     noun, path, model, rows = "user", "/users", User, users
-    source, event_kind = INDEXED, CUSTOMER
+    indexed, event_kind = INDEXED, CUSTOMER
     unique, changeable = (_EMAIL,), _EMAIL
     ended = DELETED
     erased = (*changeable_columns(User), "pending_email")

@@ -6,14 +6,11 @@ crash leaves a row too many, never one too few. Readers check each resource itse
 
 from __future__ import annotations
 
-import pkgutil
 from contextlib import suppress
 from dataclasses import dataclass, field
 from functools import partial
-from importlib import import_module
 from typing import TYPE_CHECKING, Any, Generic, TypeVar
 
-from store_manager import services
 from store_manager.dao import indexes, write_times
 from store_manager.errors import DatabaseUnavailable, OutcomeUnknown
 from store_manager.services.common import parallel
@@ -31,8 +28,6 @@ if TYPE_CHECKING:
 T = TypeVar("T")
 
 BATCHES_AT_ONCE = 16
-
-_SOURCES: list[IndexedResource[Any]] = []
 
 
 @dataclass(frozen=True)
@@ -65,7 +60,6 @@ class IndexedResource(Generic[T]):
 
     def __post_init__(self) -> None:
         (self.id_column,) = self.model.partition_key_names()
-        _SOURCES.append(self)
 
     def index(self, table: IndexTable, rows_of: Callable[[T], Iterable[IndexRow]], *, is_exact: bool = True) -> None:
         """Declare an index by the rows that a listed resource needs."""
@@ -141,10 +135,3 @@ def _send(write: Callable[..., None], rows: list[IndexRow], at: datetime | None,
 
 def _send_by_partition(parts: Iterable[BatchPart]) -> None:
     parallel.run_each(indexes.send, indexes.group_by_partition(parts), at_once=BATCHES_AT_ONCE, pool="indexes")
-
-
-def list_indexed_resources() -> list[IndexedResource[Any]]:
-    """Return the sources that any service declares, by name."""
-    for module in pkgutil.walk_packages(services.__path__, f"{services.__name__}."):
-        import_module(module.name)
-    return sorted(_SOURCES, key=lambda source: source.name)

@@ -45,9 +45,9 @@ def keep_for(search: Search[Any]) -> None:
     def rows_of(row: Any) -> list[IndexRow]:
         if not _upgrading.is_set():
             return []
-        return words.former_rows_of(search.kind, *search.source.place_of(row), set(_beginnings_of(search.kind, row)))
+        return words.former_rows_of(search.kind, *search.indexed.place_of(row), set(_beginnings_of(search.kind, row)))
 
-    search.source.index(words.FORMER_TABLE, rows_of, is_exact=False)
+    search.indexed.index(words.FORMER_TABLE, rows_of, is_exact=False)
     _searches.append(search)
 
 
@@ -89,13 +89,13 @@ def catch_up() -> None:
         return
     since = copied_until - timedelta(seconds=indexes.SETTLED_S)  # a change may be listed late
     for search in _searches:
-        source, cursor = search.source, None
+        indexed, cursor = search.indexed, None
         while True:
             page = change_log.find_page(kind=search.kind.upper(), since=since, cursor=cursor, limit=PAGE_SIZE)
-            found = source.find_many(change.key for change in page.items if change.position not in _copied)
-            missing = indexes.find_missing(row for one in found.values() for row in source.rows_of(one, words.TABLE))
+            found = indexed.find_many(change.key for change in page.items if change.position not in _copied)
+            missing = indexes.find_missing(row for one in found.values() for row in indexed.rows_of(one, words.TABLE))
             for key in {row.key for row in missing}:
-                source.add(found[key], words.TABLE)
+                indexed.add(found[key], words.TABLE)
             seen.update(change.position for change in page.items)
             if (cursor := page.next) is None:
                 break

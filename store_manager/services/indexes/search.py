@@ -51,10 +51,10 @@ _CURSOR = re.compile(r"[0-9a-f]{24}/\d{1,2}")
 
 @dataclass
 class Search(Generic[T]):
-    """Declares that the resources of a source are searched. A column may hold one text or several."""
+    """Declares that the resources of one kind are searched. A column may hold one text or several."""
 
     kind: str
-    source: IndexedResource[T]
+    indexed: IndexedResource[T]
     names: tuple[str, ...]
     """The columns in which a sign between digits is part of the number."""
     codes: Mapping[str, Callable[[str], list[str]]] = field(default_factory=dict)
@@ -64,7 +64,7 @@ class Search(Generic[T]):
     read: Callable[[str], list[Reading]] = readings_of
 
     def __post_init__(self) -> None:
-        self.source.index(words.TABLE, self._rows_of)
+        self.indexed.index(words.TABLE, self._rows_of)
 
     def _identities_of(self, row: object) -> list[str]:
         return [self.exact[name](text)[0] for name, text in _list_texts(row, self.exact)]
@@ -76,12 +76,12 @@ class Search(Generic[T]):
         return [word + END for name, text in _list_texts(row, self.codes) for word in self.codes[name](text)]
 
     def _words_of(self, resource: T) -> Words:
-        row = self.source.head_of(resource)
+        row = self.indexed.head_of(resource)
         return Words([*self._names_of(row), *map(_exact, self._identities_of(row))], self._codes_of(row))
 
     def _find_fit(self, resource: T, identities: list[str], readings: list[Reading]) -> int | None:
         """Return the number of the first lookup that fits a resource: the exact values, and then the readings."""
-        row = self.source.head_of(resource)
+        row = self.indexed.head_of(resource)
         if same := set(identities).intersection(self._identities_of(row)):
             return min(map(identities.index, same))
         names = self._names_of(row)
@@ -92,7 +92,7 @@ class Search(Generic[T]):
 
     def _rows_of(self, resource: T) -> list[IndexRow]:
         terms = {term for some in self._words_of(resource) for word in some for term in _terms_of(word)}
-        return words.rows_of(self.kind, *self.source.place_of(resource), terms)
+        return words.rows_of(self.kind, *self.indexed.place_of(resource), terms)
 
     def find_page(
         self,
@@ -120,7 +120,7 @@ class Search(Generic[T]):
         for number, position, one in self._walk(lookups, cursor, limit + 1):
             if position not in first_fit:
                 first_fit[position] = None
-                if one is not None and self.source.is_listed(one) and keep(one):
+                if one is not None and self.indexed.is_listed(one) and keep(one):
                     first_fit[position] = self._find_fit(one, identities, readings)
             if one is not None and first_fit[position] == number:
                 if len(items) == limit:
@@ -142,7 +142,7 @@ class Search(Generic[T]):
 
         def fetch(keys: Iterable[UUID], count: int) -> None:
             new = [key for key in dict.fromkeys(keys) if key not in read][:count]
-            read.update({**dict.fromkeys(new), **self.source.find_many(new)})
+            read.update({**dict.fromkeys(new), **self.indexed.find_many(new)})
 
         for stage, start in stages:
             if not stage:

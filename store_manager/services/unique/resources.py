@@ -77,7 +77,7 @@ class Rows(Protocol[RowT]):
 
 
 def declare_indexed(model: type[RowT], rows: Rows[RowT]) -> IndexedResource[RowT]:
-    """Return the source on which a resource declares its indexes. A draft is listed before it becomes active."""
+    """Return the object on which a resource declares its indexes. A draft is listed before it becomes active."""
     return IndexedResource(
         model.__table_name__,
         model,
@@ -137,7 +137,7 @@ class UniqueResource(ABC, Generic[RowT]):
     """The path of the collection in the API."""
     model: type[RowT]
     rows: Rows[RowT]
-    source: IndexedResource[RowT]
+    indexed: IndexedResource[RowT]
     unique: tuple[UniqueColumn, ...]
     """In the order in which a draft claims them. Servers of version 0.1.0 know only the last one."""
     changeable: UniqueColumn
@@ -173,7 +173,7 @@ class UniqueResource(ABC, Generic[RowT]):
         with outcomes.unknown_as_unavailable():
             intents.note_versions(self.event_kind, [(self.id_of(row), row.version)])
         afterwards = self.writes_on_end(changed) if changed.state == self.ended else ()
-        if not self.source.change(row, changed, lambda: self.rows.change(row, values), afterwards=afterwards):
+        if not self.indexed.change(row, changed, lambda: self.rows.change(row, values), afterwards=afterwards):
             return False
         # The former change, too: the process that made it may have died before it was listed.
         former = [self.last_change_of(row)] if row.updated_by else []
@@ -236,7 +236,7 @@ class UniqueResource(ABC, Generic[RowT]):
             version=1,
             change_id=change_id,
             request_digest=key.digest if key else None,
-            **{self.source.id_column: key.resource_id if key else uuid4()},
+            **{self.indexed.id_column: key.resource_id if key else uuid4()},
             **values,
         )
 
@@ -312,7 +312,7 @@ class UniqueResource(ABC, Generic[RowT]):
 
     def finish(self, draft: RowT) -> RowT:
         """Add a draft that has its claims to the listings and make it active. Idempotent."""
-        self.source.add(draft, others=[*self.writes_on_creation(draft), *self.intents_of([draft])])
+        self.indexed.add(draft, others=[*self.writes_on_creation(draft), *self.intents_of([draft])])
         return self.activate(draft)
 
     def activate(self, draft: RowT) -> RowT:
@@ -554,11 +554,11 @@ class UniqueResource(ABC, Generic[RowT]):
 
     def _taken_error(self, column: UniqueColumn, text: str, holder_id: UUID) -> Conflict:
         message = f"The {column.title} {text} belongs to another {self.noun}."
-        return column.error(message, param=column.name, **{self.source.id_column: str(holder_id)})
+        return column.error(message, param=column.name, **{self.indexed.id_column: str(holder_id)})
 
     def id_of(self, row: RowT) -> UUID:
         """Return the id of a row."""
-        return cast("UUID", getattr(row, self.source.id_column))
+        return cast("UUID", getattr(row, self.indexed.id_column))
 
     def _address_of(self, row: RowT) -> str:
         return f"{self.path}/{self.id_of(row)}"

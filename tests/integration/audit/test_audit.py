@@ -57,7 +57,6 @@ from store_manager.services.common import upgrades
 from store_manager.services.common.idempotency_keys import IdempotencyKey
 from store_manager.services.customers import users
 from store_manager.services.indexes import legacy_search, order_listings
-from store_manager.services.indexes.indexed_resources import list_indexed_resources
 from store_manager.services.orders import finding, finishing, handovers, lifecycle, placing, settling
 from store_manager.services.orders.handovers import ReturnedItem
 from store_manager.services.orders.placing import Item
@@ -66,6 +65,7 @@ from store_manager.services.reports import sales
 from store_manager.services.reports.sales import DayRange
 from store_manager.services.stock import balances, ledger_drains, reservations
 from store_manager.services.unique import claims
+from store_manager.services.upkeep.indexed import INDEXED_RESOURCES
 from store_manager.settings import to_environment
 from tests.support import rushes, shops
 from tests.support.crashes import crash_in
@@ -849,7 +849,7 @@ def test_a_listing_row_of_what_never_was_is_removed() -> None:
 
 def test_a_migration_rebuilds_each_index_from_its_declaration(database: Database, plants: Plants) -> None:
     place((shops.new_product(5, category="mice").product_id, 1))
-    tables = {index.table.name for source in list_indexed_resources() for index in source.indexes}
+    tables = {index.table.name for source in INDEXED_RESOURCES for index in source.indexes}
     emptied = {"search_terms", "category_listing", "open_order_listing", "order_numbers", "low_stock"}
     assert emptied < tables
     for table in emptied:

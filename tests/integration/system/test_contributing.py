@@ -80,6 +80,12 @@ def database(settings):
 REGISTERED = (
     ("models/__init__.py", "    User,\n", "    Aisle,\n", "from store_manager.models.aisles import Aisle"),
     ("app.py", "    users.ns,\n", "    aisles.ns,\n", "from store_manager.controllers import aisles"),
+    (
+        "services/upkeep/indexed.py",
+        "    users.INDEXED,\n",
+        "    aisles.INDEXED,\n",
+        "from store_manager.services.catalogue import aisles",
+    ),
 )
 AISLES = """
 from datetime import timedelta

@@ -1,0 +1,22 @@
+"""Every kind of resource that has indexes. The audit checks these, and a migration rebuilds their indexes."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Any
+
+from store_manager.services.catalogue import products, suppliers
+from store_manager.services.consignments import finding as consignments
+from store_manager.services.customers import users
+from store_manager.services.indexes import low_stock, order_listings
+
+if TYPE_CHECKING:
+    from store_manager.services.indexes.indexed_resources import IndexedResource
+
+INDEXED_RESOURCES: tuple[IndexedResource[Any], ...] = (
+    consignments.INDEXED,
+    order_listings.INDEXED,
+    products.INDEXED,
+    low_stock.INDEXED,
+    suppliers.INDEXED,
+    users.INDEXED,
+)
