@@ -111,7 +111,10 @@ def find(scopes: list[str], *, after: str, before: str, limit: int) -> list[Chan
 
 
 def walk(scope: str, *, after: str, before: str, limit: int) -> Walk:
-    """Return the newest keys of a scope between two positions, as a listing does. Reads as `find`."""
+    """Return the newest keys of a scope between two positions, as a listing does.
+
+    Consistency: the read level. Idempotent. Partitions: those of `find`.
+    """
     found = find([scope], after=after, before=before, limit=limit + 1)
     entries = [Entry(change.position, change.key) for change in found[:limit]]
     return Walk(entries, entries[-1].position if len(found) > limit else None)
