@@ -19,8 +19,7 @@ import structlog
 from xdist.scheduler import LoadScopeScheduling
 
 from store_manager.dao import listings
-from store_manager.services.shop import currencies
-from tests.support import containers, java_options
+from tests.support import containers, java_options, keyspaces
 from tests.support.folders import SHARE_NODES
 from tests.support.places import Place, lab_cluster, settings_for, store_keyspace
 
@@ -39,6 +38,7 @@ pytest_plugins = (
     "tests.support.races",
     "tests.support.skips",
     "tests.support.tiers",
+    "tests.support.times",
     "tests.support.upgrades",
     "tests.support.without_database",
 )
@@ -143,8 +143,16 @@ def settings(request: pytest.FixtureRequest, cassandra: Place) -> Settings:
 
 
 @pytest.fixture(scope="session")
-def database(settings: Settings, cassandra: Place) -> Iterator[Database]:
+def _connection(settings: Settings, cassandra: Place) -> Iterator[Database]:
     """The connection of this process, in a keyspace with all tables and every statement prepared."""
     with store_keyspace(settings, kept=cassandra.temporary) as database:
-        currencies.fix(currencies.DEFAULT)  # else the first price of a run would send statements that no other does
+        keyspaces.skip_commit_log(database, settings)
         yield database
+
+
+@pytest.fixture(scope="module")
+def database(_connection: Database) -> Iterator[Database]:
+    """That connection, with an empty store for each file."""
+    keyspaces.reset(_connection)
+    yield _connection
+    keyspaces.finish_background_work()

@@ -6,19 +6,21 @@ import threading
 from collections import deque
 from typing import TYPE_CHECKING
 
+from store_manager.dao.caches import StoreCache
+
 if TYPE_CHECKING:
     from store_manager.models.base import StoreModel
 
 MAX_ROWS = 2_000
 """If nobody takes the rows, the oldest are dropped. The feed has their events."""
 
-_rows: deque[StoreModel] = deque(maxlen=MAX_ROWS)
+_rows: StoreCache[deque[StoreModel]] = StoreCache(lambda: deque(maxlen=MAX_ROWS))
 _has_rows = threading.Event()
 
 
 def note(row: StoreModel) -> None:
     """Note a row that a conditional write has stored. This never waits."""
-    _rows.append(row)
+    _rows.value.append(row)
     if not _has_rows.is_set():
         _has_rows.set()
 
@@ -31,4 +33,5 @@ def wait() -> None:
 def take() -> list[StoreModel]:
     """Return the noted rows, and forget them. Only one thread may call this."""
     _has_rows.clear()
-    return [_rows.popleft() for _ in range(len(_rows))]
+    noted = _rows.value
+    return [noted.popleft() for _ in range(len(noted))]

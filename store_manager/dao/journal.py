@@ -9,8 +9,8 @@ from operator import attrgetter
 from typing import TYPE_CHECKING, Any
 
 from store_manager.dao import chunks
+from store_manager.dao.caches import StoreCache
 from store_manager.dao.indexes import microseconds_of
-from store_manager.dao.keyspaces import current_keyspace
 from store_manager.database.queries import param, params, prepare, run_batch
 from store_manager.models.journal import SHARDS, JournalDocument, JournalSum
 
@@ -41,8 +41,8 @@ _FIND_SUMS = prepare(
     )
 )
 
-announced: set[tuple[str, datetime]] = set()
-"""The keyspaces and days for which this process has written the day's row."""
+announced = StoreCache(set[datetime])
+"""The days for which this process has written the day's row."""
 
 
 def partition_of(position: str) -> tuple[date, int]:
@@ -62,11 +62,11 @@ def add(position: str, figures: str) -> None:
     day, shard = partition_of(position)
     row = JournalDocument(day=day, shard=shard, position=position, figures=figures)
     midnight = datetime.fromisoformat(position[:10])
-    if (current_keyspace(), midnight) in announced:
+    if midnight in announced.value:
         _ADD.run(row)
     else:
         run_batch([_ADD.part(row), _ANNOUNCE.part(**_sum_key("day", midnight))])
-        announced.add((current_keyspace(), midnight))
+        announced.value.add(midnight)
 
 
 def find_many(positions: Iterable[str]) -> dict[str, str]:

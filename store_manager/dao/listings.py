@@ -14,6 +14,7 @@ from cassandra.cqlengine.connection import get_session
 from cassandra.util import Date
 
 from store_manager import clocks
+from store_manager.dao.caches import StoreCache
 from store_manager.dao.indexes import SETTLED_S, IndexRow, IndexTable, microseconds_of
 from store_manager.database import context
 from store_manager.database.queries import BatchPart, Query, param, params, prepare
@@ -102,9 +103,9 @@ class ListingTable(IndexTable):
     ) -> None:
         super().__init__(rows, is_dated=is_dated)
         self.shards, self.forgets_days, self.is_popular = shards, forgets_days, is_popular
-        self.remembered: dict[tuple[Any, ...], tuple[float, list[dict[str, Any]]]] = {}
-        self.announced: set[tuple[str, str, date, int]] = set()
-        """The keyspaces, scopes and buckets that this process has put into the directory."""
+        self.remembered = StoreCache(dict[tuple[Any, ...], tuple[float, list[dict[str, Any]]]])
+        self.announced = StoreCache(set[Partition])
+        """The scopes and buckets that this process has put into the directory."""
         self.announce = prepare(directory.objects.insert())
         self.announcement = prepare(directory.objects.filter(**params("scope", "day", "shard")), at_start=False)
         self.entries = _prepare_walks(rows, scope=param(), shard__in=param("shards"))
@@ -125,16 +126,17 @@ class ListingTable(IndexTable):
         """Return the write that puts the bucket of a row into the directory, unless it is known to be there."""
         scope, day, shard = row.values[:3]
         may_be_forgotten = self.forgets_days and day < clocks.system_time().date() - timedelta(days=1)
-        if (get_session().keyspace, scope, day, shard) in self.announced and not may_be_forgotten:
+        if (scope, day, shard) in self.announced.value and not may_be_forgotten:
             return None
         return self.announce.part(scope=scope, day=day, shard=shard)
 
     def note_announced(self, row: IndexRow, /) -> None:
         """Remember that the directory has the bucket of a row."""
-        self.remembered.clear()
-        if len(self.announced) >= MAX_ANNOUNCED:
-            self.announced.clear()
-        self.announced.add((get_session().keyspace, *row.values[:3]))
+        self.remembered.value.clear()
+        announced = self.announced.value
+        if len(announced) >= MAX_ANNOUNCED:
+            announced.clear()
+        announced.add(row.values[:3])
 
     def note_removed(self, row: IndexRow, /) -> None:
         """Merge the deletions of a bucket now and then; in a dated table, that could hide a row that comes back."""
@@ -306,12 +308,12 @@ def _recall_days(table: ListingTable, scope: str, limit: int) -> list[dict[str, 
     only when something is repaired, which is found these seconds later.
     """
     terms, now_s, now = context.current(), time.monotonic(), clocks.now()
-    asked = get_session().keyspace, scope, limit, terms.read_level
-    read_s, days = table.remembered.get(asked, (0.0, []))
+    asked = scope, limit, terms.read_level
+    read_s, days = table.remembered.value.get(asked, (0.0, []))
     if not read_s or now_s > read_s + REMEMBERED_S:
         days = list(get_session().execute(table.days[NEWEST_FIRST], [scope, date.min, date.max, limit]))
         if terms.stats is not None and not terms.stats.may_miss:
-            table.remembered[asked] = now_s, days
+            table.remembered.value[asked] = now_s, days
     else:
         present = {Date((now + difference).date()) for difference in (-LISTED_WITHIN, LISTED_WITHIN)}
         unknown = [{"day": day, "shards": 0} for day in present - {row["day"] for row in days}]

@@ -14,9 +14,9 @@ from store_manager.services.common.pages import Page
 from store_manager.services.indexes import sales_sums
 from store_manager.services.reports import breakdowns
 from tests.support import shops
-from tests.support.locations import zone_at_noon
 from tests.support.sites import unique_word
 from tests.support.tills import configured_shop
+from tests.support.times import at, zone_at_noon
 
 CARD = [{"method": "CARD"}]
 
@@ -33,8 +33,7 @@ def branch(site):
 @contextmanager
 def back_at(moment):
     """Sell in the past. An earlier report may have summed that time, and only a real clock would notice."""
-    with pytest.MonkeyPatch.context() as past:
-        past.setattr(clocks, "now", lambda: moment)
+    with at(moment):
         yield
     sales_sums.note_change(moment)
 

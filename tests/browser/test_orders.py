@@ -2,7 +2,7 @@
 
 from selenium.webdriver import Keys
 
-from tests.support.order_pages import items_of, press, printed, scan, see_listed
+from tests.support.order_pages import items_of, press, printed, scan
 from tests.support.sites import unique_word
 from tests.support.staff import PIN, Team, reopen
 
@@ -17,7 +17,7 @@ def test_a_paid_order_waits_and_is_handed_over_in_two_parts(page, site, seller):
     order = seller.place(tea, 3, {"method": "CARD"})
     page.open("/counter#/orders", width=390)
     page.see("To hand over")
-    see_listed(page, order["number"])
+    page.see(order["number"])
     assert f"3 \N{MULTIPLICATION SIGN} {tea['name']}" in page.row(order["number"])
     page.check("orders-open")
     page.click(order["number"])

@@ -1,21 +1,14 @@
 """Customers, sales, gift cards and reports in the back office, in a real browser."""
 
 from datetime import timedelta
-from zoneinfo import ZoneInfo
 
 import pytest
 from selenium.webdriver import Keys
 
 from store_manager import clocks
 from store_manager.http import csv as tables
-from tests.support.order_pages import items_of, printed, save_file, save_table, see_listed
+from tests.support.order_pages import items_of, printed, save_file, save_table
 from tests.support.sites import unique_word
-
-
-def noon(site, days_ago):
-    """Return the shop's noon of an earlier day."""
-    now = clocks.system_time().astimezone(ZoneInfo(site.get("/shop")["timezone"]))
-    return (now - timedelta(days=days_ago)).replace(hour=12)
 
 
 def test_a_customer_needs_only_a_name_and_can_be_exempt_and_erased(page, site, seller):
@@ -68,15 +61,15 @@ def test_a_customer_is_found_with_orders_and_store_credit(page, site, seller):
     page.check("sale")
 
 
-def test_yesterdays_orders_are_listed(page, site, seller):
+def test_yesterdays_orders_are_listed(page, site, seller, today):
     tea = site.product()
-    before, yesterday = (seller.sell(tea, sold_at=noon(site, days).isoformat()) for days in (2, 1))
-    today = seller.sell(tea)
+    before, yesterday = (seller.sell(tea, sold_at=f"{today - timedelta(days=days)}T12:00Z") for days in (2, 1))
+    latest = seller.sell(tea)
     page.open("/office#/sales")
-    page.see(today["number"])
+    page.see(latest["number"])
     page.fill("Period", "Yesterday")
-    see_listed(page, yesterday["number"])
-    assert not any(order["number"] in page.text() for order in (before, today))
+    page.see(yesterday["number"])
+    assert not any(order["number"] in page.text() for order in (before, latest))
     page.check("sales")
 
 
@@ -87,7 +80,7 @@ def test_a_flagged_sale_says_what_differs_until_a_manager_reviews_it(page, site,
     page.open("/office#/sales", width=390)
     page.click("Review them")
     page.see("Check each difference.")
-    see_listed(page, order["number"])
+    page.see(order["number"])
     page.check("flagged")
     page.click(order["number"])
     page.see("was sold at $10.00.", "price was $12.00.", "2 sold, but only 1 in stock")

@@ -8,10 +8,11 @@ import pytest
 from store_manager import clocks
 from store_manager.services.access import keys
 from tests.support.clerks import booked, items, open_counter, pay, scan, total_is
-from tests.support.locations import chain_of_shops, zone_at_noon
+from tests.support.locations import chain_of_shops
 from tests.support.order_pages import save_table
 from tests.support.sites import unique_word
 from tests.support.tills import configured_shop
+from tests.support.times import zone_at_noon
 
 
 @pytest.fixture

@@ -6,9 +6,6 @@ from decimal import Decimal
 
 import pytest
 
-from store_manager.services.catalogue import products
-from store_manager.services.common.pages import Page
-from store_manager.services.orders import finding
 from store_manager.services.upkeep import backup_records
 from tests.support.sites import unique_word
 from tests.support.tills import configured_shop
@@ -20,37 +17,32 @@ def _settings_as_they_were(database):  # noqa: ARG001 - connects the DAOs
         yield
 
 
-def test_an_empty_shop_leads_its_owner_to_the_first_sale(page, site, monkeypatch):
-    with monkeypatch.context() as empty:  # other tests have filled this keyspace
-        for listing in (products, finding):
-            empty.setattr(listing, "find_page", lambda *_, **__: Page([], None))
-        page.open("/office", language="fr", width=390, dark=True)
-        page.see("Premiers pas", "Importer un fichier", "Configurer la connexion")
-        page.check("home-empty-phone")
-        page.open("/office")
-        page.see("First steps", "Set up signing in")
-        page.check("home-empty")
-        page.click("Enter the name")
-        page.fill("Name of the shop", "Librairie du Coin")
-        page.click("Save")
-        page.click("Choose taxes")
-        page.click("Quebec")
-        page.see("GST 5%, QST 9.975%", "Cash is rounded to $0.05")
-        page.check("preset")
-        page.click("Save")
-        page.click("Add a till")
-        page.fill("Name of the till", "Entrée 2")
-        page.click("Save")
-        page.see_no("Add a till")
-        assert page.text().count("Done") == 3
-        links = [page.find("a", name).get_attribute("href") for name in ("Import a file", "Open the till")]
-        assert [link.rpartition("/")[2] for link in links] == ["import", "counter?lang=en"]
+def test_an_empty_shop_leads_its_owner_to_the_first_sale(page, site):
+    page.open("/office", language="fr", width=390, dark=True)
+    page.see("Premiers pas", "Importer un fichier", "Configurer la connexion")
+    page.check("home-empty-phone")
+    page.open("/office")
+    page.see("First steps", "Set up signing in")
+    page.check("home-empty")
+    page.click("Enter the name")
+    page.fill("Name of the shop", "Librairie du Coin")
+    page.click("Save")
+    page.click("Choose taxes")
+    page.click("Quebec")
+    page.see("GST 5%, QST 9.975%", "Cash is rounded to $0.05")
+    page.check("preset")
+    page.click("Save")
+    page.click("Add a till")
+    page.fill("Name of the till", "Entrée 2")
+    page.click("Save")
+    page.see_no("Add a till")
+    assert page.text().count("Done") == 3
+    links = [page.find("a", name).get_attribute("href") for name in ("Import a file", "Open the till")]
+    assert [link.rpartition("/")[2] for link in links] == ["import", "counter?lang=en"]
     assert site.get("/shop")["tills"] == [{"till": "entree-2", "name": "Entrée 2", "location": "main"}]
     items = [{"product_id": site.product(price="100")["product_id"], "quantity": 1}]
-    with monkeypatch.context() as unsold:
-        unsold.setattr(finding, "find_page", lambda *_, **__: Page([], None))
-        page.open("/office")
-        page.wait(lambda: page.text().count("Done") == 4, "the step of the products to be done")
+    page.open("/office")
+    page.wait(lambda: page.text().count("Done") == 4, "the step of the products to be done")
     page.open("/office#/products/new")
     page.see("standard (GST 5% + QST 9.975%) reduced (GST 5%) zero (No tax)")
     sale = site.post("/sales", {"items": items, "payments": [{"method": "CARD"}], "till": "entree-2"})

@@ -17,8 +17,6 @@ def test_what_is_low_is_listed_with_the_most_urgent_first(page, site):
     page.open("/office#/stock")
     page.see("the most urgent first", "never counted")
     page.check("stock-low")
-    while more := page.find("button", "Show more"):  # other tests have left products, too
-        more.click()
     text = page.text()
     assert text.index(sold_out["name"]) < text.index(tenth["name"]) < text.index(half["name"])
     assert "Sold out" in page.row(sold_out["name"])

@@ -175,12 +175,11 @@ def test_a_write_that_wakes_up_after_its_caller_gave_up_is_found_and_one_that_re
 
 
 def test_a_service_whose_clock_is_two_seconds_ahead_does_no_harm(
-    database: Database, monkeypatch: pytest.MonkeyPatch
+    database: Database, monkeypatch: pytest.MonkeyPatch, travel
 ) -> None:
-    stamp, now = database.cluster.timestamp_generator, clocks.now
-    with monkeypatch.context() as ahead:
+    stamp = database.cluster.timestamp_generator
+    with monkeypatch.context() as ahead, travel.by(seconds=2):
         ahead.setattr(database.cluster, "timestamp_generator", lambda: stamp() + 2_000_000)
-        ahead.setattr(clocks, "now", lambda: now() + timedelta(seconds=2))
         product, user = shops.new_product(5), shops.new_user()
         kept, cancelled = (
             placing.place(user.user_id, [Item(product.product_id, 1)], shops.CURRENCY).head.order_id for _ in range(2)

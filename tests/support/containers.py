@@ -30,6 +30,7 @@ OPTIONS = (
     "-Dcassandra.settings.paxos_variant=v2",
     "-Dcassandra.settings.dynamic_snitch=false",
     "-Dcassandra.settings.column_index_size=4KiB",
+    "-Dcassandra.settings.auto_snapshot=false",  # each test file truncates tables
     FEWER_OVERHEAD_SAMPLES,
     *java_options.DISPOSABLE,
 )

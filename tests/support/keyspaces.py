@@ -1,7 +1,8 @@
-"""Keyspaces beside the one of the run, on the connection that this process has: for tests that look at whole stores."""
+"""Empties the keyspace in use, and makes keyspaces beside it on the connection that this process has."""
 
 from __future__ import annotations
 
+import threading
 from collections import defaultdict
 from contextlib import contextmanager
 from dataclasses import replace
@@ -10,9 +11,14 @@ from uuid import uuid4
 
 from cassandra.cqlengine.connection import get_session
 
-from store_manager.dao import consignments, intents, journal, listings
+from store_manager.dao import caches, consignments, intents, journal, listings
+from store_manager.models import MODELS
+from store_manager.services.common import parallel, upgrades
 from store_manager.services.indexes import busy_days
+from store_manager.services.shop import currencies
+from store_manager.services.stock import balances
 from tests.support.places import sync_new_keyspace
+from tests.support.waiting import PATIENCE_S, until
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
@@ -50,35 +56,53 @@ def used(own: Settings, session: PreparingSession | None = None) -> Iterator[Non
         session.keyspace, session._prepared = before
 
 
-def clear(database: Database, keyspace: str, *, kept: str = "schema_") -> None:
-    """Leave no row in the tables whose names do not begin with `kept`: an audit looks at a whole keyspace.
+def skip_commit_log(database: Database, settings: Settings) -> None:
+    """Make `clear` several times cheaper: a node flushes a durable table before it truncates it. No node may die."""
+    database.raw.execute(f"ALTER KEYSPACE {settings.cassandra_keyspace} WITH durable_writes = false")
 
-    Each partition is deleted. To truncate a table, a node writes to its disk, which takes as long as some tests. The
-    lists of low stock stay: a new product is listed there as of some minutes ago, so its rows would be deleted, too.
+
+def clear(database: Database) -> None:
+    """Make the keyspace in use a store before its first start, of which this process remembers nothing.
+
+    Tables are truncated, because a deletion would hide later rows with older timestamps, such as those of a test that
+    travels to the past. Only the tables of the schema tools keep their rows.
     """
-    raw = database.raw
-    keys = {
-        f"{keyspace}.{name}": [column.name for column in table.partition_key]
-        for name, table in raw.cluster.metadata.keyspaces[keyspace].tables.items()
-        if not name.startswith((kept, "low_stock"))
-    }
-    found = [
-        (table, key, raw.execute_async(f"SELECT DISTINCT {', '.join(key)} FROM {table}")) for table, key in keys.items()
-    ]
-    deleted = [
-        raw.execute_async(f"DELETE FROM {table} WHERE {' AND '.join(f'{name} = %({name})s' for name in key)}", row)
-        for table, key, partitions in found
-        for row in partitions.result()
-    ]
-    for one in deleted:
-        one.result()
+    finish_background_work()
+    raw, keyspace = database.raw, get_session().keyspace
+    tables = [f"{keyspace}.{model.__table_name__}" for model in MODELS]
+    first_rows = {table: raw.execute_async(f"SELECT * FROM {table} LIMIT 1") for table in tables}
+    filled = [table for table, rows in first_rows.items() if list(rows.result())]
+    for truncation in [raw.execute_async(f"TRUNCATE {table}", timeout=PATIENCE_S) for table in filled]:
+        truncation.result()
+    caches.forget()
+
+
+def reset(database: Database) -> None:
+    """Make the keyspace in use an empty store that has started, so its first request costs no more than the others."""
+    clear(database)
+    upgrades.read()
+    currencies.fix(currencies.DEFAULT)
+
+
+def finish_background_work() -> None:
+    """Wait for what requests have left to other threads of this process."""
+    for thread in threading.enumerate():
+        if thread.name == "webhook":
+            thread.join()
+    until(lambda: not balances.WRITERS._queues, "the stock writers have finished")
+    drains = balances.WRITERS._drains
+    pools = drains._pool, parallel._pool("parallel")
+    drains._pool = type(drains)()._pool
+    parallel._pool.cache_clear()
+    for pool in pools:
+        pool.shutdown()
 
 
 def forget_buckets() -> None:
     """Announce every bucket again: a test may have emptied the directories."""
-    journal.announced.clear()
-    busy_days._announced.clear()
-    busy_days._counts.clear()
+    journal.announced.value.clear()
+    busy_days._announced.value.clear()
+    busy_days._counts.value.clear()
     for table in (*vars(listings).values(), intents.INTENTS, consignments.LISTING):
         if isinstance(table, listings.ListingTable):
-            table.announced.clear()
+            table.announced.value.clear()

@@ -6,7 +6,6 @@ from uuid import UUID, uuid4
 
 import pytest
 
-from store_manager import clocks
 from store_manager.models.locations import MAIN
 from store_manager.services.access import callers
 from store_manager.services.shop import locations, shop
@@ -48,11 +47,6 @@ def _one_time_zone_without_database(request, monkeypatch):
     """A unit test has no settings to read, so every location has the time zone of the store."""
     if request.path.is_relative_to(request.config.rootpath / "tests" / "unit"):
         monkeypatch.setattr(locations, "timezone_of", lambda _, default: default)
-
-
-def zone_at_noon():
-    """Return a time zone in which it is about noon, so that its day does not end during a test."""
-    return f"Etc/GMT{clocks.system_time().hour - 12:+}"
 
 
 def add_till(location):

@@ -55,11 +55,6 @@ def press(page, element_id):
     page.wait(lambda: not page.driver.find_element("id", element_id).click(), element_id)
 
 
-def see_listed(page, text):
-    """Wait for a row of a list, which other tests may have pushed onto a later page."""
-    page.wait(lambda: text in page.text() or ((more := page.find("button", "Show more")) and more.click()), text)
-
-
 def printed(page):
     """Return the text of the receipt that the page has sent to the printer."""
     script = "return document.getElementById('receipt')?.contentDocument?.querySelector('footer') && "

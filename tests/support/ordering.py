@@ -1,12 +1,15 @@
-"""A pytest plugin that orders the tests: unit tests at random, the others in the order that costs least."""
+"""A pytest plugin that shuffles the test files by a seed, as far as that costs no time."""
 
 import random
 
 from tests.support.folders import SHARE_NODES, WITHOUT_DATABASE, folder_of
 
+LONGEST_FILES = frozenset({"test_audit.py", "test_field_effects.py"})
+"""Each takes longer than all tests without a database, so it must not be among the last files."""
+
 
 def pytest_addoption(parser):
-    parser.addoption("--order-seed", type=int, help="repeat the order of unit tests that an earlier run printed")
+    parser.addoption("--order-seed", type=int, help="repeat the order of the tests that an earlier run printed")
 
 
 def pytest_configure(config):
@@ -22,7 +25,7 @@ def pytest_configure_node(node):
 
 
 def pytest_report_header(config):
-    return f"Order of the unit tests: --order-seed={config.option.order_seed}"
+    return f"Order of the tests: --order-seed={config.option.order_seed}"
 
 
 def pytest_terminal_summary(terminalreporter, config):
@@ -31,22 +34,22 @@ def pytest_terminal_summary(terminalreporter, config):
 
 def pytest_collection_modifyitems(config, items):
     folders = list(dict.fromkeys(map(folder_of, items)))
-    items.sort(
-        key=lambda item: (
-            # Folders whose files stay together come first: they take longest, and all workers shall end together.
-            folder_of(item) not in SHARE_NODES,
-            folders.index(folder_of(item)),
-            random_rank(item, config.option.order_seed) if folder_of(item) in WITHOUT_DATABASE else (),
-            # This one looks at nodes that have just come up.
-            item.path.name != "test_cluster_up.py",
-            # A node reads all its table definitions for each schema change, so these come before there are many.
-            "schema" not in (item.path.parent.name, *item.path.stem.split("_")),
-            # A restarted node has to compile its code again.
-            item.get_closest_marker("restarts_nodes") is not None,
-        )
-    )
+    items.sort(key=lambda item: rank(item, folders, config.option.order_seed))
 
 
-def random_rank(item, seed):
+def rank(item, folders, seed):
     """Keep a file's tests together for their fixtures. A selection of tests keeps the order that it has among all."""
-    return tuple(random.Random(f"{seed} {name}").random() for name in (item.nodeid.partition("::")[0], item.name))
+    folder, file = folder_of(item), item.nodeid.partition("::")[0]
+    # A node reads all its table definitions for each schema change, so such files come before there are many.
+    keeps_schema = "schema" not in (item.path.parent.name, *item.path.stem.split("_"))
+    if folder in SHARE_NODES:  # they take longest
+        # One file looks at nodes that have just come up, and a restarted node has to compile its code again.
+        restarts = item.get_closest_marker("restarts_nodes") is not None
+        return 0, folders.index(folder), item.path.name != "test_cluster_up.py", keeps_schema, restarts
+    if folder in WITHOUT_DATABASE:  # these short files come last, so that all workers end together
+        return 2, draw(seed, file), draw(seed, item.name)
+    return 1, keeps_schema, draw(seed, file) * (0.5 if item.path.name in LONGEST_FILES else 1)
+
+
+def draw(seed, name):
+    return random.Random(f"{seed} {name}").random()

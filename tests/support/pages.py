@@ -1,19 +1,29 @@
-"""The fixtures `site` and `page`: one served store and one Chromium for each worker, shared by all tests of pages."""
+"""The fixtures `site` and `page`: each worker has one server and one Chromium, and each file its own application."""
 
 from __future__ import annotations
 
 import pytest
 
+from store_manager.app import create_app
 from tests.support.browsers import HEADLESS_SHELL, served, start_chrome
-from tests.support.sites import Site
+from tests.support.sites import Line, Site
 from tests.support.visitors import Visitor
 
 
 @pytest.fixture(scope="session")
-def site(settings, database):
+def _served_line():
+    """The address stays the same, so that the browser keeps the static files."""
+    line = Line()
+    with served(line) as address:
+        yield line, address
+
+
+@pytest.fixture(scope="module")
+def site(settings, database, _served_line):
     """The store that the browser sees."""
-    store = Site(settings, database)
-    with served(store.line) as store.address:
+    line, address = _served_line
+    store = Site(create_app(settings, database), line, address)
+    with line.leading_to(store.app):
         yield store
 
 

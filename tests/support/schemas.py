@@ -83,6 +83,12 @@ def make_table(database: Database, model: type[StoreModel]) -> None:
         database.raw.execute(cql)
 
 
+def drop_tables(database: Database, *models: type[StoreModel]) -> None:
+    """Drop what `make_table` has made, so that the next file finds only the store's tables."""
+    for model in models:
+        database.raw.execute(f"DROP TABLE {database.keyspace}.{model._raw_column_family_name()}")
+
+
 def make_value(cql_type: str, user_types: dict[str, Any]) -> Any:
     """Return a value of a type: that of `ROWS`, or a user type or list of such values."""
     if cql_type in ROWS:

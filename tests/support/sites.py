@@ -3,11 +3,12 @@
 from __future__ import annotations
 
 import socket
+import threading
 import time
+from contextlib import contextmanager
 from functools import partial, partialmethod
 from uuid import uuid4
 
-from store_manager.app import create_app
 from store_manager.http.contexts import EXTENSION
 from store_manager.services.access import keys
 
@@ -15,8 +16,9 @@ from store_manager.services.access import keys
 class Line:
     """The line between the browser and the store, which a test can cut or slow down."""
 
-    def __init__(self, app):
-        self._app = app
+    def __init__(self):
+        self._app = None
+        self._requests = set()
         self.saves_downloads = True
         """The browser caches the static files, and the till's service worker is empty. Downloading them for each
         test takes longer than most tests do."""
@@ -29,17 +31,29 @@ class Line:
         self.delay_s = 0.0
         """The latency of each request."""
 
+    @contextmanager
+    def leading_to(self, app):
+        """Serve an application. After the block, none of its requests runs any more."""
+        self._app = app
+        yield
+        self._app = None
+        for thread in list(self._requests):
+            thread.join()
+        self._requests.clear()
+
     def __call__(self, environ, start_response):
+        self._requests.add(threading.current_thread())  # the server has a thread for each request
         time.sleep(self.delay_s)
-        if self.is_cut:
+        app = self._app
+        if self.is_cut or app is None:
             start_response("503 Cut", [])
         elif self.saves_downloads and environ["PATH_INFO"] == "/counter-worker.js":
             start_response("200 OK", [("Content-Type", "text/javascript")])
             return []
         elif self.saves_downloads and environ["PATH_INFO"].startswith("/static/"):
-            return self._app(environ, partial(_start_cacheable, start_response))
+            return app(environ, partial(_start_cacheable, start_response))
         else:
-            response = self._app(environ, start_response)
+            response = app(environ, start_response)
             is_write = environ["REQUEST_METHOD"] == "POST" and "preview=true" not in environ["QUERY_STRING"]
             if not is_write or environ["PATH_INFO"] != self.is_cut_by:
                 return response
@@ -56,10 +70,8 @@ def _start_cacheable(start_response, status, headers, *more):
 class Site:
     """The store has no access keys until `sign_in`."""
 
-    def __init__(self, settings, database):
-        self.app = create_app(settings, database)
-        self.line = Line(self.app)
-        self.address = ""
+    def __init__(self, app, line, address):
+        self.app, self.line, self.address = app, line, address
         self._headers = {}
         self._former_keys = set()
 

@@ -9,13 +9,21 @@ from unittest.mock import create_autospec, patch
 import pytest
 
 from store_manager.app import create_app
+from store_manager.dao import caches
 from store_manager.database.connections import Database
 from store_manager.settings import Settings
 from tests.support import shipped
+from tests.support.folders import WITHOUT_DATABASE, folder_of
 
 if TYPE_CHECKING:
     from flask import Flask
     from flask.testing import FlaskClient
+
+
+@pytest.fixture(scope="module", autouse=True)
+def _no_cache_of_another_file(request: pytest.FixtureRequest) -> None:
+    if folder_of(request.node) in WITHOUT_DATABASE:
+        caches.forget()
 
 
 @pytest.fixture

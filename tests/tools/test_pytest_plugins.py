@@ -59,6 +59,26 @@ def test_the_printed_seed_repeats_a_shuffled_order(tmp_path):
     assert order == repeated != sorted(order)
 
 
+def test_two_workers_shuffle_the_files_alike_and_keep_the_costly_ones_early(tmp_path):
+    names = [f"integration/test_{number}" for number in range(10, 30)]
+    names += ["cluster/test_b", "cluster/test_cluster_up", "integration/test_field_effects"]
+    for name in names:
+        (tmp_path / name).parent.mkdir(exist_ok=True)
+        (tmp_path / f"{name}.py").write_text("def test_it(): pass")
+
+    def order(seed):
+        return re.findall(
+            r"^(\S+)\.py::.* PASSED", run_pytest(tmp_path, "def test_it(): pass", seed).stdout, re.MULTILINE
+        )
+
+    first, second = order("--order-seed=1"), order("--order-seed=2")
+    assert first != second
+    for one in (first, second):
+        assert [*one[:2], one[-1]] == ["cluster/test_cluster_up", "cluster/test_b", "tests/unit/test_sample"]
+        assert one.index("integration/test_field_effects") < 15
+    assert run_pytest(tmp_path, "", "-n2").returncode == 0, "xdist fails if its workers collect different orders"
+
+
 def test_only_an_unexpected_skip_fails_the_run(tmp_path):
     expected = "def test_nice(): pytest.skip('needs CAP_SYS_NICE')\n"
     assert run_pytest(tmp_path, expected, "--fail-on-skip").returncode == 0

@@ -32,7 +32,7 @@ from itertools import takewhile
 
 from store_manager import clocks
 from store_manager.dao import metadata
-from store_manager.dao.keyspaces import current_keyspace
+from store_manager.dao.caches import StoreCache
 from store_manager.errors import UpgradeUnfinished
 
 REFRESH_S = 5.0
@@ -75,21 +75,21 @@ UPGRADES = (
 )
 """One for each release, oldest first."""
 
-_unfinished: dict[str, list[Upgrade]] = {}
-"""The state of each keyspace, as this process last read it."""
+_unfinished = StoreCache[list[Upgrade] | None](lambda: None)
+"""The state as this process last read it."""
 
 
 def list_unfinished() -> list[Upgrade]:
     """Return the upgrades whose gates are closed, oldest first. Only a process's first call may send statements."""
-    if current_keyspace() not in _unfinished:
+    if _unfinished.value is None:
         read()
-    return _unfinished[current_keyspace()]
+    return _unfinished.value or []
 
 
 def read() -> bool:
     """Read the state from the database, remember it, and return whether all upgrades are finished."""
     unfinished = list(takewhile(_is_closed, reversed(UPGRADES)))[::-1]
-    _unfinished[current_keyspace()] = unfinished
+    _unfinished.value = unfinished
     return not unfinished
 
 
@@ -105,4 +105,4 @@ def finish() -> None:
     read()
     for upgrade in list_unfinished():
         metadata.record(upgrade.fact, clocks.now().isoformat())
-    _unfinished[current_keyspace()] = []
+    _unfinished.value = []

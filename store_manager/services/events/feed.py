@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING, NamedTuple
 
 from store_manager import clocks
 from store_manager.dao import consignments, intents, listings, orders, stocks
-from store_manager.dao.keyspaces import current_keyspace
+from store_manager.dao.caches import StoreCache
 from store_manager.errors import CursorExpired, RequestInvalid, field_error
 from store_manager.models.consignments import CONSIGNING, DRAFT
 from store_manager.models.events import ORDER, PRODUCT, ROW_KINDS, STOCK, Event
@@ -42,8 +42,8 @@ DRAFT_VERSION = 1
 
 _CURSOR = re.compile(r"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3}Z(/[0-9a-f-]{36})?\|[0-9T:.-]*")
 
-_remembered: dict[tuple[str, str], list[Event]] = {}
-"""The events of intents by keyspace and position, so that several followers share one read of each order."""
+_remembered: StoreCache[dict[str, list[Event]]] = StoreCache(dict)
+"""The events of intents by position, so that several followers share one read of each order."""
 
 
 class Page(NamedTuple):
@@ -95,12 +95,12 @@ def find_start() -> str:
 def read_after(position: str, until: str, limit: int = MAX_INTENTS) -> Page:
     """Return the events after a position and up to another, which the watermark has passed."""
     found = intents.list_between(watermark.SCOPES, after=position, until=until, limit=limit)
-    keyspace = current_keyspace()
-    known = {one.position: events for one in found if (events := _remembered.get((keyspace, one.position))) is not None}
+    remembered = _remembered.value
+    known = {one.position: events for one in found if (events := remembered.get(one.position)) is not None}
     known |= _read_events([one for one in found if one.position not in known])
-    if len(_remembered) > MAX_REMEMBERED:
-        _remembered.clear()
-    _remembered.update({(keyspace, key): events for key, events in known.items()})
+    if len(remembered) > MAX_REMEMBERED:
+        remembered.clear()
+    remembered.update(known)
     page: dict[Event, None] = {}
     for number, intent in enumerate(found, 1):
         page |= dict.fromkeys(known[intent.position])

@@ -12,32 +12,32 @@ from datetime import date
 from functools import partial
 
 from store_manager.dao import changes, metadata
-from store_manager.dao.keyspaces import current_keyspace
+from store_manager.dao.caches import StoreCache
 from store_manager.services.common import parallel
 
 QUIET_CHANGES = 1_000
 MAX_COUNTED = 10_000
 
-_counts = Counter[tuple[str, str, date]]()
-_announced: set[tuple[str, str, date]] = set()
+_counts = StoreCache(Counter[tuple[str, date]])
+_announced = StoreCache(set[tuple[str, date]])
 
 
 def count_change(scope: str, day: date) -> bool:
     """Count a change, and return whether to list it by day. It never waits for the database."""
-    place = current_keyspace(), scope, day
-    if place in _announced:
+    place, counts = (scope, day), _counts.value
+    if place in _announced.value:
         return True
-    if len(_counts) > MAX_COUNTED:
-        _counts.clear()
-        _announced.clear()
-    _counts[place] += 1
-    if _counts[place] >= QUIET_CHANGES:
-        _counts[place] = 0  # if the announcement fails, a later change tries again
+    if len(counts) > MAX_COUNTED:
+        counts.clear()
+        _announced.value.clear()
+    counts[place] += 1
+    if counts[place] >= QUIET_CHANGES:
+        counts[place] = 0  # if the announcement fails, a later change tries again
         parallel.run_in_background(partial(_announce, place))
     return False
 
 
-def _announce(place: tuple[str, str, date]) -> None:
+def _announce(place: tuple[str, date]) -> None:
     if not metadata.find(metadata.UPGRADE_BEGUN) or metadata.find(metadata.UPGRADE_FINISHED):
-        changes.announce_day(*place[1:])
-        _announced.add(place)
+        changes.announce_day(*place)
+        _announced.value.add(place)

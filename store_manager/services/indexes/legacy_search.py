@@ -7,12 +7,12 @@ the list of changes, and adds to the new index what those servers wrote. A new s
 from __future__ import annotations
 
 import re
-import threading
 from datetime import datetime, timedelta
 from typing import TYPE_CHECKING, Any
 
 from store_manager import clocks
 from store_manager.dao import indexes, metadata, words
+from store_manager.dao.caches import StoreCache
 from store_manager.services.common import texts
 from store_manager.services.common.words import UNSPACED
 from store_manager.services.indexes import change_log
@@ -33,9 +33,9 @@ PAGE_SIZE = 200
 _RUN = re.compile(r"[^\W_]+")
 _PART = re.compile(rf"\d+|(?=\w)[{UNSPACED}]|[^\W\d_{UNSPACED}]+")
 
-_upgrading = threading.Event()
+_upgrading = StoreCache(bool)
 _searches: list[Search[Any]] = []
-_copied: set[str] = set()
+_copied = StoreCache(set[str])
 """The recent changes that this process has checked."""
 
 
@@ -43,7 +43,7 @@ def keep_for(search: Search[Any]) -> None:
     """Declare the former index of products or users."""
 
     def rows_of(row: Any) -> list[IndexRow]:
-        if not _upgrading.is_set():
+        if not _upgrading.value:
             return []
         return words.former_rows_of(search.kind, *search.indexed.place_of(row), set(_beginnings_of(search.kind, row)))
 
@@ -76,9 +76,9 @@ def read_state() -> datetime | None:
     """Learn whether an upgrade is open. If so, return until when (naive UTC) the changes of 0.1.0 are copied."""
     copied_until = metadata.find(COPIED_UNTIL)
     if copied_until is None or metadata.find(FINISHED):
-        _upgrading.clear()
+        _upgrading.value = False
         return None
-    _upgrading.set()
+    _upgrading.value = True
     return datetime.fromisoformat(copied_until)
 
 
@@ -92,21 +92,20 @@ def catch_up() -> None:
         indexed, cursor = search.indexed, None
         while True:
             page = change_log.find_page(kind=search.kind.upper(), since=since, cursor=cursor, limit=PAGE_SIZE)
-            found = indexed.find_many(change.key for change in page.items if change.position not in _copied)
+            found = indexed.find_many(change.key for change in page.items if change.position not in _copied.value)
             missing = indexes.find_missing(row for one in found.values() for row in indexed.rows_of(one, words.TABLE))
             for key in {row.key for row in missing}:
                 indexed.add(found[key], words.TABLE)
             seen.update(change.position for change in page.items)
             if (cursor := page.next) is None:
                 break
-    _copied.clear()
-    _copied.update(seen)
+    _copied.value = seen
     metadata.record(COPIED_UNTIL, now.isoformat())
 
 
 def finish() -> None:
     """Stop writing the former index, and empty it. No server of 0.1.0 may run any more. Idempotent."""
     metadata.record(FINISHED, clocks.now().isoformat())
-    _upgrading.clear()
+    _upgrading.value = False
     for search in _searches:
         words.clear_former(search.kind)

@@ -23,7 +23,7 @@ from uuid import uuid4
 
 from store_manager import clocks
 from store_manager.dao import conditional, shifts
-from store_manager.dao.keyspaces import current_keyspace
+from store_manager.dao.caches import StoreCache
 from store_manager.database import context
 from store_manager.errors import (
     Contended,
@@ -55,15 +55,15 @@ if TYPE_CHECKING:
 
 MOVEMENTS = {"FLOAT": Figure.FLOAT, "IN": Figure.CASH_IN, "OUT": Figure.CASH_OUT}
 
-_last_seen: dict[tuple[str, str], Shift] = {}
-"""The newest state of each till that this process has seen, by keyspace and till. It only saves reads."""
+_last_seen: StoreCache[dict[str, Shift]] = StoreCache(dict)
+"""The newest state of each till that this process has seen. It only saves reads."""
 
 _turns: dict[str, threading.Lock] = {}
 
 
 def current(till: str) -> Shift:
     """Return the open shift of a till, usually by one read. Raises `RequestInvalid` for a till that never existed."""
-    seen = _last_seen.get((current_keyspace(), till))
+    seen = _last_seen.value.get(till)
     shift = (seen and shifts.find(till, seen.shift)) or _find_last(till)
     with outcomes.unknown_as_unavailable():
         if shift is None:
@@ -112,9 +112,9 @@ def _find_last(till: str) -> Shift | None:
 
 
 def _remember(shift: Shift) -> Shift:
-    seen = _last_seen.get(key := (current_keyspace(), shift.till), shift)
+    seen = _last_seen.value.get(shift.till, shift)
     if (shift.shift, shift.version) >= (seen.shift, seen.version):
-        _last_seen[key] = shift
+        _last_seen.value[shift.till] = shift
     return shift
 
 
@@ -171,7 +171,7 @@ def expected_cash(shift: Shift) -> Decimal:
 
 def began_at(till: str, number: int) -> datetime:
     """Return when a shift began (naive UTC). That of the open shift usually needs no read. Raises `ShiftNotFound`."""
-    seen = _last_seen.get((current_keyspace(), till))
+    seen = _last_seen.value.get(till)
     opened_at: datetime = (seen if seen and seen.shift == number else get(till, number)).opened_at
     return opened_at
 
@@ -218,7 +218,7 @@ def post(booking: Booking, printed: int | None = None) -> Posting | None:
         return None
     till, number = booking.first_shift
     with _turn(till):
-        seen = _last_seen.get((current_keyspace(), till))
+        seen = _last_seen.value.get(till)
         if seen and seen.shift == number and not seen.closed_at and (posting := _add_receipt(seen, booking, printed)):
             return posting
         for pause_s in conditional.attempts(pause=False):

@@ -11,7 +11,7 @@ from __future__ import annotations
 from typing import NamedTuple
 
 from store_manager.dao import conditional, shop_versions
-from store_manager.dao.keyspaces import find_keyspace
+from store_manager.dao.caches import StoreCache
 from store_manager.database import context
 from store_manager.errors import Contended
 
@@ -28,19 +28,19 @@ class State(NamedTuple):
     stage: str
 
 
-_known: dict[str | None, State] = {}
-"""The last state other than CHANGING that this process has read, by keyspace."""
+_known = StoreCache[State | None](lambda: None)
+"""The last state other than CHANGING that this process has read."""
 
 
 def current() -> str:
     """Return the currency from memory."""
-    known = _known.get(find_keyspace())
+    known = _known.value
     return known.currency if known else DEFAULT
 
 
 def is_fixed() -> bool:
     """Tell whether this process has seen the currency fixed."""
-    known = _known.get(find_keyspace())
+    known = _known.value
     return known is not None and known.stage == FIXED
 
 
@@ -49,7 +49,7 @@ def read(*, serial: bool = False) -> State | None:
     row = shop_versions.find_newest(serial=serial, scope=shop_versions.CURRENCY)
     state = State(row.currency, row.currency_stage) if row else None
     if state and state.stage != CHANGING:
-        _known[find_keyspace()] = state
+        _known.value = state
     return state
 
 
@@ -71,7 +71,7 @@ def advance(before: State | None, after: State) -> State | None:
 def fix(currency: str) -> None:
     """Fix the currency before a price in it is written. Idempotent. Raises `Contended` if the store has another."""
     fixed = State(currency, FIXED)
-    if _known.get(find_keyspace()) == fixed:
+    if _known.value == fixed:
         return
     with context.statements(stats=None):  # once for each process, so no cost of this request
         state = read(serial=True)

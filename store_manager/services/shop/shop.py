@@ -14,7 +14,7 @@ from uuid import UUID  # noqa: TC003
 
 from store_manager import clocks
 from store_manager.dao import conditional, products, scans, shop_versions
-from store_manager.dao.keyspaces import current_keyspace, find_keyspace
+from store_manager.dao.caches import StoreCache
 from store_manager.database import context
 from store_manager.errors import Contended, FieldError, NotFound, RequestInvalid, field_error
 from store_manager.models.claims import ACTIVE
@@ -234,8 +234,8 @@ def split_codes(text: str | None) -> list[str]:
     return texts.identity_of(text or "").replace(",", " ").replace(";", " ").split()
 
 
-_newest: dict[str, Shop] = {}
-"""The newest version that this process has seen, by keyspace."""
+_newest = StoreCache[Shop | None](lambda: None)
+"""The newest version that this process has seen."""
 
 
 def current(tax_classes: Iterable[str | None] = (), till: str | None = None, taxes: Collection[str] = ()) -> Shop:
@@ -243,7 +243,7 @@ def current(tax_classes: Iterable[str | None] = (), till: str | None = None, tax
 
     If they lack one of the given names, they are read again. Raises `RequestInvalid` if they still lack it.
     """
-    shop, classes = _newest.get(current_keyspace()), dict.fromkeys(tax_classes)
+    shop, classes = _newest.value, dict.fromkeys(tax_classes)
     if shop is None or any(shop.unknown_names(classes, till, taxes)):
         with context.statements(stats=None):  # the read serves the process, so it is no cost of this request
             shop = read()
@@ -254,7 +254,7 @@ def current(tax_classes: Iterable[str | None] = (), till: str | None = None, tax
 
 def remembered() -> Shop:
     """Return the settings that this process has last read. It sends no statement, so it needs no connection."""
-    return _newest.get(find_keyspace() or "") or Shop()
+    return _newest.value or Shop()
 
 
 def require_known(values: dict[str, Any]) -> None:
@@ -292,9 +292,8 @@ def _insert(shop: Shop) -> bool:
 
 
 def _remember(shop: Shop) -> Shop:
-    keyspace = current_keyspace()
-    if shop.version >= _newest.get(keyspace, shop).version:  # a slow read must not bring old rates back
-        _newest[keyspace] = shop
+    if shop.version >= (_newest.value or shop).version:  # a slow read must not bring old rates back
+        _newest.value = shop
     return shop
 
 

@@ -19,6 +19,7 @@ import structlog
 
 from store_manager import clocks
 from store_manager.dao import stocks
+from store_manager.dao.caches import StoreCache
 from store_manager.errors import StoreError
 from store_manager.services.common import leases
 
@@ -64,26 +65,28 @@ class Drains:
 
     def __init__(self) -> None:
         self._holder = uuid4()
-        self._cooldowns: dict[StockId, _Cooldown] = {}
-        self.copied: dict[StockId, stocks.LedgerCopy] = {}
+        self._cooldowns: StoreCache[dict[StockId, _Cooldown]] = StoreCache(dict)
+        self.copied: StoreCache[dict[StockId, stocks.LedgerCopy]] = StoreCache(dict)
         """By product, the movements that the next batch may delete from the stock partition."""
         self._pool = ThreadPoolExecutor(THREADS, thread_name_prefix="stock-drain")
 
     def consider(self, head: Stock, *, is_shared: bool = False) -> None:
         """Start a drain if this stock, which was just changed, has many movements in its partition."""
-        copied = self.copied.get(head.stock_id)
+        copied = self.copied.value.get(head.stock_id)
         if copied is not None:
             if head.drained != copied.drained:  # they were deleted
-                self.copied.pop(head.stock_id, None)
+                self.copied.value.pop(head.stock_id, None)
             return
         if head.version - head.drained < MIN_MOVEMENTS:
             return
-        cooldown = self._cooldowns.get(head.stock_id)
+        cooldown = self._cooldowns.value.get(head.stock_id)
         if cooldown is not None and not cooldown.is_over(head.version):
             return
-        if len(self._cooldowns) > MAX_REMEMBERED_PRODUCTS:
-            self._cooldowns.clear()
-        self._cooldowns[head.stock_id] = _Cooldown(head.version + MIN_VERSIONS_BETWEEN, time.monotonic() + PAUSE_S)
+        if len(self._cooldowns.value) > MAX_REMEMBERED_PRODUCTS:
+            self._cooldowns.value.clear()
+        self._cooldowns.value[head.stock_id] = _Cooldown(
+            head.version + MIN_VERSIONS_BETWEEN, time.monotonic() + PAUSE_S
+        )
         with suppress(RuntimeError):  # no thread can be started: a later change will try again
             self._pool.submit(self._copy, head, is_shared=is_shared)
 
@@ -101,7 +104,7 @@ class Drains:
         except Exception:  # nobody waits for this thread, so the error would be lost
             log.exception("copy_to_ledger_failed", product_id=str(head.stock_id))
             return
-        if len(self.copied) > MAX_COPIED_PRODUCTS:
-            self.copied.clear()  # they will be copied again
-        self.copied[head.stock_id] = copied
-        self._cooldowns[head.stock_id] = _Cooldown(head.version + MIN_VERSIONS_BETWEEN, 0.0)
+        if len(self.copied.value) > MAX_COPIED_PRODUCTS:
+            self.copied.value.clear()  # they will be copied again
+        self.copied.value[head.stock_id] = copied
+        self._cooldowns.value[head.stock_id] = _Cooldown(head.version + MIN_VERSIONS_BETWEEN, 0.0)

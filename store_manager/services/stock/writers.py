@@ -26,6 +26,7 @@ import structlog
 
 from store_manager import clocks
 from store_manager.dao import commits, conditional, intents, products, stocks
+from store_manager.dao.caches import StoreCache
 from store_manager.database import context
 from store_manager.database.stats import StatementStats
 from store_manager.errors import Contended, DatabaseUnavailable, OutcomeUnknown, StoreError
@@ -115,7 +116,7 @@ class StockWriters:
         self._lock = threading.Lock()
         self._queues: dict[StockId, deque[_QueuedOperation]] = {}
         self._pool = ThreadPoolExecutor(THREADS, thread_name_prefix="stock-writer")
-        self._prefetched: dict[StockId, Stock] = {}
+        self._prefetched: StoreCache[dict[StockId, Stock]] = StoreCache(dict)
         self._drains = Drains()
         self._backoff = Backoff()
 
@@ -126,12 +127,12 @@ class StockWriters:
         """
         heads = stocks.find_many([key for key in stock_ids if not (skips_busy and key in self._queues)])
         with self._lock:
-            if len(self._prefetched) > MAX_REMEMBERED_PRODUCTS:
-                self._prefetched.clear()
+            if len(self._prefetched.value) > MAX_REMEMBERED_PRODUCTS:
+                self._prefetched.value.clear()
             for stock_id, head in heads.items():
-                known = self._prefetched.get(stock_id)
+                known = self._prefetched.value.get(stock_id)
                 if known is None or known.version < head.version:
-                    self._prefetched[stock_id] = head
+                    self._prefetched.value[stock_id] = head
         return heads
 
     def submit(self, stock_id: StockId, operation: Operation) -> Future[CompletedOperation]:
@@ -153,7 +154,7 @@ class StockWriters:
     def _run(self, stock_id: StockId) -> None:
         """Write batches for a product until its queue is empty."""
         try:
-            head = self._prefetched.pop(stock_id, None)
+            head = self._prefetched.value.pop(stock_id, None)
             # The same reading of the clock decides which operations have expired and how long the batch of the others
             # may take. With two readings, a process that was frozen in between would gain time for operations about
             # which recovery has decided meanwhile.
@@ -226,7 +227,7 @@ class StockWriters:
             stats = StatementStats()
             with context.statements(end_s=end_s, stats=stats):
                 operations = [queued.operation for queued in batch]
-                copied = self._drains.copied.get(stock_id)
+                copied = self._drains.copied.value.get(stock_id)
                 completed, head, lost = _commit_operations(stock_id, operations, None if is_shared else head, copied)
         except BaseException as error:  # noqa: BLE001 - the callers must be told of any error
             for queued in batch:
@@ -240,8 +241,9 @@ class StockWriters:
         self._backoff.note_batch(stock_id, lost_races=lost, took_s=time.monotonic() - started_s)
         if head is not None:
             # Replace what was read before this batch, and keep the balance for a sale that takes its units next.
-            if stock_id in self._prefetched or any(one.is_sale and one.action is Action.RESERVE for one in operations):
-                self._prefetched[stock_id] = head
+            prefetched = self._prefetched.value
+            if stock_id in prefetched or any(one.is_sale and one.action is Action.RESERVE for one in operations):
+                prefetched[stock_id] = head
             self._drains.consider(head, is_shared=self._backoff.is_shared(stock_id))
         return head
 

@@ -13,7 +13,7 @@ from cryptography.exceptions import InvalidTag
 from cryptography.hazmat.primitives.ciphers.aead import AESGCM
 
 from store_manager.dao import metadata
-from store_manager.dao.keyspaces import current_keyspace
+from store_manager.dao.caches import StoreCache
 from store_manager.database import context
 
 KEY = "till_records_key"
@@ -21,18 +21,18 @@ KEY = "till_records_key"
 
 NONCE_BYTES = 12
 
-_ciphers: dict[str, AESGCM] = {}
+_cipher = StoreCache[AESGCM | None](lambda: None)
 
 
 def read_key() -> AESGCM:
     """Read the key, or create it if the store has none, and remember it."""
     key = metadata.find(KEY) or metadata.record_once(KEY, secrets.token_hex(32))
-    cipher = _ciphers[current_keyspace()] = AESGCM(bytes.fromhex(key))
+    cipher = _cipher.value = AESGCM(bytes.fromhex(key))
     return cipher
 
 
 def _get_cipher() -> AESGCM:
-    if cipher := _ciphers.get(current_keyspace()):
+    if cipher := _cipher.value:
         return cipher
     with context.statements(stats=None):  # the read serves the process, so it is no cost of this request
         return read_key()

@@ -5,7 +5,7 @@ from functools import partial
 import pytest
 
 from store_manager.app import create_app
-from tests.support.staff import PIN, Team, reopen
+from tests.support.staff import PIN, Team
 
 
 class Till:
@@ -28,11 +28,7 @@ class Till:
 
 @pytest.fixture(scope="module")
 def till(settings, database):
-    app = create_app(settings, database)
-    try:
-        yield Till(Team(app))
-    finally:
-        reopen(app)
+    return Till(Team(create_app(settings, database)))
 
 
 def off(percent):

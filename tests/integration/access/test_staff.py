@@ -1,9 +1,7 @@
 """Devices, PINs, approvals and recovery codes on a real database."""
 
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import contextmanager
 from dataclasses import replace
-from datetime import timedelta
 from uuid import uuid4
 
 import pytest
@@ -44,14 +42,6 @@ def copy_browser(browser, server):
 
 def code_of(response):
     return response.json["code"] if response.status_code >= 400 else response.status_code
-
-
-@contextmanager
-def later(**duration):
-    now = clocks.now
-    with pytest.MonkeyPatch.context() as patch:
-        patch.setattr(clocks, "now", lambda: now() + timedelta(**duration))
-        yield
 
 
 def test_a_store_stays_open_until_its_first_owner_has_a_device(app):
@@ -100,7 +90,7 @@ def test_a_pin_works_only_on_an_enrolled_device_and_a_device_alone_may_do_nothin
     assert (till.get("/orders").status_code, till.get("/staff").status_code) == (200, 403)
 
 
-def test_a_switch_or_a_lock_ends_the_session_and_adds_no_row(team, app):
+def test_a_switch_or_a_lock_ends_the_session_and_adds_no_row(team, app, travel):
     ada, bob = team.add("Ada"), team.add("Bob")
     till = team.till_of(ada)
     rows, as_ada = len(keys.list_all()), copy_browser(till, app)
@@ -112,7 +102,7 @@ def test_a_switch_or_a_lock_ends_the_session_and_adds_no_row(team, app):
     assert sign_in(till, ada).status_code == 201
     assert len(keys.list_all()) == rows
 
-    with later(hours=13):
+    with travel.by(hours=13):
         assert till.get("/orders").status_code == 401
         assert sign_in(till, ada).status_code == 201
     link = keys.create_link("Guest", "viewer").secret
@@ -121,13 +111,13 @@ def test_a_switch_or_a_lock_ends_the_session_and_adds_no_row(team, app):
 
 
 @pytest.mark.usefixtures("app")
-def test_a_pin_session_ends_overnight_where_links_last_for_a_month(settings, database):
+def test_a_pin_session_ends_overnight_where_links_last_for_a_month(settings, database, travel):
     team = Team(create_app(replace(settings, store_session_hours=720), database))
     guest = new_browser(team.app)
     guest.post("/session", json={"code": keys.create_link("Guest", "viewer").secret})
     assert [one.get_cookie("store_session").max_age for one in (team.owner, guest)] == [12 * 3600, 720 * 3600]
     for hours, statuses in ((11, [200, 200]), (13, [401, 200])):
-        with later(hours=hours):
+        with travel.by(hours=hours):
             assert [one.get("/session").status_code for one in (team.owner, guest)] == statuses
 
 
@@ -211,7 +201,7 @@ def test_the_last_owner_stays_even_if_two_owners_remove_each_other_at_once(team,
     assert [member.name for member in staff.list_all()] == ["Ada"]
 
 
-def test_a_locked_owner_without_a_device_gets_back_in_with_the_recovery_code(team, app):
+def test_a_locked_owner_without_a_device_gets_back_in_with_the_recovery_code(team, app, travel):
     for _ in range(5):
         sign_in(team.owner, team.owner_id, WRONG_PIN)
     phone = new_browser(app)
@@ -224,7 +214,7 @@ def test_a_locked_owner_without_a_device_gets_back_in_with_the_recovery_code(tea
     assert (phone.get("/staff").status_code, team.owner.get("/staff").status_code) == (200, 401)
     assert recover(team.recovery_code).status_code == 201, "the first response may have been lost"
     assert [one["name"] for one in phone.get("/devices").json["devices"]] == ["Phone", "Office"]
-    with later(minutes=16):
+    with travel.by(minutes=16):
         assert code_of(recover(team.recovery_code)) == "RECOVERY_CODE_INVALID"
     former, new = (phone.post("/session/recovery-code", json={"pin": OTHER_PIN}).json["recovery_code"] for _ in "12")
     assert [code_of(recover(code)) for code in (former, new)] == ["RECOVERY_CODE_INVALID", 201]
@@ -252,7 +242,7 @@ def approve(till, refused, staff_id, pin=PIN):
     return till.post("/session/approvals", json=body)
 
 
-def test_an_approval_allows_one_request_of_one_person_once(team):
+def test_an_approval_allows_one_request_of_one_person_once(team, travel):
     ada, bob, manager = team.add("Ada"), team.add("Bob"), team.add("Max", "manager")
     till, url, count = team.till_of(ada), f"/stocks/{team.product()}", {"quantity": 3}
     refused = till.put(url, json=count)
@@ -274,7 +264,7 @@ def test_an_approval_allows_one_request_of_one_person_once(team):
     assert till.get(url).json["quantity"] == 3
     assert "approval_request" not in till.post("/keys", json={"name": "Ada", "role": "owner"}).json
 
-    with later(minutes=11):
+    with travel.by(minutes=11):
         assert code_of(till.put(url, json=count, headers=late)) == "APPROVAL_INVALID"
     team.owner.delete(f"/staff/{manager}")
     assert code_of(till.put(url, json=count, headers=orphaned)) == "APPROVAL_INVALID"

@@ -6,7 +6,6 @@ import json
 import os
 import subprocess
 import sys
-import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
 from datetime import UTC, date, datetime, timedelta
@@ -69,7 +68,7 @@ from store_manager.services.upkeep.indexed import INDEXED_RESOURCES
 from store_manager.settings import to_environment
 from tests.support import rushes, shops
 from tests.support.crashes import crash_in
-from tests.support.keyspaces import clear, own_keyspace, used
+from tests.support.keyspaces import own_keyspace, reset, skip_commit_log, used
 from tests.support.ledgers import balance
 from tests.support.schemas import migrate
 from tests.support.tills import Counter, configured_shop
@@ -134,16 +133,15 @@ class Plants:
 @pytest.fixture(scope="module")
 def planted_keyspace(database: Database, settings: Settings, cassandra: Place) -> Iterator[Plants]:
     with own_keyspace(database, settings, kept=cassandra.temporary) as own:
-        # What is truncated need not be written to disk before.
-        database.raw.execute(f"ALTER KEYSPACE {own.cassandra_keyspace} WITH durable_writes = false")
+        skip_commit_log(database, own)
         yield Plants(database, own)
 
 
 @pytest.fixture
 def plants(planted_keyspace: Plants, database: Database) -> Iterator[Plants]:
     """An empty store, in which tests may leave breaches."""
-    clear(database, planted_keyspace.settings.cassandra_keyspace)
     with used(planted_keyspace.settings):
+        reset(database)
         yield planted_keyspace
 
 
@@ -921,7 +919,6 @@ def test_search_works_on_old_and_new_servers_until_the_upgrade_is_finished(
 ) -> None:
     """`former_words.json` has the rows that a release before 1.0.0 wrote for a product and a user."""
     recorded = json.loads((Path(__file__).parents[2] / "support" / "former_words.json").read_text(encoding="utf-8"))
-    monkeypatch.setattr(legacy_search, "_upgrading", threading.Event())
 
     def on_old_server(call, **values):
         with monkeypatch.context() as old:
@@ -955,7 +952,6 @@ def test_search_works_on_old_and_new_servers_until_the_upgrade_is_finished(
 
 
 def test_the_shell_writes_for_old_servers_and_run_finishes_the_upgrade_of_its_own_nodes(database, plants, monkeypatch):
-    monkeypatch.setattr(legacy_search, "_upgrading", threading.Event())
     migrate(database, plants.settings, "0006")
     script = "from tests.support import shops; shops.new_product(name='Lamp')"
     monkeypatch.setattr("store_manager.logs.configure", Mock())
@@ -1116,12 +1112,8 @@ def test_the_claim_of_a_key_belongs_to_no_row_and_stays() -> None:
     assert codes(product.product_id, key.resource_id, by=[Code.CLAIM_DEAD]) == set()
 
 
-def test_a_sum_of_sales_that_its_orders_do_not_give_is_made_again(
-    plants: Plants, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    plants.run("TRUNCATE @search_terms")  # a deletion of today would outlive what is written as of 2020
-    with monkeypatch.context() as past:
-        past.setattr(clocks, "now", lambda: datetime(2020, 2, 3, 12))  # noqa: DTZ001 - naive UTC
+def test_a_sum_of_sales_that_its_orders_do_not_give_is_made_again(plants: Plants, travel) -> None:
+    with travel.to(datetime(2020, 2, 3, 12)):  # noqa: DTZ001 - naive UTC
         order_id, product_id = place_one()
     days = DayRange(date(2020, 1, 1), date(2020, 12, 31), UTC)
     assert [one.quantity for one in sales.find_best_sellers(days, limit=9)] == [2]

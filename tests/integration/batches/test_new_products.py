@@ -148,7 +148,9 @@ def test_a_late_copy_undoes_no_change_no_drain_and_no_retirement(sent):
     product_id = bring(new_sku(), description="Blue").product_id
     products.change(product_id, {"description": None, "price": Decimal(3)}, None)
     head = balances.get(product_id)
-    balances.WRITERS._drains.copied[product_id] = stocks.copy_to_ledger(head, stocks.list_undrained(head, limit=1))
+    balances.WRITERS._drains.copied.value[product_id] = stocks.copy_to_ledger(
+        head, stocks.list_undrained(head, limit=1)
+    )
     balances.adjust(product_id, {"delta": -2, "reason": "LOST"})
     drafts.run_batch(sent[0])
     product, head = products.get(product_id), balances.get(product_id)
@@ -205,10 +207,9 @@ def test_the_audit_leaves_the_draft_of_a_running_import_alone():
     assert (finding.severity, bring(sku).outcome) == (Severity.IN_FLIGHT, "created")
 
 
-def test_tills_learn_of_a_product_whose_import_is_repeated_much_later(monkeypatch):
-    sku, long_ago = new_sku(), clocks.now() - timedelta(hours=1)
-    with monkeypatch.context() as earlier, crash_in(drafts, "write"):
-        earlier.setattr(clocks, "now", lambda: long_ago)
+def test_tills_learn_of_a_product_whose_import_is_repeated_much_later(travel):
+    sku = new_sku()
+    with travel.by(hours=-1), crash_in(drafts, "write"):
         bring(sku)
     since = clocks.now()
     product_id = bring(sku).product_id

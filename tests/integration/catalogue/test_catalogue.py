@@ -190,14 +190,13 @@ def test_a_product_that_came_back_to_its_category_is_listed_however_late_it_was_
 
 
 def test_a_product_that_a_clock_ahead_took_off_its_category_is_listed_when_it_comes_back(
-    database: Database, monkeypatch: pytest.MonkeyPatch
+    database: Database, monkeypatch: pytest.MonkeyPatch, travel
 ) -> None:
     old, new = shops.new_key(), shops.new_key()
     product = shops.new_product(category=old)
-    with monkeypatch.context() as ahead:
-        now, cluster = clocks.now, database.raw.cluster
+    with monkeypatch.context() as ahead, travel.by(minutes=1):
+        cluster = database.raw.cluster
         stamp = cluster.timestamp_generator
-        ahead.setattr(clocks, "now", lambda: now() + timedelta(minutes=1))
         ahead.setattr(cluster, "timestamp_generator", lambda: stamp() + 60_000_000)
         products.change(product.product_id, {"category": new}, None)
     products.change(product.product_id, {"category": old}, None)

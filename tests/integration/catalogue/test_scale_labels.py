@@ -16,10 +16,9 @@ USUAL = {"scale_label_layout": "FIVE_DIGITS", "scale_label_value": "QUANTITY"}
 @pytest.fixture(scope="module")
 def api(settings, database):
     api = Counter(create_app(settings, database))
-    made = [api.call("POST", "/products", **values) for values in EXAMPLES["products"]]
-    yield api
-    for product in made:
-        api.app.test_client().delete(f"/products/{product['product_id']}")
+    for values in EXAMPLES["products"]:
+        api.call("POST", "/products", **values)
+    return api
 
 
 @pytest.fixture(autouse=True)

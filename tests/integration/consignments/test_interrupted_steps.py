@@ -73,17 +73,15 @@ def test_a_colleague_finishes_an_interrupted_arrival_and_its_repeat_adds_nothing
         assert (held(product, "north"), moving.audit(AT_ONCE)) == ((3, "3.00"), [])
 
 
-def test_goods_are_in_transit_until_the_stock_has_followed_a_last_arrival(api, monkeypatch):
-    now = clocks.now
-    with monkeypatch.context() as outage:
-        outage.setattr(clocks, "now", lambda: now() - timedelta(hours=1))
+def test_goods_are_in_transit_until_the_stock_has_followed_a_last_arrival(api, monkeypatch, travel):
+    with monkeypatch.context() as outage, travel.by(hours=-1):
         product = new_goods(5)
         moving = transfer(api, item(product, 3)).sent()
         outage.setattr(settling, "settle", lambda decided: decided)
         transfers.receive(moving.id, [Item(UUID(product), 3)])
     assert settling.finish(moving.id)
     for minutes, expected in ((30, [3]), (0, [])):
-        on_the_way = transit.in_transit_at(now() - timedelta(minutes=minutes))
+        on_the_way = transit.in_transit_at(clocks.now() - timedelta(minutes=minutes))
         assert [one.quantity for one in on_the_way if one.product_id == UUID(product)] == expected
 
 

@@ -24,7 +24,7 @@ from store_manager.models.base import StoreModel, WriteRefused
 from store_manager.services.catalogue import products
 from store_manager.settings import to_environment
 from tests.support import shops
-from tests.support.schemas import make_table
+from tests.support.schemas import drop_tables, make_table
 
 SHELL = [sys.executable, str(Path(sys.executable).with_name("store-manager")), "shell"]
 
@@ -44,6 +44,8 @@ class GuestNote(StoreModel):
 @pytest.fixture(scope="module", autouse=True)
 def _table(database):
     make_table(database, GuestNote)
+    yield
+    drop_tables(database, GuestNote)
 
 
 def stored(note):
@@ -214,12 +216,13 @@ def test_on_a_terminal_the_shell_shows_values_and_goes_on_after_an_error(setting
     assert repr(product.sku) in ran.stdout
 
 
-def test_a_counter_grows_by_the_difference_however_its_row_was_read(database):
+def test_a_counter_grows_by_the_difference_however_its_row_was_read(database, request):
     class Visit(StoreModel):
         door = columns.Text(partition_key=True)
         guests = columns.Counter()
 
     make_table(database, Visit)
+    request.addfinalizer(lambda: drop_tables(database, Visit))
     Visit(door="front").update(guests=5)
     for read in (Visit.objects.first, prepare(Visit.objects, at_start=False).one):
         visit = read()

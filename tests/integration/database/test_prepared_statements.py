@@ -26,7 +26,7 @@ from store_manager.models import MODELS
 from store_manager.models.base import StoreModel
 from store_manager.models.orders import CONFIRMED, PENDING, Order, OrderRow
 from store_manager.models.stocks import HEAD, MOVEMENT, NO_OPERATION, Stock, StockMovement
-from tests.support.schemas import make_table
+from tests.support.schemas import drop_tables, make_table
 from tests.support.statements import counted
 
 if TYPE_CHECKING:
@@ -93,9 +93,11 @@ CHANGE_NOTE = prepare(NOTE.iff(version=param()).update(**params("text", "other",
 
 
 @pytest.fixture(scope="module", autouse=True)
-def _tables(database: Database) -> None:
+def _tables(database: Database):
     make_table(database, Specimen)
     make_table(database, Note)
+    yield
+    drop_tables(database, Specimen, Note)
 
 
 class Recorder:

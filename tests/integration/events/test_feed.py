@@ -148,13 +148,11 @@ def test_a_write_that_arrives_after_its_event_is_refused(news, monkeypatch):
     assert not stocks.commit(*late[0])
 
 
-def test_a_cursor_expires_by_age_and_by_a_restore(api, monkeypatch):
+def test_a_cursor_expires_by_age_and_by_a_restore(api, travel):
     skip_earlier_events()
     url = f"/events?after={api.call('GET', '/events')['next']}"
     api.call("GET", "/events?after=nonsense", status=400)
-    with monkeypatch.context() as planted:
-        later = clocks.now() + timedelta(days=29)
-        planted.setattr(clocks, "now", lambda: later)
+    with travel.by(days=29):
         assert api.call("GET", url, status=410)["code"] == "CURSOR_EXPIRED"
     restores.record()
     try:

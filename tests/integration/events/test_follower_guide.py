@@ -4,7 +4,6 @@ import json
 import re
 import threading
 from pathlib import Path
-from uuid import uuid4
 
 from werkzeug.serving import make_server
 
@@ -18,10 +17,7 @@ def test_the_guide_s_follower_copies_the_store_and_follows_it(app, api, monkeypa
     source, follower = re.search(r"```python\n(.*?)```", GUIDE.read_text(encoding="utf-8"), re.DOTALL)[1], {}
     assert len(source.splitlines()) <= 100
     exec(source, follower)
-    word = uuid4().hex
-    sold, retired = new_item(on_hand=5, category=word), new_item(category=word)
-    get = follower["get"]  # other tests have left many products
-    follower["get"] = lambda path: get(path.replace("/products?", f"/products?category={word}&"))
+    sold, retired = new_item(on_hand=5), new_item()
     skip_earlier_events()
     with make_server("127.0.0.1", 0, app) as server:
         threading.Thread(target=server.serve_forever, args=(0.01,), daemon=True).start()

@@ -85,15 +85,14 @@ def test_an_event_comes_at_once_and_again_in_the_pass_while_another_endpoint_han
     assert receiver.secret not in owner.send("GET", "/webhooks").text + owner.send("GET", receiver.path).text
 
 
-def test_a_failed_delivery_is_repeated_with_growing_pauses_then_paused_then_resumed(owner, add, monkeypatch):
+def test_a_failed_delivery_is_repeated_with_growing_pauses_then_paused_then_resumed(owner, add, travel):
     receiver = add()
     receiver.status = 307
     key = new_item()["product_id"]
     advance_feed()
     start, attempts = clocks.now(), []
-    with monkeypatch.context() as planted:
-        for seconds in (0, 4, 5, 10, 19, 20, 39, 4 * 86400, 5 * 86400):
-            planted.setattr(clocks, "now", lambda seconds=seconds: start + timedelta(seconds=seconds))
+    for seconds in (0, 4, 5, 10, 19, 20, 39, 4 * 86400, 5 * 86400):
+        with travel.to(start + timedelta(seconds=seconds)):
             run_pass(receiver)
             attempts.append(len(receiver.requests))
     assert attempts == [1, 1, 2, 3, 3, 4, 4, 5, 5]

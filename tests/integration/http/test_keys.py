@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import re
 from concurrent.futures import ThreadPoolExecutor
-from datetime import timedelta
 from typing import TYPE_CHECKING, Any
 from uuid import UUID, uuid4
 
@@ -49,11 +48,6 @@ def order_body(quantity: int = 1, on_hand: int = 5) -> dict[str, Any]:
 def reserved(client: Any, body: dict[str, Any]) -> int:
     stock = client.get(f"/stocks/{body['items'][0]['product_id']}").json
     return int(stock["reserved"])
-
-
-def let_the_lease_run_out(monkeypatch: pytest.MonkeyPatch) -> None:
-    now = clocks.now
-    monkeypatch.setattr(clocks, "now", lambda: now() + timedelta(minutes=1))
 
 
 def test_an_order_sent_again_is_the_same_order(client: Any, key: dict[str, str]) -> None:
@@ -290,33 +284,31 @@ def test_payment_and_fulfilment_sent_again_are_told_the_same(client: Any, key: d
 
 
 def test_while_the_first_call_is_at_work_the_next_is_told_to_wait_and_later_takes_over(
-    client: Any, key: dict[str, str], monkeypatch: pytest.MonkeyPatch
+    client: Any, key: dict[str, str], monkeypatch: pytest.MonkeyPatch, travel
 ) -> None:
     body = order_body(3)
-    now = clocks.now()
-    monkeypatch.setattr(clocks, "now", lambda: now)
+    travel.to(clocks.now())
     with monkeypatch.context() as planted:
         planted.setattr(reservations, "reserve", crash)
         assert client.post("/orders", json=body, headers=key).status_code == 500
     waiting = client.post("/orders", json=body, headers=key)
     assert (waiting.status_code, waiting.json["code"]) == (409, "IDEMPOTENCY_KEY_IN_USE")
     assert int(waiting.headers["Retry-After"]) > 0
-    now += timedelta(seconds=2)
+    travel.by(seconds=2)
     assert client.post("/orders", json=body, headers=key).status_code == 201
     assert reserved(client, body) == 3
 
 
 def test_a_product_whose_creation_died_is_finished_under_its_key(
-    client: Any, key: dict[str, str], monkeypatch: pytest.MonkeyPatch
+    client: Any, key: dict[str, str], monkeypatch: pytest.MonkeyPatch, travel
 ) -> None:
     body = {"sku": shops.new_key(), "name": "A", "price": 1}
-    now = clocks.now()
-    monkeypatch.setattr(clocks, "now", lambda: now)
+    travel.to(clocks.now())
     with monkeypatch.context() as planted:
         planted.setattr(claims, "acquire", crash)
         assert client.post("/products", json=body, headers=key).status_code == 500
     assert client.post("/products", json=body, headers=key).json["code"] == "IDEMPOTENCY_KEY_IN_USE"
-    let_the_lease_run_out(monkeypatch)
+    travel.by(minutes=1)  # the lease runs out
     assert client.post("/products", json=body, headers=key).status_code == 201
 
 

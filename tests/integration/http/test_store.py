@@ -10,7 +10,6 @@ from uuid import uuid4
 
 import pytest
 
-from store_manager import clocks
 from store_manager.app import create_app
 from store_manager.dao import conditional
 from store_manager.errors import DatabaseUnavailable, OutcomeUnknown
@@ -411,11 +410,10 @@ def test_of_twenty_callers_who_buy_two_units_two_are_served_and_eighteen_are_ref
     assert stock_of(caller, product_id) == (2, 2, 0)
 
 
-def test_orders_are_listed_by_user_by_day_and_by_status(client: Any) -> None:
+def test_orders_are_listed_by_user_by_day_and_by_status(client: Any, today) -> None:
     product_id, user_id = new_product(client, 9), new_user(client)
     placed = [made(buy(client, user_id, (product_id, 1)))["order_id"] for _ in range(3)]
     client.post(f"/orders/{placed[1]}/payment")
-    today = clocks.system_time().date()
 
     assert [one["order_id"] for one in pages_of(client, f"/orders?user_id={user_id}", "orders")] == placed[::-1]
     assert [one["order_id"] for one in pages_of(client, f"/orders?user_id={user_id}&status=PAID", "orders")] == [

@@ -1,14 +1,12 @@
 """Receipts and purchase orders by e-mail, from the request to a real mail server."""
 
 import threading
-from datetime import timedelta
 from functools import partial
 from itertools import count
 from uuid import UUID, uuid4
 
 import pytest
 
-from store_manager import clocks
 from store_manager.dao import mails, metadata
 from store_manager.services.common import leases, restores
 from store_manager.services.mail import outbox
@@ -43,13 +41,6 @@ def post(api):
 @pytest.fixture
 def sale(api):
     return api.sell(new_item("1234.50", name="Thé <vert>"))
-
-
-@pytest.fixture
-def wait(monkeypatch):
-    """Move the clock on. Mail that is queued afterwards would lie in the future of other tests."""
-    now = clocks.now
-    return lambda **time: monkeypatch.setattr(clocks, "now", lambda: now() + timedelta(**time))
 
 
 def new_address():
@@ -111,17 +102,17 @@ def test_a_refused_mail_shows_why_and_can_be_sent_again(api, post, sale):
     assert len(post.inbox.of(to)) == 1
 
 
-def test_a_busy_mail_server_is_asked_again_for_three_days(post, sale, wait):
+def test_a_busy_mail_server_is_asked_again_for_three_days(post, sale, travel):
     soon, never = (post.request(sale, to=new_address()) for _ in range(2))
     post.inbox.refusals = dict.fromkeys([soon["to"], never["to"]], "451 Later")
     post.sender.send_due()
     del post.inbox.refusals[soon["to"]]
     post.sender.send_due()
     assert pick(post.read(soon), "status attempts") == ("WAITING", 1)
-    wait(minutes=1)
+    travel.by(minutes=1)
     post.sender.send_due()
     assert pick(post.read(soon), "status attempts") == ("SENT", 2)
-    wait(days=3)
+    travel.by(days=3)
     reason = "Not sent within 3 days. The mail server refused the address: 451 Later"
     assert pick(post.read(never), "status reason") == ("FAILED", reason)
 

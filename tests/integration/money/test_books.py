@@ -37,6 +37,7 @@ from tests.support import shops
 from tests.support.crashes import crash_at_each_write
 from tests.support.schemas import migrate
 from tests.support.tills import Counter, configured_shop, pick
+from tests.support.times import at
 
 NO_GRACE = GracePeriod(timedelta(seconds=-1))
 _months = count(1)
@@ -59,10 +60,6 @@ def planted(owner, name, replacement):
     with pytest.MonkeyPatch.context() as patch:
         patch.setattr(owner, name, replacement)
         yield
-
-
-def at(moment):
-    return planted(clocks, "now", lambda: moment)
 
 
 def takings(counter, moment):

@@ -5,18 +5,17 @@ import io
 import os
 import subprocess
 from datetime import datetime
-from unittest.mock import patch
 
-from store_manager import clocks
 from store_manager.services.reports import accounting
 from tests.support.tills import Counter, configured_shop
+from tests.support.times import at
 
 MONTH = "from=2019-05-01&to=2019-05-31"
 """No other test takes money in it."""
 
 
 def on(day):
-    return patch.object(clocks, "now", lambda: datetime.fromisoformat(f"2019-05-{day:02}T12:00"))
+    return at(datetime.fromisoformat(f"2019-05-{day:02}T12:00"))
 
 
 def hledger(journal, *arguments):

@@ -76,9 +76,9 @@ def test_a_product_has_only_a_class_of_the_shop_also_one_that_another_server_jus
     product, classes = f"/products/{counter.product_id}", counter.get("/shop")["tax_classes"]
     assert params_of(counter.call("PATCH", product, {"tax_class": "livres"}, status=400)) == ["tax_class"]
     counter.post("/products", {"sku": uuid4().hex, "name": "Book", "price": 1, "tax_class": "livres"}, status=400)
-    outdated = dict(shop._newest)
+    outdated = shop._newest.value
     counter.call("PATCH", "/shop", {"tax_classes": [*classes, {"name": "livres", "taxes": ["GST"]}]})
-    shop._newest.update(outdated)
+    shop._newest.value = outdated
     counter.call("PATCH", product, {"tax_class": " Livres"})
     assert counter.sell()["total"] == "10.50"
     assert params_of(counter.call("PATCH", "/shop", {"tax_classes": classes}, status=400)) == ["tax_classes"]
@@ -191,7 +191,7 @@ def test_an_offline_sale_that_arrives_after_the_closing_explains_its_surplus(cou
 def test_a_full_shift_closes_by_itself_and_a_new_server_finds_all_shifts(counter, monkeypatch):
     monkeypatch.setattr(shifts, "MAX_POSTINGS", 2)
     assert [counter.sell()["receipt_number"] for _ in range(5)] == [1, 2, 3, 4, 5]
-    shifts._last_seen.clear()
+    shifts._last_seen.value.clear()
 
     def read_pages(path, name):
         page = counter.get(f"{path}/{name}?limit=1")

@@ -7,7 +7,6 @@ from uuid import uuid4
 
 import pytest
 
-from store_manager import clocks
 from store_manager.app import create_app
 from tests.support import shops
 
@@ -40,15 +39,14 @@ def found(client: Any, **filters: str) -> list[str]:
     return [order["order_id"] for order in client.get("/orders", query_string=filters).json["orders"]]
 
 
-def test_a_sale_without_a_customer_is_an_order_like_any_other(client: Any) -> None:
+def test_a_sale_without_a_customer_is_an_order_like_any_other(client: Any, today) -> None:
     product, jane = shops.new_product(5), shops.new_user()
-    today = clocks.system_time().date().isoformat()
     buy(client, product.product_id, user_id=str(jane.user_id))
     order = buy(client, product.product_id, 2)
     assert order["user_id"] is buy(client, product.product_id, user_id=None)["user_id"] is None
 
     address = f"/orders/{order['order_id']}"
-    for filters in ({"search": order["number"]}, {"day": today}, {"status": "CONFIRMED"}):
+    for filters in ({"search": order["number"]}, {"day": str(today)}, {"status": "CONFIRMED"}):
         assert order["order_id"] in found(client, **filters)
     assert order["order_id"] not in found(client, user_id=str(jane.user_id))
     assert client.post(f"{address}/payment").json["status"] == "PAID"

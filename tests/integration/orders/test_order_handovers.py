@@ -9,7 +9,6 @@ from uuid import UUID, uuid4
 
 import pytest
 
-from store_manager import clocks
 from store_manager.dao import orders as order_rows
 from store_manager.dao import stocks as stock_rows
 from store_manager.errors import (
@@ -174,11 +173,10 @@ def test_an_order_has_so_many_returns_and_no_more(monkeypatch: pytest.MonkeyPatc
         handovers.return_items(order_id, [ReturnedItem(product.product_id, 1)])
 
 
-def test_reports_take_off_what_came_back(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_reports_take_off_what_came_back(travel) -> None:
     long_ago = datetime(2003, 5, 6, 12)  # noqa: DTZ001 - naive UTC
     mouse, keys = shops.new_product(9), shops.new_product(9, price=Decimal("10.00"))
-    with monkeypatch.context() as planted:
-        planted.setattr(clocks, "now", lambda: long_ago)
+    with travel.to(long_ago):
         order_id, whole = sell((mouse, 3), (keys, 1)), sell((keys, 2))
     day = DayRange(long_ago.date(), long_ago.date(), UTC)
     assert [(one.orders, one.quantity, one.revenue) for one in sales.sum_by_day(day)] == [(2, 6, Decimal("119.97"))]

@@ -153,11 +153,10 @@ def test_a_payment_ends_a_change_that_sleeps_and_what_that_asks_for_later_has_no
     assert (balance(mouse.product_id), balance(keys.product_id)) == ((9, 1), (9, 0))
 
 
-def test_reports_follow_a_changed_order(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_reports_follow_a_changed_order(travel) -> None:
     long_ago = datetime(2004, 5, 6, 12)  # noqa: DTZ001 - naive UTC
     product = shops.new_product(9, price=Decimal("10.00"))
-    with monkeypatch.context() as planted:
-        planted.setattr(clocks, "now", lambda: long_ago)
+    with travel.to(long_ago):
         order_id = place((product, 3))
     day = DayRange(long_ago.date(), long_ago.date(), UTC)
     assert [(one.quantity, one.revenue) for one in sales.sum_by_day(day)] == [(3, Decimal("30.00"))]

@@ -7,7 +7,7 @@ from collections import Counter
 from datetime import UTC, datetime, timedelta
 from decimal import Decimal
 from itertools import count, cycle
-from typing import TYPE_CHECKING, Any
+from typing import Any
 from unittest.mock import Mock
 from uuid import UUID, uuid4
 
@@ -50,9 +50,6 @@ from store_manager.services.stock.writers import StockWriters
 from tests.support import shops
 from tests.support.ledgers import balance
 from tests.support.statements import counted
-
-if TYPE_CHECKING:
-    from collections.abc import Iterator
 
 pytestmark = pytest.mark.usefixtures("database")
 
@@ -263,13 +260,12 @@ UNUSED_DAYS = (datetime.fromisoformat("2011-01-01") + timedelta(days=days) for d
 
 
 @pytest.fixture
-def long_ago(monkeypatch: pytest.MonkeyPatch) -> Iterator[datetime]:
+def long_ago(monkeypatch: pytest.MonkeyPatch, travel) -> datetime:
     """Let this test's orders be placed in a month when no other one was."""
-    begin, now = next(UNUSED_DAYS), clocks.now()
-    with monkeypatch.context() as planted:
-        planted.setattr(clocks, "now", lambda: begin + (clocks.system_time().replace(tzinfo=None) - now))
-        planted.setattr(parallel, "run_in_background", lambda what: what())
-        yield begin
+    begin = next(UNUSED_DAYS)
+    travel.by(seconds=(begin - clocks.now()).total_seconds())
+    monkeypatch.setattr(parallel, "run_in_background", lambda what: what())
+    return begin
 
 
 def ids_with(status: str, begin: datetime) -> list[UUID]:
@@ -471,9 +467,8 @@ def test_a_status_is_changed_once_however_often_the_change_is_sent() -> None:
     assert dict(written.head) == dict(lifecycle.get(order.head.order_id).head)
 
 
-def test_reports_sum_what_was_sold_and_leave_out_what_was_cancelled() -> None:
+def test_reports_sum_what_was_sold_and_leave_out_what_was_cancelled(today) -> None:
     product, user = shops.new_product(50), shops.new_user(name="Big spender")
-    today = clocks.system_time().date()
     place(user.user_id, (product.product_id, 20))
     lifecycle.cancel(place(user.user_id, (product.product_id, 5)).head.order_id)
     days = DayRange(today, today, UTC)

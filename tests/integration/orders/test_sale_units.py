@@ -184,10 +184,10 @@ def test_units_go_back_once_after_a_drain_unless_they_were_counted(monkeypatch, 
         assert balance(product_id) == (left, 0)
 
 
-def test_a_count_made_between_a_taking_and_its_put_back_stands_when_it_is_entered_later(monkeypatch):
+def test_a_count_made_between_a_taking_and_its_put_back_stands_when_it_is_entered_later(travel):
     sale = Sale(product_id := new_product()).die_in(order_rows, "complete_sale")
     counted_at = clocks.now()
-    monkeypatch.setattr(clocks, "now", lambda now=clocks.now: max(now(), counted_at + clocks.TICK))
+    travel.by(milliseconds=1)
     sale.recover()
     Sale(product_id).send()
     runs.run("counts", [{"product_id": product_id, "quantity": 90, "counted_at": counted_at}])

@@ -25,13 +25,13 @@ pytestmark = pytest.mark.usefixtures("database")
 class Shop(Counter):
     """Sells at the times (UTC) that a test names, in a year in which no other test does."""
 
-    def __init__(self, app, monkeypatch):
+    def __init__(self, app, travel):
         super().__init__(app)
-        self.now = clocks.now()
-        monkeypatch.setattr(clocks, "now", lambda: self.now)
+        self.travel = travel
+        travel.to(clocks.now())
 
     def sell_at(self, moment, *items, by=None, **body):
-        self.now = moment
+        self.travel.to(moment)
         with pytest.MonkeyPatch.context() as patch:
             if by:
                 patch.setattr(callers, "caller", lambda: by)
@@ -39,7 +39,7 @@ class Shop(Counter):
 
     def report(self, name, day, fields, query=""):
         """Return the rows of a report, which must be the same when its sums are made and when they are read."""
-        self.now += timedelta(days=3)
+        self.travel.by(days=3)
         url = f"/orders/reports/sales-by-{name}?from={day}&to={day}{query}"
         made, read = self.call("GET", url), self.call("GET", url)
         assert made == read
@@ -47,8 +47,8 @@ class Shop(Counter):
 
 
 @pytest.fixture
-def shop(app, monkeypatch):
-    return Shop(app, monkeypatch)
+def shop(app, travel):
+    return Shop(app, travel)
 
 
 def manager(name, **more):
@@ -103,7 +103,7 @@ def test_an_imported_sale_does_not_count_for_the_one_who_imported_it(shop):
     sale = shop.sell_at(datetime(2022, 4, 9, 12), new_item(), by=manager("Ada"))
     own = lifecycle.get(UUID(sale["order_id"]))
     imported = own.replace(terms=Terms(imported_number="1001").encode())
-    sold = [tallies.tally_order(order, shop.now)[tallies.Dimension.CLERK] for order in (own, imported)]
+    sold = [tallies.tally_order(order, clocks.now())[tallies.Dimension.CLERK] for order in (own, imported)]
     assert [entry.label for tally in sold for entry in tally.values()] == ["Ada", None]
 
 

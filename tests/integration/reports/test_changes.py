@@ -17,6 +17,7 @@ from store_manager.audit.findings import Code, Finding, GracePeriod
 from store_manager.dao import changes as change_rows
 from store_manager.dao import metadata
 from store_manager.dao import orders as order_rows
+from store_manager.dao.caches import StoreCache
 from store_manager.dao.listings import position_of
 from store_manager.errors import DatabaseUnavailable
 from store_manager.models import Change
@@ -125,7 +126,7 @@ def listed(client: Any, **filters: str) -> list[tuple[str, str, str | None]]:
     return [(one["kind"], one["action"], one["by"]) for one in found]
 
 
-def test_who_did_what_is_listed_newest_first_by_name_by_kind_by_thing_and_since(app: Flask) -> None:
+def test_who_did_what_is_listed_newest_first_by_name_by_kind_by_thing_and_since(app: Flask, today) -> None:
     names = [uuid4().hex for _ in range(2)]
     marie, till = sign_in(app, *names)
     product_id = new_product(marie)
@@ -142,7 +143,6 @@ def test_who_did_what_is_listed_newest_first_by_name_by_kind_by_thing_and_since(
     assert listed(marie, by=names[1], kind="ORDER") == [(*one, names[1]) for one in of_till[:3]]
     assert listed(marie, id=order_id) == [(*one, names[1]) for one in of_till[:3]]
     assert listed(marie, id=product_id, kind="STOCK") == [("STOCK", "COUNTED", names[0])]
-    today = clocks.now().date()
     assert len(listed(marie, by=names[0], since=str(today - timedelta(days=1)))) == len(of_marie)
     assert listed(marie, by=names[0], since=str(today + timedelta(days=2))) == []
 
@@ -218,15 +218,15 @@ def test_a_change_that_a_crash_kept_off_the_list_comes_with_the_next_one_or_by_a
 
 
 def test_a_busy_day_gets_partitions_of_its_own_once_no_old_server_runs(
-    app: Flask, monkeypatch: pytest.MonkeyPatch
+    app: Flask, monkeypatch: pytest.MonkeyPatch, today
 ) -> None:
     [marie] = sign_in(app, name := uuid4().hex)
     monkeypatch.setattr(busy_days, "QUIET_CHANGES", 1)
-    monkeypatch.setattr(busy_days, "_announced", set())
+    monkeypatch.setattr(busy_days, "_announced", StoreCache(set))
     monkeypatch.setattr(busy_days, "parallel", Mock(run_in_background=lambda announce: announce()))
 
     def count_by_month() -> int:
-        month = clocks.now().date().replace(day=1)
+        month = today.replace(day=1)
         return len(
             Change.objects.filter(scope=change_log._scopes_of("ORDER", name)[1], day=month, shard__in=[0, 1, 2, 3])
         )
@@ -250,6 +250,6 @@ def test_a_busy_day_gets_partitions_of_its_own_once_no_old_server_runs(
     assert change_rows.find_missing([change]) == [change]
     change_log.add(change)
     assert change_rows.find_missing([change]) == []
-    busy_days._announced.clear()  # another process repeats the write
+    busy_days._announced.value.clear()  # another process repeats the write
     change_log.add(change)
     assert listed(marie, by=name, kind="USER") == [("USER", "CHANGED", name), *[("USER", "CREATED", name)] * 5]

@@ -26,14 +26,14 @@ _noons = (datetime(2023, month, 9, 12) for month in range(1, 13))
 class Day(Counter):
     """Calls the API at noon of a day on which no other test sells. Reports are read two months later."""
 
-    def __init__(self, app, monkeypatch):
+    def __init__(self, app, travel):
         super().__init__(app)
-        self.noon = self.now = next(_noons)
-        monkeypatch.setattr(clocks, "now", lambda: self.now)
+        self.noon, self.travel = next(_noons), travel
+        travel.to(self.noon)
 
     def report(self, name, query=""):
         """Return a report, which must be the same when its sums are made and when they are read."""
-        self.now += timedelta(days=60)
+        self.travel.by(days=60)
         url = f"/orders/reports/{name}?from={self.noon:%Y-%m}-01&to={self.noon:%Y-%m}-28{query}"
         made, read = self.call("GET", url), self.call("GET", url)
         assert made == read
@@ -41,8 +41,8 @@ class Day(Counter):
 
 
 @pytest.fixture
-def day(app, monkeypatch):
-    return Day(app, monkeypatch)
+def day(app, travel):
+    return Day(app, travel)
 
 
 def test_a_return_without_an_order_is_no_order(day):
@@ -90,12 +90,12 @@ def test_the_tax_report_has_the_sales_that_no_tax_applies_to(day, preset):
 def test_a_sum_of_the_journal_that_an_old_server_has_stored_is_made_again(day):
     sale = day.sell(new_item("7.00", 3))
     assert day.report("taxes")["untaxed"] == "21.00"
-    day.now = day.noon
+    day.travel.to(day.noon)
     day.on(sale, "returns", items=[one(sale["lines"][0])])
-    day.now = day.noon + timedelta(days=99)
+    day.travel.to(day.noon + timedelta(days=99))
     for period in periods.containing(day.noon)[1:]:
         stored = JournalSum.objects.filter(year=day.noon.year, length=str(period.length), start=period.start)
-        stored.update(figures='{"sales:":"21.00","returns:":"7.00"}', summed_at=day.now)
+        stored.update(figures='{"sales:":"21.00","returns:":"7.00"}', summed_at=clocks.now())
     assert day.report("taxes")["untaxed"] == "14.00"
 
 

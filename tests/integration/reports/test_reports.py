@@ -6,7 +6,6 @@ from __future__ import annotations
 
 import random
 from collections import Counter
-from contextlib import contextmanager
 from datetime import UTC, date, datetime, timedelta
 from decimal import Decimal
 from typing import TYPE_CHECKING, Any
@@ -35,10 +34,9 @@ from store_manager.services.reports.sales import DayRange
 from store_manager.services.stock import reservations
 from tests.support import shops
 from tests.support.statements import counted
+from tests.support.times import at
 
 if TYPE_CHECKING:
-    from collections.abc import Iterator
-
     from store_manager.models.orders import Order
 
 pytestmark = pytest.mark.usefixtures("database")
@@ -50,14 +48,6 @@ _years = iter(range(1971, 2020))
 def year() -> int:
     """A year in which no other test sells anything."""
     return next(_years)
-
-
-@contextmanager
-def at(moment: datetime) -> Iterator[None]:
-    """Let the store's clock stand still at a moment (naive UTC)."""
-    with pytest.MonkeyPatch.context() as patch:
-        patch.setattr(clocks, "now", lambda: moment)
-        yield
 
 
 def sell(moment: datetime, user_id: UUID | None, *items: tuple[UUID, int]) -> Order:
@@ -106,14 +96,14 @@ def test_a_day_is_one_of_the_store(year: int) -> None:
     assert [(one.day.day, one.quantity) for one in found] == [(1, 1), (2, 2)]
 
 
-def test_an_order_of_a_moment_ago_is_in_the_next_report() -> None:
-    product, user, today = shops.new_product(9), shops.new_user(), clocks.now().date()
+def test_an_order_of_a_moment_ago_is_in_the_next_report(today) -> None:
+    product, user = shops.new_product(9), shops.new_user()
     for number in (1, 2):
         order = placing.place(user.user_id, [Item(product.product_id, 1)], shops.CURRENCY)
-        sold = sales.sum_sales(Dimension.PRODUCT, DayRange(today, clocks.now().date(), UTC))
+        sold = sales.sum_sales(Dimension.PRODUCT, DayRange(today, today, UTC))
         assert sold[product.product_id.hex].units == number
     lifecycle.cancel(order.head.order_id)
-    sold = sales.sum_sales(Dimension.PRODUCT, DayRange(today, clocks.now().date(), UTC))
+    sold = sales.sum_sales(Dimension.PRODUCT, DayRange(today, today, UTC))
     assert sold[product.product_id.hex].units == 1
 
 

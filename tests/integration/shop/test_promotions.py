@@ -11,7 +11,6 @@ from store_manager import clocks
 from store_manager.audit.order_money import find_wrong_money
 from store_manager.backups import tables
 from store_manager.dao import shop_versions
-from store_manager.dao.keyspaces import current_keyspace
 from store_manager.services.orders import lifecycle
 from store_manager.services.shop import promotions, shop
 from tests.support import shops
@@ -86,7 +85,7 @@ def test_versions_of_the_settings_share_their_promotions_and_keep_the_former_one
         with pytest.raises(ZeroDivisionError):
             promotions.change(UUID(promotion["promotion_id"]), {"percent": Decimal(30)})
 
-    monkeypatch.delitem(shop._newest, current_keyspace())  # as in another process
+    shop._newest.value = None  # as in another process
     assert shop.read().version == first + 2
     assert [shop.at_version(first + later).promotions[0].percent for later in range(3)] == [10, 10, 20]
     assert shop_versions.find(first).promotions_id == shop_versions.find(first + 1).promotions_id
@@ -138,7 +137,7 @@ def test_a_promotion_applies_only_when_asked_in_its_time_at_its_locations_and_wi
 
     stale = shop.read()
     promote(api, name="New", code="NEW")
-    monkeypatch.setitem(shop._newest, current_keyspace(), stale)  # as in another process
+    shop._newest.value = stale  # as in another process
     assert saved_by(quote(promotion_codes=["new"]))[-1] == ("New", "1.00")
 
     limit_caller(monkeypatch, "north")

@@ -4,17 +4,16 @@ from dataclasses import replace
 from uuid import UUID
 
 import pytest
-from cassandra.cqlengine.connection import get_session
 
 from store_manager.app import create_app
-from store_manager.dao import metadata
+from store_manager.dao import caches, metadata
 from store_manager.errors import DatabaseUnavailable, SettingError
 from store_manager.models.facts import CURRENCY
 from store_manager.samples import first_start, pictures
 from store_manager.services.catalogue import products
-from store_manager.services.shop import currencies, shop
+from store_manager.services.shop import currencies
 from store_manager.services.upkeep import currency_changes
-from tests.support.keyspaces import clear, own_keyspace, used
+from tests.support.keyspaces import clear, own_keyspace, skip_commit_log, used
 from tests.support.upgrades import unfinished_upgrade
 
 LAMP = {"sku": "OWN-1", "name": "Lamp", "price": 10}
@@ -23,21 +22,15 @@ LAMP = {"sku": "OWN-1", "name": "Lamp", "price": 10}
 @pytest.fixture(scope="module")
 def own(database, settings, cassandra):
     with own_keyspace(database, settings, kept=cassandra.temporary) as own:
+        skip_commit_log(database, own)
         yield own
-
-
-def forget():
-    """Make this process one that has just started."""
-    currencies._known.pop(get_session().keyspace, None)
-    shop._newest.pop(get_session().keyspace, None)
 
 
 @pytest.fixture
 def api(own, database):
     """A caller of a store after its first start, with the sample products."""
-    clear(database, own.cassandra_keyspace)
     with used(own):
-        forget()
+        clear(database)
         currency_changes.prepare(own)
         list(first_start.load("CAD"))
         yield create_app(own, database).test_client()
@@ -77,7 +70,7 @@ def test_the_choice_takes_the_samples_along_and_outlasts_a_restart(api, own):
     assert api.post("/products", json=LAMP | {"price": "1.5"}).status_code == 400
 
     api.patch("/shop", json={"currency": "EUR"})
-    forget()
+    caches.forget()
     currency_changes.prepare(own)
     assert prices(api)["MOUSE-1"] == ("24.95", "EUR")
     assert products.restore(UUID(retired)).currency == "EUR"
@@ -106,10 +99,10 @@ def test_a_price_between_the_check_and_the_write_keeps_the_currency(api, monkeyp
 
 
 def test_a_server_that_missed_the_choice_stores_no_price_and_learns_it(api):
-    outdated = dict(currencies._known)
+    outdated = currencies._known.value
     api.patch("/shop", json={"currency": "EUR"})
     for act in (sell, create):
-        currencies._known.update(outdated)
+        currencies._known.value = outdated
         refused = act(api).json
         assert (refused["code"], "EUR" in refused["detail"]) == ("CONTENDED", True)
     assert api.get("/orders").json["orders"] == []
@@ -156,7 +149,7 @@ def test_a_store_of_an_older_version_keeps_the_currency_of_its_prices(api, own, 
     for has_record in (True, False):
         database.raw.execute(f"DELETE FROM {own.cassandra_keyspace}.shop_versions WHERE scope = 'currency'")
         metadata.record(CURRENCY, "EUR" if has_record else "")
-        forget()
+        caches.forget()
         with pytest.raises(SettingError, match="STORE_CURRENCY is JPY, but the prices of this store are in EUR"):
             currency_changes.prepare(replace(own, store_currency="JPY"))
         currency_changes.prepare(own)

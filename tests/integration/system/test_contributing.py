@@ -18,6 +18,7 @@ from structlog.testing import capture_logs
 from store_manager.app import create_app
 from store_manager.settings import to_environment
 from tests.support import shops
+from tests.support.keyspaces import own_keyspace
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
@@ -107,7 +108,6 @@ def test_an_aisle_is_found_and_its_index_is_repaired(settings, database):
     checks = [check for check in runs.plan(GracePeriod(timedelta(0))) if "aisles" in check.name]
     assert [one.code for one in runs.run(checks, repair=True) if isinstance(one, Finding)] == ["WORD_MISSING"]
     assert client.get("/aisles?search=tool").json["aisles"] == [aisle]
-    indexes.remove(rows)  # other tests audit this keyspace
 
 
 def test_the_endpoint_of_the_tutorial_stores_validates_and_lists(settings, database):
@@ -172,10 +172,10 @@ def run(copy: Path, *command: str, **variables: str) -> bytes:
     return ran.stdout
 
 
-@pytest.mark.usefixtures("database")
-def test_the_changes_that_the_page_shows_pass_its_tests(project: Path, settings: Settings) -> None:
+def test_the_changes_that_the_page_shows_pass_its_tests(project: Path, settings, database, cassandra) -> None:
     (project / "tests" / "integration" / "conftest.py").write_text(EXISTING_STORE, encoding="utf-8")
-    run(project, "-m", "pytest", "-p", "no:cacheprovider", "-k", CHOSEN, *TESTS, **to_environment(settings))
+    with own_keyspace(database, settings, kept=cassandra.temporary) as own:  # the changes add tables and a column
+        run(project, "-m", "pytest", "-p", "no:cacheprovider", "-k", CHOSEN, *TESTS, **to_environment(own))
 
 
 def test_the_result_of_the_tutorial_passes_the_tests_that_look_at_everything(tmp_path: Path) -> None:

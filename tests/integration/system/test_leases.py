@@ -53,7 +53,7 @@ def test_only_one_of_the_processes_that_sell_a_product_copies_it_to_the_ledger(m
 
     def copies(process):
         process._copy(head, is_shared=True)
-        return process.copied.pop(head.product_id, None) is not None
+        return process.copied.value.pop(head.product_id, None) is not None
 
     assert [copies(process) for process in (first, second, first)] == [True, False, True]
     lease_rows.release(f"ledger {head.product_id}", first._holder)  # as when it expires

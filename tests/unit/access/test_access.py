@@ -265,12 +265,12 @@ def job_of(keys: AccessKeys) -> jobs.Job:
 
 
 def test_a_key_ends_while_no_node_answers_and_a_process_that_never_read_the_keys_still_knows_none(
-    read: Mock, monkeypatch: pytest.MonkeyPatch
+    read: Mock, monkeypatch: pytest.MonkeyPatch, travel
 ) -> None:
-    keys, unread, now = AccessKeys(is_open=True), AccessKeys(is_open=True), clocks.now
+    keys, unread = AccessKeys(is_open=True), AccessKeys(is_open=True)
     keys.read()
     read.side_effect = DatabaseUnavailable("away")
-    monkeypatch.setattr(clocks, "now", lambda: now() + timedelta(days=2))
+    travel.by(days=2)
     for one in (keys, unread):
         monkeypatch.setattr("time.sleep", Mock(side_effect=[None, None, KeyboardInterrupt]))
         with pytest.raises(KeyboardInterrupt):

@@ -341,7 +341,7 @@ def test_what_another_process_has_drained_meanwhile_is_not_taken_away_twice(rows
     for number in range(1, 9):
         await_completion(count(writers, product_id, number))
     end_s = time.monotonic() + PATIENCE_S
-    while not writers._drains.copied:
+    while not writers._drains.copied.value:
         assert time.monotonic() < end_s
     assert rows.head is not None
     rows.head.drained = 6

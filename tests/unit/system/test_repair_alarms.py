@@ -10,7 +10,6 @@ from unittest.mock import create_autospec
 
 import pytest
 
-from store_manager import clocks
 from store_manager.dao import repairs as records
 from store_manager.database.connections import Database
 from store_manager.database.health import Availability, Coverage, Health, NodeHealth
@@ -19,6 +18,7 @@ from store_manager.errors import DatabaseUnavailable
 from store_manager.http.contexts import EXTENSION
 from store_manager.services.events import watermark
 from store_manager.services.upkeep import backup_records, repair_alarms
+from tests.support.times import at
 
 if TYPE_CHECKING:
     from flask import Flask
@@ -73,8 +73,8 @@ def find_alarms(monkeypatch: pytest.MonkeyPatch, percent: int = 70, paxos_hours:
     """What is said ten days after the keyspace was made, if the last repairs began so many days after that."""
     noted = {kind: SimpleNamespace(started_at=after(days)) for kind, days in began.items()}
     monkeypatch.setattr(records, "find_repair", noted.get)
-    monkeypatch.setattr(clocks, "now", lambda: after(10))
-    return repair_alarms.find_overdue(AGES, 3, percent=percent, paxos_hours=paxos_hours)
+    with at(after(10)):
+        return repair_alarms.find_overdue(AGES, 3, percent=percent, paxos_hours=paxos_hours)
 
 
 def test_a_repair_of_paxos_is_overdue_after_a_few_hours(monkeypatch: pytest.MonkeyPatch) -> None:
