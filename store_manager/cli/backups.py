@@ -3,8 +3,6 @@
 from __future__ import annotations
 
 import os
-import signal
-import sys
 import time
 from contextlib import closing
 from datetime import timedelta
@@ -16,6 +14,7 @@ from store_manager import logs
 from store_manager.backups import encryption, places, saving
 from store_manager.backups.generations import Retention
 from store_manager.backups.schedules import CHECK_EVERY_S, Schedule
+from store_manager.cli import signals
 from store_manager.cli.progress import showing_rows
 from store_manager.database import connections
 from store_manager.errors import StoreError
@@ -27,6 +26,7 @@ from store_manager.settings import load
 @click.option("--keep", type=click.IntRange(1), help="In a folder, delete all but this many backups afterwards.")
 @click.option("--thin", is_flag=True, help="With --keep N, also keep the first backup of each of the last N days.")
 @click.option("--every-hours", type=click.IntRange(1, 8760), help="Keep running, and back up into a folder this often.")
+@signals.exiting()  # so that the partial file is removed
 def backup(address: str | None, keep: int | None, every_hours: int | None, *, thin: bool) -> None:
     """Back up a running store into one verified file.
 
@@ -43,7 +43,6 @@ def backup(address: str | None, keep: int | None, every_hours: int | None, *, th
         raise click.BadParameter("must be an existing folder for --keep and --every-hours", param_hint="FILE")
     retention = Retention(keep, thin) if keep else None
     target = saving.Target.at(address or settings.backup_to, settings, retention, is_folder=not address)
-    signal.signal(signal.SIGTERM, lambda *_: sys.exit(128 + signal.SIGTERM))  # so that the partial file is removed
     if every_hours is None:
         with closing(connections.connect(settings)) as database, showing_rows() as report:
             saved = saving.save(database, target, on_progress=report)

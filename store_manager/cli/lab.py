@@ -4,8 +4,6 @@ from __future__ import annotations
 
 import dataclasses
 import json
-import signal
-import sys
 from pathlib import Path
 from typing import TYPE_CHECKING
 
@@ -13,6 +11,7 @@ import click
 from rich.console import Console
 from rich.table import Column, Table
 
+from store_manager.cli import signals
 from store_manager.lab import clusters, cuts, groups
 from store_manager.lab.clusters import Cluster
 from store_manager.lab.errors import AlreadyRunning, LabError
@@ -68,9 +67,9 @@ def lab(ctx: click.Context, home: Path, name: str) -> None:
     help="Largest heap of each node.",
 )
 @click.pass_obj
+@signals.exiting()
 def up(location: _Location, nodes: int, network: str, heap_mb: int) -> None:
     """Start the nodes, wait until they are one cluster, and leave them running."""
-    _exit_on_signals()
     cluster = Cluster(location.home, nodes, name=location.name, network=network, heap_mb=heap_mb)
     try:
         cluster.up(console.print)
@@ -81,9 +80,9 @@ def up(location: _Location, nodes: int, network: str, heap_mb: int) -> None:
 
 @lab.command()
 @click.pass_obj
+@signals.exiting()
 def join(location: _Location) -> None:
     """Add a node to the running ones: it takes half of the widest range of the ring, with its data."""
-    _exit_on_signals()
     cluster = location.load()
     cluster.join(console.print)
     _print_settings(cluster)
@@ -92,9 +91,9 @@ def join(location: _Location) -> None:
 @lab.command("add-datacenter")
 @click.option("--nodes", type=click.IntRange(1, MAX_NODES - 1), default=2, show_default=True, help="Number of nodes.")
 @click.pass_obj
+@signals.exiting()
 def add_datacenter(location: _Location, nodes: int) -> None:
     """Add a second data centre, dc2, of empty nodes; see docs/how-to/two-data-centres.md."""
-    _exit_on_signals()
     cluster = location.load()
     cluster.add_datacenter(nodes, console.print)
     _print_settings(cluster)
@@ -103,9 +102,9 @@ def add_datacenter(location: _Location, nodes: int) -> None:
 @lab.command()
 @click.argument("number", type=int)
 @click.pass_obj
+@signals.exiting()
 def replace(location: _Location, number: int) -> None:
     """Replace a stopped node by an empty one, which streams its data from the others."""
-    _exit_on_signals()
     location.load().replace(number, console.print)
 
 
@@ -229,12 +228,6 @@ def _settings_of(cluster: Cluster) -> tuple[str, str]:
         f"CASSANDRA_HOSTS={','.join(cluster.addresses)}",
         f"CASSANDRA_JMX_HOSTS={','.join(cluster.management_hosts)}",
     )
-
-
-def _exit_on_signals() -> None:
-    """Exit by an exception on SIGTERM and SIGHUP, so that nodes that are still starting are killed."""
-    for number in (signal.SIGTERM, signal.SIGHUP):
-        signal.signal(number, lambda received, _frame: sys.exit(128 + received))
 
 
 def _table(statuses: list[NodeStatus]) -> Table:

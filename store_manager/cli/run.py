@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import os
-import signal
 import sys
 import threading
 import time
@@ -15,7 +14,7 @@ import click
 from store_manager import logs, readiness
 from store_manager.backups import files, restoring, saving
 from store_manager.backups.errors import KeyspaceInUse
-from store_manager.cli import own_backups, own_nodes, restore
+from store_manager.cli import own_backups, own_nodes, restore, signals
 from store_manager.cli.progress import console, showing_steps
 from store_manager.cluster import replication
 from store_manager.database import connections
@@ -56,6 +55,7 @@ POLL_S = 0.2
     help="Start a new shop from this backup, or from the newest one of a folder or s3://BUCKET/FOLDER.",
 )
 @restore.restore_options
+@signals.exiting()
 def run(
     nodes: int,
     address: str | None = None,
@@ -87,7 +87,6 @@ def run(
     if die_with_parent:
         owners.die_with_parent(os.getppid())
     owners.hang_up_with_terminal()
-    signal.signal(signal.SIGTERM, lambda *_: sys.exit(128 + signal.SIGTERM))
     is_on_terminal = sys.stderr.isatty()
     settings = load(log_format="console", log_level="WARNING") if is_on_terminal else load()
     # These can fail, so they come before the nodes, which take long to start.

@@ -17,7 +17,7 @@ from rich.table import Table
 from rich.text import Text
 
 from store_manager import logs
-from store_manager.cli import checking
+from store_manager.cli import checking, signals
 from store_manager.database.connections import connect, open_database
 from store_manager.schema import locks, migrations, own_tables
 from store_manager.schema.comparisons import plan
@@ -319,14 +319,12 @@ def _join(results: Sequence[SyncResult]) -> SyncResult:
 @contextmanager
 def _interruptible() -> Iterator[None]:
     """Let SIGTERM end the sync as Ctrl-C does: it frees the lock before it ends."""
-    before = signal.signal(signal.SIGTERM, lambda *_: sys.exit(128 + signal.SIGTERM))
     try:
-        yield
+        with signals.exiting():
+            yield
     except KeyboardInterrupt:
         err.print("Interrupted; run it again: it continues from there")
         sys.exit(128 + signal.SIGINT)
-    finally:
-        signal.signal(signal.SIGTERM, before)
 
 
 @contextmanager

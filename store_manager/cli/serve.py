@@ -4,11 +4,13 @@ from __future__ import annotations
 
 import click
 
+from store_manager.cli import signals
 from store_manager.server import main as server
 from store_manager.settings import load
 
 
 @click.command()
+@signals.exiting()  # the first process of a container ignores a signal that has no handler
 def serve() -> None:
     """Serve the API over HTTP until Ctrl-C, with the settings of the environment and of .env."""
     server.serve(load())

@@ -27,7 +27,7 @@ from granian.log import LogLevels
 from store_manager import logs
 from store_manager.errors import SettingError, StoreError
 from store_manager.server import buffering, memory, sockets
-from store_manager.server.workers import PersistentServer
+from store_manager.server.workers import PersistentServer, heed_only_first_signal
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -184,6 +184,7 @@ def _load_app(settings: Settings) -> Flask:
 
     os.setpgrp()  # Ctrl-C reaches the main process only, which then ends the workers one by one
     logs.configure(settings.log_level, settings.log_format, is_final=True)
+    heed_only_first_signal()
     _start_signal_repeater()
     follow_parent(settings)
     app = create_app(settings)

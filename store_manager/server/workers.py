@@ -1,13 +1,18 @@
-"""Keeps the service's worker processes running: one that has died is started again, however often."""
+"""Keeps the service's worker processes running, however often one dies, and lets any signal end them."""
 
 from __future__ import annotations
 
 import math
+import threading
 import time
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 import structlog
+from granian import _signals
 from granian.server import MPServer
+
+if TYPE_CHECKING:
+    from collections.abc import Callable
 
 FIRST_PAUSE_S = 1.0
 MAX_PAUSE_S = 30.0
@@ -19,6 +24,40 @@ POLL_S = 0.1
 log = structlog.get_logger(__name__)
 
 
+class _Wakeup:
+    """Replaces the `threading.Event` on which granian's main loop waits, and which its signal handlers set.
+
+    A handler runs in the main thread, between any two lines. If that thread holds the event's lock, both wait forever.
+    """
+
+    def __init__(self, is_ending: Callable[[], bool]) -> None:
+        self._is_ending = is_ending
+        self._is_set = False
+
+    def set(self) -> None:
+        self._is_set = True
+
+    def clear(self) -> None:
+        self._is_set = False
+
+    def wait(self) -> None:
+        while not (self._is_set or self._is_ending()):  # a signal just before `clear` must not be lost
+            time.sleep(POLL_S)
+
+
+def heed_only_first_signal() -> None:
+    """Let only the first signal reach the handler that granian installs in a worker, after the application is loaded.
+
+    That handler writes into a queue of one place, which is read once. When the queue is full, it freezes the worker.
+    """
+    install, first = _signals.set_main_signals, threading.Lock()
+
+    def install_guarded(interrupt_handler: Callable[..., None], reload_handler: Any = None) -> None:
+        install(lambda *received: first.acquire(blocking=False) and interrupt_handler(*received), reload_handler)
+
+    _signals.set_main_signals = install_guarded
+
+
 class PersistentServer(MPServer):
     """granian's server, which by itself ends the service when a worker dies within 5.5 s of its start.
 
@@ -27,6 +66,10 @@ class PersistentServer(MPServer):
 
     _pause_s = 0.0
     _started_s = -math.inf
+
+    def __init__(self, *arguments: Any, **options: Any) -> None:
+        super().__init__(*arguments, **options)
+        self.main_loop_interrupt: Any = _Wakeup(lambda: self.interrupt_signal)
 
     def _respawn_workers(self, workers: list[int], spawn_target: Any, target_loader: Any, delay: float = 0) -> None:
         is_steady = time.monotonic() - self._started_s > STEADY_S

@@ -355,6 +355,20 @@ def test_a_service_that_is_told_to_end_finishes_what_is_under_way(
         end_during_a_request(process, caller, ending, lambda: get(port, "/livez", timeout_s=1)[0])
 
 
+def test_a_burst_of_signals_to_all_its_processes_ends_a_service_without_losing_a_request(without_database):
+    with service(without_database) as (process, port), socket.create_connection((HOST, port), PATIENCE_S) as caller:
+        everybody = [process.pid, *workers_of(process)]
+
+        def answers_after_a_burst():
+            for _ in range(20):
+                for pid in everybody:
+                    os.kill(pid, signal.SIGTERM)
+                time.sleep(0.001)  # signals that wait together count as one
+            return get(port, "/livez", timeout_s=1)[0]
+
+        end_during_a_request(process, caller, signal.SIGTERM, answers_after_a_burst)
+
+
 @pytest.mark.usefixtures("database")
 @pytest.mark.skipif(shutil.which("openssl") is None, reason="needs openssl")
 def test_with_a_certificate_the_service_speaks_https_and_nothing_else_until_its_terminal_closes(
