@@ -135,6 +135,7 @@ services:
       BACKUP_TO: ${BACKUP_TO:-/backups}
       BACKUP_S3_ENDPOINT: ${BACKUP_S3_ENDPOINT:-}
       BACKUP_S3_REGION: ${BACKUP_S3_REGION:-}
+      BACKUP_S3_TLS_CA: ${BACKUP_S3_TLS_CA:-}
       BACKUP_S3_ACCESS_KEY_ID: ${BACKUP_S3_ACCESS_KEY_ID:-}
       BACKUP_S3_SECRET_ACCESS_KEY: ${BACKUP_S3_SECRET_ACCESS_KEY:-}
     volumes: ["./private/store:/private:ro", "${SHOP_BACKUPS:-./backups}:/backups"]

@@ -5,6 +5,7 @@ In both, a file gets its name only when it is complete. So an interrupted backup
 
 from __future__ import annotations
 
+import functools
 import hashlib
 import re
 import shutil
@@ -24,7 +25,7 @@ from store_manager.errors import SettingError
 if TYPE_CHECKING:
     from collections.abc import Iterable, Iterator
 
-    from obstore.store import S3Credential
+    from obstore.store import ClientConfig, S3Credential
 
     from store_manager.settings import Settings
 
@@ -37,6 +38,10 @@ MAX_RETRIES = 3
 _ADDRESS = re.compile(r"s3://([A-Za-z0-9._-]+)(?:/(.*))?", re.IGNORECASE)
 _NEEDED = ("backup_s3_endpoint", "backup_s3_access_key_id", "backup_s3_secret_access_key")
 _LOGIN = "check BACKUP_S3_ACCESS_KEY_ID, BACKUP_S3_SECRET_ACCESS_KEY, and what that key may do in the bucket"
+_UNTRUSTED = (
+    "has a certificate that is not trusted, has expired, or is for another name: check BACKUP_S3_ENDPOINT, and name "
+    "the authority that signed it in BACKUP_S3_TLS_CA"
+)
 _REASONS = {
     "RequestTimeTooSkewed": "refused the login, because this machine's clock is wrong",
     "AuthorizationHeaderMalformed|PermanentRedirect|redirect": "is in another region: check BACKUP_S3_REGION",
@@ -124,8 +129,17 @@ class Bucket:
             "token": None,
             "expires_at": None,
         }
+        options: ClientConfig = {
+            "allow_http": self._endpoint.startswith("http://"),
+            "connect_timeout": timedelta(seconds=10),
+            "read_timeout": timedelta(minutes=5),
+            "timeout": timedelta(hours=6),  # of a whole download
+        }
         with self._explaining():
-            self._store = S3Store(
+            if settings.backup_s3_tls_ca:
+                options["root_certificate"] = Path(settings.backup_s3_tls_ca).read_bytes()
+            connect = functools.partial(
+                S3Store,
                 parts[1],
                 prefix=(parts[2] or "").strip("/") or None,
                 endpoint=self._endpoint,
@@ -133,14 +147,11 @@ class Bucket:
                 # These two outrank the AWS_ variables that the environment may have for other programs.
                 config={"aws_endpoint_url_s3": self._endpoint},
                 credential_provider=lambda: login,
-                client_options={
-                    "allow_http": self._endpoint.startswith("http://"),
-                    "connect_timeout": timedelta(seconds=10),
-                    "read_timeout": timedelta(minutes=5),
-                    "timeout": timedelta(hours=6),  # of a whole download
-                },
+                disable_bulk_delete=True,  # some storages lack it
+                client_options=options,
                 retry_config={"max_retries": MAX_RETRIES},
             )
+            self._store, self._store_with_checksums = connect(), connect(checksum_algorithm="SHA256")
 
     def __str__(self) -> str:
         return self._address
@@ -157,8 +168,7 @@ class Bucket:
     def put(self, name: str, file: IO[bytes]) -> None:
         """Upload a file in parts, and read it back. A file that comes back changed is deleted."""
         with self._explaining():
-            file.seek(0)
-            self._store.put(name, file, max_concurrency=2)
+            self._upload(name, file)
             is_whole = _digest(self._download(name)) == _digest(_read_chunks(file))
         if not is_whole:
             self.delete(name)
@@ -181,6 +191,17 @@ class Bucket:
         """Return nothing: the parts of an interrupted upload are not files."""
         return []
 
+    def _upload(self, name: str, file: IO[bytes]) -> None:
+        """Upload with checksums, which Object Lock demands, and else without, because some storages refuse them."""
+        try:
+            file.seek(0)
+            self._store_with_checksums.put(name, file, max_concurrency=2)
+        except (BaseError, OSError) as error:
+            if _find_reason(error):
+                raise
+            file.seek(0)
+            self._store.put(name, file, max_concurrency=2)
+
     def _download(self, name: str) -> Iterator[bytes]:
         return map(bytes, self._store.get(name).stream(CHUNK_BYTES))
 
@@ -189,9 +210,7 @@ class Bucket:
         try:
             yield
         except (BaseError, OSError, ValueError) as error:
-            text = str(error).partition("\n\nDebug source")[0]
-            known = (reason for pattern, reason in _REASONS.items() if re.search(pattern, text))
-            reason = next(known, f"failed: {' '.join(text.split())[:300]}")
+            reason = _find_reason(error) or f"failed: {_summarize(error)[:300]}"
             raise StorageFailed(f"The storage of {self} at {self._endpoint} {reason}") from error
 
 
@@ -216,6 +235,16 @@ def locate(address: str, settings: Settings) -> tuple[Place, str | None]:
         return (Bucket(folder, settings), name) if is_file else (Bucket(address, settings), None)
     path = Path(address).expanduser()
     return (Folder(path), None) if path.is_dir() or address.endswith("/") else (Folder(path.parent), path.name)
+
+
+def _find_reason(error: Exception) -> str | None:
+    if "InvalidCertificate" in str(error):  # only the details tell it from a storage that does not answer
+        return _UNTRUSTED
+    return next((reason for pattern, reason in _REASONS.items() if re.search(pattern, _summarize(error))), None)
+
+
+def _summarize(error: Exception) -> str:
+    return " ".join(str(error).partition("\n\nDebug source")[0].split())
 
 
 def _read_chunks(file: IO[bytes]) -> Iterator[bytes]:

@@ -261,6 +261,7 @@ class Settings:
         "", "Its access key", matching(r"[!-~]+", "a word without spaces or accents")
     )
     backup_s3_secret_access_key: str = _declare("", "The secret of that key", TEXT, secret=True)
+    backup_s3_tls_ca: str = _declare("", "Authorities that sign its certificate, besides the system's", CERTIFICATES)
     disk_alarm_path: str = _declare(
         "", "A folder on the disk of Cassandra's data; empty: `run` watches its nodes' disk, and `serve` none", TEXT
     )
