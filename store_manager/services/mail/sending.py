@@ -6,8 +6,9 @@ never loses it.
 
 from __future__ import annotations
 
+import re
 from datetime import timedelta
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, NamedTuple
 
 import structlog
 
@@ -32,11 +33,21 @@ INTERVAL_S = 2.0
 FIRST_PAUSE, MAX_PAUSE = timedelta(seconds=30), timedelta(hours=1)
 """The pause after a failed attempt doubles from the first to the longest."""
 
+ACCOUNT_PAUSE = timedelta(minutes=10)
+"""How long all mail waits after the account was refused. A provider locks an account after many failed logins."""
+
 REREAD = 2 * clocks.USUAL_SKEW
 """How far back each round reads the listing: a request writes its mail after its entry, and by its own clock."""
 
 FULL_READ_EVERY = timedelta(minutes=30)
 """A write that timed out may apply later than `REREAD` allows for."""
+
+
+class _Hold(NamedTuple):
+    """Why all mail waits, and until when."""
+
+    reason: str
+    until: datetime
 
 
 class Sender:
@@ -47,6 +58,7 @@ class Sender:
         self.interval_s = 0 if outbox.list_missing_settings(settings) else INTERVAL_S
         self._due_at: dict[UUID, datetime] = {}
         self._known_positions: set[str] = set()
+        self._hold: _Hold | None = None
         self._read_at = self._fully_read_at = clocks.now() - outbox.MAX_WAIT
 
     def send_due(self) -> None:
@@ -84,7 +96,10 @@ class Sender:
         if any(user.state == DELETED for user in users.find_many(mail.user_ids or ()).values()):
             outbox.delete(mail_id)  # the deletion of the customer was interrupted, or overtook the request
             return None
-        outcome = self._send(mail) | {"attempts": mail.attempts + 1}
+        if self._hold and clocks.now() < self._hold.until:
+            outcome = {"reason": self._hold.reason, "next_attempt_at": self._hold.until}
+        else:
+            outcome = self._send(mail) | {"attempts": mail.attempts + 1}
         return mails.change(mail, outcome, clocks.now()) or mails.find(mail_id, serial=True)
 
     def _send(self, mail: Mail) -> dict[str, Any]:
@@ -95,6 +110,12 @@ class Sender:
         except smtp.NotSent as error:
             # The reason may quote the address, which must not outlive the mail in a log.
             log.warning("mail_not_sent", mail_id=str(mail.mail_id), is_final=error.is_final)
+            if isinstance(error, smtp.AccountRefused):
+                without_address = re.sub(r"\S+@\S+", "…", error.reason)  # other people's mail shows it
+                self._hold = _Hold(without_address, clocks.now() + ACCOUNT_PAUSE)
+                # Should this mail be the cause after all, the others are tried before it.
+                self._due_at[mail.mail_id] = self._due_at.pop(mail.mail_id)
+                return {"reason": error.reason, "next_attempt_at": self._hold.until}
             if error.is_final:
                 return {"status": FAILED, "reason": error.reason, "next_attempt_at": None}
             pause = min(FIRST_PAUSE * 2 ** min(mail.attempts, 10), MAX_PAUSE)

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import base64
+import re
 import smtplib
 import ssl
 from contextlib import closing, suppress
@@ -16,7 +17,15 @@ TIMEOUT_S = 30.0
 
 MAX_REASON_LENGTH = 300
 
-_AUTHENTICATED, _FIRST_PERMANENT_CODE = 235, 500
+_AUTHENTICATED, _FIRST_PERMANENT_CODE, _TOO_LARGE = 235, 500, 552
+_PASSWORD_LOGINS = {"PLAIN", "LOGIN", "CRAM-MD5"}
+_OF_ACCOUNT = re.compile(
+    r"^53[0458]|\b5\.(4\.5|1\.8|2\.252|7\.(57|60|23[23]|70[58]))\b|SubmissionQuota|"
+    r"\b(sending|submission|daily|hourly|rate)\b[\w ]{0,20}\b(limit|quota)",
+    re.IGNORECASE,
+)
+"""Replies to a recipient or a message that concern the account: no login, a used-up quota, or a barred sender."""
+
 _USUAL_PORTS = {"starttls": 587, "implicit": 465, "none": 25}
 
 
@@ -29,6 +38,13 @@ class NotSent(Exception):
         self.is_final = is_final
 
 
+class AccountRefused(NotSent):
+    """The mail server takes no mail at all until somebody corrects the account or the settings, or a quota renews."""
+
+    def __init__(self, reason: str) -> None:
+        super().__init__(reason, is_final=False)
+
+
 def send(settings: Settings, sender: str, recipient: str, message: bytes) -> None:
     """Return once the mail server has taken a message. Raises `NotSent`."""
     try:
@@ -36,16 +52,20 @@ def send(settings: Settings, sender: str, recipient: str, message: bytes) -> Non
     except smtplib.SMTPRecipientsRefused as error:
         raise _refusal_error("the address", *error.recipients[recipient]) from error
     except smtplib.SMTPAuthenticationError as error:
-        raise _refusal_error("SMTP_USERNAME or SMTP_PASSWORD", error.smtp_code, error.smtp_error) from error
+        raise AccountRefused(_describe("SMTP_USERNAME or SMTP_PASSWORD", error.smtp_code, error.smtp_error)) from error
     except smtplib.SMTPSenderRefused as error:
-        raise _refusal_error("the sender SMTP_FROM", error.smtp_code, error.smtp_error) from error
-    except smtplib.SMTPResponseException as error:
+        if error.smtp_code == _TOO_LARGE:  # the size is announced together with the sender
+            raise _refusal_error("the mail", error.smtp_code, error.smtp_error) from error
+        raise _account_error("the sender SMTP_FROM", error.smtp_code, error.smtp_error) from error
+    except smtplib.SMTPDataError as error:
         raise _refusal_error("the mail", error.smtp_code, error.smtp_error) from error
+    except smtplib.SMTPResponseException as error:
+        raise _account_error("the connection", error.smtp_code, error.smtp_error) from error
     except smtplib.SMTPNotSupportedError as error:
-        raise NotSent(f"The mail server lacks a feature: {error}", is_final=True) from error
+        raise AccountRefused(f"The mail server lacks a feature: {error}") from error
     except ssl.SSLCertVerificationError as error:
         reason = f"The certificate of SMTP_HOST is not trusted: {error.verify_message}. See SMTP_TLS_CA"
-        raise NotSent(reason, is_final=True) from error
+        raise AccountRefused(reason) from error
     except (OSError, UnicodeError) as error:  # the latter for a host name that can't exist
         reason = f"The connection to the mail server failed: {error}. Check SMTP_HOST, SMTP_PORT and SMTP_TLS"
         raise NotSent(reason, is_final=False) from error
@@ -68,7 +88,8 @@ def _converse(settings: Settings, sender: str, recipient: str, message: bytes) -
             _log_in(server, settings.smtp_username, settings.smtp_password)
         is_international = not (sender + recipient).isascii()
         if is_international and not server.has_extn("smtputf8"):
-            raise smtplib.SMTPNotSupportedError("it takes no address with accents before the @ (SMTPUTF8)")
+            reason = "The mail server lacks a feature: it takes no address with accents before the @ (SMTPUTF8)"
+            raise NotSent(reason, is_final=True)
         server.sendmail(sender, [recipient], message, ["SMTPUTF8"] if is_international else [])
         with suppress(OSError):  # the message is taken, whatever follows
             server.quit()
@@ -79,6 +100,12 @@ def _make_context(settings: Settings) -> ssl.SSLContext:
 
 
 def _log_in(server: smtplib.SMTP, username: str, password: str) -> None:
+    offered = server.esmtp_features.get("auth", "").upper().split()
+    if offered and _PASSWORD_LOGINS.isdisjoint(offered):
+        raise AccountRefused(
+            f"The mail server takes no password, only {', '.join(offered)}. Allow passwords for this account, or use "
+            "another mail server"
+        )
     if (username + password).isascii():
         server.login(username, password)
         return
@@ -89,5 +116,19 @@ def _log_in(server: smtplib.SMTP, username: str, password: str) -> None:
 
 
 def _refusal_error(what: str, code: int, reply: bytes | str) -> NotSent:
+    """Return the error for a refused recipient or message."""
+    reason = _describe(what, code, reply)
+    if _OF_ACCOUNT.search(reason.partition(": ")[2]):
+        return AccountRefused(reason)
+    return NotSent(reason, is_final=code >= _FIRST_PERMANENT_CODE)
+
+
+def _account_error(what: str, code: int, reply: bytes | str) -> NotSent:
+    """Return the error for a refusal that came before the mail server knew the recipient."""
+    reason = _describe(what, code, reply)
+    return AccountRefused(reason) if code >= _FIRST_PERMANENT_CODE else NotSent(reason, is_final=False)
+
+
+def _describe(what: str, code: int, reply: bytes | str) -> str:
     text = reply.decode(errors="replace") if isinstance(reply, bytes) else reply
-    return NotSent(f"The mail server refused {what}: {code} {text}", is_final=code >= _FIRST_PERMANENT_CODE)
+    return f"The mail server refused {what}: {code} {text}"

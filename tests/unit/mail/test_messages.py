@@ -15,7 +15,7 @@ from store_manager.models.mails import Mail
 from store_manager.services.mail import messages, smtp
 from store_manager.settings import Settings
 from tests.support.certificates import make_certificate
-from tests.support.mail_servers import SENDER, mail_server
+from tests.support.mail_servers import SENDER, Inbox, mail_server
 
 PIECES = ["Roy, Zoé", "\r\nBcc: x@example.org", '"', "<a@b.ca>", "=?utf-8?q?=0D=0AX:_y?=", "\\", "(", ";", "é" * 50]
 PIECES += ["\u2028", "\x00", " ", "Ann", "李", "a" * 90, "\n\n"]
@@ -60,9 +60,9 @@ def test_a_page_becomes_styled_html_and_text_and_its_markup_stays_text():
 
 
 def refusal_of(inbox, **changes):
-    with pytest.raises(smtp.NotSent) as caught:
+    with pytest.raises(smtp.AccountRefused) as caught:
         smtp.send(Settings(**inbox.settings | changes), SENDER, "jd@example.ca", b"Subject: x\r\n\r\nx")
-    assert caught.value.is_final
+    assert not caught.value.is_final
     assert not inbox.envelopes
     return caught.value.reason
 
@@ -86,3 +86,31 @@ def test_a_certificate_of_another_host_and_a_server_without_tls_get_nothing(tmp_
 def test_a_password_never_crosses_the_network_unencrypted():
     with pytest.raises(SettingError, match="unencrypted"):
         Settings(smtp_host="smtp.example.ca", smtp_tls="none", smtp_username="shop", smtp_password="secret")
+
+
+def test_a_server_that_takes_only_oauth_says_so(tmp_path):
+    async def offer_oauth(_server, session, _envelope, name, replies):
+        session.host_name = name
+        return ["250-AUTH XOAUTH2" if "AUTH" in reply else reply for reply in replies]
+
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setattr(Inbox, "handle_EHLO", staticmethod(offer_oauth), raising=False)
+        with mail_server("starttls", make_certificate(tmp_path, "mail"), "secret") as inbox:
+            assert "takes no password, only XOAUTH2" in refusal_of(inbox)
+
+
+def test_only_a_refusal_of_the_mail_itself_is_final():
+    replies = {
+        "550 5.4.5 Daily user sending limit exceeded": False,
+        "554 5.2.0 STOREDRV.Submission.Exception:SubmissionQuotaExceededException": False,
+        "550 Hourly message limit reached": False,
+        "530 5.7.0 Authentication required": False,
+        "552 5.2.2 The recipient's mailbox is over quota": True,
+        "550 5.1.1 <daily@limit.ca>: no such user": True,
+    }
+    with mail_server() as inbox:
+        for reply, is_final in replies.items():
+            inbox.refusals["jd@example.ca"] = reply
+            with pytest.raises(smtp.NotSent) as caught:
+                smtp.send(Settings(**inbox.settings), SENDER, "jd@example.ca", b"Subject: x\r\n\r\nx")
+            assert caught.value.is_final == is_final, reply
