@@ -15,20 +15,27 @@ from tests.support.waiting import until
 
 
 class Receiver(ThreadingHTTPServer):
-    """Keeps the headers and the body of each request, and responds with `status` while `is_free` is set."""
+    """Keeps the headers and the body of each request, and responds with `status` while `is_free` is set.
+
+    `status` may be a function of the body.
+    """
 
     def __init__(self):
         super().__init__(("127.0.0.1", 0), _Handler)
         self.url = f"http://127.0.0.1:{self.server_port}/hook"
         self.requests, self.status, self.is_free = [], 204, threading.Event()
+        self.retry_after = None
         self.is_free.set()
 
 
 class _Handler(BaseHTTPRequestHandler):
     def do_POST(self):
-        self.server.requests.append((dict(self.headers), self.rfile.read(int(self.headers["Content-Length"]))))
+        body = self.rfile.read(int(self.headers["Content-Length"]))
+        self.server.requests.append((dict(self.headers), body))
         self.server.is_free.wait()
-        self.send_response(self.server.status)
+        self.send_response(self.server.status(body) if callable(self.server.status) else self.server.status)
+        if self.server.retry_after:
+            self.send_header("Retry-After", self.server.retry_after)
         self.send_header("Location", "/elsewhere")
         self.end_headers()
 

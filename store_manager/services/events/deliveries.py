@@ -1,22 +1,25 @@
 """Sends events to the webhooks in two ways. Each webhook has a thread for each way, so none waits for another.
 
-- **At once**: the process that has committed a change posts its event. It stores nothing, and may fail.
-- **The pass** posts the feed page by page, and moves the webhook's position after each 2xx. So it has no gaps: a crash
+- **At once**: the process that has committed a change posts its event. If that fails, the webhook is failing or
+  paused, and no process posts to it at once until the pass has succeeded.
+- **The pass** posts the feed page by page, and moves the webhook's position after each page. So it has no gaps: a crash
   or a lost lease only repeats a page.
 """
 
 from __future__ import annotations
 
 import threading
+from dataclasses import dataclass, field
 from datetime import timedelta
 from functools import partial
+from http import HTTPStatus
 from typing import TYPE_CHECKING
 from uuid import UUID, uuid4, uuid5
 
 import structlog
 
 from store_manager import clocks
-from store_manager.dao import commits, listings
+from store_manager.dao import commits, conditional, listings
 from store_manager.dao import webhooks as rows
 from store_manager.errors import StoreError
 from store_manager.models.claims import ACTIVE, DRAFT, REFUSED
@@ -31,6 +34,7 @@ from store_manager.services.events import feed, http_sender, watermark, webhooks
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Collection, Iterable, Iterator
+    from datetime import datetime
 
     from store_manager.models.base import StoreModel
     from store_manager.models.events import Webhook
@@ -43,12 +47,27 @@ PASS_INTERVAL_S = 4.0
 MAX_WAITING = 2_000
 """How many events wait for a slow endpoint. It gets further ones from the pass."""
 
+MAX_MESSAGE_EVENTS = 150
+"""Keeps a message below the 20 kB that Standard Webhooks advises."""
+
 FIRST_PAUSE, MAX_PAUSE, GIVE_UP_AFTER = timedelta(seconds=5), timedelta(hours=1), timedelta(days=3)
 
 SAVE_IDLE_AFTER = timedelta(minutes=5)
 """A position that passes no event is saved this often, so that an idle store writes little."""
 
 log = structlog.get_logger(__name__)
+
+
+@dataclass
+class _Delivery:
+    """Events to post, and how many of them the endpoint has taken. The `name` makes the ids of the messages."""
+
+    name: str
+    type: str
+    at: datetime
+    events: list[Event]
+    sent: int = field(default=0, compare=False)
+    per_message: int = field(default=MAX_MESSAGE_EVENTS, compare=False)
 
 
 class Deliveries:
@@ -59,6 +78,8 @@ class Deliveries:
         self._threads: dict[tuple[str, UUID], threading.Thread] = {}
         self._lock = threading.Lock()
         self._waiting: dict[UUID, dict[Event, None]] = {}
+        self._failed: dict[UUID, _Delivery] = {}
+        """Pages that failed halfway. Begun again, a page might never get past an endpoint's rate limit."""
         self._passed: dict[UUID, tuple[int, str]] = {}
         """The version and the watermark with which each webhook was last found to have nothing to get."""
 
@@ -81,16 +102,38 @@ class Deliveries:
                 self._start("at once", row, self._send_waiting)
 
     def _send_waiting(self, row: Webhook) -> None:
-        while True:
+        failure = None
+        while failure is None:
             with self._lock:
                 events = list(self._waiting.pop(row.webhook_id))
                 if not events:
                     return
-                self._waiting[row.webhook_id] = dict.fromkeys(events[feed.ENOUGH_EVENTS :])
-            message = http_sender.Message(
-                f"msg_{uuid4().hex}", http_sender.CHANGED, clocks.now(), events[: feed.ENOUGH_EVENTS]
-            )
-            http_sender.post(row, message, self._private_hosts)
+                self._waiting[row.webhook_id] = {}
+            failure = self._post(row, _Delivery(uuid4().hex, http_sender.CHANGED, clocks.now(), events))
+        try:
+            for _ in conditional.attempts():
+                present = rows.find(row.webhook_id)
+                if present is None or present.is_paused or _record_failure(present, failure):
+                    return
+        finally:
+            with self._lock:
+                del self._waiting[row.webhook_id]  # the pass brings these
+
+    def _post(self, row: Webhook, delivery: _Delivery) -> http_sender.Failure | None:
+        """Post the rest of a delivery in small messages, up to the first failure. A 413 halves their size."""
+        while True:
+            events = delivery.events[delivery.sent : delivery.sent + delivery.per_message]
+            message_id = uuid5(row.webhook_id, f"{delivery.name} {events}")
+            message = http_sender.Message(f"msg_{message_id.hex}", delivery.type, delivery.at, events)
+            failure = http_sender.post(row, message, self._private_hosts)
+            if failure is None:
+                delivery.sent += len(events)
+                if delivery.sent == len(delivery.events):
+                    return None
+            elif failure.status == HTTPStatus.REQUEST_ENTITY_TOO_LARGE and len(events) > 1:
+                delivery.per_message = len(events) // 2
+            else:
+                return failure
 
     def start_passes(self) -> None:
         """Start the pass of each webhook that is due, unless it is still running."""
@@ -125,25 +168,18 @@ class Deliveries:
         events = _select(row, page.events)
         if not (events or row.has_gap):
             return rows.change(row, position=page.next, **webhooks.HEALTHY)
-        message_id = uuid5(row.webhook_id, f"{row.restored_at} {row.position} {page.next} {events}")
         kind = http_sender.RESET if row.has_gap else http_sender.CHANGED
-        message = http_sender.Message(f"msg_{message_id.hex}", kind, listings.moment_of(page.next), events)
-        failure = http_sender.post(row, message, self._private_hosts)
+        delivery = _Delivery(
+            f"{row.restored_at} {row.position} {page.next}", kind, listings.moment_of(page.next), events
+        )
+        if (failed := self._failed.pop(row.webhook_id, None)) == delivery:
+            delivery = failed
+        failure = self._post(row, delivery)
         if failure is None:
             return rows.change(row, position=page.next, has_gap=False, delivered_at=now, **webhooks.HEALTHY)
-        now = clocks.now()
-        since = row.failing_since or now
-        is_paused = failure.is_gone or now - since >= GIVE_UP_AFTER
-        log.warning("webhook_failed", webhook_id=str(row.webhook_id), reason=failure.reason, paused=is_paused)
-        return rows.change(
-            row,
-            failing_since=since,
-            failed_until=page.next,
-            retry_at=None if is_paused else now + min(max(now - since, FIRST_PAUSE), MAX_PAUSE),
-            is_paused=is_paused,
-            last_error=failure.reason,
-            last_error_at=now,
-        )
+        if delivery.sent:
+            self._failed[row.webhook_id] = delivery
+        return _record_failure(row, failure, failed_until=page.next)
 
     def _start(self, way: str, row: Webhook, work: Callable[[Webhook], None]) -> None:
         thread = threading.Thread(target=_run_logged, args=(work, row), name="webhook", daemon=True)
@@ -155,6 +191,24 @@ class Deliveries:
         for (_, its_id), thread in list(self._threads.items()):
             if its_id == webhook_id:
                 thread.join()
+
+
+def _record_failure(row: Webhook, failure: http_sender.Failure, **values: str) -> Webhook | None:
+    """Pause a webhook, or set the time of its next attempt. Return None if it was changed meanwhile."""
+    now = clocks.now()
+    since = row.failing_since or now
+    is_paused = failure.status == HTTPStatus.GONE or now - since >= GIVE_UP_AFTER
+    pause = max(min(now - since, MAX_PAUSE), FIRST_PAUSE, failure.pause)
+    log.warning("webhook_failed", webhook_id=str(row.webhook_id), reason=failure.reason, paused=is_paused)
+    return rows.change(
+        row,
+        failing_since=since,
+        retry_at=None if is_paused else max(now + pause, row.retry_at or now),
+        is_paused=is_paused,
+        last_error=failure.reason,
+        last_error_at=now,
+        **values,
+    )
 
 
 def _run_logged(work: Callable[[Webhook], None], row: Webhook) -> None:

@@ -1,7 +1,7 @@
 """Posts one signed message to a webhook's endpoint, by the Standard Webhooks specification.
 
 The host is resolved and checked for each message, and the connection goes to an address that was checked. No redirect
-is followed, and nothing of the response is read but its status.
+is followed, and nothing of the response is read but its status and `Retry-After`.
 """
 
 from __future__ import annotations
@@ -15,6 +15,8 @@ import ssl
 import threading
 import time
 from contextlib import closing, suppress
+from datetime import UTC, timedelta
+from email.utils import parsedate_to_datetime
 from functools import cache
 from http import HTTPStatus
 from http.client import HTTPConnection, HTTPException
@@ -38,15 +40,17 @@ TYPES = CHANGED, RESET, TEST = "store.changed", "store.reset", "store.test"
 """A message has events, or says that events were missed, or was sent by an owner."""
 
 TIMEOUT_S = 15.0
+MAX_RETRY_AFTER = timedelta(days=1)
 SECRET_PREFIX = "whsec_"  # noqa: S105 - no secret
 PORTS = {"http": 80, "https": 443}
 
 
 class Failure(NamedTuple):
-    """Why a message was not delivered. With `is_gone`, the endpoint wants no more."""
+    """Why a message was not delivered. `status` is that of the response, and `pause` its `Retry-After`."""
 
     reason: str
-    is_gone: bool = False
+    status: int | None = None
+    pause: timedelta = timedelta(0)
 
 
 class _Target(NamedTuple):
@@ -145,7 +149,7 @@ def post(
     }
     target, end_s = _parse(webhook.url), time.monotonic() + timeout_s
     try:
-        status = _exchange(
+        status, retry_after = _exchange(
             _connect(_find_addresses(target, private_hosts), target, end_s), target, headers, body, end_s
         )
     except (OSError, HTTPException) as error:
@@ -157,7 +161,18 @@ def post(
         return None
     is_redirect = HTTPStatus.MULTIPLE_CHOICES <= status < HTTPStatus.BAD_REQUEST
     reason = f"The endpoint responded with {status}" + (", and redirects are not followed" if is_redirect else "")
-    return Failure(reason, is_gone=status == HTTPStatus.GONE)
+    return Failure(reason, status, _parse_pause(retry_after.strip()))
+
+
+def _parse_pause(retry_after: str) -> timedelta:
+    """Return the pause of a `Retry-After` header, which has seconds or a date. Any other text asks for none."""
+    if re.fullmatch(r"[0-9]+(\.[0-9]+)?", retry_after):
+        return timedelta(seconds=min(float(retry_after), MAX_RETRY_AFTER.total_seconds()))
+    try:
+        moment = parsedate_to_datetime(retry_after)
+    except (ValueError, OverflowError):
+        return timedelta(0)
+    return min(moment.replace(tzinfo=moment.tzinfo or UTC) - clocks.system_time(), MAX_RETRY_AFTER)
 
 
 def _connect(addresses: list[str], target: _Target, end_s: float) -> socket.socket:
@@ -167,8 +182,13 @@ def _connect(addresses: list[str], target: _Target, end_s: float) -> socket.sock
     return socket.create_connection((addresses[-1], target.port), max(end_s - time.monotonic(), 0.001))
 
 
-def _exchange(connected: socket.socket, target: _Target, headers: dict[str, str], body: bytes, end_s: float) -> int:
-    """Send the request and return the status. A timer ends it: a socket's timeout begins again with each byte."""
+def _exchange(
+    connected: socket.socket, target: _Target, headers: dict[str, str], body: bytes, end_s: float
+) -> tuple[int, str]:
+    """Send the request, and return the status and `Retry-After`.
+
+    A timer ends it: a socket's timeout begins again with each byte.
+    """
     with connected, connected.dup() as same, closing(HTTPConnection(target.host, target.port)) as connection:
         connected.settimeout(None)
         timer = threading.Timer(end_s - time.monotonic(), _shut_down, [same])
@@ -180,7 +200,7 @@ def _exchange(connected: socket.socket, target: _Target, headers: dict[str, str]
             connection.sock = _tls().wrap_socket(connected, server_hostname=target.host) if is_tls else connected
             connection.request("POST", target.path, body, headers)
             with connection.getresponse() as response:
-                return response.status
+                return response.status, response.getheader("Retry-After", "")
         finally:
             timer.cancel()
 

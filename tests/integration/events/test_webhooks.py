@@ -1,10 +1,12 @@
 """Webhooks, received on loopback and verified by the `standardwebhooks` package."""
 
+import json
 import ssl
 from contextlib import ExitStack
 from dataclasses import replace
 from datetime import timedelta
-from uuid import UUID
+from email.utils import format_datetime
+from uuid import UUID, uuid4
 
 import pytest
 from standardwebhooks import Webhook
@@ -12,8 +14,9 @@ from standardwebhooks import Webhook
 from store_manager import clocks
 from store_manager.app import create_app
 from store_manager.dao import commits, metadata
+from store_manager.models.events import Event
 from store_manager.services.common import restores
-from store_manager.services.events import http_sender
+from store_manager.services.events import feed, http_sender
 from store_manager.services.events.deliveries import Deliveries
 from tests.support.certificates import make_certificate
 from tests.support.counters import Counter, new_item
@@ -106,6 +109,80 @@ def test_a_failed_delivery_is_repeated_with_growing_pauses_then_paused_then_resu
     assert owner.call("POST", f"{receiver.path}/resumption")["state"] == "ACTIVE"
     run_pass(receiver)
     assert ids_in(receiver) == {key}
+
+
+def change_and_send(receiver):
+    key, deliveries = new_item()["product_id"], Deliveries(LOOPBACK)
+    deliveries.send_committed()
+    deliveries.join(receiver.id)
+    return key
+
+
+@pytest.mark.parametrize(("status", "state"), [(410, "PAUSED"), (429, "FAILING"), (500, "FAILING")])
+def test_a_failure_stops_the_immediate_messages_of_all_servers_and_loses_no_event(owner, add, status, state):
+    receiver = add()
+    receiver.status = status
+    keys = {change_and_send(receiver) for _ in range(3)}
+    assert (len(take(receiver)), owner.call("GET", receiver.path)["state"]) == (1, state)
+    receiver.status = 204
+    owner.call("POST", f"{receiver.path}/resumption")
+    advance_feed()
+    run_pass(receiver)
+    assert ids_in(receiver) == keys
+
+
+@pytest.mark.parametrize(("header", "pause_s"), [("600", 600), ("date", 7200), ("9" * 30, 86400), ("soon", 0)])
+def test_an_endpoint_gets_nothing_for_as_long_as_its_retry_after_says(owner, add, monkeypatch, header, pause_s):
+    receiver = add()
+    in_two_hours = format_datetime(clocks.system_time() + timedelta(hours=2), usegmt=True)
+    receiver.status, receiver.retry_after = 429, in_two_hours if header == "date" else header
+    key = change_and_send(receiver)
+    advance_feed()
+    receiver.status, receiver.requests, start = 204, [], clocks.now()
+    for seconds, expected in ((pause_s - 300, set()), (pause_s + 6, {key})):
+        monkeypatch.setattr(clocks, "now", lambda seconds=seconds: start + timedelta(seconds=seconds))
+        run_pass(receiver)
+        assert ids_in(receiver) == expected
+    assert owner.call("GET", receiver.path)["state"] == "ACTIVE"
+
+
+@pytest.fixture
+def large_page(monkeypatch):
+    """Lets the next change of a product have 500 events of the greatest length, and returns their ids."""
+    events = [Event("PURCHASE_ORDER", uuid4(), "x" * 32) for _ in range(500)]
+    monkeypatch.setattr(feed, "_read_events", lambda found: {one.position: events for one in found})
+    return sorted(str(event.id) for event in events)
+
+
+@pytest.mark.parametrize("max_bytes", [20_000, 5_000])
+def test_a_large_page_comes_in_messages_that_the_endpoint_takes_also_past_a_rate_limit(
+    owner, add, large_page, max_bytes
+):
+    receiver, deliveries, taken, has_room = add(), Deliveries(LOOPBACK), [], []
+
+    def take_one_per_pass(body):
+        if len(body) > max_bytes:
+            return 413
+        if not has_room:
+            return 429
+        has_room.clear()
+        taken.append(json.loads(body))
+        return 204
+
+    receiver.status = take_one_per_pass
+    new_item()
+    advance_feed()
+    for _ in range(500 * 130 // max_bytes + 2):
+        has_room[:] = [True]
+        owner.call("POST", f"{receiver.path}/resumption")
+        deliveries.start_passes()
+        deliveries.join(receiver.id)
+        if owner.call("GET", receiver.path)["delivered_at"]:
+            break
+    assert sorted(event["id"] for message in taken for event in message["events"]) == large_page
+    assert max(len(body) for _, body in receiver.requests) < 20_000
+    ids = {headers["webhook-id"] for headers, _ in receiver.requests}
+    assert len(ids) == len({body for _, body in receiver.requests}), "an endpoint drops a message whose id it knows"
 
 
 def test_a_restore_pauses_a_webhook_and_its_endpoint_is_told_of_the_gap(owner, add):
