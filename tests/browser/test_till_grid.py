@@ -162,6 +162,14 @@ def test_a_manager_arranges_the_favourites_by_taps_and_keys_for_all_tills(page, 
         assert not page.find("button", "Arrange the favourites")
 
 
+def test_a_manager_of_one_location_is_not_offered_to_arrange_the_favourites(page, site):
+    site.product()
+    with configured_shop():
+        page.sign_in("manager", locations={"main"})
+        open_counter(page)
+        assert not page.find("button", "Arrange the favourites")
+
+
 def test_a_favourite_family_keeps_its_tile_while_a_variant_is_on_sale(page, site):
     family = unique_word()
     small, *_ = (site.product(name=family, family=family, options={"Size": size}, tracked=False) for size in "SML")

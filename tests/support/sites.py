@@ -97,12 +97,12 @@ class Site:
             self.put(f"/stocks/{product['product_id']}", {"quantity": quantity})
         return product
 
-    def sign_in(self, role, name):
+    def sign_in(self, role, name, **limit):
         """Make the store ask for keys until the test ends, and return the secret of a new session."""
         if not self._headers:
             self._former_keys = {key.key_id for key in keys.list_all()}
             self._headers = {"Authorization": f"Bearer {keys.create(unique_word(), 'owner').secret}"}
-        session = keys.sign_in(keys.create_link(name, role).key.key_id, hours=1)
+        session = keys.sign_in(keys.create_link(name, role, **limit).key.key_id, hours=1)
         self.app.extensions[EXTENSION].keys.read()
         return session.secret
 

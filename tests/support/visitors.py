@@ -61,9 +61,9 @@ class Visitor:
         scheme = {"name": "prefers-color-scheme", "value": "dark" if dark else "light"}
         self.driver.execute_cdp_cmd("Emulation.setEmulatedMedia", {"features": [scheme]})
 
-    def sign_in(self, role, name="Marie"):
+    def sign_in(self, role, name="Marie", **limit):
         """Give the browser a session. Call it before `open`."""
-        cookie = {"name": "store_session", "value": self.site.sign_in(role, name), "url": self.site.address}
+        cookie = {"name": "store_session", "value": self.site.sign_in(role, name, **limit), "url": self.site.address}
         self.driver.execute_cdp_cmd("Network.setCookie", cookie | {"httpOnly": True})
 
     def wait(self, condition, what):

@@ -368,6 +368,7 @@ class ShopFavourites(StoreResource):
     )
     def put(self, body: dict[str, Any], version: int | None) -> Response:
         """Replace the favourites of all tills, and leave the other settings as they are."""
+        locations.require_allowed(ALL)
         return answer(SHOP, shop.change(body, version))
 
 

@@ -277,6 +277,13 @@ def test_the_buttons_and_the_loyalty_rule_outlast_other_changes(api, monkeypatch
     assert api.call("PUT", "/shop/favourites", favourites=[second, first])["favourites"] == [second, first]
 
 
+def test_a_manager_of_one_location_does_not_arrange_the_favourites_of_all(api, monkeypatch):
+    favourites = [new_item()["product_id"]]
+    limit_caller(monkeypatch, "main")
+    api.call("PUT", "/shop/favourites", favourites=favourites, status=403)
+    assert api.call("GET", "/shop").get("favourites") != favourites
+
+
 def test_what_an_old_server_would_drop_waits_for_the_upgrade(api, request):
     item = new_item()
     request.getfixturevalue("during_upgrade")

@@ -1,6 +1,7 @@
 // The grid of the till: tabs for the favourites, all products and each category, and their tiles.
 
 import { groupKeyOf } from "../shared/families.js";
+import { isLimited } from "../ui/locations.js";
 import { Empty } from "../ui/notice.js";
 import { h, useMemo, useRef, useState } from "../ui/preact.js";
 import { pageUrl } from "../ui/routes.js";
@@ -81,7 +82,8 @@ export function Picks({ till, cart = till.cart }) {
   }
 
   const counts = countByTile(cart);
-  const mayArrange = cart === till.cart && till.may("arrange_favourites") && till.isOnline && !arrangement.isOpen;
+  const mayArrange =
+    cart === till.cart && till.may("arrange_favourites") && !isLimited() && till.isOnline && !arrangement.isOpen;
   function arrange() {
     setTab(tab);
     arrangement.open();

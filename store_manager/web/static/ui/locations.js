@@ -35,6 +35,9 @@ export function worksAt(code) {
   return limit.length === 0 || limit.includes(code);
 }
 
+/** Tell whether the caller is limited to some locations. */
+export const isLimited = () => Boolean(session()?.locations?.length);
+
 /** Return the open locations at which the caller may work. */
 export const ownLocations = () => openLocations().filter((one) => worksAt(one.location));
 
