@@ -41,6 +41,33 @@ def wait_until_installed(page):
     page.wait(lambda: page.driver.execute_async_script(script), "the catalogue on disk")
 
 
+def test_the_till_warns_if_the_browser_may_delete_its_data(page, site):
+    def answer_persist(*, is_granted):
+        script = "navigator.storage.persist = async () => arguments[0]; dispatchEvent(new Event('appinstalled'))"
+        page.driver.execute_script(script, is_granted)
+
+    tea = site.product(4, price="10.00")
+    with configured_shop():
+        open_counter(page)
+        answer_persist(is_granted=False)
+        page.driver.execute_script("location.hash = '#/shift'")
+        page.see("This browser may delete the till", "install the till")
+        page.check("till-evictable")
+        answer_persist(is_granted=True)
+        page.see_no("This browser may delete")
+
+        open_counter(page)
+        answer_persist(is_granted=False)
+        site.line.is_cut = True
+        scan(page, tea["barcode"])
+        pay(page, "Cash", "20")
+        page.see("1 sale waits", "This browser may delete waiting sales")
+        page.check("till-evictable-sale")
+        site.line.mend()
+        page.see("Paid and handed over")
+        page.see_no("This browser may delete")
+
+
 @pytest.mark.smoke
 def test_the_counter_reopens_searches_sells_and_prints_without_the_server(page, site):
     word = unique_word()

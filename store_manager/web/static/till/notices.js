@@ -31,6 +31,7 @@ export function Waiting({ till }) {
     till.isLocked && texts("waiting")("selling_locked"),
     !till.isOnline && !till.isLocked && t(till.copy.hasAllProducts ? "offline" : "offline_without_catalogue"),
     count > 0 && t(isLocked ? "waiting_for_sign_in" : "waiting", { count }),
+    count > 0 && till.isEvictable && t("evictable_sales"),
     !till.isOnline && !navigator.serviceWorker?.controller && t("keep_open"),
   ];
   return h(

@@ -87,6 +87,8 @@ export class Till {
   /** The sale that the slip shows until the next one begins. */
   lastSaleId = "";
   hasStorage = true;
+  /** Whether the browser may delete the waiting sales and the records, as when the device is full. */
+  isEvictable = false;
   hasUpdate = false;
   #syncedAt = Number.NEGATIVE_INFINITY;
   may = may;
@@ -277,7 +279,8 @@ export class Till {
     this.#otherTabs = new BroadcastChannel(NAME);
     this.#otherTabs.onmessage = () => this.#followPartPayments().catch(() => this.#noteDiskFailure());
     addEventListener("beforeunload", (event) => this.lastSale?.isUnprinted && event.preventDefault());
-    navigator.storage?.persist?.();
+    this.#askToKeepData();
+    addEventListener("appinstalled", () => this.#askToKeepData());
     setInterval(() => {
       this.lock.closeIfEnded();
       this.#followPromotionsIfIdle();
@@ -358,6 +361,11 @@ export class Till {
     const tenders = cart.tenders.map((one) => ({ ...one, offered: String(one.offered) }));
     const tab = { basket: cart.basket, tenders, lastSaleId, isPartPaymentOnDisk: this.#isPartPaymentOnDisk };
     sessionStorage.setItem(NAME, JSON.stringify(tab));
+  }
+
+  async #askToKeepData() {
+    this.isEvictable = !(await navigator.storage?.persist?.().catch(() => false));
+    this.changed();
   }
 
   #noteDiskFailure() {

@@ -37,6 +37,7 @@ export function ShiftView({ till, path: [number] }) {
   return h(
     "div",
     { class: "stack shift" },
+    !number && till.isEvictable && h(Notice, { kind: "warn" }, texts("counter")("evictable")),
     tills.length === 0 && h(Empty, { title: t("no_tills"), text: t("no_tills_text") }, toSettings),
     !number &&
       (tills.length > 1 || (tills.length === 1 && !code)) &&
