@@ -34,8 +34,12 @@ LOG_TAIL_LINES = 8
 STACK_SIZE = "-Xss256k" if platform.machine() == "x86_64" else "-Xss512k"
 """Java refuses the smaller stack on systems with large memory pages, such as some with ARM processors."""
 
-SMALL_HEAP = ("-Xms64M", "-Xmn48M", "-XX:MinHeapFreeRatio=20", "-XX:MaxHeapFreeRatio=40")
-"""The heap starts small, grows with the live data, and shrinks again. A fixed heap fills up with garbage."""
+SMALL_HEAP = ("-Xms64M", "-XX:MinHeapFreeRatio=20", "-XX:MaxHeapFreeRatio=40")
+"""A single node's heap starts small, grows with the live data, and shrinks again. A fixed heap fills up with garbage.
+
+The nodes of a cluster have a fixed heap. Each step of growth stops a node for a full collection, and a node that
+returns would take these steps while it receives the writes that it missed.
+"""
 
 JAVA_EXPORTS = (
     *("java.base/jdk.internal.misc", "java.base/jdk.internal.ref", "java.base/sun.nio.ch"),
@@ -200,7 +204,8 @@ class Node:
         return [
             f"-javaagent:{agent}",
             f"-Xmx{self.heap_mb}M",
-            *SMALL_HEAP,
+            *(SMALL_HEAP if self._is_single else (f"-Xms{self.heap_mb}M",)),
+            "-Xmn48M",
             *self.release.java_flags,
             STACK_SIZE,
             "-XX:+UseSerialGC",

@@ -44,6 +44,12 @@ def test_no_two_nodes_of_any_network_share_an_endpoint(tmp_path: Path) -> None:
     assert len(set(endpoints)) == len(endpoints)
 
 
+@pytest.mark.parametrize(("count", "first_heap"), [(1, "-Xms64M"), (3, "-Xms256M")])
+def test_only_a_single_node_stops_to_let_its_heap_grow(tmp_path: Path, count: int, first_heap: str) -> None:
+    command = _nodes(tmp_path, count)[0].command(Path("java"), JARS)
+    assert [flag for flag in command if flag.startswith(("-Xms", "-Xmx"))] == ["-Xmx256M", first_heap]
+
+
 def test_acknowledged_writes_are_on_disk_and_paxos_is_version_2(tmp_path: Path) -> None:
     settings = _settings(_nodes(tmp_path)[0])
     assert settings["commitlog_sync"] == "batch"
