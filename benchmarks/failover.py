@@ -1,9 +1,9 @@
 """Measures what clients notice while nodes fail, come back or join, under a constant load.
 
-Reads and orders are sent by HTTP at the rate that keeps the machine about half busy, which is found before each fault
-(`benchmarks.loads`). For each fault the results are requests, failures, unknown outcomes, and latencies before, during
-and after it. The store can be compared with the same API on the driver's defaults (`benchmarks.plain`), under the same
-faults and the same load.
+Reads and orders are sent by HTTP at the rate that keeps the machine about half busy (`benchmarks.loads`). A fault begins
+only when the load has done so for 20 s. For each fault the results are requests, failures, unknown outcomes, and
+latencies before, during and after it. The store can be compared with the same API on the driver's defaults
+(`benchmarks.plain`), under the same faults and the same load.
 
     python -m benchmarks.failover --short                                   two faults, in two minutes
     python -m benchmarks.failover --faults kill restart freeze --json FILE  adds its rows to those of the file
@@ -63,7 +63,7 @@ from benchmarks.failover_reports import (
     show,
 )
 from benchmarks.histories.clients import HttpServer
-from benchmarks.server_processes import SERVE, ServerProcess, run_command
+from benchmarks.server_processes import SERVE, ChaosError, ServerProcess, run_command
 from store_manager.errors import StoreError
 from store_manager.lab import cuts, scheduling
 
@@ -78,9 +78,14 @@ RUN_DIRECTORY = harness.LAB / "failover-run"
 PROGRAMS = {STORE: SERVE, PLAIN: ("from benchmarks.plain import main; main()",)}
 
 WARM_UP_S, SHORT_WARM_UP_S = 20.0, 4.0
-CAPACITY_S = 4.0
 TARGET_BUSY, BUSY_TOLERANCE = 0.5, 0.05
 """How busy the load keeps the machine, as a part of its processors' time."""
+
+FIRST_LOAD = 0.3
+"""The part of the capacity that is tried first. At full capacity callers queue, share writes, and so cost less."""
+
+PERIOD_S, STEADY_PERIODS = 10.0, 2
+"""A period is as long as the interval of the store's recovery, so each contains the same background work."""
 
 MAX_RATE_TRIALS = 12
 """How often the rate is corrected before a fault, if other virtual machines slow this one down or stop doing so."""
@@ -128,36 +133,39 @@ def set_up(side: str, rates: dict[str, float], *, short: bool) -> Iterator[Testb
         if short and not rates:
             rates.update(dict.fromkeys(FAULTS, min(max(SHORT_LOAD * capacity, 1.0), MAX_SHORT_RATE)))
         durations_s = (SHORT_CALM_S, SHORT_DOWN_S, SHORT_FROZEN_S) if short else (CALM_S, DOWN_S, FROZEN_S)
-        yield Testbed(cluster, client, settings, rates, *durations_s)
+        yield Testbed(cluster, client, settings, rates, *durations_s, first_rate=FIRST_LOAD * capacity)
 
 
-def find_rate(testbed: Testbed, first_rate: float | None) -> float:
-    """Return how many requests a second keep the machine about half busy, after trying `first_rate` and correcting it.
+def start_steady_load(client: loads.LoadClient, rate: float) -> Load:
+    """Return a running load that has kept the machine about half busy for `STEADY_PERIODS` periods in a row.
 
-    By default the first trial is half of the capacity. That is not the answer yet: at full capacity callers queue, so
-    their sales share writes and each costs less.
+    It tries `rate` first, and corrects it after each period that misses. Raises ChaosError if no rate is steady.
     """
-    rate = first_rate or TARGET_BUSY * loads.measure_capacity(testbed.client, CAPACITY_S)
     for _ in range(MAX_RATE_TRIALS):
-        load = loads.Load(testbed.client, rate)
-        load.start()
-        before = psutil.cpu_times()
-        try:
-            time.sleep(testbed.calm_s)
-            busy, stolen = processor_use(before, psutil.cpu_times())
-        finally:
-            load.stop()
-        if abs(busy - TARGET_BUSY) < BUSY_TOLERANCE and stolen <= MAX_STOLEN:
-            break
+        with ExitStack() as trial:
+            load = loads.Load(client, rate)
+            load.start()
+            trial.callback(load.stop)
+            periods = (_measure_busy() for _ in range(STEADY_PERIODS))
+            busy = next((busy for busy in periods if abs(busy - TARGET_BUSY) > BUSY_TOLERANCE), None)
+            if busy is None:
+                trial.pop_all()
+                return load
         rate *= TARGET_BUSY / busy
-    return rate
+    raise ChaosError(
+        f"None of {MAX_RATE_TRIALS} rates kept the machine half busy: end other programs, or choose one with --rate"
+    )
 
 
-def measure(testbed: Testbed, side: str, fault: str) -> list[Row]:
-    """Inject one fault under load; return a row for each kind of request and each phase."""
+def _measure_busy() -> float:
+    before = psutil.cpu_times()
+    time.sleep(PERIOD_S)
+    return processor_use(before, psutil.cpu_times())[0]
+
+
+def measure(testbed: Testbed, load: Load, side: str, fault: str) -> list[Row]:
+    """Inject one fault under a running load, and stop the load; return a row for each kind of request and phase."""
     testbed.returned_s = None
-    load = loads.Load(testbed.client, testbed.rate)
-    load.start()
     clocks = [psutil.cpu_times()]
     try:
         time.sleep(testbed.calm_s)
@@ -185,7 +193,7 @@ def measure(testbed: Testbed, side: str, fault: str) -> list[Row]:
             "fault": fault,
             "kind": kind,
             "phase": phase,
-            "rate": round(testbed.rate, 1),
+            "rate": round(load.rate, 1),
             "busy": round(use[phase][0], 2),
             "stolen": round(use[phase][1], 2),
             "fault_s": round(ended_s - started_s, 1),
@@ -240,15 +248,16 @@ def run(side: str, faults: list[str], rates: dict[str, float], *, short: bool) -
     with set_up(side, rates, short=short) as testbed:
         for fault in faults:
             _prepare(testbed, fault)
-            console.print(f"{side}, {fault}: {testbed.rate:.0f} requests a second")
-            rows += measure(testbed, side, fault)
+            load = _start_load(testbed, fault)
+            console.print(f"{side}, {fault}: {load.rate:.0f} requests a second")
+            rows += measure(testbed, load, side, fault)
         wrong = int(json.loads(run_command(testbed.settings, "audit", "--json"))["wrong"])
         console.print(f"  audit: {wrong} wrong")
     return [{"run": started, **row, "wrong": wrong} for row in rows]
 
 
 def _prepare(testbed: Testbed, fault: str) -> None:
-    """Bring all nodes up at normal priority, find the rate, and do what the fault needs beforehand."""
+    """Bring all nodes up at normal priority, and do what the fault needs beforehand."""
     for node in testbed.cluster.nodes:
         if testbed.cluster.process(node) is None:
             testbed.cluster.start(node.number)
@@ -256,13 +265,23 @@ def _prepare(testbed: Testbed, fault: str) -> None:
             restore_priority(testbed, node.number)
     if fault == "join":
         _repair_paxos(testbed)
+    time.sleep(testbed.calm_s)  # what the last fault has left to do would make the machine seem slow
+
+
+def _start_load(testbed: Testbed, fault: str) -> Load:
+    """Start the load of a fault. Where its rate has to be found, the load that proves steady goes on into the fault."""
     if fault not in testbed.rates:
-        time.sleep(testbed.calm_s)  # what the last fault has left to do would make the machine seem slow
-        testbed.rates[fault] = find_rate(testbed, testbed.rates.get("control") if fault == "join" else None)
-    testbed.rate = testbed.rates[fault]
+        load = start_steady_load(testbed.client, testbed.first_rate)
+        testbed.rates[fault] = testbed.first_rate = load.rate
+        if fault != "restart":
+            return load
+        load.stop()
     if fault == "restart":
         kill(testbed)
-    time.sleep(testbed.calm_s)
+        time.sleep(testbed.calm_s)
+    load = loads.Load(testbed.client, testbed.rates[fault])
+    load.start()
+    return load
 
 
 def _repair_paxos(testbed: Testbed) -> None:

@@ -34,8 +34,8 @@ POLL_S = 0.2
 class Testbed:
     """The cluster, the client that sends the load, and how long faults last in this run.
 
-    `rate` is the load in requests a second, `rates` has those of the faults for which it is known. After the fault
-    `two`, `returned_s` is the time at which a node answered again.
+    `rates` has the requests a second of the faults for which they are known; for others, `first_rate` is tried first.
+    After the fault `two`, `returned_s` is the time at which a node answered again.
     """
 
     cluster: Cluster
@@ -45,7 +45,7 @@ class Testbed:
     calm_s: float
     down_s: float
     frozen_s: float
-    rate: float = 0.0
+    first_rate: float
     returned_s: float | None = None
 
 

@@ -15,6 +15,7 @@ from benchmarks.histories.clients import NoAnswerError, Reply
 from benchmarks.histories.shoppers import Shop
 from benchmarks.loads import ORDER, READ, Load, LoadClient, Sample, summarize
 from benchmarks.plain import PlainSession
+from benchmarks.server_processes import ChaosError
 from store_manager.database.statements import Statement
 from store_manager.errors import KeySpent
 from tests.support.waiting import until
@@ -191,6 +192,29 @@ def test_stolen_time_is_not_counted_as_busy() -> None:
     before = psutil.cpu_times()
     after = before._replace(user=before.user + 3, idle=before.idle + 2, steal=before.steal + 5)
     assert failover.processor_use(before, after) == pytest.approx((0.6, 0.5))
+
+
+@pytest.fixture
+def machine(monkeypatch):
+    """A machine that is as busy in each period as `busy` says; `running` has the loads that are not stopped."""
+    machine = SimpleNamespace(busy=[], running=[])
+    monkeypatch.setattr(failover, "_measure_busy", lambda: machine.busy.pop(0))
+    monkeypatch.setattr(Load, "start", lambda load: machine.running.append(load))  # noqa: PLW0108 - bound as a method
+    monkeypatch.setattr(Load, "stop", lambda load: machine.running.remove(load))  # noqa: PLW0108
+    return machine
+
+
+def test_a_load_that_is_right_for_one_period_only_is_corrected_before_the_fault(machine):
+    machine.busy += [0.5, 0.625, 0.52, 0.48]
+    load = failover.start_steady_load(None, 75.0)
+    assert (load.rate, machine.running, machine.busy) == (60.0, [load], [])
+
+
+def test_nothing_is_measured_on_a_machine_that_no_rate_keeps_half_busy(machine):
+    machine.busy += [0.9] * failover.MAX_RATE_TRIALS
+    with pytest.raises(ChaosError, match="end other programs"):
+        failover.start_steady_load(None, 75.0)
+    assert machine.running == []
 
 
 def test_orders_have_recovered_since_the_first_one_after_which_all_succeeded() -> None:
