@@ -1,7 +1,7 @@
 """Measures what clients notice while nodes fail, come back or join, under a constant load.
 
-Reads and orders are sent by HTTP at the rate that keeps the machine about half busy (`benchmarks.loads`). A fault begins
-only when the load has done so for 20 s. For each fault the results are requests, failures, unknown outcomes, and
+Reads and orders are sent by HTTP at the rate that keeps the machine about half busy (`benchmarks.loads`). A fault
+begins only when the load has done so for 20 s. For each fault the results are requests, failures, unknown outcomes, and
 latencies before, during and after it. The store can be compared with the same API on the driver's defaults
 (`benchmarks.plain`), under the same faults and the same load.
 
@@ -48,7 +48,6 @@ from rich.console import Console
 from benchmarks import harness, loads
 from benchmarks.failover_faults import ALL, FAULTS, HEAP_MB, NODES, Testbed, choose, kill, restore_priority
 from benchmarks.failover_reports import (
-    MAX_STOLEN,
     PHASES,
     PLAIN,
     SIDES,
