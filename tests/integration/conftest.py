@@ -3,8 +3,7 @@
 import pytest
 
 from store_manager.app import create_app
-from tests.support.counters import Counter
-from tests.support.tills import configured_shop
+from tests.support.tills import TillClient, configured_shop
 
 
 @pytest.fixture(scope="module")
@@ -14,7 +13,7 @@ def app(settings, database):
 
 @pytest.fixture(scope="module")
 def api(settings, database):
-    return Counter(create_app(settings, database))
+    return TillClient(create_app(settings, database))
 
 
 @pytest.fixture

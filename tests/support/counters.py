@@ -1,4 +1,4 @@
-"""A till's view of the API, for tests of money: short calls that check the status and return the body."""
+"""Items to sell, and short ways to read stocks, cards and responses, for tests of money."""
 
 import re
 from decimal import Decimal
@@ -41,34 +41,6 @@ def amounts_in(text):
 
 def pick(thing, names):
     return tuple(thing[name] for name in names.split())
-
-
-class Counter:
-    def __init__(self, app):
-        self.app = app
-
-    def send(self, method, path, /, key=None, **body):
-        headers = {"Idempotency-Key": key} if key else {}
-        return self.app.test_client().open(path, method=method, json=body or None, headers=headers)
-
-    def call(self, method, path, /, status=None, **body):
-        response = self.send(method, path, **body)
-        assert response.status_code in ((status,) if status else (200, 201)), response.json
-        return response.json
-
-    def on(self, order, action="", verb="POST", **body):
-        return self.call(verb, f"/orders/{order['order_id']}/{action}".rstrip("/"), **body)
-
-    def place(self, *items, **body):
-        return self.call("POST", "/orders", items=items, **body)
-
-    def sell(self, *items, payments=(CARD,), **body):
-        return self.call("POST", "/sales", payments=payments, **({"items": items} if items else {}), **body)
-
-    def new_card(self, amount):
-        _, code = gift_cards.issue()
-        self.sell(gift_cards=[{"code": code, "amount": amount}])
-        return code
 
 
 def as_clerk(monkeypatch):

@@ -1,9 +1,9 @@
 """Short calls of the API for stocks and their value."""
 
-from tests.support.counters import Counter
+from tests.support.tills import TillClient
 
 
-class Stockroom(Counter):
+class Stockroom(TillClient):
     def stock(self, item, location="main"):
         return self.call("GET", f"/stocks/{item['product_id']}?location={location}")
 

@@ -71,7 +71,7 @@ from tests.support.crashes import crash_in
 from tests.support.keyspaces import own_keyspace, reset, skip_commit_log, used
 from tests.support.ledgers import balance
 from tests.support.schemas import migrate
-from tests.support.tills import Counter, configured_shop
+from tests.support.tills import TillClient, configured_shop
 from tests.support.upgrades import unfinished_upgrade
 
 if TYPE_CHECKING:
@@ -278,7 +278,7 @@ def test_an_order_that_is_cancelled_between_two_readings_is_right(monkeypatch: p
 def counter(app, request):
     request.getfixturevalue("plants")
     with configured_shop() as till:
-        yield Counter(app, till)
+        yield TillClient(app, till)
 
 
 def audit_and_record(database):
@@ -294,9 +294,9 @@ def reads_of_orders(statements):
 
 
 def test_the_orders_of_a_sound_store_are_read_once_and_all_rows_are_counted(counter, database, monkeypatch):
-    counter.take_back(counter.sell(2))
+    counter.take_back(counter.sell_units(2))
     shops.drain(monkeypatch, UUID(counter.product_id))
-    counter.take_back(counter.sell(3))
+    counter.take_back(counter.sell_units(3))
     lifecycle.cancel(place_one()[0])
     events, statements = audit_and_record(database)
     assert [one for one in events if isinstance(one, Finding)] == []
@@ -310,7 +310,7 @@ def test_the_orders_of_a_sound_store_are_read_once_and_all_rows_are_counted(coun
 
 
 def test_only_an_order_that_differs_is_read_again(counter, database):
-    wrong, *others = (UUID(counter.sell()["order_id"]) for _ in range(3))
+    wrong, *others = (UUID(counter.sell_units()["order_id"]) for _ in range(3))
     indexes.remove([order_numbers.row_of(wrong)])
     events, statements = audit_and_record(database)
     assert [one.code for one in events if isinstance(one, Finding)] == [Code.LISTING_MISSING]
@@ -322,9 +322,9 @@ def test_only_an_order_that_differs_is_read_again(counter, database):
 @pytest.mark.parametrize("groups", [1, 65_536])
 def test_faults_of_one_order_or_group_do_not_cancel_each_other(counter, plants, monkeypatch, groups):
     monkeypatch.setattr(checksums, "GROUPS", groups)
-    order = counter.sell(2)
+    order = counter.sell_units(2)
     counter.take_back(order)
-    counter.sell()
+    counter.sell_units()
     rows = [row for row in plants.run("SELECT * FROM @journal") if order["order_id"] in row["position"]]
     write = "INSERT INTO @journal (day, shard, position, figures) VALUES (%s, %s, %s, %s)"
     for row, other in zip(rows, reversed(rows), strict=True):
@@ -337,12 +337,12 @@ def test_faults_of_one_order_or_group_do_not_cancel_each_other(counter, plants, 
 
 
 def test_what_a_lost_order_has_left_is_found_in_every_table(counter, plants):
-    plants.run("DELETE FROM @orders WHERE order_id = %s", UUID(counter.sell()["order_id"]))
+    plants.run("DELETE FROM @orders WHERE order_id = %s", UUID(counter.sell_units()["order_id"]))
     assert {one.code for one in find()} == {Code.LISTING_DEAD, Code.JOURNAL_DEAD, Code.POSTING_WRONG}
 
 
 def test_an_operation_with_other_units_is_found_although_its_movement_is_right(counter, plants):
-    order_id, product_id = UUID((order := counter.sell(3))["order_id"]), UUID(counter.product_id)
+    order_id, product_id = UUID((order := counter.sell_units(3))["order_id"]), UUID(counter.product_id)
     counter.take_back(order)
     for key in (reservations.operation_id_of(order_id, product_id), reservations.return_id_of(order_id, product_id, 1)):
         plants.run(f"UPDATE @stocks SET held = 2 WHERE {OPERATION_ROW}", product_id, key)
@@ -350,7 +350,7 @@ def test_an_operation_with_other_units_is_found_although_its_movement_is_right(c
 
 
 def test_the_ledger_of_a_lost_stock_proves_no_sale(counter, plants, monkeypatch):
-    order = counter.sell()
+    order = counter.sell_units()
     shops.drain(monkeypatch, UUID(counter.product_id))
     plants.run("DELETE FROM @stocks WHERE product_id = %s", UUID(counter.product_id))
     assert codes(order["order_id"]) == {Code.FULFILMENT_WRONG}

@@ -23,21 +23,21 @@ from store_manager.services.till_records.records import Record
 from tests.support import audits, backups, shops
 from tests.support.keyspaces import own_keyspace, used
 from tests.support.locations import NORTH, add_till
-from tests.support.tills import Counter, pick
+from tests.support.tills import TillClient, pick
 from tests.support.upgrades import unfinished_upgrade
 
 TILLS = ("front", "side", "busy", "sly", "idle")
 
 
-class Till(Counter):
+class Till(TillClient):
     """Keeps the records of its responses, as the page does."""
 
     def __init__(self, app, till):
         self.app, self.till, self.records = app, till, []
         self.product_id = str(shops.new_product(20, price=Decimal("10.00"), cost=Decimal("4.00")).product_id)
 
-    def call(self, method, path, body=None, **options):
-        response = super().call(method, path, body, Till_Records="true", **options)
+    def request(self, method, path, body=None, **options):
+        response = super().request(method, path, body, Till_Records="true", **options)
         self.records += (response.json or {}).get("till_records", [])
         return response
 
@@ -66,12 +66,12 @@ class Till(Counter):
 def work_a_day(front, side, early):
     """Book one of each kind, and return the codes of the cards."""
     card = front.sell_card("50.00")
-    side.sell(2, {"gift_card": card["code"]})
-    side.sell(1, {"gift_card": early.card["code"]})
+    side.sell_units(2, {"gift_card": card["code"]})
+    side.sell_units(1, {"gift_card": early.card["code"]})
     front.take_back(early.sale)
-    front.take_back(front.sell(3, promotion_codes=["trio"]), 2)
+    front.take_back(front.sell_units(3, promotion_codes=["trio"]), 2)
     new = {"items": side.items(3), "payments": [{"method": "CARD"}], "till": "side"}
-    side.post(f"/orders/{side.sell()['order_id']}/exchanges", {"returned": side.items(), **new})
+    side.post(f"/orders/{side.sell_units()['order_id']}/exchanges", {"returned": side.items(), **new})
     side.post("/returns", {"items": side.items(), "method": "CASH", "till": "side"})
     front.move_cash("OUT", "5.00")
     front.post(f"{front.shift()}/closing", {"counted": "150.00", "left_in_drawer": "100.00"})
@@ -84,7 +84,7 @@ def work_a_day(front, side, early):
     front.post(f"/orders/{early.order['order_id']}/payment", {"method": "CASH", "till": "front"})
     front.post(f"/orders/{early.order['order_id']}/fulfilment")
     front.post("/orders", {"items": front.items(2)})
-    sold_at = front.sell()["created_at"]
+    sold_at = front.sell_units()["created_at"]
     offline = {"items": front.items(), "payments": [{"method": "CASH"}], "till": "front", "sold_at": sold_at}
     front.post("/sales", offline, Idempotency_Key=str(uuid4()))
     return code, early.card["code"]
@@ -92,8 +92,8 @@ def work_a_day(front, side, early):
 
 def use_points(till, user_id):
     """Earn points, spend them, and return the goods that had earned them."""
-    earning = till.sell(2, user_id=user_id)
-    till.sell(1, {"method": "STORE_POINTS"}, {"method": "CARD"}, user_id=user_id)
+    earning = till.sell_units(2, user_id=user_id)
+    till.sell_units(1, {"method": "STORE_POINTS"}, {"method": "CARD"}, user_id=user_id)
     till.take_back(earning)
     return till.get(f"/users/{user_id}/points/history")
 
@@ -104,7 +104,7 @@ def open_a_branch(app):
     till = Till(app, add_till(NORTH))
     returned = [{"product_id": str(shops.new_product(1).product_id), "quantity": 1}]
     till.post(f"/stocks/{till.product_id}/adjustments?location={NORTH}", {"delta": 20, "reason": "RECEIVED"})
-    till.sale = till.sell(3)
+    till.sale = till.sell_units(3)
     till.take_back(till.sale)
     till.post("/returns", {"items": returned, "method": "CARD", "till": till.till})
     return till
@@ -128,12 +128,12 @@ def story(database, settings, cassandra, tmp_path_factory):
         front, side, busy, sly = tills = [Till(app, till) for till in TILLS[:4]]
         seen.never_restored = front.get("/restore"), front.post("/restore/uploads", {}, status=409)
         front.move_cash("FLOAT", "100.00")
-        early = SimpleNamespace(sale=front.sell(2), card=front.sell_card("30.00"))
+        early = SimpleNamespace(sale=front.sell_units(2), card=front.sell_card("30.00"))
         early.order = front.post("/orders", {"items": front.items()})
         group = {"kind": "group", "parts": [{"count": 3, "products": [front.product_id]}], "price": "27.00"}
         seen.promotion = front.post("/promotions", {"name": "Trio", "code": "TRIO", **group})
-        side.sell()
-        seen.spent_twice, changed = busy.sell_card("20.00")["code"], sly.sell(2)
+        side.sell_units()
+        seen.spent_twice, changed = busy.sell_card("20.00")["code"], sly.sell_units(2)
         half_done = {"items": side.items(), "payments": [{"method": "CASH"}], "till": "side"}
         with pytest.MonkeyPatch.context() as patch:
             decide = orders.complete_sale
@@ -147,17 +147,17 @@ def story(database, settings, cassandra, tmp_path_factory):
         seen.codes = work_a_day(front, side, early)
         seen.points = use_points(side, seen.regular)
         seen.before = front.books(), side.books(), [front.balance(code) for code in seen.codes]
-        busy.sell(1, {"gift_card": seen.spent_twice})
+        busy.sell_units(1, {"gift_card": seen.spent_twice})
         busy.post(f"{busy.shift()}/closing", {"counted": "19.00", "left_in_drawer": "10.00"})
         newcomer = Till(app, "busy")
         user = newcomer.post("/users", {"name": "Ada", "email": "ada@example.ca"})
-        seen.of_newcomer = newcomer.sell(user_id=user["user_id"])
+        seen.of_newcomer = newcomer.sell_units(user_id=user["user_id"])
         busy.records += newcomer.records
         sly.take_back(changed)
-        sly.sell(), sly.sell()
+        sly.sell_units(), sly.sell_units()
         sly.records[-2] = sly.records[-2][:40] + sly.records[-2][41:] + "A"
         seen.late, restored_at = open_a_branch(app), clocks.now()
-        seen.late.sell()  # a move to another machine: the old store still sells after the restore
+        seen.late.sell_units()  # a move to another machine: the old store still sells after the restore
     with own_keyspace(database, settings, kept=cassandra.temporary) as own, used(own):
         backups.run(own, "restore", path, "--yes")
         for till in tills:
@@ -167,7 +167,7 @@ def story(database, settings, cassandra, tmp_path_factory):
         sly.take_back(changed, 2)
         front.post("/restore/uploads", {"records": seen.late.records})
         seen.uploads = [till.upload() for till in (*tills, front)]
-        seen.meanwhile = busy.sell(1, {"gift_card": seen.spent_twice}), busy.sell()
+        seen.meanwhile = busy.sell_units(1, {"gift_card": seen.spent_twice}), busy.sell_units()
         seen.too_early = front.post("/restore/applications", status=409)
         front.post("/restore/waivers", {"till": "idle"})
         yield SimpleNamespace(**vars(seen), report=apply_with_crashes(front), **{till.till: till for till in tills})
@@ -245,7 +245,7 @@ def test_sales_after_the_restore_get_higher_numbers_and_leave_a_closing_its_diff
     assert (busy.numbers(1), busy.numbers(2)) == ([1, 2, 4, 5], [3])
     assert pick(busy.get(busy.shift(1)), "difference receipts") == ["-1.00", 4]
     assert pick(busy.get(busy.shift(2)), "expected first_receipt") == ["33.00", 3]
-    assert busy.sell()["receipt_number"] == 6
+    assert busy.sell_units()["receipt_number"] == 6
 
 
 def test_a_card_that_was_spent_twice_is_empty_and_reported(story):
@@ -297,7 +297,7 @@ def test_a_record_costs_a_sale_no_statement_and_has_no_code(story):
     till, body = story.sly, {"items": story.sly.items(), "payments": [{"method": "CASH"}], "till": "sly"}
     with capture_logs() as logged:
         for _ in range(6):  # the count varies with what the process remembers
-            plain, recorded = Counter.call(till, "POST", "/sales", body), till.call("POST", "/sales", body)
+            plain, recorded = TillClient.request(till, "POST", "/sales", body), till.request("POST", "/sales", body)
     counts = [one["statements"] for one in logged if one["event"] == "request"]
     assert min(counts[1::2]) == min(counts[::2])
     assert recorded.json.keys() - plain.json.keys() == {"till_records"}

@@ -7,7 +7,7 @@ import pytest
 
 from store_manager.app import create_app
 from store_manager.services.shop import shop
-from tests.support.counters import Counter
+from tests.support.tills import TillClient
 
 EXAMPLES = json.loads((Path(__file__).parents[2] / "support/scale_labels.json").read_text(encoding="utf-8"))
 USUAL = {"scale_label_layout": "FIVE_DIGITS", "scale_label_value": "QUANTITY"}
@@ -15,7 +15,7 @@ USUAL = {"scale_label_layout": "FIVE_DIGITS", "scale_label_value": "QUANTITY"}
 
 @pytest.fixture(scope="module")
 def api(settings, database):
-    api = Counter(create_app(settings, database))
+    api = TillClient(create_app(settings, database))
     for values in EXAMPLES["products"]:
         api.call("POST", "/products", **values)
     return api

@@ -19,9 +19,10 @@ from store_manager.services.common import restores
 from store_manager.services.events import feed, http_sender
 from store_manager.services.events.deliveries import Deliveries
 from tests.support.certificates import make_certificate
-from tests.support.counters import Counter, new_item
+from tests.support.counters import new_item
 from tests.support.locations import limit_caller
 from tests.support.receivers import advance_feed, receiving, skip_earlier_events
+from tests.support.tills import TillClient
 from tests.support.waiting import until
 
 LOOPBACK = ("127.0.0.1",)
@@ -29,7 +30,7 @@ LOOPBACK = ("127.0.0.1",)
 
 @pytest.fixture(scope="module")
 def owner(settings, database):
-    return Counter(create_app(replace(settings, webhook_private_hosts=LOOPBACK), database))
+    return TillClient(create_app(replace(settings, webhook_private_hosts=LOOPBACK), database))
 
 
 @pytest.fixture

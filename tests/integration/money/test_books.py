@@ -36,7 +36,7 @@ from store_manager.services.reports.sales import DayRange
 from tests.support import shops
 from tests.support.crashes import crash_at_each_write
 from tests.support.schemas import migrate
-from tests.support.tills import Counter, configured_shop, pick
+from tests.support.tills import TillClient, configured_shop, pick
 from tests.support.times import at
 
 NO_GRACE = GracePeriod(timedelta(seconds=-1))
@@ -46,7 +46,7 @@ _months = count(1)
 @pytest.fixture
 def counter(app):
     with configured_shop(accounts=[{"account": "sales", "number": "4000"}]) as till:
-        yield Counter(app, till)
+        yield TillClient(app, till)
 
 
 @pytest.fixture
@@ -71,7 +71,7 @@ def balances(counter, moment, by="account", per="document"):
     """Return debits less credits in the journal's CSV, without those that are zero."""
     path = f"/orders/reports/journal?from={moment.date()}&to={moment.date()}&per={per}"
     sums = defaultdict(Decimal)
-    for row in csv.DictReader(io.StringIO(counter.call("GET", path, Accept="text/csv").data.decode("utf-8-sig"))):
+    for row in csv.DictReader(io.StringIO(counter.request("GET", path, Accept="text/csv").data.decode("utf-8-sig"))):
         sums[row[by]] += Decimal(row["debit"]) - Decimal(row["credit"])
     return {name: str(amount) for name, amount in sums.items() if amount}
 
@@ -81,14 +81,14 @@ def test_a_day_of_every_kind_of_document_balances(counter, noon, monkeypatch):
     with at(noon):
         counter.post(f"{counter.shift()}/cash-movements", {"kind": "FLOAT", "amount": 50})
         card = counter.sell_card(20)
-        order = counter.sell(10, {"gift_card": card["code"], "amount": 15}, {"tendered": 100})
+        order = counter.sell_units(10, {"gift_card": card["code"], "amount": 15}, {"tendered": 100})
         counter.take_back(order, method="STORE_CREDIT")
         counter.post(f"/gift-cards/{card['card_id']}/payouts", {"method": "CASH", "amount": 2, "till": counter.till})
         for amount, is_cancelled in (("4.00", False), ("3.00", True), ("11.50", True)):
             path = f"/orders/{counter.post('/orders', {'items': counter.items()})['order_id']}"
             counter.post(f"{path}/payment", {"method": "CARD", "amount": amount})
             if is_cancelled:
-                counter.call("DELETE", path)
+                counter.request("DELETE", path)
         counter.post(f"{counter.shift()}/closing", {"counted": 167, "left_in_drawer": 60})
 
     assert balances(counter, noon, by="document") == {}
@@ -118,7 +118,7 @@ def test_a_day_of_every_kind_of_document_balances(counter, noon, monkeypatch):
     first = counter.get(f"/orders/reports/journal?{period}&cursor=start")
     last = counter.get(f"/orders/reports/journal?{period}&cursor={first['next']}")
     assert (first["lines"] + last["lines"], last["next"]) == (whole, None)
-    table = counter.call("GET", f"/orders/reports/journal?{period}&cursor=start", Accept="text/csv")
+    table = counter.request("GET", f"/orders/reports/journal?{period}&cursor=start", Accept="text/csv")
     assert first["next"] in table.headers["Link"]
 
 
@@ -126,11 +126,11 @@ def test_random_sales_that_come_back_whole_leave_nothing_in_any_account(counter,
     chance = random.Random(1)
     with at(noon):
         for preset in ("quebec", "france") * 2:
-            counter.call("PATCH", "/shop", {"preset": preset})
+            counter.request("PATCH", "/shop", {"preset": preset})
             returns = [chance.randint(1, 4) for _ in range(3)]
             payments = {"method": "CARD", "amount": f"{chance.uniform(1, 9):.2f}"}, {"tendered": 200}
             discounts = [{"amount": f"{chance.uniform(1, 9):.2f}", "reason": "Any"}]
-            order = counter.sell(sum(returns), *payments, discounts=discounts)
+            order = counter.sell_units(sum(returns), *payments, discounts=discounts)
             for quantity in returns:
                 counter.take_back(order, quantity)
     assert balances(counter, noon, by="document") == {}
@@ -140,11 +140,11 @@ def test_random_sales_that_come_back_whole_leave_nothing_in_any_account(counter,
 def test_old_takings_come_from_sums_and_a_late_sale_counts_on_its_own_day(counter, noon):
     with at(noon):
         for method in ("CASH", "cash", "Cash ", "Cheque"):
-            counter.sell(1, {"method": method})
+            counter.sell_units(1, {"method": method})
     tomorrow = noon + timedelta(days=1)
     with at(tomorrow):
         assert takings(counter, noon) == [["CASH", 3, "34.50"], ["Cheque", 1, "11.50"]]
-        counter.sell(sold_at=f"{noon.isoformat()}Z")
+        counter.sell_units(sold_at=f"{noon.isoformat()}Z")
     expected = [["CASH", 4, "46.00"], ["Cheque", 1, "11.50"]]
     assert (takings(counter, noon), takings(counter, tomorrow)) == (expected, [])
     with planted(journal_rows, "walk", None):
@@ -157,14 +157,14 @@ def test_old_takings_come_from_sums_and_a_late_sale_counts_on_its_own_day(counte
 
 
 def test_the_migration_writes_the_documents_of_older_orders(app, noon, database, settings):
-    counter = Counter(app, None)
+    counter = TillClient(app)
     with at(noon), planted(books, "record_booking", lambda _: None):
         returned, cancelled, _unpaid = (counter.post("/orders", {"items": counter.items(3)}) for _ in range(3))
         counter.post(f"/orders/{returned['order_id']}/payment", {"method": "cash"})
         counter.post(f"/orders/{returned['order_id']}/fulfilment", {"items": counter.items(2)})
         counter.take_back(returned)
         counter.post(f"/orders/{cancelled['order_id']}/payment")
-        counter.call("DELETE", f"/orders/{cancelled['order_id']}")
+        counter.request("DELETE", f"/orders/{cancelled['order_id']}")
     keys = [UUID(one["order_id"]) for one in (returned, cancelled)]
     for key in keys:  # version 0.1.0 did not have these columns
         database.raw.execute(
@@ -193,7 +193,7 @@ def close(till):
 
 def test_each_sale_is_in_one_shift_while_servers_post_it_twice_and_close(counter):
     with planted(books, "record_booking", lambda _: None):
-        sold = [bookings.of_order(orders.find(UUID(counter.sell()["order_id"])))[0] for _ in range(5)]
+        sold = [bookings.of_order(orders.find(UUID(counter.sell_units()["order_id"])))[0] for _ in range(5)]
     acts = [partial(books.record_booking, booking) for booking in sold * 2] + [partial(close, counter.till)] * 2
     with planted(shifts, "_turn", nullcontext):  # as if each thread were a server
         numbers = [posting.number for posting in shops.at_once(12, lambda index: acts[index]())[:10]]
@@ -223,7 +223,7 @@ def test_sales_that_crash_skip_no_number_and_lose_no_cent(counter, database, noo
 def test_a_closing_that_crashes_is_finished_by_the_next_sale(counter, database, noon):
     def closings():
         while True:
-            counter.sell()
+            counter.sell_units()
             yield partial(close, counter.till)
 
     with at(noon):
@@ -258,7 +258,7 @@ def test_the_audit_finds_each_planted_bug_and_repairs_the_copies(counter, noon):
         return commit_shift(shift.replace(last_number=posting.number + 1), posting.replace(number=posting.number + 1))
 
     with at(noon):
-        sound, card, other_card = counter.sell()["order_id"], counter.sell_card(50), counter.sell_card(50)
+        sound, card, other_card = counter.sell_units()["order_id"], counter.sell_card(50), counter.sell_card(50)
         expected[sound] = set()
         for bug, finding in (
             (planted(journal, "add", nothing), ("JOURNAL_MISSING", True)),
@@ -266,11 +266,13 @@ def test_the_audit_finds_each_planted_bug_and_repairs_the_copies(counter, noon):
             (planted(shifts, "post", nothing), ("POSTING_MISSING", True)),
         ):
             with bug:
-                expected[counter.sell()["order_id"]] = {finding}
+                expected[counter.sell_units()["order_id"]] = {finding}
         with planted(gift_cards, "debit", nothing):
-            expected[counter.sell(1, {"gift_card": other_card["code"]})["order_id"]] = {("CARD_OPERATION_WRONG", False)}
+            expected[counter.sell_units(1, {"gift_card": other_card["code"]})["order_id"]] = {
+                ("CARD_OPERATION_WRONG", False)
+            }
         with planted(card_rows, "commit", lambda row, _, operation: commit_card(row, row.balance, operation)):
-            twice = counter.sell(1, {"gift_card": card["code"]})["order_id"]
+            twice = counter.sell_units(1, {"gift_card": card["code"]})["order_id"]
         expected[card["card_id"]] = {("CARD_BALANCE_WRONG", False)}
 
         close(counter.till)
@@ -282,7 +284,7 @@ def test_the_audit_finds_each_planted_bug_and_repairs_the_copies(counter, noon):
         ):
             expected[f"{counter.till}, {close(counter.till).shift + 1}"] = {(code, False)}
             with planted(shift_rows, "commit", bug):
-                counter.sell()
+                counter.sell_units()
         close(counter.till)
 
     nobody, later = uuid4(), noon + timedelta(days=2)

@@ -17,12 +17,12 @@ from store_manager.services.recovery import recovery
 from tests.support import shops
 from tests.support.cards import Books, audit, look_up
 from tests.support.crashes import CrashError
-from tests.support.tills import Counter, pick
+from tests.support.tills import TillClient, pick
 
 
 @pytest.fixture(scope="module")
 def counter(settings, database):
-    return Counter(create_app(settings, database), None)
+    return TillClient(create_app(settings, database))
 
 
 def sell_card(counter, amount):

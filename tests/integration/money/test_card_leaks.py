@@ -16,7 +16,7 @@ from store_manager.services.money import gift_cards, methods
 from store_manager.services.reports import card_balances
 from tests.support.cards import NO_GRACE, Books, audit, look_up
 from tests.support.staff import PIN, Team, reopen
-from tests.support.tills import Counter, configured_shop, pick
+from tests.support.tills import TillClient, configured_shop, pick
 from tests.support.upgrades import unfinished_upgrade
 
 CASH = {"method": "CASH"}
@@ -24,7 +24,7 @@ CASH = {"method": "CASH"}
 
 @pytest.fixture(scope="module")
 def counter(settings, database):
-    return Counter(create_app(settings, database), None)
+    return TillClient(create_app(settings, database))
 
 
 def sell(counter, *payments, quantity=1, status=None, **more):
@@ -180,7 +180,7 @@ def test_a_method_that_only_names_a_card_leaves_what_the_shop_owes_alone(counter
 
     assert pick(paid, "status payment_method") == ["PAID", method]
     assert books.debits() == {f"payments:UNVERIFIED_{method.upper()}": 40, "sales": -40}
-    counter.call("DELETE", f"/orders/{order['order_id']}")
+    counter.request("DELETE", f"/orders/{order['order_id']}")
     on(counter, sale, "returns", {"items": counter.items()})
     assert books.debits() == {"returns": 40, "sales": -40}
     assert audit(order, sale) == []
@@ -209,7 +209,7 @@ def test_the_number_on_a_refunds_receipt_finds_and_spends_its_credit(counter):
 def test_the_credit_of_an_erased_customer_is_found_and_spent_by_the_customers_orders(counter):
     ann = new_customer(counter)
     order = give_credit(counter, user_id=ann)
-    counter.call("DELETE", f"/users/{ann}")
+    counter.request("DELETE", f"/users/{ann}")
 
     assert (
         look_up(counter, user_id=ann)["balance"] == look_up(counter, order_id=order["order_id"])["balance"] == "50.00"
@@ -226,7 +226,7 @@ def pay_as_version_1_0(counter):
 
 
 def correct(counter, order):
-    counter.call("PATCH", f"/orders/{order['order_id']}/payment", {"method": "VOUCHER"})
+    counter.request("PATCH", f"/orders/{order['order_id']}/payment", {"method": "VOUCHER"})
 
 
 def test_the_audit_finds_a_journal_that_owes_other_money_than_the_cards_hold(counter):
@@ -267,7 +267,7 @@ def test_the_report_lists_what_the_shop_owes_beside_the_journal(counter, monkeyp
     card, empty = counter.post("/gift-cards"), counter.post("/gift-cards")
     sell(counter, CASH | {"amount": 20}, quantity=0, **load(card, 50), **offline())
     give_credit(counter, 3)
-    csv = counter.call("GET", "/gift-cards/reports/balances", Accept="text/csv").text
+    csv = counter.request("GET", "/gift-cards/reports/balances", Accept="text/csv").text
     monkeypatch.setattr(card_balances, "CARDS_PER_READ", 7)
     monkeypatch.setattr(card_balances, "MAX_CARDS", 2)
     cards, after = read()

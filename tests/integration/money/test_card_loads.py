@@ -9,7 +9,7 @@ from store_manager import clocks
 from store_manager.app import create_app
 from tests.support.cards import Books, audit, look_up
 from tests.support.staff import PIN, Team, reopen
-from tests.support.tills import Counter, configured_shop, pick
+from tests.support.tills import TillClient, configured_shop, pick
 
 CASH = {"method": "CASH"}
 UNTRACEABLE = [{}, {"reference": "Paid"}, {"method": "UNVERIFIED_GIFT_CARD"}, {"method": "unverified store credit"}]
@@ -17,7 +17,7 @@ UNTRACEABLE = [{}, {"reference": "Paid"}, {"method": "UNVERIFIED_GIFT_CARD"}, {"
 
 @pytest.fixture(scope="module")
 def counter(settings, database):
-    return Counter(create_app(settings, database), None)
+    return TillClient(create_app(settings, database))
 
 
 @pytest.fixture
@@ -132,12 +132,12 @@ def test_a_discount_on_a_gift_card_is_refused_online_and_flagged_offline(counter
 def test_a_payment_that_only_names_a_card_has_one_spelling(counter, method):
     order = counter.post("/orders", {"items": counter.items()})
     paid = counter.post(f"/orders/{order['order_id']}/payment", {"method": method})
-    sale = counter.sell(1, {"method": method}, **offline())
+    sale = counter.sell_units(1, {"method": method}, **offline())
     assert [one["entries"][0]["method"] for one in (paid, sale)] == ["UNVERIFIED_GIFT_CARD"] * 2
     assert paid["payment_method"] == method
 
 
 def test_a_card_that_paid_nothing_offline_is_flagged_but_makes_no_entry(counter):
-    sale = counter.sell(1, {"gift_card": "7001"}, CASH, **offline())
+    sale = counter.sell_units(1, {"gift_card": "7001"}, CASH, **offline())
     assert [pick(one, "number method amount") for one in sale["entries"]] == [[1, "CASH", "10.00"]]
     assert flags_of(sale) == [["CARD", None, "0.00"]]

@@ -7,7 +7,7 @@ import subprocess
 from datetime import datetime
 
 from store_manager.services.reports import accounting
-from tests.support.tills import Counter, configured_shop
+from tests.support.tills import TillClient, configured_shop
 from tests.support.times import at
 
 MONTH = "from=2019-05-01&to=2019-05-31"
@@ -29,23 +29,23 @@ def hledger(journal, *arguments):
 
 def test_hledger_balances_a_month_with_returns_gift_cards_and_closings(app, monkeypatch):
     with configured_shop(accounts=[{"account": "payments:CASH", "number": "0530"}]) as till:
-        counter = Counter(app, till)
+        counter = TillClient(app, till)
         with on(1):
             counter.post(f"{counter.shift()}/cash-movements", {"kind": "FLOAT", "amount": 50})
             card = counter.sell_card(20)
-            order = counter.sell(10, {"gift_card": card["code"], "amount": 15}, {"tendered": 100})
+            order = counter.sell_units(10, {"gift_card": card["code"], "amount": 15}, {"tendered": 100})
             counter.post(f"{counter.shift()}/closing", {"counted": 171, "left_in_drawer": 60})
         with on(15):
             counter.take_back(order, method="STORE_CREDIT")
             counter.sell_card(5)
-            counter.sell(1, {"method": "Chèque;  (perso)"})
+            counter.sell_units(1, {"method": "Chèque;  (perso)"})
         with on(31):
             counter.post(f"/gift-cards/{card['card_id']}/payouts", {"method": "CASH", "amount": 2, "till": till})
             counter.post(f"/gift-cards/{card['card_id']}/voids")
             counter.post(f"{counter.shift(2)}/closing", {"counted": 63, "left_in_drawer": 63})
 
         for per in ("day", "document"):
-            response = counter.call("GET", f"/journal/export?layout=hledger&per={per}&{MONTH}")
+            response = counter.request("GET", f"/journal/export?layout=hledger&per={per}&{MONTH}")
             assert hledger(response.data, "balance") == {
                 "account": "balance",
                 "assets:cash_transfers": "61.00 CAD",

@@ -13,13 +13,13 @@ from store_manager.services.orders import lifecycle, settling
 from tests.support import shops
 from tests.support.cards import Books, audit
 from tests.support.crashes import CrashError
-from tests.support.tills import Counter, configured_shop, pick
+from tests.support.tills import TillClient, configured_shop, pick
 from tests.support.upgrades import unfinished_upgrade
 
 POINTS, CARD = {"method": "STORE_POINTS"}, {"method": "CARD"}
 
 
-class Regular(Counter):
+class Regular(TillClient):
     """A till with one customer. The product costs 11.50 with taxes, and earns 100 points."""
 
     def __init__(self, app, till):
@@ -67,7 +67,7 @@ def test_points_are_earned_spent_and_refunded_as_points_and_the_books_follow(reg
     assert pick(regular.get(regular.path), "points value missing") == [170, "1.70", 0]
     receipt = f"/orders/{second['order_id']}/receipt"
     assert regular.get(receipt)["points"] == {"earned": 170, "taken_back": 0, "balance": 170}
-    assert "Points gagnés</th><td>170" in regular.call("GET", f"{receipt}.html?lang=fr").text
+    assert "Points gagnés</th><td>170" in regular.request("GET", f"{receipt}.html?lang=fr").text
 
     returned = regular.take_back(second, method="CASH")
 
@@ -117,7 +117,7 @@ def test_points_never_become_money_and_gift_cards_earn_none(regular):
     regular.buy(1, POINTS, CARD, **load, items=[], status=400)
     regular.post("/sales", {"items": regular.items(), "payments": [POINTS]}, status=400)
     regular.post(f"/orders/{first['order_id']}/returns", {"items": regular.items(), **POINTS}, status=400)
-    regular.call("PATCH", f"/orders/{first['order_id']}/payment", POINTS, status=400)
+    regular.request("PATCH", f"/orders/{first['order_id']}/payment", POINTS, status=400)
     assert regular.points() == 2000
 
     mixed = regular.buy(1, POINTS, CARD, **load)
@@ -138,7 +138,7 @@ def test_an_order_earns_with_its_last_payment_and_loses_it_when_it_is_cancelled(
     other = regular.post("/orders", {"items": regular.items(), "user_id": regular.user_id})
     assert regular.post(f"/orders/{other['order_id']}/payment", POINTS)["due"] == "9.50"
     for one in (other, order):
-        regular.call("DELETE", f"/orders/{one['order_id']}")
+        regular.request("DELETE", f"/orders/{one['order_id']}")
 
     assert regular.history() == [["EARNED", 200], ["SPENT", -200], ["REFUNDED", 200], ["TAKEN_BACK", -200]]
     assert regular.audit(order, other) == []

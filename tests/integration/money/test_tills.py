@@ -15,13 +15,13 @@ from store_manager.services.access import callers
 from store_manager.services.money import gift_cards, shifts
 from store_manager.services.shop import presets, shop
 from tests.support import shops
-from tests.support.tills import Counter, configured_shop, pick
+from tests.support.tills import TillClient, configured_shop, pick
 
 
 @pytest.fixture
 def counter(app):
     with configured_shop(name="Chez <b>Zoé</b>") as till:
-        yield Counter(app, till)
+        yield TillClient(app, till)
 
 
 def params_of(response):
@@ -31,11 +31,11 @@ def params_of(response):
 def test_each_preset_gives_its_total(counter):
     totals = {}
     for preset in counter.get("/shop/presets")["presets"]:
-        counter.call(
+        counter.request(
             "PATCH", "/shop", {"preset": preset["preset"]} | ({"percent": "8,875 %"} if preset["needs_percent"] else {})
         )
         totals[preset["preset"]] = counter.post("/orders/quote", {"items": counter.items(10)})["total"]
-        counter.call("PATCH", "/shop", preset["settings"])  # what is read can be sent back
+        counter.request("PATCH", "/shop", preset["settings"])  # what is read can be sent back
     assert totals == {"quebec": "114.98", "ontario": "113.00", "france": "100.00", "sales-tax": "108.88"}
 
 
@@ -53,45 +53,45 @@ def test_wrong_settings_are_refused_by_field_and_change_nothing(counter):
         "percent": {"preset": "sales-tax"},
         "accounts[0].account": {"accounts": [{"account": "sale", "number": "1"}]},
     }.items():
-        assert params_of(counter.call("PATCH", "/shop", body, status=400)) == [param]
+        assert params_of(counter.request("PATCH", "/shop", body, status=400)) == [param]
     assert counter.get("/shop") == before
 
 
 def test_simultaneous_changes_are_all_kept_and_old_versions_stay(counter):
-    before, names = counter.call("GET", "/shop"), ["name", "address", "phone"]
+    before, names = counter.request("GET", "/shop"), ["name", "address", "phone"]
     shops.at_once(3, lambda number: shop.change({names[number]: "new"}))
     assert pick(counter.get("/shop"), "name address phone") == ["new"] * 3
     assert counter.get(f"/shop?version={before.json['version']}") == before.json
-    counter.call("PATCH", "/shop", {"name": "late"}, status=412, If_Match=before.headers["ETag"])
+    counter.request("PATCH", "/shop", {"name": "late"}, status=412, If_Match=before.headers["ETag"])
 
 
 def test_a_rate_begins_on_its_day(counter):
     rates = [{"percent": 15, "from": "2016-10-01"}, {"percent": 14, "from": "2013-04-01"}]
-    counter.call("PATCH", "/shop", {"taxes": [{"code": code, "rates": rates} for code in ("GST", "QST")]})
+    counter.request("PATCH", "/shop", {"taxes": [{"code": code, "rates": rates} for code in ("GST", "QST")]})
     days = (date(2013, 3, 31), date(2016, 9, 30), date(2016, 10, 1))
     assert [shop.read().rates("reduced", day) for day in days] == [{}, {"GST": 14}, {"GST": 15}]
 
 
 def test_a_product_has_only_a_class_of_the_shop_also_one_that_another_server_just_added(counter):
     product, classes = f"/products/{counter.product_id}", counter.get("/shop")["tax_classes"]
-    assert params_of(counter.call("PATCH", product, {"tax_class": "livres"}, status=400)) == ["tax_class"]
+    assert params_of(counter.request("PATCH", product, {"tax_class": "livres"}, status=400)) == ["tax_class"]
     counter.post("/products", {"sku": uuid4().hex, "name": "Book", "price": 1, "tax_class": "livres"}, status=400)
     outdated = shop._newest.value
-    counter.call("PATCH", "/shop", {"tax_classes": [*classes, {"name": "livres", "taxes": ["GST"]}]})
+    counter.request("PATCH", "/shop", {"tax_classes": [*classes, {"name": "livres", "taxes": ["GST"]}]})
     shop._newest.value = outdated
-    counter.call("PATCH", product, {"tax_class": " Livres"})
-    assert counter.sell()["total"] == "10.50"
-    assert params_of(counter.call("PATCH", "/shop", {"tax_classes": classes}, status=400)) == ["tax_classes"]
-    counter.call("DELETE", product)
-    counter.call("PATCH", "/shop", {"tax_classes": classes})
+    counter.request("PATCH", product, {"tax_class": " Livres"})
+    assert counter.sell_units()["total"] == "10.50"
+    assert params_of(counter.request("PATCH", "/shop", {"tax_classes": classes}, status=400)) == ["tax_classes"]
+    counter.request("DELETE", product)
+    counter.request("PATCH", "/shop", {"tax_classes": classes})
 
 
 def test_an_exemption_covers_the_named_taxes_and_a_clerk_can_not_grant_it(counter, monkeypatch):
     user = shops.new_user()
     path, exemption = f"/users/{user.user_id}", {"tax_exemption": "Certificate 7", "exempt_from": "qst"}
-    assert params_of(counter.call("PATCH", path, exemption | {"exempt_from": "VAT"}, status=400)) == ["exempt_from"]
-    counter.call("PATCH", path, exemption)
-    assert counter.sell(user_id=str(user.user_id))["total"] == "10.50"
+    assert params_of(counter.request("PATCH", path, exemption | {"exempt_from": "VAT"}, status=400)) == ["exempt_from"]
+    counter.request("PATCH", path, exemption)
+    assert counter.sell_units(user_id=str(user.user_id))["total"] == "10.50"
     taxes = [pick(tax, "code taxable exempt total") for tax in counter.get(counter.shift())["taxes"]]
     assert taxes == [["GST", "10.00", "0.00", "0.50"], ["QST", "0.00", "10.00", "0.00"]]
 
@@ -99,8 +99,8 @@ def test_an_exemption_covers_the_named_taxes_and_a_clerk_can_not_grant_it(counte
     new = {"name": "Al", "email": f"{uuid4()}@example.ca", "tax_exemption": "A friend"}
     counter.post("/users", new, status=403)
     counter.post("/batches/customers", {"lines": [new]}, status=403)
-    counter.call("PATCH", path, {"exempt_from": None}, status=403)
-    counter.call("PATCH", path, {"tax_exemption": None, "exempt_from": None})
+    counter.request("PATCH", path, {"exempt_from": None}, status=403)
+    counter.request("PATCH", path, {"tax_exemption": None, "exempt_from": None})
 
 
 def test_a_closing_reports_cash_methods_and_taxes(counter):
@@ -110,9 +110,9 @@ def test_a_closing_reports_cash_methods_and_taxes(counter):
     counter.post(movements, {"kind": "FLOAT", "amount": 90}, Idempotency_Key="float", status=422)
     counter.post(movements, {"kind": "OUT", "amount": 200}, status=409)
     counter.post(movements, {"kind": "out", "amount": 20, "note": "Windows"})
-    counter.sell(10, {"tendered": 120})  # 114.98, rounded to 115.00
-    before_last_sale = counter.call("GET", counter.shift()).headers["ETag"]
-    counter.take_back(counter.sell(2, {"method": "CARD"}))
+    counter.sell_units(10, {"tendered": 120})  # 114.98, rounded to 115.00
+    before_last_sale = counter.request("GET", counter.shift()).headers["ETag"]
+    counter.take_back(counter.sell_units(2, {"method": "CARD"}))
 
     count = {"counted": "194.50", "left_in_drawer": 100}
     counter.post(closing, count, If_Match=before_last_sale, status=412)
@@ -128,7 +128,7 @@ def test_a_closing_reports_cash_methods_and_taxes(counter):
     ]
     assert [one["amount"] for one in counter.get(movements)["cash_movements"]] == ["100.00", "-20.00"]
 
-    assert counter.sell()["receipt_number"] == 4
+    assert counter.sell_units()["receipt_number"] == 4
     assert counter.post(closing, count) == report
     assert counter.post(closing, {"counted": 1}, status=409)["code"] == "SHIFT_CLOSED"
     counter.post(movements, {"kind": "IN", "amount": 1}, status=409)
@@ -153,44 +153,44 @@ def test_a_shift_that_a_colleague_opens_and_closes_during_a_request_is_found(
         with patch.object(shifts, "open_next", side_effect=DatabaseUnavailable("Lost before the next shift")):
             counter.post(f"{counter.shift(1)}/closing", {"counted": 0})
     before(shifts, "get_open", lambda: shifts.close(counter.till, number, None, counted=Decimal(7)))
-    response = counter.call(method, counter.shift(number) + path, body, status=200 if method == "GET" else 409)
+    response = counter.request(method, counter.shift(number) + path, body, status=200 if method == "GET" else 409)
     assert expected.items() <= response.json.items()
 
 
 def test_the_list_leaves_out_a_till_that_a_colleague_removes_meanwhile(counter, before):
-    counter.call("PATCH", "/shop", {"tills": [{"till": counter.till}, {"till": uuid4().hex}]})
+    counter.request("PATCH", "/shop", {"tills": [{"till": counter.till}, {"till": uuid4().hex}]})
     before(shifts, "get_open", lambda: shop.change(presets.expand({"tills": [{"till": counter.till}]}, "CAD")))
     assert [one["till"] for one in counter.get("/tills")["tills"]] == [counter.till]
 
 
 def test_a_till_can_be_removed_only_when_it_is_closed_and_empty(counter):
     def remove(status):
-        return counter.call("PATCH", "/shop", {"tills": []}, status=status)
+        return counter.request("PATCH", "/shop", {"tills": []}, status=status)
 
-    counter.call("PATCH", "/shop", {"tills": [{"till": counter.till}, {"till": uuid4().hex}]})
-    counter.sell(1, {"method": "CARD"})
+    counter.request("PATCH", "/shop", {"tills": [{"till": counter.till}, {"till": uuid4().hex}]})
+    counter.sell_units(1, {"method": "CARD"})
     assert counter.till in remove(400).json["errors"][0]["message"]
-    counter.call("PATCH", "/shop", {"tills": [{"till": counter.till, "name": "Renamed"}]})
+    counter.request("PATCH", "/shop", {"tills": [{"till": counter.till, "name": "Renamed"}]})
     counter.post(f"{counter.shift()}/closing", {"counted": 20})
     assert params_of(remove(400)) == ["tills"]
     counter.post(f"{counter.shift(2)}/closing", {"counted": 20, "left_in_drawer": 0})
     assert remove(200).json["tills"] == []
 
-    counter.sell(sold_at=f"{clocks.now().isoformat()}Z")
+    counter.sell_units(sold_at=f"{clocks.now().isoformat()}Z")
     assert counter.post(f"{counter.shift(3)}/closing", {"counted": "11.50"})["difference"] == "0.00"
 
 
 def test_an_offline_sale_that_arrives_after_the_closing_explains_its_surplus(counter):
     sold_at = clocks.now() - timedelta(minutes=5)
     counter.post(f"{counter.shift()}/closing", {"counted": "11.50"})
-    counter.sell(sold_at=f"{sold_at.isoformat()}Z")
+    counter.sell_units(sold_at=f"{sold_at.isoformat()}Z")
     assert pick(counter.get(counter.shift()), "difference late_cash_in_next_shift receipts") == ["11.50", "11.50", 0]
     assert counter.get(counter.shift(2))["late_cash"] == "11.50"
 
 
 def test_a_full_shift_closes_by_itself_and_a_new_server_finds_all_shifts(counter, monkeypatch):
     monkeypatch.setattr(shifts, "MAX_POSTINGS", 2)
-    assert [counter.sell()["receipt_number"] for _ in range(5)] == [1, 2, 3, 4, 5]
+    assert [counter.sell_units()["receipt_number"] for _ in range(5)] == [1, 2, 3, 4, 5]
     shifts._last_seen.value.clear()
 
     def read_pages(path, name):
@@ -208,7 +208,7 @@ def test_a_full_shift_closes_by_itself_and_a_new_server_finds_all_shifts(counter
 def test_a_card_is_found_as_people_type_it_and_its_rest_is_paid_out_once(counter):
     card = counter.sell_card("15.02")
     typed = card["code"].lower().replace("-", " ").replace("0", "o") + "\n"
-    counter.sell(1, {"gift_card": typed})
+    counter.sell_units(1, {"gift_card": typed})
     assert counter.post("/gift-cards/lookup", {"code": typed})["balance"] == "3.52"
     counter.post("/gift-cards/lookup", {"code": "none"}, status=404)
     path, body = f"/gift-cards/{card['card_id']}", {"method": "CASH", "till": counter.till}
@@ -221,21 +221,21 @@ def test_a_card_is_found_as_people_type_it_and_its_rest_is_paid_out_once(counter
 
 
 def test_a_payout_has_a_receipt_that_never_changes(counter):
-    counter.call("PATCH", "/shop", {"name": "Chez Zoé"})
+    counter.request("PATCH", "/shop", {"name": "Chez Zoé"})
     card = f"/gift-cards/{counter.sell_card('3.52')['card_id']}"
     payout = counter.post(f"{card}/payouts", {"method": "CASH", "till": counter.till})
     assert [one["payout_id"] for one in counter.get(card)["operations"]] == [payout["payout_id"], None]
-    counter.call("PATCH", "/shop", {"name": "Other"})
+    counter.request("PATCH", "/shop", {"name": "Other"})
     path = f"{card}/payouts/{payout['payout_id']}/receipt"
     assert pick(counter.get(path), "kind number total rounding") == ["PAYOUT", 2, "3.52", "-0.02"]
-    page = counter.call("GET", f"{path}.html?lang=fr").text
+    page = counter.request("GET", f"{path}.html?lang=fr").text
     assert [text for text in ("Chez Zoé", "Remboursement du solde", "3,52", "3,50") if text not in page] == []
     counter.get(f"{card}/payouts/{card[-36:]}/receipt", status=404)
 
 
 def test_store_credit_is_found_by_its_customer_or_order(counter):
     for customer in ({}, {"user_id": str(shops.new_user().user_id)}):
-        order = counter.take_back(counter.sell(**customer), method="STORE_CREDIT")
+        order = counter.take_back(counter.sell_units(**customer), method="STORE_CREDIT")
         for owner in filter(None, (customer, {"order_id": order["order_id"]})):
             assert counter.post("/gift-cards/lookup", owner)["balance"] == "11.50"
 
@@ -254,17 +254,17 @@ def test_a_card_is_never_overspent_and_an_undone_debit_never_counts():
 
 
 def printed(counter, order, query=""):
-    page = counter.call("GET", f"/orders/{order['order_id']}/receipt.html?{query}").text
+    page = counter.request("GET", f"/orders/{order['order_id']}/receipt.html?{query}").text
     return " ".join(html.unescape(re.sub(r"<[^>]*>", " ", page)).split())
 
 
 def test_a_receipt_is_complete_in_both_languages_and_never_changes(counter):
-    counter.call(
+    counter.request(
         "PATCH", "/shop", {"taxes": [tax | {"number": tax["code"] * 2} for tax in counter.get("/shop")["taxes"]]}
     )
-    order = counter.sell(11, {"tendered": 120}, discounts=[{"amount": 10, "line": 0, "reason": "Fidèle"}])
+    order = counter.sell_units(11, {"tendered": 120}, discounts=[{"amount": 10, "line": 0, "reason": "Fidèle"}])
     path = f"/orders/{order['order_id']}/receipt"
-    first = [counter.call("GET", one).data for one in (path, f"{path}.html")]
+    first = [counter.request("GET", one).data for one in (path, f"{path}.html")]
     french = printed(counter, order)
     assert "Chez <b>Zoé</b> Nº TPS GSTGST Nº TVQ QSTQST Reçu nº 1" in french
     assert (
@@ -272,10 +272,10 @@ def test_a_receipt_is_complete_in_both_languages_and_never_changes(counter):
         f"Total CAD 114,98 Arrondi 0,02 Espèces 120,00 Monnaie rendue 5,00 Commande {order['number']}"
     ) in french
 
-    counter.call("PATCH", "/shop", {"preset": "ontario", "name": "Other"})
-    counter.call("PATCH", f"/products/{counter.product_id}", {"name": "Other", "price": 1})
+    counter.request("PATCH", "/shop", {"preset": "ontario", "name": "Other"})
+    counter.request("PATCH", f"/products/{counter.product_id}", {"name": "Other", "price": 1})
     counter.take_back(order, 11)
-    assert [counter.call("GET", one).data for one in (path, f"{path}.html")] == first
+    assert [counter.request("GET", one).data for one in (path, f"{path}.html")] == first
     assert "QST 9.975% on 100.00 9.98 Refunded CAD 114.98 Rounding 0.02 Cash 115.00" in printed(
         counter, order, "entry=2&lang=en"
     )
@@ -283,7 +283,7 @@ def test_a_receipt_is_complete_in_both_languages_and_never_changes(counter):
 
 
 def test_a_deposit_has_its_own_receipt_and_the_sale_shows_included_tax(counter):
-    counter.call("PATCH", "/shop", {"preset": "france"})
+    counter.request("PATCH", "/shop", {"preset": "france"})
     order = counter.post("/orders", {"items": counter.items(3)})
     path = f"/orders/{order['order_id']}"
     counter.get(f"{path}/receipt", status=409)

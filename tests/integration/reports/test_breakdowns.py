@@ -16,13 +16,14 @@ from store_manager.services.access import callers
 from store_manager.services.indexes import tallies
 from store_manager.services.orders import lifecycle
 from store_manager.services.shop import locations
-from tests.support.counters import Counter, new_item, one, pick
+from tests.support.counters import new_item, one, pick
 from tests.support.locations import NORTH, limit_caller
+from tests.support.tills import TillClient
 
 pytestmark = pytest.mark.usefixtures("database")
 
 
-class Shop(Counter):
+class Shop(TillClient):
     """Sells at the times (UTC) that a test names, in a year in which no other test does."""
 
     def __init__(self, app, travel):

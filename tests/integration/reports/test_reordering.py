@@ -7,12 +7,12 @@ import pytest
 
 from tests.support import shops
 from tests.support.locations import limit_caller
-from tests.support.tills import Counter, pick
+from tests.support.tills import TillClient, pick
 
 
 @pytest.fixture
 def office(app):
-    return Counter(app, None)
+    return TillClient(app)
 
 
 @pytest.fixture

@@ -15,15 +15,15 @@ from store_manager.models.sales import LargeSalesSum, SalesSum
 from store_manager.services.indexes import periods, sales_sums
 from store_manager.services.indexes.tallies import Dimension
 from tests.support import shops
-from tests.support.counters import Counter, new_item, one, pick
-from tests.support.tills import configured_shop
+from tests.support.counters import new_item, one, pick
+from tests.support.tills import TillClient, configured_shop
 
 pytestmark = pytest.mark.usefixtures("database")
 
 _noons = (datetime(2023, month, 9, 12) for month in range(1, 13))
 
 
-class Day(Counter):
+class Day(TillClient):
     """Calls the API at noon of a day on which no other test sells. Reports are read two months later."""
 
     def __init__(self, app, travel):
