@@ -13,14 +13,14 @@ from store_manager.dao import orders as order_rows
 from store_manager.models.claims import ACTIVE
 from store_manager.models.orders import OPEN_STATUSES, Order, OrderRow
 from store_manager.models.products import Product
-from store_manager.models.stocks import HELD
+from store_manager.models.stocks import FULFILLED, HELD, StockMovement
 from store_manager.services.common import parallel
 from store_manager.services.indexes import busy_days, change_log, order_listings, sales_sums
 from store_manager.services.money import books
 from store_manager.services.orders import lifecycle
 from store_manager.services.orders.intents import Intent
 from store_manager.services.shop import shop as shop_settings
-from store_manager.services.stock import reservations, rules
+from store_manager.services.stock import balances, reservations, rules
 from store_manager.services.stock.rules import Balance, Operation, Reservation
 from store_manager.services.stock.writers import CompletedOperation
 from tests.support.crashes import CrashError
@@ -68,6 +68,7 @@ class MemoryStore:
         planted.setattr(order_rows, "find", lambda order_id, **_: self.orders.get(order_id))
         planted.setattr(products, "find_many", self.find_products)
         planted.setattr(reservations, "_run_operations", self.change_stocks)
+        planted.setattr(balances, "find_last_movement", self.find_last_movement)
         planted.setattr(order_rows, "insert", self.insert)
         planted.setattr(reservations, "prefetch_stocks", self.has_enough)
         planted.setattr(order_listings, "add", lambda order: self.listed.add(order.head.order_id))
@@ -133,6 +134,11 @@ class MemoryStore:
         if decision.state is not None:
             known[operation.operation_id] = Reservation(decision.held, decision.state, operation.order_version)
         return CompletedOperation(decision, None)
+
+    def find_last_movement(self, place: Any, operation_id: UUID) -> StockMovement:
+        """Answer a handover that arrives after its order was fulfilled. No other one may find its units gone."""
+        assert self.reservations[place.product_id][operation_id].state == FULFILLED
+        return StockMovement(reason=rules.Action.FULFIL)
 
     def find_products(self, product_ids: Iterator[UUID]) -> dict[UUID, Product]:
         prices = {product_id: Decimal(self.dice.randint(0, 3)) for product_id in product_ids}

@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING
 from uuid import UUID
 
 import pytest
-from hypothesis import given
+from hypothesis import example, given
 from hypothesis import strategies as st
 
 from store_manager import clocks
@@ -119,6 +119,7 @@ def check_money(order: Order) -> None:
 
 
 @given(st.integers())
+@example(296610652)  # a handover arrives after the fulfilment
 def test_stock_and_money_add_up_whatever_is_changed_handed_over_returned_and_cancelled(seed: int) -> None:
     shop = Shop(seed)
     with pytest.MonkeyPatch.context() as planted:
