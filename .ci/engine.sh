@@ -37,7 +37,7 @@ stop_engine() {
 
 begin_images() { # with what takes long and can be done beside the tests
     start_engine
-    export CASSANDRA_IMAGE=${CASSANDRA_IMAGE:-cassandra:4.1} BASE_IMAGE=${BASE_IMAGE:-python:3.11-slim}
+    export CASSANDRA_IMAGE=${CASSANDRA_IMAGE:-cassandra:4.1.12} BASE_IMAGE=${BASE_IMAGE:-python:3.11-slim}
     has_image "$BASE_IMAGE" && return
     gather_base >"$work/base.log" 2>&1 &
     base_pid=$!

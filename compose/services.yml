@@ -2,7 +2,7 @@
 # Image names are settings: CASSANDRA_IMAGE, STORE_IMAGE and, for the build, BASE_IMAGE.
 services:
   cassandra:
-    image: ${CASSANDRA_IMAGE:-cassandra:4.1}
+    image: ${CASSANDRA_IMAGE:-cassandra:4.1.12}
     restart: unless-stopped
     # It hands over what it holds before it ends.
     stop_grace_period: 60s

@@ -7,7 +7,7 @@ metadata:
 spec:
   clusterName: store
   serverType: cassandra
-  serverVersion: 4.1.10
+  serverVersion: 4.1.12
   size: 3
   resources:
     requests: { cpu: "1", memory: 4Gi }

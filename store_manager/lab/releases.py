@@ -37,7 +37,7 @@ _OPENED_FOR_JAVA_17 = (
 
 DEFAULT = Release("4.1.10", Path(__file__).with_name("jars.lock"), ("11",))
 CASSANDRA_5 = Release(
-    "5.0.5",
+    "5.0.9",
     Path(__file__).with_name("jars-5.0.lock"),
     ("11", "17"),
     java_flags=(

@@ -17,7 +17,7 @@ from tests.support import java_options
 if TYPE_CHECKING:
     from collections.abc import Iterator
 
-CASSANDRA_IMAGE = os.environ.get("CASSANDRA_IMAGE", "cassandra:4.1")
+CASSANDRA_IMAGE = os.environ.get("CASSANDRA_IMAGE", "cassandra:4.1.12")
 LOOPBACK = "127.0.0.1"
 DATA_CENTER = "dc1"
 
