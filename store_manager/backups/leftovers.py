@@ -1,6 +1,6 @@
 """What a backup has and the Models no longer declare.
 
-Each has a name, such as `table:ratings`, `column:products.weight_g` or `field:address.floor`.
+Each has a name, such as `table:ratings`, `column:products.net_weight_g` or `field:address.floor`.
 """
 
 from __future__ import annotations

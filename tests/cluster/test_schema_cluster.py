@@ -21,13 +21,13 @@ from store_manager.database.connections import Database, open_database
 from store_manager.errors import StoreError
 from store_manager.models.base import StoreModel
 from store_manager.schema import agreements
-from store_manager.schema.comparisons import plan
-from store_manager.schema.errors import NodeAway, SchemaDisagreement
+from store_manager.schema.comparisons import create_keyspace, plan
+from store_manager.schema.errors import NodeAway, SchemaDisagreement, ServersMustStop
 from store_manager.schema.runner import SyncOptions
 from store_manager.schema.syncs import describe_progress, sync
 from tests.support.drifts import make_model, shelf
 from tests.support.places import Place, settings_for
-from tests.support.schemas import new_keyspace, sync_at_once
+from tests.support.schemas import new_keyspace, run_cli, sync_at_once
 from tests.support.waiting import until
 
 if TYPE_CHECKING:
@@ -192,6 +192,41 @@ def test_copies_are_added_one_at_a_time_so_that_no_quorum_misses_a_row(own: Sett
             # Reading a row at a quorum of two repairs it: what stands for the repair that the step asks for.
             assert read_all(tools, keyspace, rows) == rows
         assert plan(tools, new, (SHELVES,)).is_in_line
+
+
+def find_columns(tools: Database, keyspace: str) -> set[tuple[str, str]]:
+    query = f"SELECT table_name, column_name FROM system_schema.columns WHERE keyspace_name = '{keyspace}'"
+    return {(row["table_name"], row["column_name"]) for row in tools.raw.execute(query)}
+
+
+def test_a_late_column_is_named_and_stops_a_sync_before_anything_is_run(own: Settings, tools: Database) -> None:
+    with new_keyspace(own, tools) as new:
+        keyspace = new.cassandra_keyspace
+        tools.raw.execute(create_keyspace(new).cql)
+        tools.raw.execute(f"CREATE TABLE {keyspace}.products (product_id uuid PRIMARY KEY)")
+        before = find_columns(tools, keyspace)
+        planned, refused = run_cli(new, "plan"), run_cli(new, "sync")
+        assert re.search(r"add column products.prices +needs stopped servers", planned.stdout)
+        assert refused.exit_code == 1
+        for said in ("products.prices", own.cassandra_hosts[2], "Upgrade Cassandra", "--servers-stopped"):
+            assert said in refused.stderr
+        assert find_columns(tools, keyspace) == before
+
+
+def test_a_migration_adds_a_late_column_only_with_stopped_servers(own, tools, tmp_path):
+    wide = make_model("wide", shelf() | {f"c{number:02}": columns.Text() for number in range(30)})
+    with new_keyspace(own, tools) as new:
+        sync(tools, new, (wide,))
+        (tmp_path / "0001_add.py").write_text(
+            '"""Add columns."""\ndef migrate(step):\n    for name in ("x", "y"):\n'
+            '        step.ddl("ALTER TABLE {keyspace}.wide ADD IF NOT EXISTS " + name + " text")\n'
+        )
+        before = find_columns(tools, new.cassandra_keyspace)
+        with pytest.raises(ServersMustStop, match=r"migration 0001_add.*add column wide\.y"):
+            sync(tools, new, (wide,), options=SyncOptions(migrations=tmp_path))
+        assert find_columns(tools, new.cassandra_keyspace) - before == {("wide", "x")}
+        sync(tools, new, (wide,), options=SyncOptions(migrations=tmp_path, servers_stopped=True))
+        assert ("wide", "y") in find_columns(tools, new.cassandra_keyspace)
 
 
 def test_nodes_that_do_not_agree_stop_a_sync_before_anything_is_run(

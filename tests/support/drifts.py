@@ -701,6 +701,10 @@ from tested cases.
 _ROWS = (
     (str(Safety.SAFE), "runs it at once"),
     (str(Safety.SLOW), "runs it; the nodes process their rows in the background"),
+    (
+        str(Safety.STOPPED),
+        "runs nothing at all without [`--servers-stopped`](../how-to/deploy-a-schema-change.md#late-columns)",
+    ),
     (_DESTROYS, "leaves it until you allow it: `--allow column:products.colour`"),
     (
         str(Safety.MIGRATION),
@@ -720,6 +724,7 @@ _NOT_MADE = {
         "a keyspace outside the data centre of the settings",
     ],
     str(Safety.SAFE): ["a missing user type or field"],
+    str(Safety.STOPPED): ["a missing column that sorts to place 33 or later, on several nodes that may lack a fix"],
     str(Safety.MIGRATION): ["another type of a field"],
     str(Safety.REFUSED): ["Models or user types that contradict each other"],
     _NOTED: [
@@ -730,7 +735,7 @@ _NOT_MADE = {
         "a field that is gone",
     ],
 }
-"""What the test's Cassandra can't have: it has one rack and one data centre, and no views. Other tests hold these."""
+"""What the test's Cassandra can't have: it is one node in one data centre, without views. Other tests hold these."""
 
 _COPIES = """
 ## From one replica to three

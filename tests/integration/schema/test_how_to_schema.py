@@ -109,22 +109,22 @@ def test_whoever_follows_the_page_adds_a_column_moves_its_rows_and_drops_it(read
                 reader.edit(reader.products, line, "")
             told.append(reader.run(text))
     assert "ALTER TABLE" in told[0]
-    assert find(cluster, reader, "SELECT product_id, weight_g FROM product_weights") == {
+    assert find(cluster, reader, "SELECT product_id, net_weight_g FROM product_weights") == {
         (uuid.UUID(int=number), number) for number in range(PRODUCTS)
     }
     cluster.cluster.refresh_table_metadata(reader.settings.cassandra_keyspace, "products")
     assert (
-        "weight_g"
+        "net_weight_g"
         not in cluster.cluster.metadata.keyspaces[reader.settings.cassandra_keyspace].tables["products"].columns
     )
-    assert "drop column products.weight_g" in reader.run("store-manager schema history")
+    assert "drop column products.net_weight_g" in reader.run("store-manager schema history")
 
 
 def weigh(cluster: Database, settings: Settings) -> None:
     """Do as the service does meanwhile: it stores products with a weight."""
     for number in range(PRODUCTS):
         cluster.raw.execute(
-            f"INSERT INTO {settings.cassandra_keyspace}.products (product_id, weight_g) "
+            f"INSERT INTO {settings.cassandra_keyspace}.products (product_id, net_weight_g) "
             f"VALUES ({uuid.UUID(int=number)}, {number})"
         )
 

@@ -45,7 +45,7 @@ class HeavyProduct(Product):
 
     __table_name__ = "heavy_products"
 
-    weight_g = writable(columns.Integer(), "Weight in grams", example=85, minimum=0)
+    net_weight_g = writable(columns.Integer(), "Weight in grams", example=85, minimum=0)
 
 
 def product(**values: Any) -> Product:
@@ -72,19 +72,19 @@ def faults(expected: Input, given_values: Any) -> dict[str, str]:
 
 
 def test_a_column_that_is_added_by_one_line_is_answered() -> None:
-    heavy = HeavyProduct(product_id=uuid4(), sku="A", name="B", price=Decimal(1), weight_g=85)
+    heavy = HeavyProduct(product_id=uuid4(), sku="A", name="B", price=Decimal(1), net_weight_g=85)
 
-    assert as_json(Representation("HeavyProduct", shown_fields(HeavyProduct)), heavy)["weight_g"] == 85
+    assert as_json(Representation("HeavyProduct", shown_fields(HeavyProduct)), heavy)["net_weight_g"] == 85
 
 
 def test_a_column_that_is_added_by_one_line_is_accepted_if_it_is_marked_and_bounded_by_its_mark_and_its_type() -> None:
     new = Input("HeavyProductNew", fields_on_create(HeavyProduct))
     change = Input("HeavyProductChange", fields_on_change(HeavyProduct))
 
-    assert read(new, {"sku": "A", "name": "B", "price": 1, "weight_g": 85})["weight_g"] == 85
-    assert read(change, {"weight_g": None}) == {"weight_g": None}
+    assert read(new, {"sku": "A", "name": "B", "price": 1, "net_weight_g": 85})["net_weight_g"] == 85
+    assert read(change, {"net_weight_g": None}) == {"net_weight_g": None}
     for wrong in (-1, 2**31, "85", 1.5, True):
-        assert list(faults(change, {"weight_g": wrong})) == ["weight_g"]
+        assert list(faults(change, {"net_weight_g": wrong})) == ["net_weight_g"]
 
 
 def test_a_column_that_is_added_by_one_line_is_documented() -> None:
@@ -102,8 +102,8 @@ def test_a_column_that_is_added_by_one_line_is_documented() -> None:
     Api(app).add_namespace(ns)
     definitions = app.test_client().get("/swagger.json").get_json()["definitions"]
 
-    assert definitions["HeavyProduct"]["properties"]["weight_g"]["description"] == "Weight in grams"
-    assert definitions["HeavyProductNew"]["properties"]["weight_g"] == {
+    assert definitions["HeavyProduct"]["properties"]["net_weight_g"]["description"] == "Weight in grams"
+    assert definitions["HeavyProductNew"]["properties"]["net_weight_g"] == {
         "type": "integer",
         "description": "Weight in grams",
         "example": 85,

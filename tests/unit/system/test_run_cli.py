@@ -123,3 +123,14 @@ def test_sample_data_goes_only_into_nodes_that_run_has_started(monkeypatch, host
     run.sync.return_value.was_empty = True
     run._prepare(Settings())
     assert run.first_start.load.call_count == loads
+
+
+@pytest.mark.parametrize(("hosts", "stopped"), [("", True), ("127.0.0.9", False)])
+def test_run_knows_only_of_its_own_nodes_that_no_server_uses_them(monkeypatch, hosts, stopped):
+    monkeypatch.setenv("CASSANDRA_HOSTS", hosts)
+    for name in ("connections", "sync", "first_start", "currency_changes", "regions", "restoring", "restore"):
+        monkeypatch.setattr(run, name, MagicMock())
+    run._prepare(Settings())
+    run._restore(Settings(), 3, MagicMock(), (), (), keep_keys=False)
+    assert run.sync.call_args.kwargs["options"].servers_stopped is stopped
+    assert run.restoring.Restore.call_args.kwargs["servers_stopped"] is stopped
