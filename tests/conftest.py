@@ -146,7 +146,6 @@ def settings(request: pytest.FixtureRequest, cassandra: Place) -> Settings:
 def _connection(settings: Settings, cassandra: Place) -> Iterator[Database]:
     """The connection of this process, in a keyspace with all tables and every statement prepared."""
     with store_keyspace(settings, kept=cassandra.temporary) as database:
-        keyspaces.skip_commit_log(database, settings)
         yield database
 
 

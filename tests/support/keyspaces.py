@@ -18,6 +18,7 @@ from store_manager.services.indexes import busy_days
 from store_manager.services.shop import currencies
 from store_manager.services.stock import balances
 from tests.support.places import sync_new_keyspace
+from tests.support.upgrades import open_gates
 from tests.support.waiting import PATIENCE_S, until
 
 if TYPE_CHECKING:
@@ -56,19 +57,17 @@ def used(own: Settings, session: PreparingSession | None = None) -> Iterator[Non
         session.keyspace, session._prepared = before
 
 
-def skip_commit_log(database: Database, settings: Settings) -> None:
-    """Make `clear` several times cheaper: a node flushes a durable table before it truncates it. No node may die."""
-    database.raw.execute(f"ALTER KEYSPACE {settings.cassandra_keyspace} WITH durable_writes = false")
-
-
 def clear(database: Database) -> None:
     """Make the keyspace in use a store before its first start, of which this process remembers nothing.
 
     Tables are truncated, because a deletion would hide later rows with older timestamps, such as those of a test that
-    travels to the past. Only the tables of the schema tools keep their rows.
+    travels to the past. Only the tables of the schema tools keep their rows. No node of this keyspace may die later.
     """
     finish_background_work()
     raw, keyspace = database.raw, get_session().keyspace
+    options = raw.execute("SELECT durable_writes FROM system_schema.keyspaces WHERE keyspace_name = %s", [keyspace])
+    if options.one()["durable_writes"]:  # a node would flush each table first, which takes four times as long
+        raw.execute(f"ALTER KEYSPACE {keyspace} WITH durable_writes = false", timeout=PATIENCE_S)
     tables = [f"{keyspace}.{model.__table_name__}" for model in MODELS]
     first_rows = {table: raw.execute_async(f"SELECT * FROM {table} LIMIT 1") for table in tables}
     filled = [table for table, rows in first_rows.items() if list(rows.result())]
@@ -80,7 +79,8 @@ def clear(database: Database) -> None:
 def reset(database: Database) -> None:
     """Make the keyspace in use an empty store that has started, so its first request costs no more than the others."""
     clear(database)
-    upgrades.read()
+    if not upgrades.read():  # a test has applied migrations
+        open_gates()
     currencies.fix(currencies.DEFAULT)
 
 

@@ -25,6 +25,11 @@ def unfinished_upgrade(first=upgrades.TO_1_1):
         _record(closed, NOT_NEEDED)
 
 
+def open_gates():
+    """Make the keyspace in use a store that this release has created."""
+    _record(upgrades.UPGRADES, NOT_NEEDED)
+
+
 def _record(closed, outcome):
     for upgrade in closed:
         get_session().execute(_SET_OUTCOME, [outcome, BOOK, upgrade.migration])

@@ -68,7 +68,7 @@ from store_manager.services.upkeep.indexed import INDEXED_RESOURCES
 from store_manager.settings import to_environment
 from tests.support import rushes, shops
 from tests.support.crashes import crash_in
-from tests.support.keyspaces import own_keyspace, reset, skip_commit_log, used
+from tests.support.keyspaces import own_keyspace, reset, used
 from tests.support.ledgers import balance
 from tests.support.schemas import migrate
 from tests.support.tills import TillClient, configured_shop
@@ -133,7 +133,6 @@ class Plants:
 @pytest.fixture(scope="module")
 def planted_keyspace(database: Database, settings: Settings, cassandra: Place) -> Iterator[Plants]:
     with own_keyspace(database, settings, kept=cassandra.temporary) as own:
-        skip_commit_log(database, own)
         yield Plants(database, own)
 
 

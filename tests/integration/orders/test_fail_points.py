@@ -32,7 +32,7 @@ from store_manager.services.stock import balances, ledger_drains, reservations
 from tests.support import crashes, shops
 from tests.support.crashes import CrashError, crash_in
 from tests.support.dying_servers import AT_ONCE, Shop, place_in_dying_servers
-from tests.support.keyspaces import own_keyspace, reset, skip_commit_log, used
+from tests.support.keyspaces import own_keyspace, reset, used
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterator
@@ -47,7 +47,6 @@ if TYPE_CHECKING:
 @pytest.fixture(scope="module")
 def keyspace(database: Database, settings: Settings, cassandra: Place) -> Iterator[Settings]:
     with own_keyspace(database, settings, kept=cassandra.temporary) as own:
-        skip_commit_log(database, own)
         yield own
 
 

@@ -158,7 +158,8 @@ def test_goods_that_arrive_while_the_stock_is_valued_count_once(api, monkeypatch
 
 
 @pytest.mark.usefixtures("chain")
-def test_the_comparison_includes_today_at_a_shop_whose_day_is_ahead(api):
+def test_the_comparison_includes_today_at_a_shop_whose_day_is_ahead(api, travel):
+    travel.to(clocks.now())  # midnight in Kiritimati must not come between the two reports
     api.call("PATCH", "/locations/north", timezone="Pacific/Kiritimati")
     api.call("PATCH", "/locations/main", timezone="Pacific/Pago_Pago")  # always a day or two behind
     assert (

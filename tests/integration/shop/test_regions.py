@@ -13,7 +13,7 @@ from store_manager.samples import first_start, pictures
 from store_manager.services.catalogue import products
 from store_manager.services.shop import currencies
 from store_manager.services.upkeep import currency_changes
-from tests.support.keyspaces import clear, own_keyspace, skip_commit_log, used
+from tests.support.keyspaces import clear, own_keyspace, used
 from tests.support.upgrades import unfinished_upgrade
 
 LAMP = {"sku": "OWN-1", "name": "Lamp", "price": 10}
@@ -22,7 +22,6 @@ LAMP = {"sku": "OWN-1", "name": "Lamp", "price": 10}
 @pytest.fixture(scope="module")
 def own(database, settings, cassandra):
     with own_keyspace(database, settings, kept=cassandra.temporary) as own:
-        skip_commit_log(database, own)
         yield own
 
 
