@@ -23,10 +23,11 @@ from store_manager.models import Product
 from store_manager.services.common import upgrades
 from tests.support.audits import find_wrong
 from tests.support.keyspaces import forget_buckets
-from tests.support.places import settings_for
+from tests.support.places import Place, lab_cluster, settings_for
 from tests.support.waiting import until
 
-RELEASES = ("7af6d83", "ad2872d", "1b4ecfe")
+RELEASES = ("7af6d83", "ad2872d", "1b4ecfe", "ee3c0178")
+NETWORK = "127.0.66"
 ROOT = Path(__file__).parents[2]
 COMMAND = "from store_manager.cli import main; main()"
 FILL = (ROOT / "tests/support/released_store.py").read_text()
@@ -39,8 +40,8 @@ def environment_of(settings):
     return os.environ | known | {"CASSANDRA_HOSTS": ",".join(settings.cassandra_hosts)}
 
 
-def run_python(checkout, settings, code, *arguments):
-    """Run code with the package of this checkout."""
+def run_python(checkout, settings, code, *arguments, status=0):
+    """Run code with the package of this checkout. Return its output, or its errors if it is expected to fail."""
     done = subprocess.run(
         [sys.executable, "-c", code, *arguments],
         cwd=checkout,
@@ -49,15 +50,15 @@ def run_python(checkout, settings, code, *arguments):
         text=True,
         check=False,
     )
-    assert done.returncode == 0, done.stdout + done.stderr
-    return done.stdout
+    assert done.returncode == status, done.stdout + done.stderr
+    return done.stderr if status else done.stdout
 
 
-def create_store(release, checkout, cassandra):
+def create_store(release, checkout, cassandra, replicas=1):
     """Check a release out, and return the settings of an empty store that it has made."""
     archive = subprocess.run(["git", "archive", release], cwd=ROOT, capture_output=True, check=True).stdout
     subprocess.run(["tar", "-x"], cwd=checkout, input=archive, check=True)
-    settings = settings_for(cassandra, replicas=1)
+    settings = settings_for(cassandra, replicas)
     run_python(checkout, settings, COMMAND, "schema", "sync")
     return settings
 
@@ -104,14 +105,23 @@ def upgraded(request, cassandra, tmp_path):
         yield client, sent
 
 
-@pytest.fixture(scope="module")
-def old_shop(cassandra, tmp_path_factory):
-    """A checkout of version 1.0.0 with a backup in it, the settings of its store, and what that store shows."""
-    checkout = tmp_path_factory.mktemp("release")
-    settings = create_store("1b4ecfe", checkout, cassandra)
+def fill_shop(release, checkout, cassandra, replicas=1):
+    settings = create_store(release, checkout, cassandra, replicas)
     shown = json.loads(run_python(checkout, settings, FILL, "shop"))
     run_python(checkout, settings, COMMAND, "backup", "shop.backup")
     return checkout, settings, shown
+
+
+@pytest.fixture(scope="module")
+def old_shop(cassandra, tmp_path_factory):
+    """A checkout of version 1.0.0 with a backup in it, the settings of its store, and what that store shows."""
+    return fill_shop("1b4ecfe", tmp_path_factory.mktemp("release"), cassandra)
+
+
+@pytest.fixture(scope="module")
+def shop_of_1_1(cassandra, tmp_path_factory):
+    """The same for version 1.1.0."""
+    return fill_shop("ee3c0178", tmp_path_factory.mktemp("release"), cassandra)
 
 
 def narrowed(now, before):
@@ -123,13 +133,14 @@ def narrowed(now, before):
     return now
 
 
-def assert_whole(client, shown):
+def assert_whole(client, shown, unfinished=upgrades.UPGRADES):
     assert {path: narrowed(client.get(path).json, before) for path, before in shown.items()} == shown
     assert list(client.get("/products?sku=SHIRT").json["products"][0]["options"]) == ["Size", "Colour"]
     assert client.get("/products/scan?code=2100042003330").json["quantity"] == 333
     assert columns_of("BRIE", "cost", "unit", "barcodes") == [20, "g", ["B2", "A1"]]
     assert columns_of("PLAIN", "cost", "tracked") == [None, True]
-    assert not upgrades.read()
+    upgrades.read()
+    assert upgrades.list_unfinished() == list(unfinished)
     assert find_wrong() == []
 
 
@@ -172,7 +183,67 @@ def test_a_server_of_version_1_0_changes_products_beside_a_new_one(old_shop):
             assert columns_of("REPAIR", "open_price", "tracked") == [False, True]
             assert columns_of("OIL", "unit", "price_per") == ["ml", 1000]
             assert new.patch("/shop", json=layout).status_code == 200
+            assert upgrades.read()
             assert find_wrong() == []
+
+
+def test_a_backup_of_version_1_1_is_restored_whole(shop_of_1_1, cassandra):
+    checkout, _, shown = shop_of_1_1
+    settings = settings_for(cassandra, replicas=1)
+    printed = run_python(ROOT, settings, COMMAND, "restore", str(checkout / "shop.backup"), "--yes")
+    assert "audit --finish-upgrade" in printed
+    with new_server(settings) as client:
+        assert_whole(client, shown, upgrades.UPGRADES[1:])
+
+
+def test_version_1_1_keeps_its_features_beside_a_new_server_and_after_a_rollback(shop_of_1_1):
+    checkout, settings, shown = shop_of_1_1
+    _, shirt, *_ = shown
+    sale = {"items": [{"product_id": shown[shirt]["product_id"], "quantity": 1}], "payments": [{"method": "CARD"}]}
+    with ExitStack() as old_servers:
+        old = old_servers.enter_context(old_server(checkout, settings))
+        run_python(ROOT, settings, COMMAND, "schema", "sync")
+        with new_server(settings) as new:
+            assert_whole(new, shown, upgrades.UPGRADES[1:])
+            assert new.post("/suppliers", json={"name": "New Ltd"}).status_code == 201
+            sold = [new.post("/sales", json=sale).json, old("POST", "/sales", **sale)]
+
+            old_servers.close()
+            old = old_servers.enter_context(old_server(checkout, settings))  # the way back
+            old("POST", "/suppliers", name="Old Ltd")
+            assert {"New Ltd", "Old Ltd"} <= {one["name"] for one in old("GET", "/suppliers")["suppliers"]}
+            for path in (f"/orders/{order['order_id']}" for order in sold):
+                assert (found := old("GET", path)) == narrowed(new.get(path).json, found)
+
+            old_servers.close()
+            run_python(ROOT, settings, COMMAND, "audit", "--finish-upgrade")
+            assert upgrades.read()
+            assert find_wrong() == []
+            run_python(ROOT, settings, COMMAND, "backup", str(checkout / "new.backup"))
+            empty = replace(settings, cassandra_keyspace=f"{settings.cassandra_keyspace}_empty")
+            refusal = run_python(checkout, empty, COMMAND, "restore", "new.backup", "--yes", status=1)
+            assert upgrades.TO_1_2.migration in refusal
+
+
+@pytest.mark.timeout(1800)
+def test_three_nodes_start_again_after_an_upgrade_from_version_1_0_and_a_kill(tmp_path):
+    """The upgrade adds columns to `products`, which can damage a node so that it fails only at its next start."""
+    with lab_cluster("drill-releases", 3, NETWORK) as cluster:
+        checkout, settings, shown = fill_shop("1b4ecfe", tmp_path, Place(tuple(cluster.addresses)), replicas=3)
+        with old_server(checkout, settings) as old:
+            assert {path: old("GET", path) for path in shown} == shown
+        run_python(ROOT, settings, COMMAND, "schema", "sync", "--servers-stopped")
+        run_python(ROOT, settings, COMMAND, "audit", "--finish-upgrade")
+        sent = json.loads(run_python(ROOT, settings, FILL))
+
+        for node in cluster.nodes:
+            cluster.kill(node.number)
+        cluster.up()
+
+        with new_server(settings) as client:
+            assert_whole(client, shown, unfinished=())
+            for name, one in sent.items():
+                assert client.post(**one["request"]).headers.get("Idempotency-Replayed") == "true", name
 
 
 def test_the_data_and_keys_of_a_release_work_after_the_upgrade(upgraded):
