@@ -20,6 +20,7 @@ from store_manager.lab.clusters import DEFAULT_NETWORK, Cluster
 from store_manager.lab.nodes import CQL_PORT, DATA_CENTER, MAX_NODES
 from store_manager.lab.restarts import Supervisor
 from store_manager.settings import Settings
+from store_manager.settings.replication import MIN_SAFE_REPLICATION_FACTOR
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
@@ -76,7 +77,12 @@ def running(settings: Settings, nodes: int) -> Iterator[Settings]:
         cluster.up(report)
     try:
         own = _point_at(cluster, settings)
-        with Supervisor(cluster, (own.cassandra_replication_factor - 1) // 2, _say, _end_store):
+        factor = own.cassandra_replication_factor
+        if nodes > MIN_SAFE_REPLICATION_FACTOR:
+            with closing(connections.open_database(own)) as database:
+                factor = database.replication_factor()  # an existing shop keeps its own, whatever the setting says
+            console.print(f"With replication factor {factor}, {connections.describe_survival(own, nodes, factor)}.")
+        with Supervisor(cluster, (factor - 1) // 2, _say, _end_store):
             yield own
         _note_if_unsold(cluster, own)
     finally:

@@ -69,7 +69,8 @@ def run(
 ) -> None:
     """Start the store with its own Cassandra nodes; Ctrl-C stops everything.
 
-    It restarts a node that dies, and backs up into BACKUP_TO if that is set.
+    It restarts a node that dies, and backs up into BACKUP_TO if that is set. A new shop has three replicas, so one
+    node may fail. With --nodes 5 and CASSANDRA_REPLICATION_FACTOR=5, two may.
 
     If CASSANDRA_HOSTS is set in the environment, the store uses that cluster instead, loads no sample data into it,
     and leaves it running. LAB_CASSANDRA=5.0 chooses Cassandra 5.0 for new nodes. On a terminal, it logs only warnings

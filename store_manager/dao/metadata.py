@@ -15,7 +15,7 @@ UPGRADE_BEGUN, UPGRADE_FINISHED = "words_copied_until", "words_finished"
 _FIND = prepare(StoreFact.objects.filter(name=param()))
 _RECORD = prepare(StoreFact.objects.insert("name", "value"))
 _RECORD_ONCE = prepare(StoreFact.objects.if_not_exists().insert("name", "value"))
-_FIND_MIGRATION = Statement("SELECT outcome FROM {keyspace}.schema_migrations WHERE book = 'store' AND name = ?")
+_FIND_MIGRATION = Statement("SELECT outcome FROM {keyspace}.schema_migrations WHERE book = ? AND name = ?")
 
 
 def find(name: str) -> str | None:
@@ -50,5 +50,5 @@ def was_created_after(migration: str) -> bool:
 
     Consistency: the read level. Idempotent. Partition: (book) of `schema_migrations`, one row of it.
     """
-    row = get_session().execute(_FIND_MIGRATION, [migration]).one()
+    row = get_session().execute(_FIND_MIGRATION, ["store", migration]).one()
     return row is not None and row["outcome"] == "not needed"

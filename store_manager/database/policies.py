@@ -62,6 +62,9 @@ MAX_EXTRA_NODES = 2
 MAX_UNANSWERED_PROBES = 3
 """After this many unanswered probes in a row a node counts as unreachable. A node that is only slow would answer."""
 
+HANGING_AFTER_S = 0.25
+"""A node that takes longer to answer a probe may hang."""
+
 BUDGET_PER_STATEMENT, MAX_BUDGET = 0.1, 50.0
 """Each statement adds so much to the budget, up to the maximum; each speculative execution costs 1."""
 
@@ -163,6 +166,7 @@ class Suspects:
         self.answers = LastAnswers()
         self._since_s: dict[Any, float] = {}
         self._until_s: dict[Any, float] = {}
+        self._probed_since_s: dict[Any, float] = {}
         self._unanswered: Counter[Any] = Counter()
         self._lock = threading.Lock()
 
@@ -171,6 +175,8 @@ class Suspects:
         with self._lock:
             is_probed = self._until_s.get(host) == math.inf
             self._since_s[host] = time.monotonic()  # before `_until_s`, because readers don't take the lock
+            if not is_probed:
+                self._probed_since_s[host] = self._since_s[host]
             self._until_s[host] = math.inf
             return not is_probed
 
@@ -197,6 +203,10 @@ class Suspects:
     def is_silent(self, host: Any) -> bool:
         """Return whether this node does not answer probes either."""
         return bool(self._unanswered) and self._unanswered[host] >= MAX_UNANSWERED_PROBES
+
+    def may_hang(self, host: Any) -> bool:
+        """Return whether this node is late with the answer to a probe. That is known seconds before `is_silent`."""
+        return self._until_s.get(host) == math.inf and time.monotonic() - self._probed_since_s[host] > HANGING_AFTER_S
 
     def is_slow(self, host: Any) -> bool:
         """Return whether this suspect has answered other statements since it became one."""

@@ -29,6 +29,9 @@ TRIAL_INTERVAL_S = 0.25
 RESET_AFTER_S = 5.0
 """Without a failure for this long, the circuit breaker closes."""
 
+MAX_UNNOTICED_S = 45.0
+"""For how long other nodes may consider a failed node up: usually 18 s, and twice that soon after its start."""
+
 
 @dataclass(frozen=True)
 class Shortage:
@@ -96,6 +99,7 @@ class Replicas:
         self._metadata = metadata
         self._datacenter = datacenter
         self._suspects = suspects
+        self._failed_s: dict[Any, float] = {}
 
     def find_shortage(self, keyspace: str | None, routing_key: bytes | None, level: int) -> Shortage | None:
         """Return the shortage of replicas for a statement at this level, or None.
@@ -114,6 +118,23 @@ class Replicas:
         if alive >= required:
             return None
         return Shortage(required, alive, is_certain=not has_other_nodes or routing_key is not None)
+
+    def can_spare_several(self, keyspace: str | None, level: int) -> bool:
+        """Return whether a statement at this level can do without more than one replica."""
+        factor = self.factor_of(keyspace) or 0
+        return factor - required_replicas(level, factor) > 1
+
+    def have_several_just_failed(self) -> bool:
+        """Return whether more than one node is down or may hang, and the other nodes may not have noticed yet."""
+        now_s, hosts = time.monotonic(), self._local(self._metadata.all_hosts())
+        failed = [host for host in hosts if host.is_up is False or self._suspects.may_hang(host)]
+        self._failed_s = {host: self._failed_s.get(host, now_s) for host in failed}
+        return sum(now_s - failed_s < MAX_UNNOTICED_S for failed_s in self._failed_s.values()) > 1
+
+    def list_quiet(self, seconds: float) -> list[Any]:
+        """Return the nodes that count as up, but have answered no statement for so long."""
+        hosts = self._local(self._metadata.all_hosts())
+        return [host for host in hosts if host.is_up and self._suspects.answers.silence_s(host) >= seconds]
 
     def _count_reachable(self, keyspace: str | None, routing_key: bytes | None = None) -> list[int]:
         """Return the number of reachable replicas of the row with this routing key, or of each token range."""

@@ -12,7 +12,9 @@ import logging
 import threading
 import time
 from collections import deque
+from concurrent.futures import ThreadPoolExecutor
 from contextlib import nullcontext
+from contextvars import copy_context
 from dataclasses import dataclass
 from decimal import Decimal
 from functools import partial
@@ -24,7 +26,7 @@ from cassandra.cqlengine.usertype import UserType
 from cassandra.encoder import Encoder
 from cassandra.query import UNSET_VALUE, BatchStatement, BatchType, SimpleStatement, bind_params
 
-from store_manager.database import context, levels, tracing
+from store_manager.database import context, levels, serial_reads, tracing
 from store_manager.database.context import Resends
 from store_manager.database.failures import (
     DRIVER_ERRORS,
@@ -34,6 +36,7 @@ from store_manager.database.failures import (
     lacks_schema,
     raise_translated,
 )
+from store_manager.database.policies import MAX_EXTRA_NODES, MAX_RETRIES
 from store_manager.database.replicas import CircuitBreaker
 from store_manager.database.statements import Kind, Rows, is_repeatable, kind_of
 from store_manager.database.stats import StatementResult
@@ -58,6 +61,9 @@ LOOK_AGAIN_S = 0.05
 MAX_SCHEMA_LAG_S = 5.0
 SCHEMA_LAG_PAUSE_S = 0.05
 """For how long, and after which pauses, a statement is sent again whose replicas lag behind a schema change."""
+
+MAX_PARALLEL_SERIAL_READS = 8
+"""For each read that `store_manager.database.serial_reads` splits."""
 
 
 class _Literals(Encoder):
@@ -210,13 +216,13 @@ class PreparingSession:
 
     def _ask_to_prepare(self, cql: str) -> Any:
         context.require_time()
-        for is_last in (False, True):
+        for nodes_left in reversed(range(1 + MAX_EXTRA_NODES)):
             try:
                 return self.raw.prepare(cql)
             except DRIVER_ERRORS as error:
                 if isinstance(error, OperationTimedOut) and error.last_host is not None:
                     self._prober.suspect(error.last_host)
-                if is_last or not (isinstance(error, OperationTimedOut) or lacks_schema(error)):
+                if not nodes_left or not (isinstance(error, OperationTimedOut) or lacks_schema(error)):
                     raise_translated(error, Kind.READ, attempts=0)
         raise AssertionError("unreachable")
 
@@ -246,6 +252,8 @@ class PreparingSession:
             out.resends = Resends()  # each page is a request of its own
         while True:
             try:
+                if self._may_need_serial_read(out):
+                    return self._read_past_failed_nodes(out, paging_state)
                 return self._attempt(out, paging_state)
             except WriteUnreadable as error:
                 if not out.query.is_idempotent or time.monotonic() >= lag_ends_s:
@@ -262,6 +270,46 @@ class PreparingSession:
                     out.accept_one_replica()
                 else:
                     raise
+
+    def _may_need_serial_read(self, out: OutgoingStatement) -> bool:
+        """Return whether this is a quorum read that may lose more replicas than its coordinator would replace."""
+        return (
+            out.profile is Kind.READ
+            and self._replicas.can_spare_several(out.query.keyspace, out.level)
+            and levels.serial_reads_see(out.level, self._serial_level)
+        )
+
+    def _needs_serial_read(self, out: OutgoingStatement) -> bool:
+        return (
+            self._may_need_serial_read(out)
+            and self._replicas.have_several_just_failed()
+            and self._find_shortage(out) is None
+            and serial_reads.can_split(out.query, self.cluster.metadata)
+        )
+
+    def _read_past_failed_nodes(self, out: OutgoingStatement, paging_state: bytes | None) -> Rows:
+        """Send a quorum read, or serial reads in its place if several nodes fail before or during it."""
+        for retries_left in reversed(range(1 + MAX_RETRIES)):
+            read = self._read_serially if self._needs_serial_read(out) else self._attempt
+            try:
+                return read(out, paging_state)
+            except DatabaseUnavailable:
+                if not (retries_left and self._needs_serial_read(out)):
+                    raise
+        raise AssertionError("unreachable")
+
+    def _read_serially(self, out: OutgoingStatement, paging_state: bytes | None) -> Rows:
+        """Answer a quorum read by a serial read of each of its partitions."""
+        queries = serial_reads.split(out.query, self.cluster.metadata)
+        parts = [self._route(query, out.texts, Kind.READ, self._serial_level) for query in queries]
+        if len(parts) == 1:
+            return self._attempt(parts[0], paging_state)
+        with ThreadPoolExecutor(MAX_PARALLEL_SERIAL_READS, thread_name_prefix="serial-read") as pool:
+            reads = [pool.submit(copy_context().run, self._attempt, part, None) for part in parts]
+            try:
+                return Rows(serial_reads.merge(out.query, [read.result().current_rows for read in reads]))
+            finally:
+                pool.shutdown(cancel_futures=True)
 
     def _attempt(self, out: OutgoingStatement, paging_state: bytes | None) -> Rows:
         """Send once, to as many nodes as the policies say, and return the rows."""
@@ -307,7 +355,14 @@ class PreparingSession:
         """
         end_s = time.monotonic() + timeout_s + MAX_DRIVER_DELAY_S
         pause_s = self._shortage_timeout_s
+        has_probed = False
         while not future._event.wait(pause_s):
+            if not has_probed and self._may_need_serial_read(out):
+                has_probed = True  # the coordinator may wait for nodes that this process has not asked
+                for host in self._replicas.list_quiet(pause_s):
+                    self._prober.suspect(host)
+            if self._needs_serial_read(out):
+                raise OperationTimedOut("The coordinator may wait for failed replicas", last_host=future._current_host)
             if shortage is None and self._find_shortage(out) is not None:
                 raise OperationTimedOut("Too few replicas are left", last_host=future._current_host)
             if time.monotonic() > end_s:

@@ -1,7 +1,6 @@
 """A shop of `store-manager run` backs up to a real S3 server, loses its node and then its folder, and sells again."""
 
 import io
-import os
 import random
 import shutil
 import socket
@@ -13,15 +12,13 @@ from contextlib import contextmanager, suppress
 from dataclasses import replace
 
 import pytest
-import requests
 
 from store_manager.backups import encryption, files, places
 from store_manager.backups.errors import StorageFailed
-from store_manager.lab.clusters import Cluster
 from store_manager.settings import Settings
-from tests.support.operators import ROOT, SCRIPT
+from tests.support.run_shops import Shop
 from tests.support.storages import s3_server
-from tests.support.waiting import eventually, until
+from tests.support.waiting import until
 
 NETWORK = "127.0.63"
 pytestmark = pytest.mark.timeout(1200)
@@ -89,62 +86,11 @@ def test_a_cut_upload_or_a_refused_login_is_explained_and_harms_no_backup(storag
         assert (bucket.list_names(), file.read() == content) == (["a.backup"], True)
 
 
-class Shop:
-    """A folder in which `store-manager` is typed."""
-
-    def __init__(self, folder, environment):
-        (folder / ".lab").mkdir(parents=True)
-        (ROOT / ".lab" / "jars").mkdir(parents=True, exist_ok=True)
-        (folder / ".lab" / "jars").symlink_to(ROOT / ".lab" / "jars")
-        with socket.create_server(("127.0.0.1", 0)) as probe:
-            port = probe.getsockname()[1]
-        self.folder, self.url, self.log = folder, f"http://127.0.0.1:{port}", folder / "run.log"
-        own = {"HTTP_PORT": str(port), "LAB_NETWORK": NETWORK, "LAB_HOME": "", "CASSANDRA_HOSTS": ""}
-        self.options = {"cwd": folder, "env": os.environ | own | environment, "stdin": subprocess.DEVNULL}
-
-    def type(self, *arguments, **environment):
-        options = self.options | {"env": self.options["env"] | environment}
-        command = [sys.executable, "-c", SCRIPT, *map(str, arguments)]
-        done = subprocess.run(command, capture_output=True, text=True, check=False, **options)
-        return done.returncode, done.stdout + done.stderr
-
-    @contextmanager
-    def running(self, *arguments):
-        command = [sys.executable, "-c", SCRIPT, "run", "--die-with-parent", *map(str, arguments)]
-        with self.log.open("w") as log, subprocess.Popen(command, stdout=log, stderr=log, **self.options) as process:
-            try:
-                eventually(lambda: process.poll() is not None or self.get("/products"), 400)
-                assert process.poll() is None, self.log.read_text()
-                yield process
-            finally:
-                process.terminate()
-                print(self.log.read_text()[-6000:])  # noqa: T201 - shown if the drill fails
-
-    def get(self, path):
-        with suppress(requests.RequestException):
-            return requests.get(self.url + path, timeout=60)
-        return None
-
-    def sell(self, key):
-        """Return the id of the order, or None if the store can't sell."""
-        if not (found := self.get("/products?sku=CABLE-C")):
-            return None
-        items = [{"product_id": found.json()["products"][0]["product_id"], "quantity": 1}]
-        sale = {"items": items, "payments": [{"method": "CASH"}]}
-        response = requests.post(f"{self.url}/sales", json=sale, headers={"Idempotency-Key": key}, timeout=60)
-        assert response.ok or response.status_code >= 500 or "KEY_IN_USE" in response.text, response.text
-        return response.json()["order_id"] if response.ok else None
-
-    def kill_node(self):
-        cluster = Cluster.load(self.folder / ".lab", "store-1")
-        cluster.process(cluster.node(1)).kill()
-
-
 def test_a_shop_outlives_its_node_and_its_folder(storage, tmp_path):
     secret, public = encryption.create_key()
     (key := tmp_path / "shop.key").write_text(secret)
     environment = storage.environment | {"BACKUP_TO": storage.address, "BACKUP_PUBLIC_KEYS": public}
-    shop = Shop(tmp_path / "old shop", environment)
+    shop = Shop(tmp_path / "old shop", NETWORK, environment)
     with shop.running():
         until(lambda: (health := shop.get("/health")) and health.json()["backup_file"], "the first backup is made")
         assert shop.get("/health").json()["disk_free_mb"] > 0
@@ -161,7 +107,7 @@ def test_a_shop_outlives_its_node_and_its_folder(storage, tmp_path):
     assert not (shop.folder / ".lab" / "store-1" / "no-sales").exists()
     shutil.rmtree(shop.folder)
 
-    shop = Shop(tmp_path / "new shop", environment)
+    shop = Shop(tmp_path / "new shop", NETWORK, environment)
     status, printed = shop.type("run", "--restore", storage.address)
     assert (status, "--key FILE" in printed, (shop.folder / ".lab" / "store-1").exists()) == (1, True, False)
     with shop.running("--restore", storage.address, "--key", key) as process:

@@ -88,7 +88,9 @@ def raw_with(*events: datetime, altered_at: datetime = CHANGED, has_history: boo
 
 
 def ask(raw: FakeRaw) -> KeyspaceAge | None:
-    nothing_missing = SimpleNamespace(find_shortage=lambda *_: None, factor_of=lambda _: None)
+    nothing_missing = SimpleNamespace(
+        find_shortage=lambda *_: None, factor_of=lambda _: None, can_spare_several=lambda *_: False
+    )
     session = PreparingSession(
         raw,
         serial_consistency=ConsistencyLevel.LOCAL_SERIAL,

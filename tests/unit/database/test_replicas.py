@@ -11,7 +11,7 @@ from cassandra import ConsistencyLevel
 from store_manager.database.health import Coverage
 from store_manager.database.levels import describe_gaps, may_miss, required_replicas
 from store_manager.database.policies import MAX_UNANSWERED_PROBES, Suspects
-from store_manager.database.replicas import Replicas, Shortage
+from store_manager.database.replicas import MAX_UNNOTICED_S, Replicas, Shortage
 
 ONE, QUORUM, ALL = ConsistencyLevel.LOCAL_ONE, ConsistencyLevel.LOCAL_QUORUM, ConsistencyLevel.ALL
 SERIAL = ConsistencyLevel.LOCAL_SERIAL
@@ -157,3 +157,31 @@ def test_what_can_be_read_and_written_follows_from_the_copies_of_each_range(
         node.is_up = False
     assert Coverage.of(*ring.replicas().count_ranges("ks", ONE)) is reading
     assert Coverage.of(*ring.replicas().count_ranges("ks", QUORUM)) is writing
+
+
+@pytest.mark.parametrize(
+    ("factor", "level", "can"), [(3, QUORUM, False), (4, QUORUM, False), (5, QUORUM, True), (5, ALL, False)]
+)
+def test_a_quorum_can_spare_several_replicas_from_five_on(factor, level, can):
+    assert Ring(5, factor).replicas().can_spare_several("ks", level) is can
+
+
+def test_two_nodes_have_just_failed_until_the_others_must_have_noticed_one(monkeypatch):
+    now_s = [0.0]
+    monkeypatch.setattr("time.monotonic", lambda: now_s[0])
+    ring, suspects = Ring(5, 5), Suspects()
+    replicas = Replicas(ring, "dc1", suspects)
+
+    def look_after(seconds):
+        now_s[0] += seconds
+        return replicas.have_several_just_failed()
+
+    ring.nodes[0].is_up = False
+    suspects.add(ring.nodes[1])
+    assert not look_after(0), "its probe has only just been sent"
+    assert look_after(1)
+    suspects.record_answered_probe(ring.nodes[1])
+    assert not look_after(1)
+    ring.nodes[2].is_up = False
+    assert look_after(1)
+    assert not look_after(MAX_UNNOTICED_S - 2)

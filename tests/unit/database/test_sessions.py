@@ -119,6 +119,9 @@ class FakeReplicas:
     def factor_of(self, keyspace: str | None) -> int | None:
         return 3 if keyspace else None
 
+    def can_spare_several(self, _keyspace, _level):
+        return False
+
 
 class FakeProber:
     """Stands for the prober: remembers whom it was told to suspect."""
@@ -414,6 +417,12 @@ def test_preparing_goes_on_through_another_node_when_one_is_frozen(
     assert len(raw.prepared) == 2
 
 
+def test_preparing_goes_on_through_a_third_node_when_two_are_frozen(session, raw, prober):
+    raw.prepare_errors = [OperationTimedOut(last_host=A), OperationTimedOut(last_host=B)]
+    session.execute(READ, VALUES)
+    assert prober.suspected == [A, B]
+
+
 def test_a_conditional_write_goes_to_a_second_node_only_where_its_refusal_is_settled(
     session: PreparingSession, raw: FakeRaw
 ) -> None:
@@ -603,7 +612,7 @@ def test_the_attempts_at_one_guarded_write_add_up(session: PreparingSession, raw
 
 
 def test_a_write_that_could_not_even_be_prepared_has_not_happened(session: PreparingSession, raw: FakeRaw) -> None:
-    raw.prepare_errors = [OperationTimedOut(), OperationTimedOut()]
+    raw.prepare_errors = [OperationTimedOut(), OperationTimedOut(), OperationTimedOut()]
     with pytest.raises(DatabaseUnavailable):
         session.execute(CONDITIONAL, VALUES)
     assert raw.sent == []
