@@ -99,10 +99,10 @@ def finish_background_work() -> None:
 
 
 def forget_buckets() -> None:
-    """Announce every bucket again: a test may have emptied the directories."""
-    journal.announced.value.clear()
-    busy_days._announced.value.clear()
-    busy_days._counts.value.clear()
+    """Announce every bucket again, in every keyspace: a drill calls this while it has no connection."""
+    journal.announced.by_keyspace.clear()
+    busy_days._announced.by_keyspace.clear()
+    busy_days._counts.by_keyspace.clear()
     for table in (*vars(listings).values(), intents.INTENTS, consignments.LISTING):
         if isinstance(table, listings.ListingTable):
-            table.announced.value.clear()
+            table.announced.by_keyspace.clear()
