@@ -39,7 +39,7 @@ if TYPE_CHECKING:
 
     from benchmarks.histories.histories import Attempt, History
     from benchmarks.histories.shoppers import Shop
-    from store_manager.services.stock.writers import Done
+    from store_manager.services.stock.writers import CompletedOperation
 
 ID = re.compile(r"[0-9a-f-]{36}")
 LATEST_S = 20.0
@@ -80,7 +80,7 @@ class Competitors:
     def prefetch_heads(self, product_ids: Iterable[UUID], **options: Any) -> dict[UUID, Stock]:
         return [writers.prefetch_heads(product_ids, **options) for writers in self._all][-1]
 
-    def submit(self, product_id: UUID, operation: Operation) -> Future[Done]:
+    def submit(self, product_id: UUID, operation: Operation) -> Future[CompletedOperation]:
         return next(self._writers).submit(product_id, operation)
 
 

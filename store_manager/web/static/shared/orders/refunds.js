@@ -1,5 +1,5 @@
 // What a return or a cancellation pays back, and how. The page says it before it asks the store, so the arithmetic is
-// that of `services/orders/refunds.py` and `takings.py`. Amounts are in minor units, before cash rounding.
+// that of `services/orders/refunds.py` and `money_taken.py`. Amounts are in minor units, before cash rounding.
 
 import { min, sum, toUnits } from "../amounts.js";
 
