@@ -206,9 +206,9 @@ def test_a_late_column_is_named_and_stops_a_sync_before_anything_is_run(own: Set
         tools.raw.execute(f"CREATE TABLE {keyspace}.products (product_id uuid PRIMARY KEY)")
         before = find_columns(tools, keyspace)
         planned, refused = run_cli(new, "plan"), run_cli(new, "sync")
-        assert re.search(r"add column products.prices +needs stopped servers", planned.stdout)
+        assert re.search(r"add column products.requested_claims +needs stopped servers", planned.stdout)
         assert refused.exit_code == 1
-        for said in ("products.prices", own.cassandra_hosts[2], "Upgrade Cassandra", "--servers-stopped"):
+        for said in ("products.requested_claims", own.cassandra_hosts[2], "Upgrade Cassandra", "--servers-stopped"):
             assert said in refused.stderr
         assert find_columns(tools, keyspace) == before
 
