@@ -63,7 +63,6 @@ def vanish(lease: Lease) -> None:
     lease._thread.join()
 
 
-@pytest.mark.smoke
 def test_of_many_at_once_one_holds_it_at_a_time(cluster: Database) -> None:
     inside, most = [], []
 

@@ -14,7 +14,7 @@ import psutil
 import pytest
 
 from store_manager.lab import processes, scheduling
-from tests.support.waiting import eventually
+from tests.support.waiting import eventually, until
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
@@ -61,9 +61,14 @@ def test_a_recorded_process_is_found_again(sleeper: psutil.Process, tmp_path: Pa
     assert processes.find(tmp_path / "process.json", "300") == sleeper
 
 
-def test_timer_slack_is_set_for_started_processes_only(sleeper: psutil.Process) -> None:
-    own, started = (int(Path(f"/proc/{pid}/timerslack_ns").read_text()) for pid in ("self", sleeper.pid))
-    assert own != started == scheduling.TIMER_SLACK_NS
+def test_timer_slack_is_set_for_started_processes_only(tmp_path: Path) -> None:
+    slack, output = Path("/proc/self/timerslack_ns"), tmp_path / "output"  # that of another process needs a privilege
+    process = processes.spawn(["sh", "-c", f"cat {slack}; exec sleep 300"], output, owner_pid=None)
+    try:
+        until(output.read_text, "the process has printed its timer slack")
+    finally:
+        processes.kill(process)
+    assert int(slack.read_text()) != int(output.read_text()) == scheduling.TIMER_SLACK_NS
 
 
 def test_a_process_inherits_the_niceness_of_the_thread_that_starts_it(tmp_path: Path) -> None:
