@@ -50,9 +50,10 @@ def heed_only_first_signal() -> None:
 
     That handler writes into a queue of one place, which is read once. When the queue is full, it freezes the worker.
     """
-    install, first = _signals.set_main_signals, threading.Lock()
+    install: Callable[..., None] = _signals.set_main_signals
+    first = threading.Lock()
 
-    def install_guarded(interrupt_handler: Callable[..., None], reload_handler: Any = None) -> None:
+    def install_guarded(interrupt_handler: Callable[..., object], reload_handler: Any = None) -> None:
         install(lambda *received: first.acquire(blocking=False) and interrupt_handler(*received), reload_handler)
 
     _signals.set_main_signals = install_guarded
