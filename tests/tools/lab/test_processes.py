@@ -63,7 +63,7 @@ def test_a_recorded_process_is_found_again(sleeper: psutil.Process, tmp_path: Pa
 
 def test_timer_slack_is_set_for_started_processes_only(tmp_path: Path) -> None:
     slack, output = Path("/proc/self/timerslack_ns"), tmp_path / "output"  # that of another process needs a privilege
-    process = processes.spawn(["sh", "-c", f"cat {slack}; exec sleep 300"], output, owner_pid=None)
+    process = processes.spawn(["/bin/sh", "-c", f"cat {slack}; exec sleep 300"], output, owner_pid=None)
     try:
         until(output.read_text, "the process has printed its timer slack")
     finally:
