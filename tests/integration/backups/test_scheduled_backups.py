@@ -77,7 +77,8 @@ def test_a_shop_that_was_left_behind_does_not_bury_the_backups_of_the_one_that_m
     assert schedule.save_if_due(quiet)
 
 
-def test_run_backs_up_only_before_an_upgrade(keyed, tmp_path, monkeypatch):
+def test_run_backs_up_only_before_an_upgrade(keyed, database, tmp_path, monkeypatch):
+    database.raw.execute(f"ALTER KEYSPACE {database.keyspace} WITH durable_writes = true")  # as a sync leaves it
     monkeypatch.setenv("LAB_HOME", str(tmp_path))
     own_backups.save_before_upgrade(keyed)
     assert list(tmp_path.iterdir()) == []

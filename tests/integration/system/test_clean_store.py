@@ -23,12 +23,15 @@ def test_neither_rows_nor_remembered_settings_are_left(app, database):
 
 
 def test_a_row_that_is_dated_before_the_cleaning_is_found(app, database, travel):
-    shops.new_product(name="Lamp")
+    def make_lamps():  # enough to share some shards of the search index
+        return {str(shops.new_product(name="Lamp").product_id) for _ in range(8)}
+
+    make_lamps()
     keyspaces.reset(database)
     with travel.to(clocks.now() - timedelta(days=1)):
-        product = shops.new_product(name="Lamp")
+        lamps = make_lamps()
     found = app.test_client().get("/products?search=lamp").json["products"]
-    assert [one["product_id"] for one in found] == [str(product.product_id)]
+    assert {one["product_id"] for one in found} == lamps
 
 
 def test_what_a_background_thread_still_writes_is_gone_too(app, database):
