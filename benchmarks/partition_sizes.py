@@ -68,6 +68,7 @@ _MONTH_OF_CHANGES = 31 * PROCESSES_A_DAY * busy_days.QUIET_CHANGES // changes.SH
 BOUNDS = {
     **dict.fromkeys(("products", "users", "claims", "order_numbers"), Bound(2, "one key")),
     **dict.fromkeys(("leases", "recovery_marks", "store_facts", "repairs"), Bound(1, "one key", 10_000)),
+    "confirmed_layouts": Bound(10, "each kind of file", 10_000),
     "product_photos": Bound(1, "one photo", 1_000_000),
     "product_listing": Bound(PRODUCTS // listings.PRODUCTS.shards, "all products on one day"),
     "category_listing": Bound(PRODUCTS // listings.CATEGORIES.shards, "all products in one category"),

@@ -1,38 +1,169 @@
-"""What `store-manager import` asks about a file that can be read in several ways."""
+"""What `store-manager import` asks about a file: what it is, and which column is which field."""
 
 from __future__ import annotations
 
+import json
+import sys
+from functools import cache, partial
 from shlex import quote
 from typing import TYPE_CHECKING, Any
 
 import click
 
+from store_manager.spreadsheets.faults import TEXTS
+from store_manager.spreadsheets.layout.columns import SEVERAL
 from store_manager.spreadsheets.layout.kinds import DELIVERY
 
 if TYPE_CHECKING:
+    from collections.abc import Callable
+
     from store_manager.errors import SpreadsheetUnreadable
+
+NOTHING_IMPORTED = "Nothing is imported. Run the command again with the option of your answer."
+
+_OF_OPTIONS = ("no_such_column", "unused_option", "no_counts", "no_such_location", "location_closed")
+"""The refusals that are about the options of the command, which no answer changes."""
+
+_MISSING = {"supplier_missing": ("supplier", "The supplier"), "reference_missing": ("reference", "The order's number")}
+"""By reason: the option that is missing, and how to ask for it."""
+
+_say = partial(click.echo, err=True)
+_prompt: Callable[..., Any] = partial(click.prompt, err=True)
+
+
+def has_terminal() -> bool:
+    """Tell whether a person sees the questions and can answer them."""
+    return sys.stdin.isatty() and sys.stderr.isatty()
 
 
 def ask(error: SpreadsheetUnreadable, options: dict[str, Any], *, may_ask: bool) -> None:
-    """Let the user choose an answer, and add it to the options. Raises `ClickException` if nobody answers."""
+    """Let the user answer a refusal, and add the answer to the options. Raises `ClickException` if nobody answers.
+
+    When the user confirms the kind and the columns, the option `is_confirmed` is set.
+    """
     details: dict[str, Any] = error.details
-    choices = details.get("choices", [])
-    if not choices:
-        raise click.ClickException(f"{error.message} Use --column HEADER=FIELD.") from error
-    listed = [f"  {number}. {one['label']} ({_options_of(one, details)})" for number, one in enumerate(choices, 1)]
-    question = "\n".join([error.message, *listed])
-    advice = "Nothing is imported. Run the command again with the option of your answer."
-    if not may_ask:
-        raise click.ClickException(f"{question}\n{advice}") from error
-    click.echo(question, err=True)
+    can_edit = may_ask and has_terminal() and details["reason"] not in _OF_OPTIONS
+    if not (can_edit or (may_ask and details.get("choices"))):
+        raise refusal_error(error)
+    _say("\n".join([error.message, *_list_choices(details)]))
     try:
-        chosen = choices[click.prompt("Your answer", type=click.IntRange(1, len(choices)), err=True) - 1]
-        if chosen["kind"] == DELIVERY and not options["reference"]:
-            options["reference"] = click.prompt("The number of the delivery", err=True)
+        if not (_choose_answer(details, options, can_edit=can_edit) or _ask_for_option(details, options)):
+            _edit(details, options)
+        if options["kind"] == DELIVERY and not options["reference"]:
+            options["reference"] = _prompt("The number of the delivery")
     except click.Abort:
-        raise click.ClickException(advice) from error
-    options["kind"] = chosen["kind"] or options["kind"]
-    options["named"] |= chosen["columns"]
+        raise click.ClickException(f"{NOTHING_IMPORTED}\n{_describe_options(details)}") from error
+
+
+def refusal_error(error: SpreadsheetUnreadable) -> click.ClickException:
+    """Return a refusal with the options that lead on from it."""
+    choices = _list_choices(error.details)
+    lines = [error.message, *choices, *([NOTHING_IMPORTED] if choices else []), _describe_options(error.details)]
+    return click.ClickException("\n".join(lines))
+
+
+def _list_choices(details: dict[str, Any]) -> list[str]:
+    choices = enumerate(details.get("choices", []), 1)
+    return [f"  {number}. {one['label']} ({_options_of(one, details)})" for number, one in choices]
+
+
+def _describe_options(details: dict[str, Any]) -> str:
+    lines = [f"Columns: {', '.join(map(_name_of, details['columns']))}"]
+    lines.append(f"Say what the file is with --as: {', '.join(details['kinds'])}.")
+    lines.append("Assign a column with --column HEADER=FIELD, or leave it out with --column HEADER=")
+    if details["kind"]:
+        lines.append(f"The fields of {details['kind']}: {', '.join(details['fields'])}.")
+    return "\n".join(lines)
+
+
+def _choose_answer(details: dict[str, Any], options: dict[str, Any], *, can_edit: bool) -> bool:
+    """Ask a question that has answers. Return whether the user took one of them."""
+    if not (choices := details.get("choices")):
+        return False
+    if can_edit:
+        _say(f"  {len(choices) + 1}. Something else: choose the kind and the columns")
+    number = _prompt("Your answer", type=click.IntRange(1, len(choices) + can_edit))
+    for chosen in choices[number - 1 : number]:
+        options["kind"] = chosen["kind"] or options["kind"]
+        options["named"] |= chosen["columns"]
+    return bool(number <= len(choices))
+
+
+def _ask_for_option(details: dict[str, Any], options: dict[str, Any]) -> bool:
+    if details["reason"] not in _MISSING:
+        return False
+    name, question = _MISSING[details["reason"]]
+    options[name] = _prompt(f"{question}, or Enter to assign a column", default="", show_default=False).strip() or None
+    options["is_confirmed"] &= bool(options[name])
+    return bool(options[name])
+
+
+def _edit(details: dict[str, Any], options: dict[str, Any]) -> None:
+    """Show how a file is read, and take one correction, the missing decisions, or the confirmation."""
+    columns = {one["letter"]: one for one in details["columns"]}
+    _show_layout(details)
+    answer = _ask_what_to_change(details, list(columns)) if details["kind"] else "KIND"
+    undecided = [one for one in columns.values() if one["needs_decision"]]
+    if answer == "KIND":
+        options["kind"] = _choose("What is in the file?", {one: _label(f"kind_{one}") for one in details["kinds"]})
+    elif answer or undecided:
+        labels = {field: _label(f"field_{field}") for field in details["fields"]}
+        _list({"": _label("not_read"), **labels}, start=0)
+        for column in [columns[answer]] if answer else undecided:
+            question = f"What is {_name_of(column)} ({' | '.join(column['samples'])})?"
+            _assign(options, column, ["", *labels][_prompt(question, type=click.IntRange(0, len(labels)))])
+    else:
+        options["kind"], options["is_confirmed"] = details["kind"], True
+
+
+def _ask_what_to_change(details: dict[str, Any], letters: list[str]) -> str:
+    """Return a column's letter, `KIND`, or an empty text to go on."""
+    can_go_on = details["reason"] == "unconfirmed"
+    question = "Type a column's letter to change its field, or “kind”"
+    question += ". If all is right, press Enter" if can_go_on else ". Ctrl-C ends the command"
+    while True:
+        answer: str = _prompt(question, default="" if can_go_on else None, show_default=False).strip().upper()
+        if answer in ("KIND", *letters) or (can_go_on and not answer):
+            return answer
+
+
+def _show_layout(details: dict[str, Any]) -> None:
+    if details["kind"]:
+        _say(f"Kind: {_label('kind_' + details['kind'])}")
+    width = max(len(_name_of(one)) for one in details["columns"])
+    for one in details["columns"]:
+        unread = "?" if one["needs_decision"] else _label("not_read")
+        field = _label(f"field_{one['read_as']}") if one["read_as"] in details["fields"] else unread
+        _say(f"  {_name_of(one):{width}}  {f'-> {field:24}  ' if details['kind'] else ''}{' | '.join(one['samples'])}")
+
+
+def _assign(options: dict[str, Any], column: dict[str, Any], field: str) -> None:
+    """Give a column a field, and take that field from the column that had it."""
+    kept = {key: one for key, one in options["named"].items() if one != field or field in ("", "on_hand", *SEVERAL)}
+    options["named"] = kept | {f"@{column['letter']}": field}
+
+
+def _choose(question: str, labels: dict[str, str]) -> str:
+    _list(labels, start=1)
+    number: int = _prompt(question, type=click.IntRange(1, len(labels)))
+    return list(labels)[number - 1]
+
+
+def _list(labels: dict[str, str], *, start: int) -> None:
+    items = [f"{number:3}. {label:33}" for number, label in enumerate(labels.values(), start)]
+    for first in range(0, len(items), 2):
+        _say("".join(items[first : first + 2]).rstrip())
+
+
+def _name_of(column: dict[str, Any]) -> str:
+    return f"{column['letter']} “{column['header']}”"
+
+
+@cache
+def _label(key: str) -> str:
+    """Return what the back office calls a kind or a field."""
+    texts: dict[str, str] = json.loads((TEXTS / "areas" / "import.en.json").read_text(encoding="utf-8"))
+    return texts[key]
 
 
 def _options_of(choice: dict[str, Any], details: dict[str, Any]) -> str:
@@ -40,6 +171,6 @@ def _options_of(choice: dict[str, Any], details: dict[str, Any]) -> str:
     headers = {f"@{one['letter']}": one["header"] for one in details["columns"]}
     words = ["--as", choice["kind"]] if choice["kind"] else []
     for letter, field in choice["columns"].items():
-        is_unique = list(headers.values()).count(headers[letter]) == 1
+        is_unique = headers[letter] and list(headers.values()).count(headers[letter]) == 1
         words += ["--column", quote(f"{headers[letter] if is_unique else letter}={field}")]
     return " ".join(words)

@@ -150,8 +150,8 @@ def _read_named(_context: click.Context, _option: click.Parameter, given: tuple[
 def import_(file: Path | None, *, preview: bool, undo: bool, yes: bool, show_all: bool, **options: Any) -> None:
     """Import FILE (CSV, .xlsx, .xls or .ods): products, prices, stock, suppliers, purchases, customers and more.
 
-    First it shows what will change. The same file can be imported again after an interruption: nothing is done twice.
-    It exits with 1 if a row is wrong or refused.
+    On a terminal, you confirm how a file with new headers is read. Then it shows what will change. The same file can be
+    imported again after an interruption: nothing is done twice. It exits with 1 if a row is wrong or refused.
     """
     settings, reference = load(), options["reference"]
     if undo and (preview or options["refused"]):
@@ -167,6 +167,8 @@ def import_(file: Path | None, *, preview: bool, undo: bool, yes: bool, show_all
     if options["refused"] and options["refused"].suffix.lower() in (".xlsx", ".xls", ".ods"):
         raise click.UsageError("--refused writes CSV: name a .csv file")
     options["create_locations"] &= not undo
+    options["can_confirm"] = import_questions.has_terminal() and not (yes or preview or undo)
+    options["is_unattended"], options["is_confirmed"] = yes and not undo, False
     with _connected(settings), _read_with_locations(file, settings, options, preview=preview, yes=yes) as sheet:
         reference = options["reference"] or imports.reference_of(sheet, file.name)
         if undo:
@@ -176,14 +178,14 @@ def import_(file: Path | None, *, preview: bool, undo: bool, yes: bool, show_all
         with _progress("Checking prices and names", None):
             unexpected = surprises.find(sheet, imports.target_of(settings, check_line))
         describe_file(sheet, file.name, shown, unexpected)
-        importer = _Importer(sheet, imports.plan(sheet, reference), regions.currency_of(settings), shown)
+        importer = _Importer(sheet, _plan(sheet, reference), regions.currency_of(settings), shown)
         click.get_current_context().call_on_close(importer.close)
         importer.preview()
         if unexpected:
             out.print(f"Check {count_rows(len({one.row for one in unexpected}))} at the top of this preview.")
         try:
             if not preview:
-                _confirm_and_run(sheet, importer, yes=yes, remember=bool(options["named"]))
+                _confirm_and_run(sheet, importer, options, yes=yes)
         finally:
             importer.offer_corrections(options["refused"])
         if sheet.has_new_costs:
@@ -234,23 +236,34 @@ def _read(file: Path, settings: Settings, options: dict[str, Any], *, may_ask: b
             import_questions.ask(error, options, may_ask=may_ask)
 
 
+def _plan(sheet: Sheet, reference: str) -> Plan:
+    try:
+        return imports.plan(sheet, reference)
+    except SpreadsheetUnreadable as error:
+        raise import_questions.refusal_error(error) from error
+
+
 def _hints_of(options: dict[str, Any], settings: Settings) -> Hints:
     local = options["counted_at"]
     return Hints(
         decimal_sign=options["decimal"],
         dates=options["dates"],
+        can_confirm=options["can_confirm"] and not options["is_confirmed"],
+        is_unattended=options["is_unattended"],
         counted_at=local and local.replace(tzinfo=regions.timezone_of(settings)).astimezone(UTC).replace(tzinfo=None),
         **{name: options[name] for name in ("kind", "encoding", "sheet", "named", "replace_stock", "negative_as_zero")},
         **{name: options[name] for name in ("location", "supplier", "reference", "purchase_order", "allow_more")},
     )
 
 
-def _confirm_and_run(sheet: Sheet, importer: _Importer, *, yes: bool, remember: bool) -> None:
+def _confirm_and_run(sheet: Sheet, importer: _Importer, options: dict[str, Any], *, yes: bool) -> None:
     if importer.has_work and sheet.refused and sheet.kind.name == DELIVERY:
         raise click.ClickException("Correct these cells first: a delivery is booked as a whole.")
     if importer.has_work and not yes:
         click.confirm("Import these rows?", abort=True)
-    if remember:
+    if options["is_confirmed"]:
+        imports.confirm_layout(sheet)
+    elif options["named"]:
         imports.remember_columns(sheet)
     if importer.has_work:
         importer.run()

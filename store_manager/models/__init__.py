@@ -11,6 +11,7 @@ from store_manager.models.consignments import ConsignmentListing, ConsignmentLis
 from store_manager.models.events import Webhook
 from store_manager.models.facts import StoreFact
 from store_manager.models.gift_cards import CardOperation, GiftCard
+from store_manager.models.imports import ConfirmedLayout
 from store_manager.models.journal import JournalDocument, JournalSum
 from store_manager.models.leases import Lease
 from store_manager.models.mails import Mail, MailListing
@@ -96,6 +97,7 @@ MODELS: tuple[type[StoreModel], ...] = (
     StaffMember,
     Approval,
     BatchLine,
+    ConfirmedLayout,
     ShopVersion,
     PromotionList,  # after the versions, so that a backup has every list that they name
     GiftCard,
@@ -122,6 +124,7 @@ __all__ = [
     "CategoryListingDirectory",
     "Change",
     "Claim",
+    "ConfirmedLayout",
     "ConsignmentListing",
     "ConsignmentListingDirectory",
     "ConsignmentRow",

@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from store_manager.spreadsheets.faults import Choice, Fault, Question
-from store_manager.spreadsheets.header_patterns import SUPPLIER, Headers
+from store_manager.spreadsheets.header_patterns import COMPANY, SUPPLIER, Headers
 from store_manager.spreadsheets.layout.guesses import are_flags
 from store_manager.spreadsheets.layout.kinds import CUSTOMERS, GIFT_CARDS, PRODUCTS, STOCK
 from store_manager.spreadsheets.layout.names import letter_of, words_of
@@ -41,6 +41,8 @@ _FIRST_VALUE = "(initial|original|starting)(balance|value|amount)?"
 _STATUS = "(card)?(status|state)|enabled|(is)?active|statut|etat"
 _DISABLED = "(is|date)?(disabled|deactivated|void|voided|cancell?ed|blocked)(at|on|date)?"
 
+_POINTS = "(loyalty|rewards?)?points(balance)?|points(de)?fidelite"
+
 _OF_GOODS = frozenset({"price", "unit_price", "cost", "quantity", "on_hand", "received"})
 
 
@@ -64,6 +66,13 @@ def recognise(header: HeaderRow, assigned: Mapping[int, str], kind: str | None) 
         "expires_at": headers.find(_EXPIRY)[:1],
     }
     return Program("", (), {field: headers.declare(columns) for field, columns in found.items()}, kind=GIFT_CARDS)
+
+
+def find_customer_columns(header: HeaderRow, assigned: Mapping[int, str]) -> dict[str, list[int]]:
+    """Return the company and the loyalty points in a file of customers."""
+    headers = Headers(header, assigned)
+    points = headers.find(_POINTS) or [one for one in headers.find(_BALANCE) if "points" in words_of(header.names[one])]
+    return {field: found[:1] for field, found in {"company": headers.find(COMPANY), "points": points}.items() if found}
 
 
 def _find_kind(headers: Headers, balance: list[int]) -> str | None:

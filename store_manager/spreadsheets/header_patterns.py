@@ -18,6 +18,7 @@ if TYPE_CHECKING:
 
 
 SUPPLIER = "(supplier|vendor|fournisseur)(id|name|code|no|number)?"
+COMPANY = "company(name)?|societe|raisonsociale"
 
 
 def squeeze(header: str) -> str:

@@ -8,12 +8,13 @@ suppliers and purchase orders describe a state: each import has new keys, and ch
 from __future__ import annotations
 
 import hashlib
+from collections import Counter
 from dataclasses import dataclass
 from itertools import islice
 from typing import TYPE_CHECKING
 
 from store_manager import clocks
-from store_manager.errors import ReferenceTaken, RequestInvalid
+from store_manager.errors import ReferenceTaken, RequestInvalid, SpreadsheetUnreadable
 from store_manager.models.batches import ADJUSTMENTS, ARRIVALS, MAX_LINES, REFUSED
 from store_manager.services.batches import column_choices, purchase_lines, runs
 from store_manager.services.batches.previews import COMPARED_KINDS
@@ -36,6 +37,9 @@ if TYPE_CHECKING:
 
 MAX_NAME = 80
 """How much of a file's name its reference has."""
+
+MAX_REASONS = 3
+"""How many reasons a refusal gives for the rows that were skipped."""
 
 
 @dataclass(frozen=True)
@@ -71,9 +75,11 @@ def target_of(settings: Settings, check: Check) -> Target:
         untaxed_class=next((one.name for one in current.tax_classes if not one.taxes), None),
         tax_rates={name: list(current.rates(name, today).values()) for name in classes},
         recall=lambda headers: column_choices.recall(original_headers(headers)),
+        find_confirmed=lambda headers: column_choices.find_confirmed(original_headers(headers)),
         locations=current.all_locations,
         has_purchase_order=lambda number: purchase_lines.find_order(number) is not None,
         is_upgraded=upgrades.TO_1_1.is_finished(),
+        has_finished_upgrades=upgrades.TO_1_2.is_finished(),
         check=check,
         find_products=_find_products,
         find_by_name=_find_by_name,
@@ -106,6 +112,19 @@ def remember_columns(sheet: Sheet) -> None:
     }
     if names[0] != "@A":  # nothing tells one file without a header from another
         column_choices.remember(original_headers(names), assigned)
+    if sheet.layout.was_confirmed:
+        confirm_layout(sheet)
+
+
+def confirm_layout(sheet: Sheet) -> None:
+    """Read later files with these headers as this one, without a confirmation.
+
+    A supplier's list whose advised prices became the selling prices is left out: the next one may only change costs.
+    """
+    layout = sheet.layout
+    takes_advice = any(field == "price" and _is_advised(sheet, column) for column, field in layout.assigned.items())
+    if layout.header.names[0] != "@A" and not takes_advice:
+        column_choices.confirm(original_headers(layout.header.names), sheet.kind.name, layout.assigned)
 
 
 def _is_advised(sheet: Sheet, column: int) -> bool:
@@ -130,7 +149,7 @@ def plan(sheet: Sheet, reference: str) -> Plan:
     `SpreadsheetUnreadable` for a file without any line.
     """
     if not sheet.lines.count:
-        raise Fault("no_rows", sentence="no_costs" if sheet.kind.name == COSTS else "").as_error(sheet.language)
+        raise _no_rows_error(sheet)
     same = (ADJUSTMENTS, ARRIVALS) if sheet.kind.name == DELIVERY else (sheet.kind.batch_kind,)
     heads = [head for head in find_batches(reference) if head.kind in same]
     standing = {head.batch_id for head in heads if head.taken_back_at is None}
@@ -152,6 +171,14 @@ def plan(sheet: Sheet, reference: str) -> Plan:
         if line.outcome == REFUSED
     )
     return Plan(reference, key, frozenset(ids[head.batch_id] for head in begun), bool(standing), retried)
+
+
+def _no_rows_error(sheet: Sheet) -> SpreadsheetUnreadable:
+    reasons = Counter(one.message for one in sheet.skipped).most_common(MAX_REASONS)
+    fault = Fault("no_rows", sentence="no_costs" if sheet.kind.name == COSTS else "")
+    said = [fault, *(Fault("rows_skipped", count=f"{count:,}", why=why) for why, count in reasons)]
+    message = " ".join(one.say(sheet.language) for one in said)
+    return SpreadsheetUnreadable(message, reason=fault.reason, **sheet.layout.explain())
 
 
 def find_batches(reference: str) -> Iterator[BatchLine]:

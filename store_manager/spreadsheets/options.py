@@ -60,6 +60,10 @@ class Hints:
     purchase_order: str | None = None
     """The number of the order that a delivery is for."""
     allow_more: bool = False
+    can_confirm: bool = False
+    """Whether a person is there to confirm how a file with new headers is read."""
+    is_unattended: bool = False
+    """Whether nobody will read the notes before the import, so that a likely loss has to stop it."""
 
 
 @dataclass(frozen=True)
@@ -76,12 +80,16 @@ class Target:
     """The percent of each tax of each class, today. The default class is the first."""
     recall: Callable[[list[str]], dict[int, str]] = lambda _headers: {}
     """Returns the fields that a user has assigned to these headers before, by column."""
+    find_confirmed: Callable[[list[str]], dict[str, dict[int, str]]] = lambda _headers: {}
+    """Returns the assigned fields of each kind that a user has confirmed for these headers."""
     may: Callable[[str], bool] = lambda _operation: True
     """Tells whether the person who imports has this permission."""
     locations: Sequence[Location] = (Location(MAIN, "Main"),)
     has_purchase_order: Callable[[str], bool] = lambda _number: False
     is_upgraded: bool = True
-    """False until the upgrade is finished."""
+    """False until the upgrade to 1.1.0 is finished."""
+    has_finished_upgrades: bool = True
+    """False until every upgrade is finished."""
     check: Check = lambda _batch, _values: ()
     find_products: Callable[[list[dict[str, str]]], list[Product | None]] = lambda codes: [None] * len(codes)
     """Returns the product with each `sku` or `barcode`, or None."""

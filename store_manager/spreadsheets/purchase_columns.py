@@ -4,12 +4,13 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from store_manager.spreadsheets.header_patterns import Headers
+from store_manager.spreadsheets.header_patterns import COMPANY, Headers
 from store_manager.spreadsheets.layout.kinds import DELIVERY, PURCHASES, SUPPLIERS
+from store_manager.spreadsheets.layout.names import fold_name
 from store_manager.spreadsheets.layout.programs import Program
 
 if TYPE_CHECKING:
-    from collections.abc import Mapping
+    from collections.abc import Container, Mapping
 
     from store_manager.spreadsheets.layout.headers import HeaderRow
 
@@ -44,15 +45,35 @@ _PROGRAMS = {
 }
 """By program: the headers of its purchase orders."""
 
+OWN_ORDERS = Program(
+    "Store Manager",
+    ("purchase order id", "items sku", "items quantity"),
+    {
+        "order": "number",
+        "order_status": "status",
+        "expected_on": "expected on",
+        "sku": "items sku",
+        "quantity": "items quantity",
+        "cost": "items unit cost",
+        "received": "items arrived",
+        "rejected": "items returned",
+        "price": "",
+    },
+    kind=PURCHASES,
+)
+"""The CSV of `/purchase-orders`."""
+
 
 def recognise(header: HeaderRow, assigned: Mapping[int, str], kind: str | None) -> Program | None:
     """Return how to read a file of purchase orders or suppliers, or None. `kind` is what the user says that it is."""
     headers = Headers(header, assigned)
     program = next((name for name, marks in _PROGRAMS.items() if all(map(headers.find, marks.split(", ")))), "")
+    if kind in (None, PURCHASES) and set(OWN_ORDERS.marks) <= set(map(fold_name, header.names)):
+        return OWN_ORDERS
     if kind == SUPPLIERS:
         found = _find(headers, _OF_SUPPLIERS)
         if "supplier" not in headers.usual and not headers.usual.keys() & {"sku", "barcode", "supplier_sku", "cost"}:
-            found["supplier"] = headers.declare(headers.find("company(name)?|societe|raisonsociale, name|nom"))
+            found["supplier"] = headers.declare(headers.find(f"{COMPANY}, name|nom"))
         return Program("", (), found, kind=SUPPLIERS)
     if kind == PURCHASES or (program and kind is None):
         return Program(program, (), _find(headers, _OF_PURCHASES), kind=PURCHASES)
@@ -63,6 +84,14 @@ def find_arrival_columns(header: HeaderRow, assigned: Mapping[int, str]) -> dict
     """Return the further columns that a delivery against a purchase order has."""
     headers = Headers(header, assigned)
     return {field: found[:1] for field, patterns in _OF_ARRIVALS.items() if (found := headers.find(patterns))}
+
+
+def find_discount(header: HeaderRow, assigned: Mapping[int, str], fields: Container[str]) -> dict[str, list[int]]:
+    """Return the column of a delivery's discount, if its name says that it is a percentage."""
+    headers = Headers(header, assigned)
+    signed = [column for column in headers.find("discount|remise") if "%" in header.names[column]]
+    found = headers.find(_OF_ARRIVALS["discount_rate"]) or signed
+    return {"discount_rate": found[:1]} if found and "discount_rate" not in fields else {}
 
 
 def find_purchase_number(header: HeaderRow, assigned: Mapping[int, str]) -> str | None:
@@ -79,7 +108,9 @@ def find_other_kinds(header: HeaderRow, assigned: Mapping[int, str], offered: se
     is_order = headers.find(PURCHASE_NUMBER) or ("supplier" in usual and headers.find(ORDER_NUMBER))
     if is_order and DELIVERY in offered:
         return [PURCHASES]
-    return [SUPPLIERS] if "supplier" in usual and not is_order else []
+    has_ordered = DELIVERY in offered and headers.find(ORDERED)
+    others = {SUPPLIERS: "supplier" in usual and not is_order, PURCHASES: has_ordered}
+    return [kind for kind, may_be in others.items() if may_be and kind not in offered]
 
 
 def _find(headers: Headers, patterns: Mapping[str, str]) -> dict[str, str]:

@@ -1,7 +1,7 @@
 """Reads a spreadsheet file: what it is, and its rows as lines for `/batches`.
 
 1. `headers` finds the sheet or separator, and the row with the names of the columns.
-2. `columns` decides which column is which field, and what the file is.
+2. `columns` decides which column is which field, and what the file is. `confirmation` has a person check that.
 3. All rows are copied to a temporary file. This checks the limits, and finds the decimal sign.
 4. A reader for that kind of file makes a line of each row, or skips the row with a reason.
 """
@@ -9,7 +9,7 @@
 from __future__ import annotations
 
 import re
-from contextlib import ExitStack
+from contextlib import ExitStack, contextmanager
 from dataclasses import replace
 from typing import TYPE_CHECKING, BinaryIO
 
@@ -18,8 +18,7 @@ from store_manager.spreadsheets.formats import csv_tables, workbooks
 from store_manager.spreadsheets.formats.cells import is_empty
 from store_manager.spreadsheets.formats.encodings import find_encoding
 from store_manager.spreadsheets.joined_tables import JoinedTable
-from store_manager.spreadsheets.layout import kinds
-from store_manager.spreadsheets.layout.columns import Layout
+from store_manager.spreadsheets.layout import confirmation, kinds
 from store_manager.spreadsheets.layout.headers import HeaderRow, Table, find_header
 from store_manager.spreadsheets.options import COMMAND_LIMITS, Hints, Limits, Target
 from store_manager.spreadsheets.readers import lines as line_readers
@@ -36,6 +35,8 @@ from store_manager.spreadsheets.sheets import Sheet, SkippedRow
 
 if TYPE_CHECKING:
     from collections.abc import Iterator, Sequence
+
+    from store_manager.spreadsheets.layout.columns import Layout
 
 LAST_ROW = 1_048_576
 """The last row of a sheet in Excel."""
@@ -88,14 +89,16 @@ def read(
         if orders is not None:
             hints = replace(hints, kind=hints.kind or kinds.PURCHASES)
             header, notes = _join(header, orders, hints, limits)
-        layout = Layout(header, hints, target)
+        layout = confirmation.find_layout(header, hints, target)
+        with _explained(layout):
+            confirmation.require_decisions(layout, hints, target)
         with ExitStack() as on_failure:
             sheet = on_failure.enter_context(Sheet(layout, encoding, language))
             values = ValueReader(layout, target, hints)
             _copy_rows(sheet, values, limits)
-            reader = (ArrivalReader if layout.kind == kinds.ARRIVAL else _READERS[layout.kind.name])(
-                layout, hints, target
-            )
+            reader_class = ArrivalReader if layout.kind == kinds.ARRIVAL else _READERS[layout.kind.name]
+            with _explained(layout):
+                reader = reader_class(layout, hints, target)
             for line in reader.combine(_read_rows(sheet, values, reader), sheet):
                 sheet.add(line)
             layout.notes += [*notes, *reader.places.list_notes()]
@@ -104,6 +107,16 @@ def read(
     except Fault as fault:
         raise fault.as_error(language) from fault
     return sheet
+
+
+@contextmanager
+def _explained(layout: Layout) -> Iterator[None]:
+    """Give a refusal the kinds and the columns, with which people can correct it."""
+    try:
+        yield
+    except Fault as fault:
+        fault.details |= layout.explain()
+        raise
 
 
 def _join(lines: HeaderRow, orders: BinaryIO, hints: Hints, limits: Limits) -> tuple[HeaderRow, list[Fault]]:
@@ -178,7 +191,7 @@ def _skip_if_no_data(row: Row, layout: Layout) -> None:
     if not row.filled:
         raise Skip("no_value")
     first = next((field for field in ("sku", "barcode", "id", "name") if field in row.filled), next(iter(row.filled)))
-    labels: tuple[str, ...] = (first, "first_name", "email", "card_code", "order", "sold_at")
+    labels: tuple[str, ...] = (first, "first_name", "company", "email", "card_code", "order", "sold_at")
     if layout.kind.name == kinds.SUPPLIERS:
         labels += ("supplier",)
     if any("tot" in row.raw(field).lower() and row.word(field) in TOTALS for field in labels):

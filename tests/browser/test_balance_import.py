@@ -10,6 +10,7 @@ def test_gift_cards_come_in_after_a_question_and_are_undone(page, site, tmp_path
     page.fill("File", file)
     page.click("See what changes")
     page.click("Gift cards, with what is left on them")
+    page.click("Confirm and preview")
     page.see("New: 1 Skipped: 1", "Gift card · new: 20.00")
     page.click("Import these rows")
     page.see("The import is done.")

@@ -1,6 +1,6 @@
 """A chain's files in a real browser: missing locations, and purchase orders in two files."""
 
-from tests.support.import_pages import on_hand, preview
+from tests.support.import_pages import CONFIRM, on_hand, preview, send
 from tests.support.locations import remove_locations
 from tests.support.sites import unique_word
 
@@ -35,8 +35,9 @@ def test_purchase_orders_come_in_from_two_files(page, site, tmp_path):
     for name, text in files.items():
         (tmp_path / name).write_text(text)
     page.open("/office#/import", width=390)
-    preview(page, tmp_path / "suppliers.csv")
+    send(page, tmp_path / "suppliers.csv")
     page.click("Suppliers, with the products that they sell")
+    page.click(CONFIRM)
     page.click("Import these rows")
     page.see("The import is done.")
 
@@ -44,6 +45,7 @@ def test_purchase_orders_come_in_from_two_files(page, site, tmp_path):
     page.click("Orders to suppliers")
     page.fill("List of the orders", tmp_path / "orders.csv")
     page.click("See what changes")
+    page.click(CONFIRM)
     page.see("New: 1", "closed, 3 received")
     page.check("import-purchases")
     page.click("Import these rows")

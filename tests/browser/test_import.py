@@ -8,7 +8,7 @@ import pytest
 from store_manager import clocks
 from store_manager.http import csv as tables
 from store_manager.services.catalogue import products
-from tests.support.import_pages import find, on_hand, preview
+from tests.support.import_pages import CONFIRM, find, on_hand, preview, send
 from tests.support.order_pages import items_of, save_file
 from tests.support.sites import unique_word
 
@@ -55,10 +55,13 @@ def test_an_import_keeps_what_a_colleague_has_changed_or_retired_since_its_previ
 
 def test_a_french_preview_writes_prices_with_a_comma(page, site, tmp_path):
     tea, file = site.product(name="Thé"), tmp_path / "prix.csv"
-    file.write_text(f"SKU,Name,Price\n{tea['sku']},Thé 2.0,18.00\n{unique_word()},Bol 1.5,7.25\n")
+    file.write_text(f"SKU,Nom,Prix\n{tea['sku']},Thé 2.0,18.00\n{unique_word()},Bol 1.5,7.25\n")
     page.open("/office#/import", language="fr")
     page.fill("Fichier", file)
     page.click("Voir ce qui change")
+    page.see("Ce fichier est lu comme")
+    page.check("import-layout-french")
+    page.click("Confirmer et voir l\u2019aperçu")
     page.see("→ Thé 2.0", f"{tea['price'].replace('.', ',')} → 18,00", "Bol 1.5, 7,25")
 
 
@@ -84,10 +87,11 @@ def test_a_quantity_is_a_delivery_if_people_say_so(page, site, tmp_path):
     mouse, file = site.product(quantity=5), tmp_path / "delivery.csv"
     file.write_text(f"sku;qty\n{mouse['sku']};30\n")
     page.open("/office#/import")
-    preview(page, file)
+    send(page, file)
     page.see("Say what the file is")
-    page.click("A delivery")
-    page.click("See what changes")
+    page.check("import-kind")
+    page.click("Goods received, which add to the stock")
+    page.click(CONFIRM)
     page.see("Give the delivery a reference")
     page.fill("Reference", unique_word())
     page.click("See what changes")
@@ -102,19 +106,51 @@ def test_an_unclear_price_is_assigned_once_and_refused_rows_are_saved(page, site
     sku, file = unique_word(), tmp_path / "list.csv"
     file.write_text(f"SKU,Name,Price,Retail price,{unique_word()}\n{sku},Mug,4,10,\nB2,Cup,1,ask,\n")
     page.open("/office#/import", dark=True)
-    preview(page, file)
+    send(page, file)
     page.see("Several columns")
     page.fill("D “Retail price”", "Price")
     page.check("import-columns")
-    page.click("See what changes")
+    page.fill("C “Price”", "(not read)")
+    page.click(CONFIRM)
     page.click("Import these rows")
     page.see("The import is done, except")
     assert find(site, sku)["price"] == "10.00"
 
     page.open("/office#/import")
-    preview(page, file)
+    send(page, file)
     page.see("D “Retail price” → Price")
     assert "B2,Cup,1,ask,,D3" in save_file(page, tmp_path, "Save the rows to correct").read_text()
+
+
+def test_new_headers_are_confirmed_once_and_no_numbers_are_dropped_without_a_decision(page, site, tmp_path):
+    sku, file = unique_word(), tmp_path / "listino.csv"
+    file.write_text(f"Codice,Titolo,Prezzo,Listino,Peso {sku}\n{sku},Tazza,3.20,9.50,0.3\n{sku}2,Piatto,4,12,0.5\n")
+    page.open("/office#/import", width=390)
+    send(page, file)
+    page.see("This file is read as: Products", "Tazza Piatto", "9.50 12", "2 columns need your decision")
+    offered = page.field("D “Listino”").text
+    assert ("Cost" in offered, "E-mail" in offered) == (True, False)
+    page.click(CONFIRM)
+    page.see("First choose a field for D “Listino”")
+    page.check("import-layout")
+    page.fill("D “Listino”", "Price")
+    page.fill("C “Prezzo”", "Cost")
+    page.fill(f"E “Peso {sku}”", "(not read)")
+    page.click(CONFIRM)
+    page.click("Import these rows")
+    page.see("The import is done.")
+    assert [find(site, sku)[name] for name in ("price", "cost")] == ["9.50", "3.20"]
+
+    file.write_text(file.read_text().replace("9.50", "9.90"))
+    page.open("/office#/import")
+    send(page, file)
+    page.see("Listino: 9.50 → 9.90")
+    page.click("Change the kind or the columns")
+    page.click("It is something else")
+    page.check("import-other-kind")
+    page.driver.find_element("xpath", "//button[.='Gift cards with their balances']").click()
+    page.see("a column card_code is missing")
+    assert "Balance" in page.field("D “Listino”").text
 
 
 def test_an_export_has_all_parts_of_a_long_table(page, site, monkeypatch, tmp_path):

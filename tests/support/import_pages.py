@@ -1,9 +1,19 @@
 """What the browser tests of imports and stock share."""
 
+CONFIRM = "Confirm and preview"
 
-def preview(page, file):
+
+def send(page, file):
     page.fill("File", file)
     page.click("See what changes")
+
+
+def preview(page, file):
+    """Send a file, and confirm its columns unless an earlier test has imported the same headers."""
+    send(page, file)
+    page.wait(lambda: page.find("button", CONFIRM) or "What changes" in page.text(), "the columns or the preview")
+    if page.find("button", CONFIRM):
+        page.click(CONFIRM)
 
 
 def find(site, sku):

@@ -69,13 +69,13 @@ from store_manager.models.exposure import RARELY_SET
 from store_manager.models.locations import MAIN
 from store_manager.services.access.roles import CLERK, MANAGER, OWNER
 from store_manager.services.batches import runs
-from store_manager.services.batches.balance_lines import CREDIT, has_balances
+from store_manager.services.batches.balance_lines import CREDIT, OF_CUSTOMERS, POINTS, has_balances
 from store_manager.services.batches.previews import EXPECTED, HIDDEN
 from store_manager.services.batches.retirement_lines import RETIRED_FIELD
 from store_manager.services.batches.stock_lines import OTHER_STOCKS
 from store_manager.services.catalogue import products
 from store_manager.services.common.pages import Page
-from store_manager.services.money.opening_balances import MAX_CODE_LENGTH
+from store_manager.services.money.opening_balances import MAX_CODE_LENGTH, MAX_POINTS
 
 if TYPE_CHECKING:
     from uuid import UUID
@@ -297,6 +297,12 @@ CUSTOMER_BATCH = input_of(
             limits=_PRICE.limits,
             example="20.00",
         ),
+        POINTS: WholeField(
+            description="The loyalty points that the customer has in the former program. They come in once, and need "
+            "`batch_balances`",
+            limits={"minimum": 1, "maximum": MAX_POINTS},
+            example=120,
+        ),
         **EXPECTED_FIELD,
     },
     example={"name": "Jane Doe", "email": "jd@example.ca"},
@@ -343,6 +349,7 @@ HISTORY_BATCH = input_of(
         ),
         "sold_at": TimeField(description="When it was sold", required=True, example="2024-06-26T10:59:00Z"),
         "items": items_field(PAST_ITEM, "What was sold or credited; the store need not know the SKUs"),
+        "location": LocationField("Where it was sold; by default `main`. Each location has its own numbers"),
     },
 )
 
@@ -485,9 +492,9 @@ class CustomerBatches(StoreResource):
         """
         for line in body["lines"]:
             require_exemption_allowed(line)
-            if line.get(CREDIT) is not None:
+            if any(line.get(name) is not None for name in OF_CUSTOMERS):
                 require_operation("batch_balances")
-        return run_batch(CUSTOMERS, body, query, key)
+        return run_batch(CUSTOMERS, body, query, key, store().currency)
 
 
 @ns.route("/balances")
@@ -508,11 +515,12 @@ class BalanceBatches(StoreResource):
 class HistoryBatches(StoreResource):
     """Batches of past sales."""
 
-    @operation(ns, contract_of("batch_history", HISTORY_BATCH, MANAGER))
+    @operation(ns, contract_of("batch_history", HISTORY_BATCH, MANAGER, UpgradeUnfinished))
     def post(self, body: dict[str, Any], query: dict[str, Any], key: IdempotencyKey | None) -> Response:
         """Import up to 100 sales from another program, with their own times and numbers.
 
-        They count in the sales reports, but not in stock, tills, takings or taxes. Each number is stored once.
+        They count in the sales reports, but not in stock, tills, takings or taxes. Each number of a location is stored
+        once.
         """
         return run_batch(HISTORY, body, query, key, store().currency)
 

@@ -54,6 +54,8 @@ LIMITS = Limits(
 READING_S = 240.0
 """How long one call may take, in place of `REQUEST_TIMEOUT_S`. It changes no stock and no order."""
 
+ASK, GIVEN = "ask", "given"
+
 SMALL_FILE_BYTES = 2_000_000
 _large_file = threading.Lock()
 """A process reads one larger file at a time, which bounds its memory."""
@@ -79,6 +81,10 @@ _COLUMN = Representation(
         "header": _named("Its name in the file", "Prix de vente"),
         "field": _named("The value of a line that it gives; null if it is not read", "price", nullable=True),
         "read_as": _named("Its field, as the parameter `columns` names it", "price", nullable=True),
+        "samples": restx.List(TextField(example="9.50"), required=True, description="Up to three of its values"),
+        "needs_decision": FlagField(
+            required=True, description="Whether it has numbers that are not read, although nobody has left it out"
+        ),
     },
 )
 _ROW = Representation(
@@ -141,6 +147,7 @@ SPREADSHEET = Representation(
         ),
         "encoding": _named("The encoding of a CSV file", "utf-8", nullable=True),
         "columns": restx.List(restx.Nested(_COLUMN.model), required=True, description="The columns with a name"),
+        "fields": restx.List(TextField(example="price"), required=True, description="The fields of this kind of file"),
         "lines": restx.List(restx.Nested(_ROW.model), required=True, description="The rows to import"),
         "wrong": restx.List(restx.Nested(_WRONG_CELL.model), required=True, description="Every wrong cell"),
         "skipped": restx.List(
@@ -198,6 +205,11 @@ _QUERY = Query(
         "remember": FlagField(
             description="Use `columns` for later files with these headers; needs `batch_products`", default=False
         ),
+        "confirmation": TextField(
+            description="`ask`: refuse a file whose headers nobody has confirmed, with the reason `unconfirmed`. "
+            "`given`: a person has confirmed the kind and the columns, so remember both; needs `batch_products`",
+            limits={"enum": [ASK, GIVEN]},
+        ),
         "replace_stock": FlagField(
             description="The stock in a file of products replaces existing counts", default=False
         ),
@@ -229,6 +241,7 @@ _QUERY = Query(
 
 
 def _show(sheet: Sheet, plan: Plan) -> dict[str, Any]:
+    layout = sheet.layout.explain()
     in_lines: dict[str | None, str] = {"on_hand": "quantity", "received": "delta", "card_code": "code"}
     return {
         "kind": sheet.kind.name,
@@ -241,9 +254,9 @@ def _show(sheet: Sheet, plan: Plan) -> dict[str, Any]:
         "encoding": sheet.encoding,
         "program": sheet.layout.program.name or None,
         "columns": [
-            SimpleNamespace(**one, field=in_lines.get(one["read_as"], one["read_as"]))
-            for one in sheet.layout.describe()
+            SimpleNamespace(**one, field=in_lines.get(one["read_as"], one["read_as"])) for one in layout["columns"]
         ],
+        "fields": layout["fields"],
         "lines": (line for line in sheet.lines if not line.refused),
         "wrong": (
             SimpleNamespace(cell=one.place, reason=one.reason, message=one.message, refuses_row=line.refused)
@@ -277,7 +290,8 @@ def _write_corrections(sheet: Sheet, plan: Plan) -> str:
         if piece in plan.begun:
             batch = runs.get(runs.key_of(kind, plan.key_of(piece)).resource_id)
         else:
-            batch = runs.run(kind, read_lines(kind, [line.values for line in lines]), preview=True)
+            given = read_lines(kind, [line.values for line in lines])
+            batch = runs.run(kind, given, preview=True, currency=store().currency)
         refusals |= {lines[done.number].row: done.problem.message for done in batch.lines if done.problem}
     corrections.write(sheet, refusals, file)
     return file.getvalue()
@@ -316,16 +330,18 @@ class Spreadsheets(StoreResource):
         """Read a CSV file or a workbook, and import nothing.
 
         A workbook may be `.xlsx`, `.xls` or `.ods`. The response has the lines that `POST /batches/...` takes, and
-        every wrong cell by its place. A file may have 100,000 rows. If its columns are not clear, the problem lists
-        them as `columns`. If it can be read in several ways, the problem also has `choices`: each has a `label` for
-        people, and the `kind` and `columns` to send the file with.
+        every wrong cell by its place. A file may have 100,000 rows. A note names each column of numbers that is not
+        read. If the kind or the columns are not clear, the problem has the `columns`, all `kinds`, and the likely
+        `kind` with its `fields`. It may also have `choices`: each has a `label` for people, and the `kind` and
+        `columns` to send the file with.
         """
-        if query["remember"]:
+        if query["remember"] or query["confirmation"] == GIVEN:
             require_operation("batch_products")
         hints = Hints(
             decimal_sign=query["decimal"],
             dates=query["dates"],
             named=_read_columns(query),
+            can_confirm=query["confirmation"] == ASK,
             **{name: query[name] for name in ("location", "supplier", "reference", "purchase_order", "allow_more")},
             **{
                 name: query[name]
@@ -343,6 +359,8 @@ class Spreadsheets(StoreResource):
             plan = imports.plan(sheet, reference)
             if query["remember"]:
                 imports.remember_columns(sheet)
+            if query["confirmation"] == GIVEN:
+                imports.confirm_layout(sheet)
             to_correct = _write_corrections(sheet, plan) if query["corrections"] else None
             unexpected = [SimpleNamespace(**one._asdict()) for one in surprises.find(sheet, target)]
             return answer(

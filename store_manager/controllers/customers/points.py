@@ -45,7 +45,7 @@ CHANGE = Representation(
         "at": TimeField(description="When it happened, UTC", required=True),
         "kind": TextField(description="What happened", required=True, limits={"enum": list(points.KINDS)}),
         "points": WholeField(description="The points that were added; negative if taken", required=True, example=21),
-        "order_id": IdField(description="The order; null for a void", required=True, nullable=True),
+        "order_id": IdField(description="The order; null for a void or an import", required=True, nullable=True),
         "order_number": text(
             "Its number",
             "7KQ4-M2XD",

@@ -1,4 +1,4 @@
-"""The lines of a batch that bring in what the shop owes from another program: gift cards, and customers' credit.
+"""The lines of a batch that bring in what the shop owes from another program: gift cards, credit and points.
 
 A code is a secret. It stays in `Line.given`, which is never recorded; the record names the card by its id.
 """
@@ -11,9 +11,10 @@ from typing import TYPE_CHECKING, Any
 
 from store_manager.errors import Conflict, FieldError, RequestInvalid, VersionStale
 from store_manager.models.batches import BALANCES, CHANGED, CREATED, UNCHANGED
+from store_manager.money import minor_unit
 from store_manager.services.batches.kinds import Batch, Kind, refuse_repeated
 from store_manager.services.common import upgrades
-from store_manager.services.money import gift_cards, opening_balances
+from store_manager.services.money import gift_cards, opening_balances, points
 from store_manager.services.money.opening_balances import Opening
 
 if TYPE_CHECKING:
@@ -21,13 +22,13 @@ if TYPE_CHECKING:
 
     from store_manager.services.batches.lines import Line
 
-CREDIT = "store_credit"
-"""The value of a customer's line that is a balance."""
+CREDIT, POINTS = OF_CUSTOMERS = "store_credit", "points"
+"""The values of a customer's line that are balances."""
 
 
 def has_balances(batch: Batch) -> bool:
     """Tell whether a recorded batch has brought in money, or may have."""
-    return batch.head.kind == BALANCES or any(CREDIT in (line.after or {}) for line in batch.lines)
+    return batch.head.kind == BALANCES or any((line.after or {}).keys() & OF_CUSTOMERS for line in batch.lines)
 
 
 @contextmanager
@@ -78,56 +79,62 @@ class GiftCardKind(Kind):
         return CHANGED
 
 
-class WithStoreCredit(Kind):
-    """Adds store credit to the lines of customers. A line's `after` has that credit only if it has yet to come in."""
+class WithBalance(Kind):
+    """Adds store credit or points to the lines of customers. `after` has that balance only if it has yet to come in."""
 
-    def __init__(self, customers: Kind) -> None:
-        self._customers = customers
+    def __init__(self, customers: Kind, field: str) -> None:
+        self._customers, self._field = customers, field
 
     def plan(self, lines: list[Line]) -> None:
-        """Compare each customer with the store, and find whose credit is new."""
+        """Compare each customer with the store, and find whose balance is new."""
         self._customers.plan(lines)
         for line in lines:
-            if line.problem is None and line.given.get(CREDIT) is not None:
+            if line.problem is None and line.given.get(self._field) is not None:
                 try:
-                    with _explained(CREDIT):
-                        is_new = opening_balances.is_new(Opening(line.given[CREDIT], user_id=line.planned_id))
+                    with _explained(self._field):
+                        is_new = opening_balances.is_new(self._opening_of(line))
                 except RequestInvalid as error:
                     line.note_error(error)
                     continue
                 if is_new:
-                    line.before = None if line.before is None else line.before | {CREDIT: None}
-                    line.after = (line.after or {}) | {CREDIT: line.given[CREDIT]}
+                    line.before = None if line.before is None else line.before | {self._field: None}
+                    line.after = (line.after or {}) | {self._field: line.given[self._field]}
 
     def preview(self, lines: list[Line]) -> None:
-        """Tell what each line would do. New credit counts as a change of its customer."""
+        """Tell what each line would do. A new balance counts as a change of its customer."""
         self._customers.preview(lines)
 
     def do(self, batch: Batch, line: Line) -> str:
-        """Create or change a customer, and then add the credit: a refused line has brought in no money."""
-        if CREDIT not in (line.after or {}):
+        """Create or change a customer, and then add the balance: a refused customer has brought in no money."""
+        if self._field not in (line.after or {}):
             return self._customers.do(batch, line)
-        outcome = self._customers.do(batch, _without_credit(line))
-        with _explained(CREDIT):
-            opening = Opening(line.given[CREDIT], user_id=line.planned_id)
-            is_new = opening_balances.bring_in(opening, batch.operation_id_of(line))
+        outcome = self._customers.do(batch, self._without_balance(line))
+        with _explained(self._field):
+            is_new = opening_balances.bring_in(self._opening_of(line), batch.operation_id_of(line))
         return CHANGED if is_new and outcome == UNCHANGED else outcome
 
     def undo(self, batch: Batch, line: Line) -> str:
-        """Take off credit that was not used since, and then undo the rest of the line."""
-        if CREDIT not in (line.after or {}):
+        """Take off a balance that was not used since, and then undo the rest of the line."""
+        if self._field not in (line.after or {}):
             return self._customers.undo(batch, line)
-        if not opening_balances.undo(gift_cards.credit_id(line.planned_id), batch.operation_id_of(line)):
-            raise Conflict("This customer has used the store credit since; nothing was changed.")
+        is_points = self._field == POINTS
+        card_id = (points.card_id_of if is_points else gift_cards.credit_id)(line.planned_id)
+        what = "balance of points" if is_points else "store credit"
+        if not opening_balances.undo(card_id, batch.operation_id_of(line)):
+            raise Conflict(f"This customer has used the {what} since; it stays, and so does the customer.")
         try:
-            self._customers.undo(batch, _without_credit(line))
+            self._customers.undo(batch, self._without_balance(line))
         except (Conflict, VersionStale) as error:
-            raise Conflict(f"Only the store credit was taken off. {error.message}") from error
+            raise Conflict(f"Only the {what} was taken off. {error.message}") from error
         return CHANGED
 
+    def _opening_of(self, line: Line) -> Opening:
+        if self._field == POINTS:
+            return Opening(line.given[POINTS] * minor_unit(line.currency), user_id=line.planned_id, is_points=True)
+        return Opening(line.given[CREDIT], user_id=line.planned_id)
 
-def _without_credit(line: Line) -> Line:
-    def strip(values: dict[str, Any] | None) -> dict[str, Any] | None:
-        return None if values is None else {name: value for name, value in values.items() if name != CREDIT}
+    def _without_balance(self, line: Line) -> Line:
+        def strip(values: dict[str, Any] | None) -> dict[str, Any] | None:
+            return None if values is None else {name: value for name, value in values.items() if name != self._field}
 
-    return replace(line, before=strip(line.before), after=strip(line.after))
+        return replace(line, before=strip(line.before), after=strip(line.after))

@@ -1,4 +1,7 @@
-"""Remembers which field a user has assigned to which column, for files with the same headers."""
+"""Remembers what users have said about a file, for files with the same headers.
+
+A confirmation holds for one kind of file. A column that was assigned without one holds for any kind.
+"""
 
 from __future__ import annotations
 
@@ -6,7 +9,8 @@ import hashlib
 import json
 from typing import TYPE_CHECKING
 
-from store_manager.dao import metadata
+from store_manager.dao import confirmed_layouts, metadata
+from store_manager.models.imports import ConfirmedLayout
 
 if TYPE_CHECKING:
     from collections.abc import Mapping, Sequence
@@ -22,5 +26,19 @@ def remember(headers: Sequence[str], assigned: Mapping[int, str]) -> None:
     metadata.record(_name_of(headers), json.dumps(assigned))
 
 
+def find_confirmed(headers: Sequence[str]) -> dict[str, dict[int, str]]:
+    """Return the assigned fields of each kind that was confirmed for these headers."""
+    return {one.kind: dict(one.assigned or {}) for one in confirmed_layouts.list_for(_digest_of(headers))}
+
+
+def confirm(headers: Sequence[str], kind: str, assigned: Mapping[int, str]) -> None:
+    """Store that a file with these headers is of this kind, with these choices."""
+    confirmed_layouts.save(ConfirmedLayout(headers_digest=_digest_of(headers), kind=kind, assigned=dict(assigned)))
+
+
 def _name_of(headers: Sequence[str]) -> str:
-    return "columns " + hashlib.sha256("\n".join(headers).rstrip().casefold().encode(errors="replace")).hexdigest()
+    return f"columns {_digest_of(headers)}"
+
+
+def _digest_of(headers: Sequence[str]) -> str:
+    return hashlib.sha256("\n".join(headers).rstrip().casefold().encode(errors="replace")).hexdigest()

@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING
 from store_manager.errors import Conflict, RequestInvalid
 from store_manager.models.batches import CHANGED, CREATED, UNCHANGED
 from store_manager.services.batches.kinds import Batch, Kind, refuse_repeated
+from store_manager.services.common import upgrades
 from store_manager.services.orders import imported_sales
 from store_manager.services.orders.imported_sales import PastSale
 
@@ -18,17 +19,19 @@ class HistoryKind(Kind):
     """Past sales. A line whose sale is already stored has an empty `before`."""
 
     def locations_of(self, line: Line) -> list[str]:
-        """Return the main location, where past sales count."""
+        """Return where the sale counts."""
         return [line.location]
 
     def plan(self, lines: list[Line]) -> None:
         """Compare each sale with the one that is stored under its number."""
         sales = [PastSale(**line.given) for line in lines]
+        if any(sale.location for sale in sales):  # an older server would not find such a sale, and import it again
+            upgrades.TO_1_2.require_finished("A past sale with a location")
         found = imported_sales.find_products(sales)
         for line, sale in zip(lines, sales, strict=True):
-            order_id, stored = imported_sales.find(sale.number)
+            order_id, stored = imported_sales.find(sale)
             line.before, line.after = {} if stored else None, {"order_id": str(order_id), "number": sale.number}
-            if stored and stored.head.request_digest != sale.digest:
+            if stored and not sale.is_stored_as(stored):
                 line.note_error(Conflict(f"Sale {sale.number} was imported before, with another time or other items."))
             try:
                 imported_sales.check(sale, found)

@@ -41,6 +41,8 @@ class Line:
     outcome: str = UNKNOWN
     problem: Problem | None = None
     taken_back: str | None = None
+    currency: str = ""
+    """The currency of the amounts that are given; the record does not keep it."""
     was_tried: bool = False
     was_previewed: bool = False
     expected: dict[str, Any] | None = None

@@ -48,7 +48,7 @@ from store_manager.models.locations import ALL, MAIN
 from store_manager.money import round_amount
 from store_manager.services.access import callers
 from store_manager.services.batches import categories, records, steps
-from store_manager.services.batches.balance_lines import CREDIT, GiftCardKind, WithStoreCredit
+from store_manager.services.batches.balance_lines import CREDIT, OF_CUSTOMERS, POINTS, GiftCardKind, WithBalance
 from store_manager.services.batches.customer_lines import CustomerKind
 from store_manager.services.batches.history_lines import HistoryKind
 from store_manager.services.batches.kinds import Batch, Kind, RoutedKind
@@ -108,7 +108,7 @@ def run(
         raise ValueError(f"a batch of {len(lines)} lines")
     if kind in (PRODUCTS, HISTORY, PURCHASES) and not (preview or currency):
         raise ValueError("new products, sales and purchase orders need a currency")
-    read = _lines_of(lines)
+    read = _lines_of(lines, currency)
     digest = _digest_of(reference, note, [line.given for line in read])  # a repeated call may have had no preview
     batch = Batch(BatchLine(kind=kind, reference=reference, note=note, request_digest=digest), read, currency)
     with context.deadline(LEASE_S):
@@ -156,8 +156,11 @@ def _add_percent(price: Decimal, percent: Decimal, currency: str) -> Decimal:
     return round_amount(price * (100 + percent) / 100, currency)
 
 
-def _lines_of(given: list[dict[str, Any]]) -> list[Line]:
-    lines = [Line(number, dict(values), was_previewed=EXPECTED in values) for number, values in enumerate(given)]
+def _lines_of(given: list[dict[str, Any]], currency: str = "") -> list[Line]:
+    lines = [
+        Line(number, dict(values), currency=currency, was_previewed=EXPECTED in values)
+        for number, values in enumerate(given)
+    ]
     for line in lines:
         line.expected, line.location = line.given.pop(EXPECTED, None), line.given.get("location") or MAIN
     return lines
@@ -299,7 +302,7 @@ KINDS: dict[str, Kind] = {
     COUNTS: StockKind(),
     PRODUCTS: RoutedKind(is_retirement, RetirementKind(), otherwise=ProductKind()),
     PRICES: PriceKind(),
-    CUSTOMERS: WithStoreCredit(CustomerKind(foreign=(CREDIT,))),
+    CUSTOMERS: WithBalance(WithBalance(CustomerKind(foreign=OF_CUSTOMERS), CREDIT), POINTS),
     HISTORY: HistoryKind(),
     BALANCES: GiftCardKind(),
     SUPPLIERS: RoutedKind(is_offer_line, OfferKind(), otherwise=SupplierKind()),

@@ -85,7 +85,7 @@ def apply_and_book(card: GiftCard, key: str, build: Callable[[GiftCard], CardOpe
 def action_of(operation: CardOperation) -> str:
     """Return what the list of changes calls an operation."""
     if operation.kind == OPENING:
-        return IMPORTED if operation.amount > 0 else IMPORT_UNDONE
+        return IMPORTED if operation.owed > 0 else IMPORT_UNDONE
     return PAID_OUT if operation.payout else VOIDED
 
 

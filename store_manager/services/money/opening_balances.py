@@ -1,4 +1,4 @@
-"""Brings in the gift cards and the store credit that a shop owes from its former program.
+"""Brings in the gift cards, the store credit and the points that a shop owes from its former program.
 
 Invariant: a card has at most one opening balance that is not undone. Openings and their undos are numbered, and the
 number is the key of the operation. So of two imports that run at the same time, only one adds the money.
@@ -13,13 +13,14 @@ from store_manager.dao import gift_cards as card_rows
 from store_manager.errors import InsufficientBalance, field_error
 from store_manager.models.gift_cards import OPENING, CardOperation, GiftCard
 from store_manager.services.common import upgrades
-from store_manager.services.money import card_bookings, gift_cards
+from store_manager.services.money import card_bookings, gift_cards, points
 
 if TYPE_CHECKING:
     from decimal import Decimal
     from uuid import UUID
 
 MAX_CODE_LENGTH = 64
+MAX_POINTS = 100_000_000
 
 
 @dataclass(frozen=True)
@@ -29,11 +30,15 @@ class Opening:
     amount: Decimal
     code: str | None = None
     user_id: UUID | None = None
+    is_points: bool = False
+    """Whether the amount is the value of the customer's points instead."""
 
     @property
     def card_id(self) -> UUID:
         """The card that gets the money. Codes that collide have the same one."""
-        return gift_cards.credit_id(self.user_id) if self.user_id else gift_cards.id_of(self.code or "")
+        if self.user_id:
+            return points.card_id_of(self.user_id) if self.is_points else gift_cards.credit_id(self.user_id)
+        return gift_cards.id_of(self.code or "")
 
 
 def is_new(opening: Opening) -> bool:
@@ -60,8 +65,12 @@ def bring_in(opening: Opening, import_id: UUID) -> bool:
     _require_same_card(card, opening)
     earlier = _list_openings(card.card_id)
     number = len(earlier) if _is_standing(earlier) else len(earlier) + 1
-    new = CardOperation(kind=OPENING, amount=opening.amount, import_id=import_id)
-    done = card_bookings.apply_and_book(card, _key_of(number), lambda _: new).operation
+
+    def build(present: GiftCard) -> CardOperation:
+        added = points.find_added(present, opening.amount) if opening.is_points else opening.amount
+        return CardOperation(kind=OPENING, amount=added, held=opening.amount - added or None, import_id=import_id)
+
+    done = card_bookings.apply_and_book(card, _key_of(number), build).operation
     _require_same_amount(done, opening)
     return bool(done.import_id == import_id)
 
@@ -72,7 +81,7 @@ def undo(card_id: UUID, import_id: UUID) -> bool:
     Returns false, and changes nothing, if the card was used or got a new code since.
     """
     card, earlier = card_rows.find(card_id, serial=True), _list_openings(card_id)
-    own = [number for number, one in enumerate(earlier, 1) if one.import_id == import_id and one.amount > 0]
+    own = [number for number, one in enumerate(earlier, 1) if one.import_id == import_id and one.owed > 0]
     if card is None or not own:
         return True
     first = earlier[own[-1] - 1]
@@ -82,7 +91,7 @@ def undo(card_id: UUID, import_id: UUID) -> bool:
         # A customer's credit may have grown by a refund, which stays.
         if any(present.is_gift_card or one.amount < 0 for one in later):
             raise InsufficientBalance("The card was used.")
-        return CardOperation(kind=OPENING, amount=-first.amount, import_id=import_id)
+        return CardOperation(kind=OPENING, amount=-first.owed, import_id=import_id)
 
     try:
         card_bookings.apply_and_book(card, _key_of(own[-1] + 1), build)
@@ -93,6 +102,7 @@ def undo(card_id: UUID, import_id: UUID) -> bool:
 
 def _build_card(opening: Opening) -> GiftCard:
     card = gift_cards.empty_card(opening.card_id)
+    card.holds_points = opening.is_points or None
     if opening.code is not None:
         card.imported_code_id = gift_cards.exact_id_of(opening.code)
         card.last4 = None if gift_cards.is_guessable(opening.code) else gift_cards.characters_of(opening.code)[-4:]
@@ -112,11 +122,13 @@ def _list_openings(card_id: UUID) -> list[CardOperation]:
 
 
 def _is_standing(openings: list[CardOperation]) -> bool:
-    return bool(openings and openings[-1].amount > 0)
+    return bool(openings and openings[-1].owed > 0)
 
 
 def _require_valid(opening: Opening) -> None:
     upgrades.TO_1_1.require_finished("An opening balance")
+    if opening.is_points:  # an older server would show them as a refund, and its undo would leave them
+        upgrades.TO_1_2.require_finished("Bringing in points")
     if (opening.code is None) == (opening.user_id is None):
         raise field_error("code", "is required for a gift card, and must be left out for store credit")
     if opening.code is not None and not (
@@ -133,5 +145,6 @@ def _require_same_card(card: GiftCard, opening: Opening) -> None:
 
 
 def _require_same_amount(first: CardOperation, opening: Opening) -> None:
-    if first.amount != opening.amount:
-        raise field_error("balance", f"came in before as {first.amount}; a balance comes in only once")
+    if first.owed != opening.amount:
+        before = f"with the value {first.owed}" if opening.is_points else f"as {first.owed}"
+        raise field_error("balance", f"came in before {before}; a balance comes in only once")

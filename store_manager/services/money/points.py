@@ -1,8 +1,8 @@
 """A customer's loyalty points. They are a card of `gift_cards`, whose balance is their value in money.
 
-Invariant: the balance is never negative, and what the card owes is the sum of the changes by orders and voids. Points
-that a refund takes back and the card lacks are *missing*: the card keeps them as a negative `held`, and the next points
-that arrive make up for them. So the changes of orders give the same result in any sequence, as a restore needs.
+Invariant: the balance is never negative, and what the card owes is the sum of the changes by orders, voids and imports.
+Points that a refund takes back and the card lacks are *missing*: the card keeps them as a negative `held`, and the next
+points that arrive make up for them. So the changes of orders give the same result in any sequence, as a restore needs.
 """
 
 from __future__ import annotations
@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, NamedTuple
 from uuid import UUID, uuid5
 
 from store_manager.dao import gift_cards as card_rows
-from store_manager.models.gift_cards import VOID, CardOperation, GiftCard
+from store_manager.models.gift_cards import OPENING, VOID, CardOperation, GiftCard
 from store_manager.models.order_money import REFUND
 from store_manager.money import ZERO
 from store_manager.services.money import gift_cards, loyalty
@@ -24,7 +24,8 @@ if TYPE_CHECKING:
     from store_manager.models.order_money import Entry
     from store_manager.models.orders import Order
 
-EARNED, SPENT, REFUNDED, TAKEN_BACK, VOIDED = KINDS = "EARNED", "SPENT", "REFUNDED", "TAKEN_BACK", "VOIDED"
+EARNED, SPENT, REFUNDED, TAKEN_BACK, VOIDED = "EARNED", "SPENT", "REFUNDED", "TAKEN_BACK", "VOIDED"
+KINDS = (EARNED, SPENT, REFUNDED, TAKEN_BACK, VOIDED, OPENING)
 """The kinds of changes in a history."""
 
 _BY_RULE = "points "
@@ -85,11 +86,17 @@ def find_missing(order: Order, refunds: Sequence[Entry]) -> Decimal:
     return min(max(-read_value_after(order, refunds), ZERO), taken_back) if taken_back else ZERO
 
 
+def find_added(card: GiftCard, amount: Decimal) -> Decimal:
+    """Return how much of a change reaches the balance. The rest changes the points that are missing."""
+    added: Decimal = max(card.owed + amount, ZERO) - card.balance
+    return added
+
+
 def add(card_id: UUID, operation: str, amount: Decimal, order_id: UUID, entry: Entry) -> None:
     """Add points or take them back, once for each operation of an order, at the time and in the name of its entry."""
 
     def build(card: GiftCard) -> CardOperation:
-        added = max(card.owed + amount, ZERO) - card.balance
+        added = find_added(card, amount)
         return CardOperation(
             amount=added, held=amount - added or None, order_id=order_id, at=entry.at, made_by=entry.by
         )
@@ -113,6 +120,8 @@ def list_history(user_id: UUID, currency: str) -> list[PastChange]:
 def _kind_of(operation: CardOperation) -> str:
     if operation.kind == VOID:
         return VOIDED
+    if operation.import_id:
+        return OPENING
     if operation.operation.partition("/")[2].startswith(_BY_RULE):
         return EARNED if operation.owed > 0 else TAKEN_BACK
     return REFUNDED if operation.owed > 0 else SPENT

@@ -1,12 +1,13 @@
 """Sales from another program. Each becomes a FULFILLED order with its own time and number, without stock or payments.
 
-Invariant: a number has at most one order that is not VOID. The ids for a number form a fixed sequence, and an import
-takes the first id that is not VOID. After a crash, recovery settles the order, which lists it and renews the sums.
+Invariant: at each location, a number has at most one order that is not VOID. The ids for a number form a fixed
+sequence, and an import takes the first id that is not VOID. After a crash, recovery settles the order, which lists it
+and renews the sums.
 """
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from datetime import datetime, timedelta
 from hashlib import sha256
 from typing import Any
@@ -15,6 +16,7 @@ from uuid import UUID, uuid4, uuid5
 from store_manager import clocks
 from store_manager.dao import orders
 from store_manager.errors import Contended, field_error
+from store_manager.models.locations import MAIN
 from store_manager.models.order_money import LinePricing, Terms
 from store_manager.models.orders import FULFILLED, VOID, Order, OrderRow
 from store_manager.models.products import Product
@@ -38,6 +40,8 @@ class PastSale:
     number: str
     sold_at: datetime
     items: list[dict[str, Any]]
+    location: str | None = None
+    """None if the former program named none. Such a sale counts at the main location."""
 
     @property
     def digest(self) -> str:
@@ -47,12 +51,23 @@ class PastSale:
             + ("" if one.get("total") is None else f" {one['total']:.4f}")
             for one in self.items
         )
-        return sha256(f"{self.sold_at} {items}".encode()).hexdigest()
+        return sha256(f"{self.sold_at} {items}{self.location or ''}".encode()).hexdigest()
+
+    def is_stored_as(self, order: Order) -> bool:
+        """Tell whether an order is this sale, perhaps from an import that did not name its location."""
+        return order.head.request_digest in (self.digest, replace(self, location=None).digest)
 
 
-def find(number: str) -> tuple[UUID, Order | None]:
-    """Return the id for the sale with this number, and its order if it is stored."""
-    order_id = derive_id("history", texts.identity_of(number))
+def find(sale: PastSale) -> tuple[UUID, Order | None]:
+    """Return the id for a sale, and the order that is stored under its number."""
+    number = texts.identity_of(sale.number)
+    order_id, order = _find_standing(derive_id("history", number))
+    if sale.location in (None, MAIN) or (order and sale.is_stored_as(order)):
+        return order_id, order
+    return _find_standing(derive_id(f"history at {sale.location}", number))
+
+
+def _find_standing(order_id: UUID) -> tuple[UUID, Order | None]:
     while (order := orders.find(order_id)) and order.head.status == VOID:
         order_id = uuid5(order_id, "again")
     return order_id, order
@@ -85,6 +100,7 @@ def add(order_id: UUID, sale: PastSale, currency: str) -> bool:
     found = find_products([sale])
     check(sale, found)
     rows = [_build_line(order_id, n, found[item["sku"]], item, currency) for n, item in enumerate(sale.items)]
+    branch = None if sale.location == MAIN else sale.location
     order = Order(tuple(rows)).replace(
         status=FULFILLED,
         order_total=sum((row.total for row in rows), ZERO),
@@ -92,7 +108,7 @@ def add(order_id: UUID, sale: PastSale, currency: str) -> bool:
         created_at=sale.sold_at,
         updated_at=clocks.now(),
         reached={FULFILLED: sale.sold_at},
-        terms=Terms(is_sale=True, imported_number=sale.number).encode(),
+        terms=Terms(is_sale=True, imported_number=sale.number, location=branch).encode(),
         version=FIRST_VERSION,
         change_id=uuid4(),
         settled=False,

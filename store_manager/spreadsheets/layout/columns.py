@@ -9,13 +9,13 @@ from __future__ import annotations
 import re
 from functools import cached_property
 from itertools import filterfalse
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Any, NamedTuple
 
 from store_manager.services.common.texts import identity_of
-from store_manager.spreadsheets import purchase_columns
-from store_manager.spreadsheets.balance_columns import recognise as recognise_balances
+from store_manager.spreadsheets import balance_columns, purchase_columns
 from store_manager.spreadsheets.faults import Choice, Fault, Question
-from store_manager.spreadsheets.layout import guesses, kinds, programs
+from store_manager.spreadsheets.formats.cells import is_empty
+from store_manager.spreadsheets.layout import guesses, kinds, programs, unread
 from store_manager.spreadsheets.layout.headers import original_headers
 from store_manager.spreadsheets.layout.names import (
     NAMES,
@@ -32,14 +32,24 @@ from store_manager.spreadsheets.options import COMMAND_LIMITS
 from store_manager.spreadsheets.sales.columns import recognise as recognise_sales
 
 if TYPE_CHECKING:
+    from collections.abc import Mapping
+
     from store_manager.spreadsheets.layout.headers import HeaderRow
     from store_manager.spreadsheets.options import Hints, Target
 
-_SEVERAL = ("barcode", "option", "phone", "location", "has_tax")
+MAX_SAMPLES, MAX_SAMPLE_LENGTH = 3, 40
+
+SEVERAL = ("barcode", "option", "phone", "location", "has_tax")
 """The fields of which every column is read."""
 
 _OF_KNOWN_PRODUCTS = (kinds.PRICES, kinds.COSTS, kinds.STOCK, kinds.DELIVERY, kinds.PURCHASES)
 """The kinds of files that create no product."""
+
+_REQUIRED_IF_PRESENT = {
+    kinds.HISTORY: (("order",), ("quantity",), ("sku", "id", "name")),
+    kinds.PURCHASES: (("order",),),
+}
+"""By kind of file: each row must fill one field of a group, if the file has any of them."""
 
 _OWN_NAMES = frozenset(
     {*map(fold_name, NAMES), "stock", "reference", "item number", "ean", "upc", "title", "retail price", "department"}
@@ -58,6 +68,8 @@ _OWN_NAMES = frozenset(
     "case cost",
     "supplier sku",
     "for sale",
+    "company",
+    "points",
     *map(fold_name, PURCHASING_FIELDS),
 }
 """The names that the store writes, and those that the guide gives for a plain list of products."""
@@ -79,14 +91,25 @@ _MAY_MATTER = {
 """By kind of file: the names of columns that may change its amounts or quantities."""
 
 
+class Remembered(NamedTuple):
+    """What people have said of these headers before: the kind that they confirmed, and the fields that they chose."""
+
+    kind: str | None
+    assigned: Mapping[int, str]
+
+
 class Layout:
     """What a file is, and the columns of each field. Raises Fault if that is not clear.
 
     `assigned` are the user's choices, now or earlier. `notes` say what was guessed.
     """
 
-    def __init__(self, header: HeaderRow, hints: Hints, target: Target) -> None:
+    def __init__(self, header: HeaderRow, hints: Hints, target: Target, remembered: Remembered) -> None:
         self.header, self._target = header, target
+        self.assigned: dict[int, str] = {}
+        given = hints.kind or remembered.kind
+        if given:
+            self.kind = kinds.KINDS[given]
         self._folded = [fold_name(name) for name in header.names]
         self.program = programs.recognise(self._folded)
         self.fields: dict[str, list[int]] = {}
@@ -98,9 +121,9 @@ class Layout:
         self.purchase_order: str | None = None
         """The number of the order that a delivery is for."""
         try:
-            self.assigned = self._read_choices(hints)
-            for recognise in (purchase_columns.recognise, recognise_balances, recognise_sales):
-                if program := recognise(header, self.assigned, hints.kind):
+            self.assigned = self._read_choices(hints, remembered.assigned)
+            for recognise in (purchase_columns.recognise, balance_columns.recognise, recognise_sales):
+                if program := recognise(header, self.assigned, given):
                     self.program = program
                     break
             self._match_declared()
@@ -111,22 +134,38 @@ class Layout:
             self._match_names()
             self._find_price()
             self._guess_from_values()
-            self._questions = Questions(header, self.fields, self._declared, target)
-            self.kind = self._questions.find_kind(hints.kind or self.program.kind, is_export=bool(self.program.name))
+            self._questions = Questions(header, self.fields, self._declared, self.assigned, target)
+            is_recalled = bool(remembered.kind and not hints.kind)
+            self.kind = self._questions.find_kind(
+                given or self.program.kind, is_export=bool(self.program.name), is_recalled=is_recalled
+            )
             self._find_purchase_order(hints)
             self._fit_to_kind()
             self._choose_among_rivals()
-            self._require_fields()
+            self._require_fields(is_guessed=not given)
+            self._require_use_of(hints)
         except Fault as fault:
             if isinstance(fault, Question) and fault.reason in ("unclear_kind", "unclear_price"):
                 others = purchase_columns.find_other_kinds(header, self.assigned, {one.kind for one in fault.choices})
                 fault.choices += [Choice(f"as_{name}", name) for name in others]
-            fault.details["columns"] = self.describe()
+            fault.details |= self.explain()
             raise
-        if (hints.replace_stock or hints.counted_at or hints.negative_as_zero) and "on_hand" not in self.fields:
-            raise Fault("no_counts")
-        self._require_use_of(hints)
+        self.was_confirmed = remembered.kind is not None
+        """Whether people have confirmed this kind for these headers."""
+        self.is_confirmed = self.was_confirmed and self.assigned == remembered.assigned
+        if is_recalled:
+            self.notes.append(Fault("confirmed"))
         self._note_unread()
+
+    @property
+    def is_export(self) -> bool:
+        """Whether the store or a recognised program has written the file."""
+        return bool(self.program.name) or programs.is_own_export(self.header.names)
+
+    @property
+    def has_net_cost(self) -> bool:
+        """Whether the name of the cost says that discounts are taken off it."""
+        return any("net" in words_of(self.header.names[one]).split() for one in self.fields.get("cost", ()))
 
     @cached_property
     def has_own_columns(self) -> bool:
@@ -143,19 +182,47 @@ class Layout:
             if not read_header(self.header.names[column]).field and "id" not in self._folded[column].split()
         )
 
-    def describe(self) -> list[dict[str, str | None]]:
-        """Return the letter, header and field of each column that has a header or a field."""
+    def list_undecided(self) -> list[int]:
+        """Return the columns of numbers that are not read, although nobody has left them out."""
+        taken = {*self.assigned, *(column for columns in self.fields.values() for column in columns)}
+        columns = () if self.is_export else range(len(self.header.names))
+        return [one for one in columns if one not in taken and unread.has_numbers(self.header.values_of(one))]
+
+    def describe(self) -> list[dict[str, Any]]:
+        """Return the letter, header, field and first values of each column that has a header, a field or numbers."""
         fields = {column: field for field, columns in self.fields.items() for column in columns}
+        undecided = self.list_undecided()
         return [
-            {"letter": letter_of(column), "header": name, "read_as": fields.get(column)}
+            {
+                "letter": letter_of(column),
+                "header": name,
+                "read_as": fields.get(column),
+                "samples": self._list_samples(column, is_secret=fields.get(column) == "card_code"),
+                "needs_decision": column in undecided,
+            }
             for column, name in enumerate(self.header.names)
-            if name or column in fields
+            if name or column in fields or column in undecided
         ]
+
+    def _list_samples(self, column: int, *, is_secret: bool) -> list[str]:
+        texts = list(dict.fromkeys(" ".join(str(cell).split()) for cell in self.header.values_of(column)))[:MAX_SAMPLES]
+        if is_secret:
+            return [f"{text[:2]}…" for text in texts]
+        return [text if len(text) <= MAX_SAMPLE_LENGTH else f"{text[:MAX_SAMPLE_LENGTH]}…" for text in texts]
+
+    def explain(self) -> dict[str, Any]:
+        """Return what people need to correct the layout: the kind if it is known, its fields, and the columns."""
+        kind: kinds.Kind | None = getattr(self, "kind", None)
+        fields = [field for field in NAMES if kind and field in kind.fields]
+        return {"kind": kind and kind.name, "kinds": list(kinds.KINDS), "fields": fields, "columns": self.describe()}
 
     def _require_use_of(self, hints: Hints) -> None:
         """Raise Fault for an option that would do nothing in this kind of file."""
+        if (hints.replace_stock or hints.counted_at or hints.negative_as_zero) and "on_hand" not in self.fields:
+            raise Fault("no_counts")
+        has_places = self.kind.name in (kinds.PURCHASES, kinds.HISTORY) or self.kind == _PLAIN_DELIVERY
         uses = {
-            "location": self.kind.name == kinds.PURCHASES or "on_hand" in self.fields or self.kind == _PLAIN_DELIVERY,
+            "location": has_places or "on_hand" in self.fields,
             "supplier": self.kind.name in (kinds.SUPPLIERS, kinds.PURCHASES),
             "purchase_order": self.kind == kinds.ARRIVAL,
             "allow_more": self.kind == kinds.ARRIVAL,
@@ -170,6 +237,9 @@ class Layout:
     def _note_unread(self) -> None:
         """Name the columns that people may expect to count."""
         header, pattern = self.header, _MAY_MATTER.get(self.kind.name)
+        read = {column for columns in self.fields.values() for column in columns}
+        if unused := [column for column, field in self.assigned.items() if field and column not in read]:
+            self.notes.append(Fault("assigned_unused", columns=header.describe(*unused)))
         if self.kind.name == kinds.PRODUCTS:
             lost = [one for one in self._unread() if _NOT_KEPT.search(self._folded[one]) and header.values_of(one)]
             if lost:
@@ -179,7 +249,7 @@ class Layout:
             if lost := [one for one in named if not all(map(guesses.is_nothing, header.values_of(one)))]:
                 self.notes.append(Fault("may_matter", columns=header.describe(*lost)))
 
-    def _read_choices(self, hints: Hints) -> dict[int, str]:
+    def _read_choices(self, hints: Hints, earlier: Mapping[int, str]) -> dict[int, str]:
         chosen: dict[int, str] = {}
         for name, field in hints.named.items():
             headers = list(enumerate(self.header.names))
@@ -195,7 +265,7 @@ class Layout:
             chosen |= dict.fromkeys(columns, field)
         recalled = {
             column: field
-            for column, field in self._target.recall(self.header.names).items()
+            for column, field in earlier.items()
             if column not in chosen and not (field and field in chosen.values())
         }
         if recalled:
@@ -304,10 +374,7 @@ class Layout:
         """Give general fields the meaning that they have in this kind of file, and drop those that it does not read."""
         fields, kind = self.fields, self.kind
         if kind.name == kinds.CUSTOMERS:
-            if "full_name" in fields:
-                fields.pop("first_name", None)
-            if name := fields.get("full_name") or fields.get("last_name"):
-                fields["name"] = name
+            self._fit_to_customers()
         elif (
             kind.name not in (kinds.SUPPLIERS, kinds.PURCHASES)
             and "name" not in fields
@@ -326,7 +393,29 @@ class Layout:
             if "supplier_sku" not in self._declared:
                 fields.pop("supplier_sku", None)
             self._find_packs()
+        self._drop_empty()
         self.fields = {field: columns for field, columns in fields.items() if field in kind.fields}
+
+    def _fit_to_customers(self) -> None:
+        fields = self.fields
+        if "name" not in self._declared:
+            if "full_name" in fields and "first_name" not in self._declared:
+                fields.pop("first_name", None)
+            if name := fields.get("full_name") or fields.get("last_name"):
+                fields["name"] = name
+        for field, columns in balance_columns.find_customer_columns(self.header, self.assigned).items():
+            if columns[0] in self._unread():
+                fields.setdefault(field, columns)
+
+    def _drop_empty(self) -> None:
+        """Leave out a column without any value, if each row would otherwise have to fill it."""
+        for group in _REQUIRED_IF_PRESENT.get(self.kind.name, ()):
+            columns = [column for field in group for column in self.fields.get(field, ())]
+            rows = self.header.read_rows(COMMAND_LIMITS.rows)
+            is_unused = columns and not any(map(self.header.values_of, columns))
+            if is_unused and all(is_empty(cells[one]) for cells in rows for one in columns if one < len(cells)):
+                for field in group:
+                    self.fields.pop(field, None)
 
     def _fit_to_supplier(self) -> None:
         """Read the price in a supplier's file as the cost."""
@@ -342,6 +431,8 @@ class Layout:
         if packs and "unit" not in self.fields:
             self.fields.setdefault("case_size", packs)
         if self.kind.name == kinds.DELIVERY:
+            if self.fields.keys() & {"cost", "case_cost"} and not self.has_net_cost:
+                self.fields |= purchase_columns.find_discount(self.header, self.assigned, self.fields)
             self._questions.require_clear_cases("received", "cases")
         else:
             self._questions.require_clear_cases("cost", "case_cost")
@@ -392,7 +483,7 @@ class Layout:
             fields.pop("options", None)
         if self.kind.name in kinds.FROM_SUPPLIERS and not self._target.is_chain:
             fields.pop("location", None)
-        if self.kind.name not in kinds.FROM_SUPPLIERS and "on_hand" not in fields:
+        if self.kind.name not in (*kinds.FROM_SUPPLIERS, kinds.HISTORY) and "on_hand" not in fields:
             fields.pop("location", None)
         if "sale_price" not in fields:
             fields.pop("on_sale", None)
@@ -407,7 +498,7 @@ class Layout:
             filled = [column for column in columns if self.header.values_of(column)] or columns
             if field == "price":
                 self.fields[field] = self._choose_price(filled)
-            elif field not in self._declared and field not in _SEVERAL:
+            elif field not in self._declared and field not in SEVERAL:
                 best = [column for column in filled if self._rank_of(column) == self._rank_of(filled[0])]
                 if field == "sku" and len(filled) > 1:
                     best = self._choose_codes(filled, best)
@@ -459,7 +550,7 @@ class Layout:
             reason = "same_column" if is_same else "unclear_column"
             raise column_question(self.header, reason, field, columns, or_costs=or_costs)
 
-    def _require_fields(self) -> None:
+    def _require_fields(self, *, is_guessed: bool) -> None:
         found = self.header.describe(*(column for column, name in enumerate(self.header.names) if name))
         needs = self.kind.needs
         if len(self.fields) <= 1 and not self.header.score[0]:
@@ -468,4 +559,8 @@ class Layout:
             needs = (*needs, ("price",))
         for group in needs:
             if not self.fields.keys() & set(group):
-                raise Fault("column_missing", kind=self.kind.name, names=" / ".join(group[:2]), columns=found)
+                values = {"kind": self.kind.name, "names": " / ".join(group[:2]), "columns": found}
+                others = [Choice(f"as_{name}", name) for name in kinds.KINDS if name != self.kind.name]
+                if is_guessed:
+                    raise Question("column_missing", others, sentence="guess_lacks_column", **values)
+                raise Fault("column_missing", sentence="", **values)

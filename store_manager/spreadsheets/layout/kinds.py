@@ -37,7 +37,7 @@ class Kind:
 
 _SALE_FIELDS = (
     *("order", "sold_at", "sold_time", "time_zone", "sale_status", "cancelled_at", "sku", "id", "name", "option"),
-    *("quantity", "price", "currency", "row_total", "row_discount", "row_tax"),
+    *("quantity", "price", "currency", "row_total", "row_discount", "row_tax", "location"),
     *("order_subtotal", "order_discount", "order_shipping", "order_tax", "order_total", "order_refund"),
 )
 _CODES = ("sku", "barcode", "handle", "id")
@@ -62,20 +62,22 @@ KINDS = {
     for kind in (
         Kind(PRODUCTS, "products", _PRODUCT_FIELDS, (("sku", "name", "handle"),)),
         Kind(PRICES, "prices", (*_CODES, "option", "price", "currency"), (_CODES, ("price",))),
-        Kind(COSTS, "products", (*_SUPPLIER_FIELDS, "name"), ((*_CODES, "name"), ("cost", "case_cost"))),
+        Kind(
+            COSTS, "products", (*_SUPPLIER_FIELDS, "name", "discount_rate"), ((*_CODES, "name"), ("cost", "case_cost"))
+        ),
         Kind(STOCK, "counts", _COUNT_FIELDS, (_CODES, ("on_hand",))),
         Kind(
             DELIVERY,
             "adjustments",
-            (*_SUPPLIER_FIELDS, "received", "cases", "location"),
+            (*_SUPPLIER_FIELDS, "received", "cases", "location", "discount_rate"),
             (_CODES, ("received", "cases")),
         ),
         Kind(HISTORY, "history", _SALE_FIELDS, (("sold_at",), ("price", "row_total"))),
         Kind(
             CUSTOMERS,
             "customers",
-            (*_CUSTOMER_FIELDS, "opening_balance", "currency"),
-            (("email", "phone", "opening_balance"), ("name", "first_name", "email", "phone")),
+            (*_CUSTOMER_FIELDS, "company", "opening_balance", "currency", "points"),
+            (("email", "phone", "opening_balance", "points"), ("name", "first_name", "company", "email", "phone")),
         ),
         Kind(GIFT_CARDS, "balances", _CARD_FIELDS, (("card_code",), ("opening_balance",))),
         Kind(SUPPLIERS, "suppliers", (*_SUPPLIER_FIELDS, *_OFFER_FIELDS), ()),

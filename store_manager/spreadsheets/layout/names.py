@@ -189,7 +189,7 @@ NAMES = {
     **dict.fromkeys(("row_total", "row_discount", "row_tax", "order_subtotal", "order_discount"), ""),
     **dict.fromkeys(("order_shipping", "order_tax", "order_total", "order_refund"), ""),
     "card_code": "gift card number, gift card code",
-    **dict.fromkeys(("opening_balance", "card_status", "expires_at"), ""),
+    **dict.fromkeys(("opening_balance", "card_status", "expires_at", "company", "points"), ""),
     "tax_exempt": "tax exempt, is tax exempt, vat exempt, exempt, tax free, exonere, exonere de tva",
     "tax_exemption": "tax exemption, exemption de taxe",
     "exempt_from": "exempt from, exempte de",
@@ -293,6 +293,11 @@ def read_header(text: str) -> Header:
         and bool(_PRICE.search(words))
         and not (_COST.search(words) or _OTHER_PRICE.search(words)),
     )
+
+
+def names_other_amount(header: str) -> bool:
+    """Tell whether a name says that its amount is neither the price nor the cost, as `Old price` and `Total` do."""
+    return bool(_OTHER_PRICE.search(words_of(header)))
 
 
 def rate_in(header: str) -> Decimal | None:

@@ -67,12 +67,19 @@ _OF_A_SHOP = frozenset({"low_stock_at", "location", "sale_price", "tracked"})
 class Questions:
     """The questions about one file. `settled` are the fields that the user or a recognised program has declared."""
 
-    def __init__(self, header: HeaderRow, fields: dict[str, list[int]], settled: set[str], target: Target) -> None:
+    def __init__(
+        self, header: HeaderRow, fields: dict[str, list[int]], settled: set[str], decided: Iterable[int], target: Target
+    ) -> None:
+        self._decided = decided
+        """The columns that the user has assigned or left out."""
         self._header, self._fields, self._settled, self._target = header, fields, settled, target
         self._words = [words_of(name) for name in header.names]
 
-    def find_kind(self, given: str | None, *, is_export: bool) -> kinds.Kind:
-        """Return what the file is. Raises Question. The export of a recognised program means what that declares."""
+    def find_kind(self, given: str | None, *, is_export: bool, is_recalled: bool) -> kinds.Kind:
+        """Return what the file is. Raises Question. The export of a recognised program means what that declares.
+
+        A kind that is recalled from an earlier file says nothing about the prices of this one.
+        """
         orders = {value for column in self._fields.get("order", ())[:1] for value in self._header.values_of(column)}
         try:
             kind = (
@@ -90,12 +97,23 @@ class Questions:
         if kind.name in (kinds.PRODUCTS, kinds.PRICES):
             if not given and self._is_document():
                 raise self._kind_question(DOCUMENT_KINDS)
-            self._require_clear_price(None, is_cut=not given and self._cuts_most_prices())
+            self._require_clear_price(None, is_cut=(is_recalled or not given) and self._cuts_most_prices())
         if not given and kind.name in (kinds.PRODUCTS, kinds.STOCK) and self._has_only_costs():
             return self._settle_costs(kind)
         if not given and kind.name == kinds.PRODUCTS and self._has_trade_price() and self._renames_most():
             raise kind_question([kinds.COSTS, kinds.PRODUCTS])
+        if not given and kind.name == kinds.PRODUCTS and self._has_no_sign_of_goods():
+            raise kind_question([kinds.PRODUCTS, kinds.SUPPLIERS, kinds.CUSTOMERS])
         return kind
+
+    def _has_no_sign_of_goods(self) -> bool:
+        """Tell whether a list of names has no code, amount or stock, but has texts that no product keeps."""
+        goods = {"sku", "barcode", "handle", "price", "cost", "on_hand", "quantity"}
+        if "name" not in self._fields or self._fields.keys() & goods or self._has_pictures:
+            return False
+        read = {*self._decided, *(column for columns in self._fields.values() for column in columns)}
+        others = [self._header.values_of(one) for one in range(len(self._words)) if one not in read]
+        return any(others) and not any(map(guesses.are_amounts, others))
 
     def _settle_quantity(self) -> kinds.Kind:
         """Return the kind of a file whose quantity may be a count, a delivery, a sale or a minimum order."""
@@ -174,8 +192,7 @@ class Questions:
         return self._header.describe(*advised) or self._find_sign_of_supplier()
 
     def _is_selling(self, column: int) -> bool:
-        said = read_header(self._header.names[column])
-        return bool(said.field == "advised_price" or said.includes_tax or _SELLING.search(self._words[column]))
+        return is_selling(self._header.names[column])
 
     def _is_above(self, advised: int, price: int) -> bool:
         """Tell whether most advised prices are higher. An MRP is a legal limit, which shops list themselves."""
@@ -203,11 +220,19 @@ class Questions:
         """Return the kind of a file that has costs, and no selling price of the shop."""
         is_supplier_s = bool(self._has_trade_price() or self._filled("price") or self._find_sign_of_supplier())
         if not self._filled("name", "description", "price", "on_hand"):
+            if self._has_offers():
+                raise kind_question([kinds.SUPPLIERS, kinds.COSTS])
             return kinds.KINDS[kinds.COSTS] if is_supplier_s or "sku" not in self._fields else kind
         renames = kind.name == kinds.PRODUCTS and any(self._renames(*pair) for pair in self._known)
         if renames or (is_supplier_s and (self._known or kind.name == kinds.STOCK)):
             raise kind_question([kinds.COSTS, kind.name])
         return kind
+
+    def _has_offers(self) -> bool:
+        """Tell whether a list of costs names several suppliers, with their terms or with rival offers."""
+        codes = [value for column in self._filled("sku", "barcode")[:1] for value in self._header.values_of(column)]
+        suppliers = {value for column in self._filled("supplier")[:1] for value in self._header.values_of(column)}
+        return bool(len(suppliers) > 1 and (self._matching(_TERMS) or len(set(codes)) < len(codes)))
 
     def _has_trade_price(self) -> bool:
         return any(_TRADE.search(self._words[column]) for column in self._filled("cost"))
@@ -280,6 +305,12 @@ class Questions:
     def _matching(self, pattern: re.Pattern[str], *, whole: bool = False) -> list[int]:
         matches = pattern.fullmatch if whole else pattern.search
         return [one for one, words in enumerate(self._words) if matches(words) and self._header.values_of(one)]
+
+
+def is_selling(header: str) -> bool:
+    """Tell whether the name of a price says that customers pay it."""
+    said = read_header(header)
+    return bool(said.field == "advised_price" or said.includes_tax or _SELLING.search(words_of(header)))
 
 
 def names_pieces(header: str) -> bool:

@@ -28,6 +28,8 @@ PRODUCT_FIELDS = ("sku", "barcode", "handle", "id", "name")
 ROWS_AT_ONCE = 100
 """The products of so many rows are read together."""
 
+ALL_PERCENT = 100
+
 _CODE_IN_NAME = re.compile(r"\[(.+?)\] ")
 """Odoo names a product as `[A1] Mug`."""
 
@@ -88,7 +90,16 @@ class SupplierReader(GoodsReader):
         return self.round_money(exact) if exact == Decimal(self.round_money(exact)) else f"{exact:f}"
 
     def read_cost(self, row: Row, product: Product) -> str | None:
-        """Return the cost of what the product's price is for; None if the row has none, or a wrong one."""
+        """Return the cost of what the product's price is for, less its discount; None if it is missing or wrong."""
+        cost, rate = self._read_listed_cost(row, product), row.get("discount_rate")
+        if rate and not 0 < rate <= ALL_PERCENT:
+            row.report("discount_rate", Fault("not_a_percent", text=row.raw("discount_rate")))
+        elif rate and cost:
+            row.notes.append(Fault("discounted"))
+            return self.round(Decimal(cost) * (ALL_PERCENT - rate) / ALL_PERCENT)
+        return cost
+
+    def _read_listed_cost(self, row: Row, product: Product) -> str | None:
         field = "cost" if "cost" in row.filled else "case_cost"
         self.check_currency(row, field)
         if (cost := row.get(field)) is None or not Decimal(cost):

@@ -5,6 +5,8 @@ from __future__ import annotations
 from decimal import Decimal
 from typing import TYPE_CHECKING
 
+from store_manager.money import minor_unit
+from store_manager.services.money.opening_balances import MAX_POINTS
 from store_manager.spreadsheets import balance_columns
 from store_manager.spreadsheets.faults import Fault
 from store_manager.spreadsheets.header_patterns import Headers
@@ -39,9 +41,9 @@ class CustomerReader(LineReader):
             self._obstacle = "may_be_debt"
 
     def read(self, row: Row) -> None:
-        """Read a customer; first and last name become one name."""
-        row.require("email", "phone", "name", "first_name")
-        row.put("name", " ".join(filter(None, (row.get("first_name"), row.get("name")))) or None)
+        """Read a customer; first and last name become one name. Without either, the company is the name."""
+        row.require("email", "phone", "name", "first_name", "company")
+        row.put("name", " ".join(filter(None, (row.get("first_name"), row.get("name")))) or row.get("company"))
         row.copy("email", "phone")
         if "name" not in row.values:
             row.notes.append(Fault("no_name"))
@@ -52,7 +54,25 @@ class CustomerReader(LineReader):
         self._read_exemption(row)
         if "opening_balance" in row.filled:
             self._read_credit(row)
+        if "points" in row.filled:
+            self._read_points(row)
         self.report_repeat(row, "email")
+
+    def _read_points(self, row: Row) -> None:
+        """Give the line its points. Wrong ones do not keep the customer out."""
+        points = row.copy_aside().get("points")
+        if points == 0:
+            return
+        if not self.target.may(_BRINGS_BALANCES):
+            row.notes.append(Fault("credit_not_allowed"))
+        elif not self.target.has_finished_upgrades:
+            row.notes.append(Fault("credit_waits"))
+        elif points is None or points % 1 or not 0 < points <= MAX_POINTS:
+            row.notes.append(Fault("points_not_whole", limit=f"{MAX_POINTS:,}"))
+        else:
+            row.put("points", points)
+            currency = self.target.currency
+            row.notes.append(Fault("read_as_points", value=f"{minor_unit(currency):f} {currency}"))
 
     def _read_exemption(self, row: Row) -> None:
         reason = None if row.word("tax_exemption") in _NO_EXEMPTION else row.get("tax_exemption")

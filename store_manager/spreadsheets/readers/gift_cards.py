@@ -39,8 +39,11 @@ class GiftCardReader(LineReader):
         status = row.word("card_status")
         expiry = None if row.word("expires_at") in _NEVER else row.get("expires_at")
         is_ended = _ENDED.fullmatch(status) or not is_nothing(row.raw("cancelled_at"))
-        if is_ended or (expiry and datetime.fromisoformat(expiry) <= clocks.now().replace(tzinfo=UTC)):
+        if is_ended:
             raise Skip("card_ended")
+        if expiry and datetime.fromisoformat(expiry) <= clocks.now().replace(tzinfo=UTC):
+            columns = self.layout.header.describe(*row.filled["expires_at"])
+            raise Skip("card_ended", sentence="card_expired", columns=columns)
         row.require("card_code")
         row.require("opening_balance")
         balance = row.get("opening_balance")

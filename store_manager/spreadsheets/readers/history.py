@@ -12,6 +12,7 @@ from decimal import Decimal
 from functools import lru_cache
 from typing import TYPE_CHECKING, Any
 
+from store_manager.models.locations import MAIN
 from store_manager.money import ZERO, round_amount
 from store_manager.services.common.texts import identity_of
 from store_manager.spreadsheets.faults import Fault
@@ -59,7 +60,9 @@ class HistoryReader(GoodsReader):
         self._amounts = RowAmounts(layout, target)
         self._find_by_name = lru_cache(maxsize=4096)(target.find_by_name)
         self._firsts: dict[str, tuple[datetime | None, Status | None]] = {}
-        """By number: the time and the status of its first row."""
+        """By `_sale_key_of`: the time and the status of its first row."""
+        self._shops: dict[str, str] = {}
+        """By number: the name of the location in the last row that has one."""
         self._number = ""
         """The number of the row above."""
         self._equal_rows: Counter[str] = Counter()
@@ -67,14 +70,17 @@ class HistoryReader(GoodsReader):
         """The row that was read last, which `combine` gets next."""
 
     def survey(self, row: Row) -> None:
-        """Note nothing: many rows of sales have the same product."""
+        """Note only the location: many rows of sales have the same product."""
+        self.places.note(self.places.name_in(row))
 
     def read(self, row: Row) -> None:
         """Read a row as a sale of one item."""
         moment, status = read_moment(row, self.target.timezone), read_status(row)
         number = self._number = self._read_number(row, moment)
-        is_first = not number or identity_of(number) not in self._firsts
-        first_moment, first_status = self._firsts.setdefault(identity_of(number), (moment, status))
+        row.put("location", self._read_location(row, number))
+        key = _sale_key_of(number, row)
+        is_first = not number or key not in self._firsts
+        first_moment, first_status = self._firsts.setdefault(key, (moment, status))
         if not is_first:
             moment, status = moment or first_moment, status or first_status
         if status is Status.CANCELLED:
@@ -83,6 +89,25 @@ class HistoryReader(GoodsReader):
             row.require("sold_at")
         item = self._item = self._read_item(row, status)
         row.values |= {"number": number, "sold_at": moment and moment.isoformat(), "items": [self._describe(item)]}
+
+    def _read_location(self, row: Row, number: str) -> str | None:
+        """Return the open location of a chain that a sale names. Any other sale counts at the main location."""
+        before = self._shops.get(identity_of(number))
+        name = self.places.name_in(row) or before
+        location = self.places.default if self.hints.location else None
+        if name:
+            self._shops[identity_of(number)] = name
+        if name and self.places.is_chain:
+            try:
+                location = self.places.find(name)
+            except Fault:
+                row.notes.append(Fault("sold_elsewhere", name=name))
+        if location and not self.target.has_finished_upgrades:
+            row.notes.append(Fault("location_waits"))
+            location = None
+        if before and name != before and location is None:
+            row.notes.append(Fault("number_shared"))
+        return location
 
     def _read_number(self, row: Row, moment: datetime | None) -> str:
         if "order" not in self.layout.fields:
@@ -150,8 +175,8 @@ class HistoryReader(GoodsReader):
             positions: dict[str | int, list[int]] = {}
             for row in rows:
                 item = self._item if self._item and self._item.line is row.line else _Item(row.line, {})
-                number = identity_of(row.values.get("number") or row.raw("order"))
-                positions.setdefault(number or row.number, []).append(spool.add(item))
+                number = row.values.get("number") or row.raw("order")
+                positions.setdefault(_sale_key_of(number, row) if number else row.number, []).append(spool.add(item))
             for of_number in positions.values():
                 yield from self._make_lines(list(map(spool.get, of_number)), sheet)
 
@@ -208,6 +233,7 @@ class HistoryReader(GoodsReader):
         """Return a sale, which has the time of its first row."""
         first = items[0].line
         values = {"number": number, "sold_at": first.values["sold_at"], "items": list(map(self._describe, items))}
+        values |= {"location": first.values["location"]} if "location" in first.values else {}
         faults = [
             (first.row, Fault("invalid", message=text)) for _, text in self.target.check(sheet.kind.batch_kind, values)
         ]
@@ -219,6 +245,11 @@ class HistoryReader(GoodsReader):
         ]
         wrong = [WrongCell(sheet.place_of(row, "order"), one.reason, one.say(sheet.language)) for row, one in faults]
         return Line(first.row, values, wrong, bool(wrong), tuple(row for row in rows if row != first.row))
+
+
+def _sale_key_of(number: str, row: Row) -> str:
+    """Return what the rows of one sale have in common. Each shop may number its own sales."""
+    return f"{row.values.get('location', MAIN)} {identity_of(number)}"
 
 
 def _without_tips(items: list[_Item], notes: list[Fault]) -> list[_Item]:

@@ -5,12 +5,14 @@ from __future__ import annotations
 import re
 from datetime import datetime
 from decimal import Decimal
+from functools import cache
 from typing import TYPE_CHECKING, Any
 
 from store_manager.models.consignments import CLOSED, DRAFT, MAX_LINES, SENT
 from store_manager.models.locations import MAIN
 from store_manager.services.common.texts import identity_of
 from store_manager.spreadsheets.faults import Fault
+from store_manager.spreadsheets.purchase_columns import OWN_ORDERS
 from store_manager.spreadsheets.readers.costs import SupplierReader
 from store_manager.spreadsheets.readers.rows import Row, Skip
 from store_manager.spreadsheets.sheets import Line, Sheet, WrongCell
@@ -33,8 +35,6 @@ _STATUSES = {
 _OF_THE_ORDER = ("supplier", "order_status", "freight", "location")
 """The fields that an order has once. One of its rows is enough to give them."""
 
-ALL_PERCENT = 100
-
 
 class _OrderReader(SupplierReader):
     """What orders and deliveries share. Each row first becomes a line with one item."""
@@ -46,19 +46,14 @@ class _OrderReader(SupplierReader):
         if not product.tracked:
             row.report("sku", Fault("no_stock_kept", name=product.name))
         row.values["sku"] = product.sku
-        cost = self._read_net_cost(row, product)
+        cost = self._read_cost_or_free(row, product)
         return {"sku": product.sku} if cost is None else {"sku": product.sku, "unit_cost": cost}
 
-    def _read_net_cost(self, row: Row, product: Product) -> str | None:
-        cost, rate = self.read_cost(row, product), row.get("discount_rate")
+    def _read_cost_or_free(self, row: Row, product: Product) -> str | None:
+        cost = self.read_cost(row, product)
         if cost is None and (given := row.get("cost")) is not None and not Decimal(given):
             row.notes.append(Fault("no_cost", sentence="free_goods"))
             return "0"
-        if rate and not 0 < rate <= ALL_PERCENT:
-            row.report("discount_rate", Fault("not_a_percent", text=row.raw("discount_rate")))
-        elif rate and cost:
-            row.notes.append(Fault("discounted"))
-            return self.round(Decimal(cost) * (ALL_PERCENT - rate) / ALL_PERCENT)
         return cost
 
     def count(self, row: Row, field: str, *, are_cases: bool = False) -> int:
@@ -117,6 +112,7 @@ class PurchaseReader(_OrderReader):
 
     def __init__(self, layout: Layout, hints: Hints, target: Target) -> None:
         super().__init__(layout, hints, target)
+        self._is_stored = cache(target.has_purchase_order)
         self._heads: dict[tuple[str, str], Row] = {}
         """By order and field: the first row that gives it."""
         if "order" not in layout.fields and not hints.reference:
@@ -136,6 +132,8 @@ class PurchaseReader(_OrderReader):
     def read(self, row: Row) -> None:
         """Read an item with its order."""
         status = self._read_status(row)
+        if self.layout.program is OWN_ORDERS and self._is_stored(row.raw("order")):
+            raise Skip("copy", sentence="order_stored")  # its goods would arrive a second time
         if "order" in self.layout.fields:
             row.require("order")
         row.require("quantity")
@@ -172,7 +170,7 @@ class PurchaseReader(_OrderReader):
 
     def _read_received(self, row: Row, status: str | None, ordered: int) -> int:
         received = self.count(row, "received")
-        if status in (DRAFT, SENT):
+        if status == DRAFT or (status == SENT and self.layout.program is not OWN_ORDERS):  # ours stay SENT in part
             if received:
                 row.notes.append(Fault("receipt_ignored"))
             return 0

@@ -128,3 +128,40 @@ def test_until_the_upgrade_is_finished_customers_come_in_and_balances_wait(comma
         ("customers", {"email": email, "store_credit": 5}),
     ):
         assert api.call("POST", f"/batches/{kind}", lines=[line], status=409)["code"] == "UPGRADE_UNFINISHED"
+
+
+def test_points_come_in_once_beside_credit_pay_for_a_sale_and_are_undone_unless_they_were_used(command, api):
+    def points_of(user_id):
+        return api.call("GET", f"/users/{user_id}/points")["points"]
+
+    def owed():
+        report = api.call("GET", "/gift-cards/reports/balances")
+        return [Decimal(report[name]) for name in ("points", "journal_points")]
+
+    emails = [f"{uuid4().hex}@example.com" for _ in range(2)]
+    ann, bo = (api.call("POST", "/users", name="Ann", email=email)["user_id"] for email in emails)
+    content, before = f"Name,Email,Points,Store credit¶Ann,{emails[0]},120,¶Ann,{emails[1]},30,7.00", owed()
+    assert "points (none) -> 120" in command("import", "--yes", content=content)
+    assert "2 unchanged" in command("import", "--yes", "--reference", emails[0], content=content)
+    assert "only once" in command("import", "--yes", content=content.replace(",120,", ",130,"), status=1)
+    assert (points_of(ann), points_of(bo), credit_of(api, emails[1])) == (120, 30, 7)
+    assert owed() == [one + Decimal("1.50") for one in before]
+    assert [one["kind"] for one in api.call("GET", f"/users/{ann}/points/history")["changes"]] == ["OPENING"]
+
+    api.call("POST", "/sales", user_id=ann, items=[new_item("1.00")], payments=[{"method": "STORE_POINTS"}])
+    assert "1 row undone, 1 refused" in command("import", "--undo", content=content, status=1)
+    assert (points_of(ann), points_of(bo), credit_of(api, emails[1])) == (20, 0, 0)
+
+
+@pytest.mark.usefixtures("during_upgrade_to_1_2", "chain")
+def test_points_and_the_shops_of_past_sales_wait_for_the_servers_of_1_1(command, api):
+    email = f"{uuid4().hex}@example.com"
+    said = command("import", "--yes", content=f"Name,Email,Points¶Ann,{email},120")
+    assert ("upgrade" in said, "Done: 1 new" in said) == (True, True)
+    sale = {
+        "number": new_code(),
+        "sold_at": "2009-01-01T12:00Z",
+        "items": [{"sku": "A", "quantity": 1, "unit_price": 5}],
+    }
+    for kind, line in (("customers", {"email": email, "points": 5}), ("history", sale | {"location": "north"})):
+        assert api.call("POST", f"/batches/{kind}", lines=[line], status=409)["code"] == "UPGRADE_UNFINISHED"

@@ -158,3 +158,32 @@ def test_a_delivery_is_refused_if_goods_arrive_after_its_preview(client, command
         assert held(client, mug)[0] == units
     command(*options, "--yes", content=note)
     assert held(client, mug)[0] == 9
+
+
+@pytest.mark.usefixtures("chain")
+def test_past_sales_count_once_at_their_shops_also_after_an_import_without_shops(client, command, word):
+    def locations_of(number):
+        return sorted(one["location"] for one in client.get(f"/orders?search={number}").json["orders"])
+
+    rows = [f"North,{word}a,A1,1,9.00", f"South,{word}a,A1,1,9.00", f"Main,{word}a,A1,1,9.00", f"South,{word}b,A2,2,4"]
+    header = "Date,Store,Receipt no,SKU,Qty,Unit price"
+    content = "¶2009-03-02,".join([header, *reversed(rows)])
+    command("import", "--yes", "--as", "history", content=f"{header}¶2009-03-02,{rows[-1].removeprefix('South')}")
+    assert "Done: 1 unchanged, 3 new" in command("import", "--yes", content=content)
+    assert "4 unchanged" in command("import", "--yes", "--reference", word, content=content)
+    assert (locations_of(f"{word}a"), locations_of(f"{word}b")) == (["main", "north", "south"], ["main"])
+    command("import", "--undo", content=content)
+    assert (locations_of(f"{word}a"), locations_of(f"{word}b")) == ([], ["main"])
+
+
+def test_exported_purchase_orders_come_in_with_their_quantities_but_never_twice(client, command, mug, word):
+    supplier = client.post("/suppliers", json={"name": word}).json["supplier_id"]
+    items = [{"product_id": mug, "quantity": 4, "unit_cost": "2.50"}]
+    order = client.post("/purchase-orders", json={"supplier_id": supplier, "items": items}).json
+    client.post(f"/purchase-orders/{order['purchase_order_id']}/dispatch")
+    client.post(f"/purchase-orders/{order['purchase_order_id']}/arrivals", json={"items": [items[0] | {"quantity": 3}]})
+    content = client.get(f"/purchase-orders?supplier_id={supplier}", headers={"Accept": "text/csv"}).text
+    assert "the store has this order" in command("import", "--yes", content=content, status=1)
+    assert held(client, mug) == (3, "7.50")
+    command("import", "--yes", content=content.replace(order["number"], word))  # as from another store
+    assert held(client, mug) == (6, "15.00")

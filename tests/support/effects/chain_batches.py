@@ -20,6 +20,17 @@ case("batch_products")(
 )
 
 
+@case("batch_history")
+def past_sale_at_north(shop):
+    shop.enter_context(chain_of_shops())
+    line = {
+        "number": shop.word,
+        "sold_at": "2009-01-01T12:00Z",
+        "items": [{"sku": "A", "quantity": 1, "unit_price": 5}],
+    }
+    return Call("/batches/history", {"lines": [line]}, NORTH, read=f"/orders?search={shop.word}")
+
+
 @case("batch_suppliers")
 def suppliers(shop):
     vary = {"supplier": f"{shop.word}b", "contact": "Ada", "email": "ada@example.ca", "phone": "555-0100"}

@@ -24,3 +24,9 @@ def dates(_shop):
 @case("read_spreadsheet")
 def counts(_shop):
     return Call("/spreadsheets", b"sku,stock\nA,-2", {"?negative_as_zero": "true"}, ignore=("key", "reference"))
+
+
+@case("read_spreadsheet")
+def new_headers(shop):
+    content = f"sku,name,price,{shop.word}\nA,Tea,1,".encode()
+    return Call("/spreadsheets", content, {"?confirmation": Refused("ask", "SPREADSHEET_UNREADABLE")})

@@ -81,7 +81,7 @@ def test_a_card_that_was_taken_out_of_use_brings_no_money(header, ended, usable)
 
 def test_points_are_no_money():
     assert values_of("Name,Email,Balance (points)¶Ann,a@example.com,2000") == [
-        {"name": "Ann", "email": "a@example.com"}
+        {"name": "Ann", "email": "a@example.com", "points": 2000}
     ]
 
 

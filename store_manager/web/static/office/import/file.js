@@ -1,4 +1,4 @@
-// One file on its way in: its options, the preview, and the import.
+// One file on its way in: its options, its layout, the preview, and the import.
 
 import { call, Refused } from "../../ui/api.js";
 import { confirm } from "../../ui/dialog.js";
@@ -11,14 +11,16 @@ import { h, useEffect, useId, useRef, useState } from "../../ui/preact.js";
 import { may } from "../../ui/session.js";
 import { texts } from "../../ui/texts.js";
 import { countRows, hasUndatedCounts, sendLines } from "./batches.js";
-import { ColumnChoices, kindFields, NO_OPTIONS, Question, queryOf, rareFields } from "./options.js";
+import { LayoutCheck } from "./layout.js";
+import { kindFields, NO_OPTIONS, queryOf, rareFields } from "./options.js";
 import { useProgress } from "./progress.js";
 import { Rows, Summary, Surprises } from "./rows.js";
 
 /** @import { Values } from "../../ui/form.js" */
 /** @import { ComponentChildren } from "../../ui/preact.js" */
 /** @import { Outcomes, Sheet } from "./batches.js" */
-/** @import { Answer, Column, FileQuery } from "./options.js" */
+/** @import { Assigned, Layout } from "./layout.js" */
+/** @import { FileQuery } from "./options.js" */
 /**
  * @typedef {object} Preview
  * @property {File} file
@@ -62,13 +64,14 @@ export function FileImport({ undos, onImported }) {
   const progress = useProgress();
   const [file, setFile] = useState(/** @type {File | undefined} */ (undefined));
   const [second, setSecond] = useState(/** @type {File | undefined} */ (undefined));
-  const [found, setFound] = useState({ columns: /** @type {Column[]} */ ([]), isAsked: false });
-  const [assigned, setAssigned] = useState(/** @type {Record<string, string>} */ ({}));
+  const [layout, setLayout] = useState(/** @type {Layout | null} */ (null));
+  const [assigned, setAssigned] = useState(/** @type {Assigned} */ ({}));
+  const [accepted, setAccepted] = useState({ choices: "", isConfirmed: false });
   const [result, setResult] = useState(/** @type {{ inputs: string, preview: Preview } | null} */ (null));
-  const [question, setQuestion] = useState(/** @type {{ text: string, choices: Answer[] } | null} */ (null));
   const [answers, setAnswers] = useState(0);
   const top = useRef(/** @type {HTMLFieldSetElement | null} */ (null));
   const inputs = JSON.stringify([form.values, assigned, undos]);
+  const isAccepted = accepted.choices === JSON.stringify([form.values.kind, assigned]);
   const orders = form.values.kind === "purchases" ? second : undefined;
   const preview =
     result?.inputs === inputs && result.preview.file === file && result.preview.orders === orders
@@ -85,8 +88,10 @@ export function FileImport({ undos, onImported }) {
   async function look(chosen, query, isDated = false) {
     await progress.run("comparing", async (onProgress) => {
       const sheet = await readFile({ file: chosen, orders }, query).catch(explainRefusal);
-      if (sheet) {
-        setFound({ columns: sheet.columns, isAsked: false });
+      if (sheet?.columns.some((one) => one.needs_decision) && accepted.isConfirmed) {
+        setLayout(sheet); // a correction has left another column unread
+      } else if (sheet) {
+        setLayout(null);
         const outcomes = await sendLines(sheet, { onProgress });
         const needsTime = !isDated && outcomes.seen.length > 0 && hasUndatedCounts(sheet);
         setResult({ inputs, preview: { file: chosen, orders, query, sheet, outcomes, needsTime } });
@@ -96,17 +101,13 @@ export function FileImport({ undos, onImported }) {
 
   /** Show the store's question about a file, or throw why it can't be read. @param {any} error */
   function explainRefusal(error) {
-    /** @type {{ columns?: Column[], reason?: string, choices?: Answer[] }} */
-    const { columns, reason = "", choices } = error.problem ?? {};
+    const { columns, reason, kind } = error.problem ?? {};
+    setLayout(columns ? { ...error.problem, refusal: reason === "unconfirmed" ? "" : error.message } : null);
+    if (reason === "supplier_missing") {
+      form.set({ kind }); // which shows the field that is missing
+    }
     if (columns) {
-      setFound({ columns, isAsked: !choices || reason.endsWith("_column") });
-    }
-    if (choices) {
-      setQuestion({ text: error.message, choices });
       return null;
-    }
-    if (reason === "supplier_missing" && !form.values.kind) {
-      form.set({ kind: "purchases" }); // which shows the field that is missing
     }
     if (error.code === "CONTENDED") {
       throw new Mistake(t("busy"));
@@ -115,35 +116,46 @@ export function FileImport({ undos, onImported }) {
     throw error instanceof Refused && error.code === "SPREADSHEET_UNREADABLE" ? new Mistake(error.message) : error;
   }
 
-  /** @param {Omit<Answer, "label">} answer */
-  function onAnswer({ kind, columns }) {
+  /** @param {string | null} kind @param {Assigned} columns */
+  function onAnswer(kind, columns) {
     form.set(kind ? { kind } : {});
-    setAssigned({ ...assigned, ...columns });
+    setAssigned(columns);
     setAnswers(answers + 1);
+  }
+
+  /** Go on to the preview without a further check of the layout. @param {string | null} kind @param {boolean} isConfirmed */
+  function accept(kind, isConfirmed) {
+    setAccepted({ choices: JSON.stringify([kind, assigned]), isConfirmed });
+    onAnswer(kind, assigned);
   }
 
   /** The costs get a reference of their own, so that they and the delivery are undone separately. */
   function seeCosts() {
     form.set({ reference: "" });
-    onAnswer({ kind: "costs", columns: {} });
+    accept("costs", false);
+  }
+
+  /** @param {Sheet} sheet */
+  function changeLayout(sheet) {
+    setResult(null);
+    setLayout(sheet);
   }
 
   /** @param {Values} values */
   function onSubmit(values) {
     setResult(null);
-    setQuestion(null);
     if (!file || file.size + (orders?.size ?? 0) > MAX_BYTES) {
       throw new Mistake(t(file ? "too_large" : "no_file"));
     }
-    return look(file, queryOf(values, assigned));
+    return look(file, { ...queryOf(values, assigned), confirmation: isAccepted ? undefined : "ask" });
   }
 
   /** @param {Preview} shown */
   async function start(shown) {
     const outcomes = await progress
       .run("importing", async (onProgress) => {
-        if (shown.query.columns && may("batch_products")) {
-          await readFile(shown, { ...shown.query, remember: true });
+        if (isAccepted && accepted.isConfirmed && may("batch_products")) {
+          await readFile(shown, { ...shown.query, confirmation: "given" });
         }
         return sendLines(shown.sheet, { preview: shown.outcomes, onProgress });
       })
@@ -173,9 +185,9 @@ export function FileImport({ undos, onImported }) {
   /** @param {Event} event */
   function choose(event) {
     setFile(/** @type {HTMLInputElement} */ (event.target).files?.[0]);
-    setFound({ columns: [], isAsked: false });
+    setLayout(null);
     setAssigned({});
-    setQuestion(null);
+    setAccepted({ choices: "", isConfirmed: false });
     if (answers > 0) {
       form.set({ kind: "" }); // an answer holds for one file
       setAnswers(0);
@@ -207,22 +219,25 @@ export function FileImport({ undos, onImported }) {
         ),
         kindFields(form.values.kind),
         form.values.kind === "purchases" && h(OrdersFile, { onChoose: setSecond }),
-        found.columns.length > 0 &&
-          h(ColumnChoices, {
-            ...found,
-            assigned,
-            onAssign: (key, field) => setAssigned({ ...assigned, [key]: field }),
-          }),
         rareFields(),
       ),
     ),
     !preview && progress.bar,
-    question && h(Question, { ...question, onAnswer }),
+    layout &&
+      h(LayoutCheck, {
+        layout,
+        assigned,
+        isBusy: progress.isRunning,
+        onAssign: setAssigned,
+        onAnswer,
+        onConfirm: () => accept(layout.kind, true),
+      }),
     preview &&
       h(Result, {
         preview,
         bar: progress.bar,
         onStart: () => start(preview),
+        onLayout: () => changeLayout(preview.sheet),
         onCosts: seeCosts,
         onLocations: () => createLocations(preview),
         onDated: (counted_at) => look(preview.file, { ...preview.query, counted_at }, true),
@@ -249,8 +264,8 @@ function OrdersFile({ onChoose }) {
   );
 }
 
-/** @param {{ preview: Preview, bar: ComponentChildren, onStart: () => Promise<void>, onCosts: () => void, onLocations: () => Promise<void>, onDated: (time: string | null) => Promise<void> }} props */
-function Result({ preview, bar, onStart, onCosts, onLocations, onDated }) {
+/** @param {{ preview: Preview, bar: ComponentChildren, onStart: () => Promise<void>, onLayout: () => void, onCosts: () => void, onLocations: () => Promise<void>, onDated: (time: string | null) => Promise<void> }} props */
+function Result({ preview, bar, onStart, onLayout, onCosts, onLocations, onDated }) {
   const { file, query, sheet, outcomes, needsTime, isDone = false } = preview;
   const title = useRef(/** @type {HTMLHeadingElement | null} */ (null));
   useEffect(() => {
@@ -288,6 +303,7 @@ function Result({ preview, bar, onStart, onCosts, onLocations, onDated }) {
         sheet.new_locations.length > 0 &&
         may("create_location") &&
         h(Action, { class: "quiet", run: onLocations }, t("create_locations")),
+      !isDone && h(Action, { class: "quiet", run: onLayout }, t("change_layout")),
       isDone && sheet.has_new_costs && may("batch_products") && h(Action, { run: onCosts }, t("see_costs")),
       (refused > 0 || sheet.wrong.length > 0) && h(Action, { class: "quiet", run: saveCorrections }, t("corrections")),
     ),
