@@ -18,7 +18,6 @@ from store_manager.services.indexes import busy_days
 from store_manager.services.shop import currencies
 from store_manager.services.stock import balances
 from tests.support.places import sync_new_keyspace
-from tests.support.upgrades import open_gates
 from tests.support.waiting import PATIENCE_S, until
 
 if TYPE_CHECKING:
@@ -80,6 +79,8 @@ def reset(database: Database) -> None:
     """Make the keyspace in use an empty store that has started, so its first request costs no more than the others."""
     clear(database)
     if not upgrades.read():  # a test has applied migrations
+        from tests.support.upgrades import open_gates  # noqa: PLC0415 - pytest has to load its plugins first
+
         open_gates()
     currencies.fix(currencies.DEFAULT)
 
