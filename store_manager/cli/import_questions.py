@@ -2,15 +2,14 @@
 
 from __future__ import annotations
 
-import json
 import sys
-from functools import cache, partial
+from functools import partial
 from shlex import quote
 from typing import TYPE_CHECKING, Any
 
 import click
 
-from store_manager.spreadsheets.faults import TEXTS
+from store_manager.spreadsheets.faults import read_labels
 from store_manager.spreadsheets.layout.columns import SEVERAL
 from store_manager.spreadsheets.layout.kinds import DELIVERY
 
@@ -159,11 +158,9 @@ def _name_of(column: dict[str, Any]) -> str:
     return f"{column['letter']} “{column['header']}”"
 
 
-@cache
 def _label(key: str) -> str:
     """Return what the back office calls a kind or a field."""
-    texts: dict[str, str] = json.loads((TEXTS / "areas" / "import.en.json").read_text(encoding="utf-8"))
-    return texts[key]
+    return read_labels("en")[key]
 
 
 def _options_of(choice: dict[str, Any], details: dict[str, Any]) -> str:

@@ -1,6 +1,7 @@
 """What can be wrong with a file or one of its cells, in a sentence for people.
 
-The sentences stand in `web/texts/spreadsheets.*.json`, by reason, in French and English.
+The sentences stand in `web/texts/spreadsheets.*.json`, by reason, in French and English. Their values `kind` and
+`field` are said in the words of the back office. Spaces separate several fields.
 """
 
 from __future__ import annotations
@@ -37,8 +38,7 @@ class Fault(Exception):
 
     def say(self, language: str) -> str:
         """Return the sentence."""
-        sentence = sentences(language)[self._sentence]
-        return sentence.format(**{name: _shorten(str(value)) for name, value in self.values.items()})
+        return _say(self._sentence, self.values, language)
 
     def as_error(self, language: str) -> SpreadsheetUnreadable:
         """Return the error for a fault that concerns the whole file."""
@@ -65,17 +65,33 @@ class Question(Fault):
     def as_error(self, language: str) -> SpreadsheetUnreadable:
         """Return the error, with the answers as `choices`."""
         self.details["choices"] = [
-            {"label": sentences(language)[one.sentence].format(**one.values), "kind": one.kind, "columns": one.columns}
+            {"label": _say(one.sentence, one.values, language), "kind": one.kind, "columns": one.columns}
             for one in self.choices
         ]
         return super().as_error(language)
 
 
-@cache
 def sentences(language: str) -> dict[str, str]:
     """Return the sentence of each reason."""
-    texts: dict[str, str] = json.loads((TEXTS / f"spreadsheets.{language}.json").read_text(encoding="utf-8"))
+    return _read_texts(f"spreadsheets.{language}.json")
+
+
+def read_labels(language: str) -> dict[str, str]:
+    """Return the words of the back office, such as those of `kind_history` and `field_sold_at`."""
+    return _read_texts(f"areas/import.{language}.json")
+
+
+@cache
+def _read_texts(name: str) -> dict[str, str]:
+    texts: dict[str, str] = json.loads((TEXTS / name).read_text(encoding="utf-8"))
     return texts
+
+
+def _say(sentence: str, values: Mapping[str, object], language: str) -> str:
+    texts = {name: _shorten(str(value)) for name, value in values.items()}
+    for name in texts.keys() & {"kind", "field"}:
+        texts[name] = " / ".join(read_labels(language).get(f"{name}_{one}", one) for one in texts[name].split())
+    return sentences(language)[sentence].format(**texts)
 
 
 def _shorten(text: str) -> str:

@@ -149,7 +149,7 @@ def test_new_headers_are_confirmed_once_and_no_numbers_are_dropped_without_a_dec
     page.click("It is something else")
     page.check("import-other-kind")
     page.driver.find_element("xpath", "//button[.='Gift cards with their balances']").click()
-    page.see("a column card_code is missing")
+    page.see("a column “Code of the gift card” is missing")
     assert "Balance" in page.field("D “Listino”").text
 
 

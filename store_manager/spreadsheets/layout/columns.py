@@ -14,7 +14,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 from store_manager.services.common.texts import identity_of
 from store_manager.spreadsheets import balance_columns, purchase_columns
 from store_manager.spreadsheets.faults import Choice, Fault, Question
-from store_manager.spreadsheets.formats.cells import is_empty
+from store_manager.spreadsheets.formats.cells import Cell, is_empty
 from store_manager.spreadsheets.layout import guesses, kinds, programs, unread
 from store_manager.spreadsheets.layout.headers import original_headers
 from store_manager.spreadsheets.layout.names import (
@@ -89,6 +89,13 @@ _MAY_MATTER = {
     kinds.CUSTOMERS: re.compile(r"\b(balance|solde|gift card)\b|\bcredits?$"),
 }
 """By kind of file: the names of columns that may change its amounts or quantities."""
+
+
+def _list_samples(values: list[Cell], *, is_secret: bool) -> list[str]:
+    texts = list(dict.fromkeys(" ".join(str(cell).split()) for cell in values))[:MAX_SAMPLES]
+    if is_secret:
+        return [f"{text[:2]}…" for text in texts]
+    return [text if len(text) <= MAX_SAMPLE_LENGTH else f"{text[:MAX_SAMPLE_LENGTH]}…" for text in texts]
 
 
 class Remembered(NamedTuple):
@@ -186,7 +193,7 @@ class Layout:
         """Return the columns of numbers that are not read, although nobody has left them out."""
         taken = {*self.assigned, *(column for columns in self.fields.values() for column in columns)}
         columns = () if self.is_export else range(len(self.header.names))
-        return [one for one in columns if one not in taken and unread.has_numbers(self.header.values_of(one))]
+        return [one for one in columns if one not in taken and unread.has_numbers(self.header.first_values_of(one))]
 
     def describe(self) -> list[dict[str, Any]]:
         """Return the letter, header, field and first values of each column that has a header, a field or numbers."""
@@ -197,18 +204,15 @@ class Layout:
                 "letter": letter_of(column),
                 "header": name,
                 "read_as": fields.get(column),
-                "samples": self._list_samples(column, is_secret=fields.get(column) == "card_code"),
+                "samples": _list_samples(
+                    self.header.first_values_of(column) if column in undecided else self.header.values_of(column),
+                    is_secret=fields.get(column) == "card_code",
+                ),
                 "needs_decision": column in undecided,
             }
             for column, name in enumerate(self.header.names)
             if name or column in fields or column in undecided
         ]
-
-    def _list_samples(self, column: int, *, is_secret: bool) -> list[str]:
-        texts = list(dict.fromkeys(" ".join(str(cell).split()) for cell in self.header.values_of(column)))[:MAX_SAMPLES]
-        if is_secret:
-            return [f"{text[:2]}…" for text in texts]
-        return [text if len(text) <= MAX_SAMPLE_LENGTH else f"{text[:MAX_SAMPLE_LENGTH]}…" for text in texts]
 
     def explain(self) -> dict[str, Any]:
         """Return what people need to correct the layout: the kind if it is known, its fields, and the columns."""
@@ -559,7 +563,7 @@ class Layout:
             needs = (*needs, ("price",))
         for group in needs:
             if not self.fields.keys() & set(group):
-                values = {"kind": self.kind.name, "names": " / ".join(group[:2]), "columns": found}
+                values = {"kind": self.kind.name, "field": " ".join(group[:2]), "columns": found}
                 others = [Choice(f"as_{name}", name) for name in kinds.KINDS if name != self.kind.name]
                 if is_guessed:
                     raise Question("column_missing", others, sentence="guess_lacks_column", **values)

@@ -3,14 +3,18 @@
 from __future__ import annotations
 
 import re
+from contextlib import suppress
 from dataclasses import dataclass, field
+from functools import cached_property
 from itertools import islice
 from typing import TYPE_CHECKING, Protocol
 
 from store_manager.spreadsheets.faults import LANGUAGES, Fault, sentences
 from store_manager.spreadsheets.formats.cells import Cell, is_empty
 from store_manager.spreadsheets.formats.csv_tables import SEPARATORS
+from store_manager.spreadsheets.layout.guesses import is_nothing
 from store_manager.spreadsheets.layout.names import fold_name, letter_of, read_header
+from store_manager.spreadsheets.options import COMMAND_LIMITS
 
 if TYPE_CHECKING:
     from collections.abc import Iterator, Sequence
@@ -20,6 +24,9 @@ if TYPE_CHECKING:
 MAX_HEADER_ROW = 50
 SAMPLE_ROWS = 150
 """How many rows are read to find the header, and to guess columns by their values."""
+
+MAX_LATE_VALUES = 20
+"""How many values stand for a column that has none in these rows."""
 
 MAX_NAME_LENGTH = 200
 """Longer text is no name of a column."""
@@ -62,6 +69,22 @@ class HeaderRow:
     def values_of(self, column: int) -> list[Cell]:
         """Return the filled cells of a column in the sample."""
         return [row[column] for row in self.sample if column < len(row) and not is_empty(row[column])]
+
+    def first_values_of(self, column: int) -> list[Cell]:
+        """Return the values of a column in the sample. If these are empty or 0, return the first that are not."""
+        values = self.values_of(column)
+        return self._late_values[column] if all(map(is_nothing, values)) else values
+
+    @cached_property
+    def _late_values(self) -> dict[int, list[Cell]]:
+        columns = range(len(self.names))
+        found: dict[int, list[Cell]] = {one: [] for one in columns if all(map(is_nothing, self.values_of(one)))}
+        with suppress(Fault):  # it is met again when the rows are read
+            for cells in self.read_rows(COMMAND_LIMITS.rows):
+                for column, cell in enumerate(cells):
+                    if cell and column in found and len(found[column]) < MAX_LATE_VALUES and not is_nothing(cell):
+                        found[column].append(cell)
+        return found
 
     def read_rows(self, limit: int) -> Iterator[list[Cell]]:
         """Yield the cells of the first rows below the header, also beyond the sample. Raises Fault."""

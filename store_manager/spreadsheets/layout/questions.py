@@ -322,7 +322,7 @@ def kind_question(names: Sequence[str], of_orders: dict[str, str] | None = None)
     """Return the question which of these kinds a file is. `of_orders` assigns columns in a sale or a delivery."""
     columns = dict.fromkeys((kinds.HISTORY, kinds.DELIVERY), of_orders or {})
     choices = [Choice(f"as_{name}", name, columns.get(name, {})) for name in names]
-    return Question("unclear_kind", choices, names=", ".join(names))
+    return Question("unclear_kind", choices)
 
 
 def column_question(header: HeaderRow, reason: str, field: str, columns: list[int], *, or_costs: bool) -> Question:

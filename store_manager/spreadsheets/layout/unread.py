@@ -38,7 +38,7 @@ def has_numbers(values: list[Cell]) -> bool:
 def find_likely_fields(layout: Layout, column: int, currency: str) -> list[str]:
     """Return which price, cost, stock or discount an unread column of numbers could be, if the file lacks that."""
     name, fields, kind = layout.header.names[column], layout.fields.keys(), layout.kind
-    texts = [str(value).strip() for value in layout.header.values_of(column)]
+    texts = [str(value).strip() for value in layout.header.first_values_of(column)]
     if _DISCOUNT.search(words_of(name)) and kind.name != kinds.PRODUCTS:
         lacks_it = not (fields & {"row_total", "row_discount", "discount_rate"} or layout.has_net_cost)
         is_priced = fields & {"price", "cost", "case_cost"}
@@ -78,4 +78,4 @@ def _is_mostly_below(layout: Layout, column: int, other: int) -> bool:
     rows = [cells for cells in layout.header.sample if len(cells) > max(column, other)]
     pairs = [(guesses.estimate_amount(cells[column]), guesses.estimate_amount(cells[other])) for cells in rows]
     below = [one < price for one, price in pairs if one]
-    return 2 * sum(below) > len(below)
+    return not below or 2 * sum(below) > len(below)

@@ -132,7 +132,8 @@ def test_what_is_exported_is_imported_without_a_change(run: Any, tmp_path: Path,
 def test_a_file_that_can_t_be_read_is_refused_in_one_sentence(run: Any, tmp_path: Path) -> None:
     file = tmp_path / "x.csv"
     file.write_text("sku;qty\nA;1\n")
-    assert "Say what the file is: stock, delivery" in run("import", str(file)).stderr
+    refusal = run("import", str(file)).stderr
+    assert all(text in refusal for text in ("Say what the file is.", "(--as stock)", "(--as delivery)"))
     assert "Give the delivery a reference" in run("import", str(file), "--as", "delivery").stderr
     assert "HEADER=FIELD" in run("import", str(file), "--column", "Article=nothing").stderr
     assert run("import").exit_code == 2

@@ -1,5 +1,6 @@
 """Files of which the import knows only some headers: what it asks, notes and remembers. All rows are made up."""
 
+import io
 from decimal import Decimal
 
 import pytest
@@ -7,8 +8,9 @@ import pytest
 from store_manager.errors import SpreadsheetUnreadable
 from store_manager.models.products import Product
 from store_manager.services.shop.shop import Location
-from store_manager.spreadsheets import imports, writing
+from store_manager.spreadsheets import imports, reading, writing
 from store_manager.spreadsheets.layout.kinds import KINDS
+from store_manager.spreadsheets.options import Hints
 from tests.support.spreadsheets import read, store_of, values_of
 
 MUG = Product(sku="A1", name="Mug", price=Decimal("9.00"), price_per=1, tracked=True)
@@ -101,6 +103,7 @@ def test_numbers_that_may_be_what_a_file_lacks_stop_an_unattended_import_and_are
     "content",
     [
         "Name,Price,Weight¶Mug,9.00,0.30",
+        "Name,Price,Gewicht (kg)¶Mug,9.00,0.30",
         "Name,Price,Safety stock¶Mug,9.00,4",
         "Name,Price,Old price¶Mug,9.00,12.50",
         "Name,Price,Lfd¶Mug,9.00,1¶Cup,8.00,2",
@@ -175,3 +178,30 @@ def test_points_that_are_not_whole_keep_no_customer_out():
     content = "Name,Email,Points¶Ann,a@example.com,120¶Bo,b@example.com,1.5¶Cy,c@example.com,many"
     assert [one.get("points") for one in values_of(content)] == [120, None, None]
     assert "no whole number" in notes_of(content)
+
+
+@pytest.mark.parametrize("at_first", ["", "0"])
+def test_a_column_whose_numbers_begin_far_down_needs_a_decision_too(at_first):
+    rows = "".join(f"¶Mug {number},9.00,{at_first}," for number in range(200))
+    content = f"Name,Price,Buy-in,Remark{rows}¶Cup,8.00,3.20,chipped"
+    columns = refusal_of(content, can_confirm=True)["columns"]
+    assert [(one["header"], one["samples"]) for one in columns if one["needs_decision"]] == [("Buy-in", ["3.20"])]
+    assert {"@C": "cost"} in [one["columns"] for one in refusal_of(content, is_unattended=True)["choices"]]
+    assert "“Buy-in” is not read" in notes_of(content)
+
+
+@pytest.mark.parametrize(
+    ("language", "content", "kind", "said"),
+    [
+        ("en", "Gift card number,Name¶7001,Ann", "history", "For “Past sales”, a column “Time of the sale” is missing"),
+        ("en", "Name,Price¶Mug,9", "gift_cards", "a column “Code of the gift card” is missing"),
+        ("fr", "SKU,Price¶A1,9", "stock", "une colonne « Stock »"),
+        ("fr", "SKU,Price,Price¶A1,9,8", None, "B “Price” est le champ « Prix »"),
+    ],
+)
+def test_a_refusal_names_kinds_and_fields_as_the_lists_of_the_back_office_do(language, content, kind, said):
+    file = io.BytesIO(content.replace("¶", "\n").encode())
+    with pytest.raises(SpreadsheetUnreadable) as caught:
+        reading.read(file, SHOP, hints=Hints(kind=kind), language=language)
+    texts = [caught.value.message, *(one["label"] for one in caught.value.details.get("choices", []))]
+    assert said in " ".join(" ".join(texts).split())
