@@ -21,6 +21,7 @@ from store_manager.services.batches.previews import COMPARED_KINDS
 from store_manager.services.catalogue import products
 from store_manager.services.common import upgrades
 from store_manager.services.common.texts import identity_of
+from store_manager.services.customers import users
 from store_manager.services.shop import regions, shop
 from store_manager.spreadsheets.faults import Fault
 from store_manager.spreadsheets.layout.headers import original_headers
@@ -83,6 +84,7 @@ def target_of(settings: Settings, check: Check) -> Target:
         check=check,
         find_products=_find_products,
         find_by_name=_find_by_name,
+        find_customer_name=_find_customer_name,
     )
 
 
@@ -97,6 +99,15 @@ def _find_by_name(name: str) -> list[Product]:
     except RequestInvalid:  # the name has no word
         return []
     return [product for product in found if identity_of(product.name) == identity_of(name)]
+
+
+def _find_customer_name(email: str | None, phone: str | None) -> str | None:
+    try:
+        if email:
+            return next((one.name for one in users.find_page(limit=1, cursor=None, email=email).items), None)
+        return phone if phone and users.find_same(phone, phone) else None
+    except RequestInvalid:  # no customer can have such a value
+        return None
 
 
 def remember_columns(sheet: Sheet) -> None:

@@ -94,6 +94,8 @@ class Target:
     find_products: Callable[[list[dict[str, str]]], list[Product | None]] = lambda codes: [None] * len(codes)
     """Returns the product with each `sku` or `barcode`, or None."""
     find_by_name: Callable[[str], list[Product]] = lambda _name: []
+    find_customer_name: Callable[[str | None, str | None], str | None] = lambda _email, _phone: None
+    """Returns the name of the customer that a row with only this e-mail address and phone is about."""
 
     @property
     def is_chain(self) -> bool:

@@ -298,8 +298,8 @@ CUSTOMER_BATCH = input_of(
             example="20.00",
         ),
         POINTS: WholeField(
-            description="The loyalty points that the customer has in the former program. They come in once, and need "
-            "`batch_balances`",
+            description="The loyalty points that the customer has in the former program. They need `batch_balances`, "
+            "and come in once: a later line leaves them as they are",
             limits={"minimum": 1, "maximum": MAX_POINTS},
             example=120,
         ),

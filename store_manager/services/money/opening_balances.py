@@ -57,7 +57,7 @@ def is_new(opening: Opening) -> bool:
 def bring_in(opening: Opening, import_id: UUID) -> bool:
     """Add a balance to its card and to the journal, once. Return false if another import has done that.
 
-    Raises `UpgradeUnfinished`, and `RequestInvalid` for a code that collides or a balance that differs from the first.
+    Raises `UpgradeUnfinished`, and `RequestInvalid` for a code that collides or money that differs from the first.
     """
     _require_valid(opening)
     card_rows.create(_build_card(opening))
@@ -145,6 +145,6 @@ def _require_same_card(card: GiftCard, opening: Opening) -> None:
 
 
 def _require_same_amount(first: CardOperation, opening: Opening) -> None:
-    if first.owed != opening.amount:
-        before = f"with the value {first.owed}" if opening.is_points else f"as {first.owed}"
-        raise field_error("balance", f"came in before {before}; a balance comes in only once")
+    """Refuse another amount of money. Points may differ: a list of customers that is sent again has the latest ones."""
+    if first.owed != opening.amount and not opening.is_points:
+        raise field_error("balance", f"came in before as {first.owed}; a balance comes in only once")

@@ -82,13 +82,12 @@ _TAX = re.compile("(tax|taxe|impuesto|imposto|imposta|steuer|pajak) ")
 _PACK_SIZE = re.compile("^(net |pack )?(weight|size|volume|poids|contenance)")
 _NOT_KEPT = re.compile(r"\b(weight|grams|poids|images?|photos?|tax|vat|tva|discount(value)?)\b")
 _MAY_MATTER = {
-    kinds.HISTORY: re.compile(r"\b(discount|remise|refund|rembours|return|retour|cancel|annul|void)"),
-    kinds.COSTS: re.compile(r"\b(discount|remise|rabatt|rebate)|^(price per|price unit|per|prix pour)$"),
+    kinds.HISTORY: re.compile(r"\b(refund|rembours|return|retour|cancel|annul|void)"),
+    kinds.COSTS: re.compile(r"^(price per|price unit|per|prix pour)$"),
     kinds.DELIVERY: re.compile(r"\b(reject|refus|damaged|return|back ?order|reliquat|cancel|annul)"),
-    kinds.PURCHASES: re.compile(r"\b(discount|remise|rabatt|rebate|return|back ?order|reliquat|cancel|annul)"),
-    kinds.CUSTOMERS: re.compile(r"\b(balance|solde|gift card)\b|\bcredits?$"),
+    kinds.PURCHASES: re.compile(r"\b(return|back ?order|reliquat|cancel|annul)"),
 }
-"""By kind of file: the names of columns that may change its amounts or quantities."""
+"""By kind of file: the names of columns that may change its amounts or quantities, also without any number."""
 
 
 def _list_samples(values: list[Cell], *, is_secret: bool) -> list[str]:

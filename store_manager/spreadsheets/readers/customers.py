@@ -41,10 +41,13 @@ class CustomerReader(LineReader):
             self._obstacle = "may_be_debt"
 
     def read(self, row: Row) -> None:
-        """Read a customer; first and last name become one name. Without either, the company is the name."""
+        """Read a customer; first and last name become one name. Without either, a new one is called by the company."""
         row.require("email", "phone", "name", "first_name", "company")
-        row.put("name", " ".join(filter(None, (row.get("first_name"), row.get("name")))) or row.get("company"))
+        row.put("name", " ".join(filter(None, (row.get("first_name"), row.get("name")))) or None)
         row.copy("email", "phone")
+        if "name" not in row.values and (company := row.get("company")):
+            stored = self.target.find_customer_name(row.values.get("email"), row.values.get("phone"))
+            row.put("name", company if stored in (None, company) else None)
         if "name" not in row.values:
             row.notes.append(Fault("no_name"))
             if "email" not in row.values:  # with an address, the batch names only a customer who is new

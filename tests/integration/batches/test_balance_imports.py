@@ -143,7 +143,8 @@ def test_points_come_in_once_beside_credit_pay_for_a_sale_and_are_undone_unless_
     content, before = f"Name,Email,Points,Store credit¶Ann,{emails[0]},120,¶Ann,{emails[1]},30,7.00", owed()
     assert "points (none) -> 120" in command("import", "--yes", content=content)
     assert "2 unchanged" in command("import", "--yes", "--reference", emails[0], content=content)
-    assert "only once" in command("import", "--yes", content=content.replace(",120,", ",130,"), status=1)
+    later = command("import", "--yes", content=content.replace(f"Ann,{emails[0]},120", f"Anna,{emails[0]},130"))
+    assert ("does not change them" in later, api.call("GET", f"/users/{ann}")["name"]) == (True, "Anna")
     assert (points_of(ann), points_of(bo), credit_of(api, emails[1])) == (120, 30, 7)
     assert owed() == [one + Decimal("1.50") for one in before]
     assert [one["kind"] for one in api.call("GET", f"/users/{ann}/points/history")["changes"]] == ["OPENING"]
@@ -151,6 +152,17 @@ def test_points_come_in_once_beside_credit_pay_for_a_sale_and_are_undone_unless_
     api.call("POST", "/sales", user_id=ann, items=[new_item("1.00")], payments=[{"method": "STORE_POINTS"}])
     assert "1 row undone, 1 refused" in command("import", "--undo", content=content, status=1)
     assert (points_of(ann), points_of(bo), credit_of(api, emails[1])) == (20, 0, 0)
+
+
+def test_a_company_names_only_a_new_customer(command, api):
+    known, new = (f"{uuid4().hex}@example.com" for _ in range(2))
+    phone = str(uuid4().int)[:10]
+    command("import", "--yes", content=f"Name,Email,Phone¶Ann,{known},¶,,{phone}")
+    content = f"Company,Email,Phone¶Bolt,{known},¶Acme,{new},¶Nord,,{phone}"
+    assert "2 unchanged, 1 new" in command("import", "--yes", content=content)
+    assert [api.call("GET", f"/users?email={one}")["users"][0]["name"] for one in (known, new)] == ["Ann", "Acme"]
+    command("import", "--undo", content=content)
+    assert api.call("GET", f"/users?email={new}")["users"] == []
 
 
 @pytest.mark.usefixtures("during_upgrade_to_1_2", "chain")
