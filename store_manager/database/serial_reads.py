@@ -13,10 +13,14 @@ import copy
 import re
 from itertools import product
 from operator import itemgetter
-from typing import Any
+from typing import TYPE_CHECKING, Any
+
+if TYPE_CHECKING:
+    from collections.abc import Callable
 
 _ORDER = re.compile(r" ORDER BY (\w+) (ASC|DESC)( [A-Z]|$)")
 _LIMIT = re.compile(r"(?<!PARTITION) LIMIT (\d+|\?)")
+_PARTITION_LIMIT = re.compile(r" PER PARTITION LIMIT (\d+|\?)(?: LIMIT (\d+|\?))?$")
 _SORTABLE = frozenset({"varchar", "ascii", "blob", "int", "bigint", "date", "timestamp"})
 """The types that Python sorts as Cassandra does."""
 
@@ -36,12 +40,17 @@ def can_split(query: Any, metadata: Any) -> bool:
     return order[1] in sortable if order else " ORDER BY " not in cql
 
 
-def split(query: Any, metadata: Any) -> list[Any]:
+def split(query: Any, metadata: Any, prepare: Callable[[str], Any]) -> list[Any]:
     """Return a read for each partition, in the order of their keys. It needs `can_split`."""
     if query.routing_key is not None:
         return [copy.copy(query)]
-    prepared, values = query.prepared_statement, query.raw_values
+    prepared, values = query.prepared_statement, list(query.raw_values)
     places = _find_key_lists(prepared, metadata)
+    if found := _PARTITION_LIMIT.search(prepared.query_string):
+        # With several replicas, Cassandra 4.1 fails a serial read that has a PER PARTITION LIMIT. A LIMIT works.
+        limit = min(values.pop() if text == "?" else int(text) for text in found.groups() if text)
+        prepared = prepare(f"{prepared.query_string[: found.start()]} LIMIT ?")
+        values.append(limit)
     partitions = product(*(sorted(set(values[place])) for place in places))
     chosen = (dict(zip(places, key, strict=True)) for key in partitions)
     return [prepared.bind([[key[at]] if at in key else value for at, value in enumerate(values)]) for key in chosen]

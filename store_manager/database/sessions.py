@@ -300,9 +300,9 @@ class PreparingSession:
 
     def _read_serially(self, out: OutgoingStatement, paging_state: bytes | None) -> Rows:
         """Answer a quorum read by a serial read of each of its partitions."""
-        queries = serial_reads.split(out.query, self.cluster.metadata)
+        queries = serial_reads.split(out.query, self.cluster.metadata, self._prepare)
         parts = [self._route(query, out.texts, Kind.READ, self._serial_level) for query in queries]
-        if len(parts) == 1:
+        if out.query.routing_key is not None:
             return self._attempt(parts[0], paging_state)
         with ThreadPoolExecutor(MAX_PARALLEL_SERIAL_READS, thread_name_prefix="serial-read") as pool:
             reads = [pool.submit(copy_context().run, self._attempt, part, None) for part in parts]

@@ -21,6 +21,8 @@ def fail_two_nodes(database, monkeypatch):
         if out.kind is Kind.READ and not ConsistencyLevel.is_serial(out.level):
             stuck.append(out.texts)
             raise DatabaseUnavailable("The database did not respond")
+        if ConsistencyLevel.is_serial(out.level):
+            assert "PER PARTITION" not in out.query.prepared_statement.query_string, "it fails with several replicas"
         return attempt(out, paging_state)
 
     def fail():
