@@ -67,12 +67,17 @@ def clear(database: Database) -> None:
     options = raw.execute("SELECT durable_writes FROM system_schema.keyspaces WHERE keyspace_name = %s", [keyspace])
     if options.one()["durable_writes"]:  # a node would flush each table first, which takes four times as long
         raw.execute(f"ALTER KEYSPACE {keyspace} WITH durable_writes = false", timeout=PATIENCE_S)
-    tables = [f"{keyspace}.{model.__table_name__}" for model in MODELS]
+    truncate(database, keyspace, [model.__table_name__ for model in MODELS])
+    caches.forget()
+
+
+def truncate(database: Database, keyspace: str, names: list[str]) -> None:
+    """Empty those of these tables that have rows."""
+    raw, tables = database.raw, [f"{keyspace}.{name}" for name in names]
     first_rows = {table: raw.execute_async(f"SELECT * FROM {table} LIMIT 1") for table in tables}
     filled = [table for table, rows in first_rows.items() if list(rows.result())]
     for truncation in [raw.execute_async(f"TRUNCATE {table}", timeout=PATIENCE_S) for table in filled]:
         truncation.result()
-    caches.forget()
 
 
 def reset(database: Database) -> None:

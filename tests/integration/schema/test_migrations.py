@@ -27,7 +27,7 @@ from store_manager.schema.errors import (
 )
 from store_manager.schema.runner import BackfillProgress, SyncOptions
 from store_manager.schema.syncs import SyncResult, describe_progress, sync
-from tests.support.keyspaces import clear, used
+from tests.support.keyspaces import truncate, used
 from tests.support.schemas import new_keyspace
 
 if TYPE_CHECKING:
@@ -131,7 +131,8 @@ def made(settings: Settings, cluster: Database, tmp_path_factory: pytest.TempPat
 @pytest.fixture
 def synced(made: Settings, cluster: Database) -> Iterator[Settings]:
     """The same, where no migration was ever run and all tables are empty."""
-    clear(cluster, made.cassandra_keyspace, kept="schema_lock")
+    tables = cluster.cluster.metadata.keyspaces[made.cassandra_keyspace].tables
+    truncate(cluster, made.cassandra_keyspace, [name for name in tables if name != "schema_lock"])
     with used(made, cluster.session):
         yield made
 
