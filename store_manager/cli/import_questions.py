@@ -12,6 +12,7 @@ import click
 from store_manager.spreadsheets.faults import read_labels
 from store_manager.spreadsheets.layout.columns import SEVERAL
 from store_manager.spreadsheets.layout.kinds import DELIVERY
+from store_manager.spreadsheets.layout.names import fold_name
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -81,7 +82,8 @@ def _choose_answer(details: dict[str, Any], options: dict[str, Any], *, can_edit
         return False
     if can_edit:
         _say(f"  {len(choices) + 1}. Something else: choose the kind and the columns")
-    number = _prompt("Your answer", type=click.IntRange(1, len(choices) + can_edit))
+    labels = [one["label"] for one in choices] + ["Something else"] * can_edit
+    number = int(_pick("Your answer", {str(number): label for number, label in enumerate(labels, 1)}, start=1))
     for chosen in choices[number - 1 : number]:
         options["kind"] = chosen["kind"] or options["kind"]
         options["named"] |= chosen["columns"]
@@ -104,13 +106,16 @@ def _edit(details: dict[str, Any], options: dict[str, Any]) -> None:
     answer = _ask_what_to_change(details, list(columns)) if details["kind"] else "KIND"
     undecided = [one for one in columns.values() if one["needs_decision"]]
     if answer == "KIND":
-        options["kind"] = _choose("What is in the file?", {one: _label(f"kind_{one}") for one in details["kinds"]})
+        labels = {one: _label(f"kind_{one}") for one in details["kinds"]}
+        _list(labels, start=1)
+        options["kind"] = _pick("What is in the file?", labels, start=1)
     elif answer or undecided:
-        labels = {field: _label(f"field_{field}") for field in details["fields"]}
-        _list({"": _label("not_read"), **labels}, start=0)
+        options["kind"] = details["kind"]  # its fields are offered, so an answer must not change it
+        labels = {"": _label("not_read")} | {field: _label(f"field_{field}") for field in details["fields"]}
+        _list(labels, start=0)
         for column in [columns[answer]] if answer else undecided:
             question = f"What is {_name_of(column)} ({' | '.join(column['samples'])})?"
-            _assign(options, column, ["", *labels][_prompt(question, type=click.IntRange(0, len(labels)))])
+            _assign(options, column, _pick(question, labels, start=0))
     else:
         options["kind"], options["is_confirmed"] = details["kind"], True
 
@@ -122,8 +127,11 @@ def _ask_what_to_change(details: dict[str, Any], letters: list[str]) -> str:
     question += ". If all is right, press Enter" if can_go_on else ". Ctrl-C ends the command"
     while True:
         answer: str = _prompt(question, default="" if can_go_on else None, show_default=False).strip().upper()
-        if answer in ("KIND", *letters) or (can_go_on and not answer):
+        if answer in ("KIND", *letters):
             return answer
+        if can_go_on and answer in ("", "Y", "YES"):
+            return ""
+        _say(f"Say what to change: the columns have the letters {letters[0]} to {letters[-1]}.")
 
 
 def _show_layout(details: dict[str, Any]) -> None:
@@ -142,10 +150,13 @@ def _assign(options: dict[str, Any], column: dict[str, Any], field: str) -> None
     options["named"] = kept | {f"@{column['letter']}": field}
 
 
-def _choose(question: str, labels: dict[str, str]) -> str:
-    _list(labels, start=1)
-    number: int = _prompt(question, type=click.IntRange(1, len(labels)))
-    return list(labels)[number - 1]
+def _pick(question: str, labels: dict[str, str], *, start: int) -> str:
+    """Return the key that the user names: by its number in the list, by its label, or by itself."""
+    keys = {fold_name(key): key for key in labels if key} | {fold_name(label): key for key, label in labels.items()}
+    keys |= {str(number): key for number, key in enumerate(labels, start)}
+    while (answer := fold_name(_prompt(question))) not in keys:
+        _say(f"Type a number or a name from the list, {start} to {start + len(labels) - 1}.")
+    return keys[answer]
 
 
 def _list(labels: dict[str, str], *, start: int) -> None:

@@ -261,7 +261,10 @@ def _confirm_and_run(sheet: Sheet, importer: _Importer, options: dict[str, Any],
         raise click.ClickException("Correct these cells first: a delivery is booked as a whole.")
     if importer.has_work and not yes:
         click.confirm("Import these rows?", abort=True)
-    if options["is_confirmed"]:
+    if importer.refuses_all:
+        out.print("No row fits, so nothing is imported or remembered.")
+        out.print("If the file is misread, add --as KIND or --column HEADER=FIELD.")
+    elif options["is_confirmed"]:
         imports.confirm_layout(sheet)
     elif options["named"]:
         imports.remember_columns(sheet)
@@ -287,6 +290,11 @@ class _Importer:
     def has_work(self) -> bool:
         """Whether a row would change something, or was perhaps not done yet."""
         return bool(self._counts[CREATED] or self._counts[CHANGED] or self._plan.begun)
+
+    @property
+    def refuses_all(self) -> bool:
+        """Whether the preview has refused every row."""
+        return not (self.has_work or self._counts[UNCHANGED])
 
     @property
     def is_incomplete(self) -> bool:

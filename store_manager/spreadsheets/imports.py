@@ -123,7 +123,7 @@ def remember_columns(sheet: Sheet) -> None:
     }
     if names[0] != "@A":  # nothing tells one file without a header from another
         column_choices.remember(original_headers(names), assigned)
-    if sheet.layout.was_confirmed:
+    if sheet.layout.was_confirmed and sheet.accepted:
         confirm_layout(sheet)
 
 
@@ -131,8 +131,12 @@ def confirm_layout(sheet: Sheet) -> None:
     """Read later files with these headers as this one, without a confirmation.
 
     A supplier's list whose advised prices became the selling prices is left out: the next one may only change costs.
+    So is a file whose rows are all wrong: it is probably misread.
     """
     layout = sheet.layout
+    if not sheet.accepted:
+        layout.notes.append(Fault("not_remembered"))
+        return
     takes_advice = any(field == "price" and _is_advised(sheet, column) for column, field in layout.assigned.items())
     if layout.header.names[0] != "@A" and not takes_advice:
         column_choices.confirm(original_headers(layout.header.names), sheet.kind.name, layout.assigned)

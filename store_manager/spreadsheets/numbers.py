@@ -3,9 +3,12 @@
 from __future__ import annotations
 
 import re
+import unicodedata
 from dataclasses import dataclass
 from decimal import Decimal
+from functools import lru_cache
 
+from store_manager.money import CURRENCIES
 from store_manager.spreadsheets.faults import Fault
 
 DECIMAL_SIGNS = (".", ",")
@@ -83,8 +86,18 @@ _CURRENCIES: dict[str, frozenset[str]] = {
     "₦": frozenset({"NGN"}),
     "₫": frozenset({"VND"}),
     "₩": frozenset({"KRW"}),
+    "KČ": frozenset({"CZK"}),
+    "FT": frozenset({"HUF"}),
+    "LEI": frozenset({"RON", "MDL"}),
+    "\u0420\u0423\u0411": frozenset({"RUB", "BYN"}),
+    "ГРН": frozenset({"UAH"}),
+    "円": frozenset({"JPY"}),
+    "元": frozenset({"CNY", "TWD"}),
 }
 """What a sign beside an amount can mean. Other currencies are written by their code."""
+
+_PER_SOMETHING = re.compile(r"\b(per|for|par|pour|sq)\b\W*\w+", re.IGNORECASE)
+_PART_OF_NAME = re.compile(r"\b[A-Z]{1,2}\$|\bS/|[^\W\d_]+|\S")
 
 
 @dataclass(frozen=True)
@@ -152,6 +165,19 @@ def check_unit(unit: str, text: str, currency: str | None) -> None:
         raise Fault("not_a_number", text=text)
     if currency not in meant:
         raise Fault("other_currency", text=text, currency=currency)
+
+
+@lru_cache(maxsize=256)
+def find_other_currency(header: str, currency: str) -> str | None:
+    """Return the sign or code in the name of a column that stands for another currency than this one."""
+    parts: list[str] = _PART_OF_NAME.findall(_PER_SOMETHING.sub(" ", header))
+    for part in parts:
+        if meant := _CURRENCIES.get(part.upper()) or CURRENCIES & {part.upper()}:
+            if currency not in meant:
+                return part
+        elif unicodedata.category(part[-1]) == "Sc" and not (part[:-1] and currency.startswith(part[:-1])):
+            return part
+    return None
 
 
 def _join(minus: str, whole: str, fraction: str, text: str) -> Decimal:

@@ -138,7 +138,8 @@ class PurchaseKind(_OrderKind):
             supplier = known.get(suppliers.id_of(name))
             if line.problem is None and order is None and (supplier is None or supplier.retired_at):
                 problem = FieldError("supplier", "names no supplier, or a retired one")
-                line.note_error(ReferenceInvalid(f"There is no supplier {name}. Add or import it first.", [problem]))
+                advice = "Give the supplier's name, not its number. If it is new, add or import it first."
+                line.note_error(ReferenceInvalid(f"There is no supplier {name}. {advice}", [problem]))
             if line.problem is None:
                 try:
                     _plan_order(line, order_id, order)
@@ -187,7 +188,9 @@ def _plan_order(line: Line, order_id: UUID, order: Consignment | None) -> None:
         raise field_error("freight", "needs received goods")
     if order is None:
         if lacking := [item["sku"] for item in given["items"] if not item["has_cost"]]:
-            raise field_error("unit_cost", f"is required, because {lacking[0]} has no cost")
+            problem = FieldError("unit_cost", f"is required, because {lacking[0]} has no cost")
+            message = f"{lacking[0]} has no cost. Give the product a cost, or add the cost to this order."
+            raise RequestInvalid(message, [problem])
     elif not order.head.step_key.endswith(_digest_of(line)):
         raise Conflict(f"Order {given['number']} was imported before, with another supplier, location or items.")
     elif missing and _was_closed(order):

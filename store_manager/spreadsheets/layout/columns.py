@@ -147,6 +147,7 @@ class Layout:
             )
             self._find_purchase_order(hints)
             self._fit_to_kind()
+            self._find_supplier(hints)
             self._choose_among_rivals()
             self._require_fields(is_guessed=not given)
             self._require_use_of(hints)
@@ -398,6 +399,17 @@ class Layout:
             self._find_packs()
         self._drop_empty()
         self.fields = {field: columns for field, columns in fields.items() if field in kind.fields}
+
+    def _find_supplier(self, hints: Hints) -> None:
+        """Read the name in a list of contacts as that of the supplier, if nothing else names one."""
+        fields = self.fields.keys()
+        is_list = self.kind.name == kinds.SUPPLIERS and fields & {"contact", "email", "phone", "address"}
+        has_others = hints.supplier or fields & {"supplier", "sku", "barcode", "supplier_sku", "cost", "case_cost"}
+        if is_list and "name" in fields and not has_others:
+            self.fields["supplier"] = self.fields.pop("name")
+            self.notes.append(
+                Fault("guessed", columns=self.header.describe(*self.fields["supplier"]), field="supplier")
+            )
 
     def _fit_to_customers(self) -> None:
         fields = self.fields

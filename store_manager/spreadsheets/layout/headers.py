@@ -71,9 +71,15 @@ class HeaderRow:
         return [row[column] for row in self.sample if column < len(row) and not is_empty(row[column])]
 
     def first_values_of(self, column: int) -> list[Cell]:
-        """Return the values of a column in the sample. If these are empty or 0, return the first that are not."""
+        """Return the values of a column in the sample. If these are empty or 0, return the first that are not.
+
+        The rows of a CSV file with more values than the header are left out: their cells may have moved.
+        """
         values = self.values_of(column)
-        return self._late_values[column] if all(map(is_nothing, values)) else values
+        if all(map(is_nothing, values)):
+            return self._late_values[column]
+        rows = [row for row in self.sample if self.table.name or all(map(is_empty, row[len(self.names) :]))]
+        return [row[column] for row in rows if column < len(row) and not is_empty(row[column])] or values
 
     @cached_property
     def _late_values(self) -> dict[int, list[Cell]]:

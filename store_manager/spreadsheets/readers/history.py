@@ -157,6 +157,8 @@ class HistoryReader(GoodsReader):
             found = self._find_by_name(product["name"]) or self._find_by_name(re.sub(" [-/] ", " ", product["name"]))
             if len(found) == 1:
                 return {"sku": found[0].sku, **product}
+        if row.filled.keys().isdisjoint(("sku", "id")):
+            row.notes.append(Fault("not_linked"))
         return {"sku": self.read_sku(row, name=row.raw("name")) or "", **product}
 
     def _describe(self, item: _Item) -> dict[str, Any]:

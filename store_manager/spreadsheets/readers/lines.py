@@ -152,6 +152,8 @@ class GoodsReader(LineReader):
                 row.report("unit", Fault("other_unit", text=row.raw("unit"), unit=unit))
         elif "case_size" in row.filled and measure not in units.PIECES:
             row.notes.append(Fault("by_piece", unit=measure))
+        else:
+            units.note_unknown(row)
         row.put(name, count)
 
     def _count_case(self, row: Row, *, is_needed: bool) -> Decimal:
@@ -173,6 +175,7 @@ class GoodsReader(LineReader):
         if measure in MEASURES or measure in OTHER_MEASURES:
             row.report(field, Fault("other_unit", sentence="other_price_unit", unit=measure))
             return None
+        units.note_unknown(row)
         return amount
 
     def round(self, amount: Decimal) -> str:

@@ -354,6 +354,8 @@ class ProductReader(GoodsReader):
         if measure not in MEASURES:
             if measure in OTHER_MEASURES or shared.get("by_weight"):
                 row.notes.append(Fault("by_piece", unit=measure))
+            else:
+                units.note_unknown(row)
             return 1
         row.values |= {"unit": MEASURES[measure], "price_per": 1000}
         row.notes.append(Fault("by_measure", unit=measure))

@@ -7,7 +7,7 @@ from decimal import Decimal
 from typing import TYPE_CHECKING
 
 from store_manager.spreadsheets.faults import Fault
-from store_manager.spreadsheets.measures import split_amount
+from store_manager.spreadsheets.measures import MEASURES, OTHER_MEASURES, split_amount
 
 if TYPE_CHECKING:
     from store_manager.spreadsheets.readers.rows import Row
@@ -33,6 +33,13 @@ def unit_of(row: Row) -> str:
 def is_case(row: Row) -> bool:
     """Tell whether the unit of a row holds several pieces."""
     return row.word("unit") in _DOZENS or bool(_CASE.fullmatch(row.word("unit")))
+
+
+def note_unknown(row: Row) -> None:
+    """Add a note if the unit of a row is no piece, case or measure that the import knows."""
+    unit = unit_of(row)
+    if not (unit in PIECES or unit in MEASURES or unit in OTHER_MEASURES or is_case(row)):
+        row.notes.append(Fault("unknown_unit"))
 
 
 def read_case_size(row: Row) -> Decimal | None:

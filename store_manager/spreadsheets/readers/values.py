@@ -130,6 +130,9 @@ class ValueReader:
         amount = self._settle(number, decimal_places(currency))
         if header.currency:
             numbers.check_unit(header.currency, f"{amount:f} {header.currency}", currency)
+        if sign := numbers.find_other_currency(self._layout.header.names[column], currency):
+            columns = self._layout.header.describe(column)
+            notes.append(Fault("not_converted", columns=columns, sign=sign, currency=currency))
         if header.is_cents:
             amount = amount.scaleb(-decimal_places(currency))
         is_unit_cost = field == "purchase_cost" or (field in ("cost", "case_cost") and self._has_unit_costs)

@@ -24,11 +24,12 @@ from store_manager.backups.generations import Retention
 from store_manager.dao import copies, metadata, orders
 from store_manager.errors import DatabaseUnavailable, PinLocked, RecoveryCodeInvalid, StoreError
 from store_manager.services.access import devices, keys, staff
+from store_manager.services.batches import column_choices
 from store_manager.services.catalogue import products, suppliers
 from store_manager.services.consignments import purchases, steps, transfers
 from store_manager.services.customers import users
 from store_manager.services.mail import outbox
-from store_manager.services.money import books, gift_cards, payouts, shifts, voids
+from store_manager.services.money import books, gift_cards, opening_balances, payouts, shifts, voids
 from store_manager.services.orders import exchanges, finishing, handovers, items, lifecycle, placing, sales
 from store_manager.services.orders.baskets import Basket, CardLoad, Item
 from store_manager.services.orders.offline import OfflineSale
@@ -256,6 +257,36 @@ def a_card_is_sold_spent_and_paid_out_after_the_cards_were_read(shop):
     yield RESTORED
     card = gift_cards.get_by_code(code)
     assert (card.balance, card.last4, shop.state()) == (20, code[-4:], (18, 0, 43, 3))
+
+
+def import_points():
+    user_id = users.create({"name": "Ann", "email": f"{uuid4().hex}@example.org"}).user_id
+    opening = opening_balances.Opening(Decimal("1.20"), user_id=user_id, is_points=True)
+    opening_balances.bring_in(opening, uuid4())
+    return opening
+
+
+def points_of(opening):
+    card = gift_cards.get(opening.card_id)
+    return card.holds_points, card.balance, opening_balances.is_new(opening)
+
+
+@story
+def a_confirmed_layout_and_imported_points_are_kept(_shop):
+    opening = import_points()
+    column_choices.confirm(["Name", "Punkte"], "customers", {1: "points"})
+    yield RESTORED
+    assert column_choices.find_confirmed(["Name", "Punkte"]) == {"customers": {1: "points"}}
+    assert points_of(opening) == (True, Decimal("1.20"), False)
+
+
+@story
+def points_that_came_in_after_the_cards_were_read_can_be_imported_again(_shop):
+    yield AFTER_ORDERS
+    opening = import_points()
+    yield RESTORED
+    assert opening_balances.bring_in(opening, uuid4())
+    assert points_of(opening) == (True, Decimal("1.20"), False)
 
 
 @story

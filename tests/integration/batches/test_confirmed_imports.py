@@ -9,6 +9,7 @@ import pytest
 
 from store_manager.app import create_app
 from store_manager.cli import import_questions
+from store_manager.services.catalogue import suppliers
 from tests.support import shops
 from tests.support.shops import find_product, is_sold
 
@@ -82,3 +83,29 @@ def test_the_api_asks_only_on_request_and_remembers_the_kind(settings, database)
     assert [send(**query).json["kind"] for query in ({}, {"confirmation": "ask"})] == ["costs", "costs"]
     assert send(kind="prices", confirmation="given").status_code == 200
     assert send().json["kind"] == "prices", "headers that had two kinds tell neither"
+
+
+@pytest.mark.usefixtures("terminal")
+def test_a_layout_whose_rows_are_all_refused_is_not_remembered(run):
+    sku = shops.new_key()
+    Path("file.csv").write_text(f"SKU,Stock,{sku}\n{sku},12,\n")
+    for _ in range(2):
+        done = run("import", "file.csv", input="\n")
+        assert ("confirm it" in done.stderr, "1 refused" in done.stdout) == (True, True), done.output
+        assert "--as KIND" in done.stdout
+
+
+def test_the_api_does_not_remember_a_layout_whose_rows_are_all_wrong(settings, database):
+    client, content = create_app(settings, database).test_client(), f"SKU,Price,{shops.new_key()}\nA1,Mug,"
+    given = client.post("/spreadsheets?confirmation=given", data=content)
+    assert "not remembered" in " ".join(given.json["notes"])
+    assert client.post("/spreadsheets?confirmation=ask", data=content).json["reason"] == "unconfirmed"
+
+
+def test_a_refused_purchase_order_says_what_to_do(run):
+    mug, supplier = shops.new_product(5), shops.new_key()
+    Path("orders.csv").write_text(f"PO number,Supplier,SKU,Quantity\n{supplier},{supplier},{mug.sku},5\n")
+    assert "not its number" in run("import", "orders.csv", "--as", "purchases", "--yes").stdout
+    suppliers.create({"name": supplier})
+    said = run("import", "orders.csv", "--as", "purchases", "--yes").stdout
+    assert ("Give the product a cost" in said, "unit_cost" in said) == (True, False), said

@@ -205,3 +205,58 @@ def test_a_refusal_names_kinds_and_fields_as_the_lists_of_the_back_office_do(lan
         reading.read(file, SHOP, hints=Hints(kind=kind), language=language)
     texts = [caught.value.message, *(one["label"] for one in caught.value.details.get("choices", []))]
     assert said in " ".join(" ".join(texts).split())
+
+
+@pytest.mark.parametrize("header", ["Price (zł)", "Price [Kč]", "Price (R$)", "Price in kr.", "price_huf", "Price ₴"])
+def test_a_header_with_another_currency_gets_a_note(header):
+    content, named = f"SKU,Name,{header}¶B1,Cup,25.00", {"@C": "price"}
+    assert "taken as CAD" in notes_of(content, named=named)
+    assert values_of(content, named=named)[0]["price"] == "25.00"
+
+
+@pytest.mark.parametrize("header", ["Price ($)", "Price (CAD)", "Price (CA$)", "Price for all", "Price (sq ft)"])
+def test_a_header_without_another_currency_gets_no_note(header):
+    assert "taken as CAD" not in notes_of(f"SKU,Name,{header}¶B1,Cup,25.00", named={"@C": "price"})
+
+
+@pytest.mark.parametrize(
+    ("content", "kind"),
+    [
+        ("SKU,Name,Price,Unit¶B1,Rope,1.00,{}", "products"),
+        ("SKU,Stock,Unit¶A1,4,{}", "stock"),
+        ("SKU,Received,Unit¶A1,4,{}", "delivery"),
+        ("SKU,Cost,Unit¶A1,4.00,{}", "costs"),
+    ],
+)
+def test_an_unknown_unit_gets_a_note(content, kind):
+    said = ["unit is unknown" in notes_of(content.format(one), kind=kind) for one in ("furlong", "кг", "each", "")]
+    assert said == [True, True, False, False]
+
+
+def test_past_sales_without_a_sku_say_that_they_are_not_linked():
+    content = "Date,Name,SKU,Qty,Price¶2026-03-02,Mug,{},1,9.00"
+    assert ["not linked" in notes_of(content.format(one), kind="history") for one in ("", "A1")] == [True, False]
+
+
+def test_shifted_rows_do_not_hide_a_column_of_numbers():
+    content = "Date,Name,Xyz,Qty,Total¶2026-03-02,Mug,9.00,1,9.00" + "¶2026-03-02,A1,Mug,9.00,1,9.00" * 3
+    column = refusal_of(content, kind="history", can_confirm=True)["columns"][2]
+    assert (column["needs_decision"], column["samples"]) == (True, ["9.00"])
+
+
+def test_in_a_list_of_contacts_the_name_is_that_of_the_supplier():
+    content = "Nombre,Address¶Acme,1 Main St"
+    assert values_of(content, kind="suppliers") == [{"supplier": "Acme", "address": "1 Main St"}]
+    assert values_of(content, kind="suppliers", supplier="Other")[0]["supplier"] == "Other"
+
+
+@pytest.mark.parametrize(
+    ("content", "kind", "advice"),
+    [
+        ("Name,Received¶Mug,5", None, "add it to the file"),
+        ("Name,Received¶Mug,5", "delivery", "add it to the file"),
+        ("SKU,Cost¶A1,3.00", "suppliers", "Assign the field “Supplier”"),
+    ],
+)
+def test_a_refusal_says_what_to_do(content, kind, advice):
+    assert advice in refusal_of(content, kind=kind)["message"]

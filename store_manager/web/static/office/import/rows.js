@@ -30,6 +30,7 @@ const REFUSALS = {
   REFERENCE_INVALID: "no_such_product",
   "REFERENCE_INVALID supplier": "no_such_supplier",
   "REFERENCE_INVALID number": "no_such_order",
+  "REQUEST_INVALID unit_cost purchases": "no_cost",
   "CONFLICT purchases": "other_order",
   "CONFLICT arrivals": "not_ordered",
   "TOO_MANY_UNITS arrivals": "too_many_units",
@@ -94,7 +95,10 @@ function describeRefusal(sheet, row, problem) {
   const letter = sheet.columns.find((one) => one.field === problem.errors?.[0]?.param)?.letter ?? "";
   const param = problem.errors?.[0]?.param ?? "";
   const own =
-    REFUSALS[`${problem.code} ${param}`] ?? REFUSALS[`${problem.code} ${sheet.batch}`] ?? REFUSALS[problem.code];
+    REFUSALS[`${problem.code} ${param} ${sheet.batch}`] ??
+    REFUSALS[`${problem.code} ${param}`] ??
+    REFUSALS[`${problem.code} ${sheet.batch}`] ??
+    REFUSALS[problem.code];
   const reason = own ? t(own) : explain(new Refused(problem.status, problem));
   return [`${letter}${row.row}`, `${nameRow(row)} · ${reason}`];
 }
