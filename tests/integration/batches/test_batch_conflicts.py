@@ -101,7 +101,8 @@ def test_the_undo_of_a_second_import_keeps_the_past_sale_that_the_first_has_just
     sale = {"number": shops.new_key(), "sold_at": datetime.fromisoformat("2007-03-09"), "items": items}
     second = run_twice_at_once(before, "history", sale)
     undo(second)
-    assert (second.lines[0].outcome, imported_sales.find(sale["number"])[1] is not None) == ("unchanged", True)
+    _, stored = imported_sales.find(imported_sales.PastSale(**sale))
+    assert (second.lines[0].outcome, stored is not None) == ("unchanged", True)
 
 
 def test_the_lines_of_one_product_run_in_order_and_are_undone_in_reverse():
