@@ -8,7 +8,7 @@ import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing, contextmanager
-from uuid import uuid4
+from uuid import UUID, uuid4
 
 import pytest
 from cassandra import ConsistencyLevel
@@ -28,6 +28,10 @@ NETWORK = "127.0.65"
 UNITS = 100_000
 PAUSE_S = 0.5
 RESTARTS_S = 400
+ALL = ConsistencyLevel.ALL
+MAX_WITHOUT_HINT = 4
+"""Of over a hundred orders. A coordinator that dies, or has just started, may store no hint for a write."""
+
 FAULT_S = MAX_UNNOTICED_S + 10
 """Until the other nodes consider both down, and the store has returned to quorum reads."""
 
@@ -148,7 +152,16 @@ def test_no_request_fails_without_two_nodes_and_they_heal(shop, cluster, databas
     assert not tills.failures, f"the nodes failed at {failed_at}: {tills.failures}"
 
     until(lambda: all(node.schema_version for node in database.health().nodes), "all nodes answer")
-    until(lambda: all(tills.order_ids <= read_own_orders(database, one) for one in addresses), "the hints arrive")
+
+    def find_missed():
+        return {key for address in addresses for key in tills.order_ids - read_own_orders(database, address)}
+
+    until(lambda: len(find_missed()) <= MAX_WITHOUT_HINT, "the hints arrive")
+    print(f"{len(missed := find_missed())} orders are left to read repair")  # noqa: T201
+    read = SimpleStatement("SELECT * FROM store_manager.orders WHERE order_id = %s", consistency_level=ALL)
+    for order_id in missed:
+        database.raw.execute(read, [UUID(order_id)])
+    assert not find_missed()
     for product_id in tills.product_ids:
         assert client.call("GET", f"/stocks/{product_id}")[1]["quantity"] == UNITS - len(tills.order_ids)
     status, printed = shop.type("audit", CASSANDRA_HOSTS=addresses[0])
