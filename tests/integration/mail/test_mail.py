@@ -117,7 +117,7 @@ def test_a_busy_mail_server_is_asked_again_for_three_days(post, sale, travel):
     assert pick(post.read(never), "status reason") == ("FAILED", reason)
 
 
-def test_all_mail_waits_while_the_account_is_refused_and_then_goes_by_itself(post, sale, wait):
+def test_all_mail_waits_while_the_account_is_refused_and_then_goes_by_itself(post, sale, travel):
     waiting = [post.request(sale, to=new_address()) for _ in range(3)]
     post.inbox.refusals = {one["to"]: f"550 5.4.5 Daily limit exceeded for {one['to']}" for one in waiting}
     post.sender.send_due()
@@ -127,11 +127,11 @@ def test_all_mail_waits_while_the_account_is_refused_and_then_goes_by_itself(pos
     [tried] = [one for one in shown if "@" in one["reason"]]
     assert tried["to"] in tried["reason"]
     post.inbox.refusals = {tried["to"]: post.inbox.refusals[tried["to"]]}
-    wait(minutes=11)
+    travel.by(minutes=11)
     post.sender.send_due()
     assert [one["to"] for one in post.listed(sale, "&status=WAITING")] == [tried["to"]], "one mail blocks no other"
     post.inbox.refusals.clear()
-    wait(minutes=22)
+    travel.by(minutes=22)
     post.sender.send_due()
     assert [len(post.inbox.of(one["to"])) for one in waiting] == [1, 1, 1]
 
