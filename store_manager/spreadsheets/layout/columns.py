@@ -15,7 +15,7 @@ from store_manager.services.common.texts import identity_of
 from store_manager.spreadsheets import balance_columns, purchase_columns
 from store_manager.spreadsheets.faults import Choice, Fault, Question
 from store_manager.spreadsheets.formats.cells import Cell, is_empty
-from store_manager.spreadsheets.layout import guesses, kinds, programs, unread
+from store_manager.spreadsheets.layout import guesses, kinds, programs
 from store_manager.spreadsheets.layout.headers import original_headers
 from store_manager.spreadsheets.layout.names import (
     NAMES,
@@ -193,7 +193,7 @@ class Layout:
         """Return the columns of numbers that are not read, although nobody has left them out."""
         taken = {*self.assigned, *(column for columns in self.fields.values() for column in columns)}
         columns = () if self.is_export else range(len(self.header.names))
-        return [one for one in columns if one not in taken and unread.has_numbers(self.header.first_values_of(one))]
+        return [one for one in columns if one not in taken and guesses.has_numbers(self.header.first_values_of(one))]
 
     def describe(self) -> list[dict[str, Any]]:
         """Return the letter, header, field and first values of each column that has a header, a field or numbers."""

@@ -23,6 +23,8 @@ _FORMS = {
 }
 _FLAG_WORDS = frozenset({"true", "false", "yes", "no", "y", "n", "oui", "non", "si", "sim", "ja", "nein"})
 _NOTHING = frozenset({"false", "f", "no", "n", "non", "faux", "nein", "none", "null", "n a"})
+_NUMBER = re.compile(r"(?:[A-Z]{3} |[A-Z]{0,2}[^\w\s] ?)?-?\d[\d.,'\s]*(?:[^\w\s]|[A-Z]{3}|kr\.?|zł)?")
+_DATE = re.compile(r"\d+\.\d\d?\.\d+")
 _AMOUNT = re.compile(r"\D{0,5}\d[\d.,'\s]*(?:[^\d.,'\s]\D{0,8})?")
 
 
@@ -65,6 +67,13 @@ def guess(values: list[Cell]) -> str:
 def are_flags(values: list[Cell]) -> bool:
     """Tell whether a column has only words for yes and no, as `Price includes tax` has."""
     return bool(values) and all(str(value).strip().lower() in _FLAG_WORDS for value in values)
+
+
+def has_numbers(values: list[Cell]) -> bool:
+    """Tell whether most of these values are numbers, and not all of them are 0."""
+    texts = [str(value).strip()[:50] for value in values]
+    numbers = [text for text in texts if _NUMBER.fullmatch(text) and not _DATE.fullmatch(text)]
+    return 2 * len(numbers) > len(texts) and not all(map(is_nothing, numbers))
 
 
 def is_nothing(cell: Cell) -> bool:

@@ -11,11 +11,8 @@ from store_manager.spreadsheets.layout.names import names_other_amount, read_hea
 from store_manager.spreadsheets.layout.questions import is_selling
 
 if TYPE_CHECKING:
-    from store_manager.spreadsheets.formats.cells import Cell
     from store_manager.spreadsheets.layout.columns import Layout
 
-_NUMBER = re.compile(r"(?:[A-Z]{3} |[A-Z]{0,2}[^\w\s] ?)?-?\d[\d.,'\s]*(?:[^\w\s]|[A-Z]{3}|kr\.?|zł)?")
-_DATE = re.compile(r"\d+\.\d\d?\.\d+")
 _COUNT = re.compile(r"-?(0|[1-9]\d{0,4})([.,]0)?")
 _CODE = re.compile(r"0\d+|\+?[\d ]{8,}")
 _OF_MONEY = re.compile(r"\b(costs?|prices?|cout|prix)\b")
@@ -26,13 +23,6 @@ _NOT_MONEY_OR_STOCK = re.compile(
     r"|shelf|aisle|bin|moq|reorder|safety|level|minimum|maximum)\b"
 )
 """Words that rule a column out. One that is missing here costs a question, and never a wrong value."""
-
-
-def has_numbers(values: list[Cell]) -> bool:
-    """Tell whether most of these values are numbers, and not all of them are 0."""
-    texts = [str(value).strip()[:50] for value in values]
-    numbers = [text for text in texts if _NUMBER.fullmatch(text) and not _DATE.fullmatch(text)]
-    return 2 * len(numbers) > len(texts) and not all(map(guesses.is_nothing, numbers))
 
 
 def find_likely_fields(layout: Layout, column: int, currency: str) -> list[str]:
