@@ -72,6 +72,12 @@ class PersistentServer(MPServer):
         super().__init__(*arguments, **options)
         self.main_loop_interrupt: Any = _Wakeup(lambda: self.interrupt_signal)
 
+    def signal_handler_interrupt(self, *received: Any) -> None:
+        """End the service. A worker may get the same signal and end first, which granian would count as a failure."""
+        for worker in self.wrks:
+            worker.interrupt_by_parent = True
+        super().signal_handler_interrupt(*received)  # type: ignore[no-untyped-call]
+
     def _respawn_workers(self, workers: list[int], spawn_target: Any, target_loader: Any, delay: float = 0) -> None:
         is_steady = time.monotonic() - self._started_s > STEADY_S
         self._pause_s = 0.0 if is_steady else min(max(2 * self._pause_s, FIRST_PAUSE_S), MAX_PAUSE_S)

@@ -37,6 +37,26 @@ def test_the_server_stops_at_whichever_line_the_signal_meets_it():
     subprocess.run([sys.executable, "-c", SIGNAL_AT_EACH_LINE], check=True, timeout=60)
 
 
+WORKER_ENDS_FIRST = """
+import signal, types
+from granian.server.mp import WorkerProcess
+from store_manager.server import workers
+
+server = workers.PersistentServer("none:app")
+worker = WorkerProcess(server, 0, None, ())
+worker.inner = types.SimpleNamespace(join=lambda: None)
+server.wrks.append(worker)
+server.signal_handler_interrupt(signal.SIGTERM, None)
+worker._watcher()  # it has ended before the main loop wakes
+server._drop_shared_socket = server._stop_workers = server._stop_ipc = lambda: None
+server.shutdown()
+"""
+
+
+def test_a_worker_that_gets_the_same_signal_and_ends_first_is_no_failure():
+    subprocess.run([sys.executable, "-c", WORKER_ENDS_FIRST], check=True, timeout=60)
+
+
 @pytest.mark.parametrize(("first", "status"), [(signal.SIGTERM, 143), (signal.SIGHUP, 129), (signal.SIGINT, None)])
 def test_further_signals_do_not_cut_a_cleanup_short(first, status):
     cleaned = []
