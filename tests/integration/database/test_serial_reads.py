@@ -21,7 +21,7 @@ def fail_two_nodes(database, monkeypatch):
         if out.kind is Kind.READ and not ConsistencyLevel.is_serial(out.level):
             stuck.append(out.texts)
             raise DatabaseUnavailable("The database did not respond")
-        if ConsistencyLevel.is_serial(out.level):
+        if out.kind is Kind.READ:
             assert "PER PARTITION" not in out.query.prepared_statement.query_string, "it fails with several replicas"
         return attempt(out, paging_state)
 
