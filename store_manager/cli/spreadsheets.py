@@ -38,6 +38,7 @@ from store_manager.services.upkeep import currency_changes
 from store_manager.settings import load
 from store_manager.spreadsheets import corrections, imports, reading, surprises, writing
 from store_manager.spreadsheets.formats.encodings import ENCODINGS
+from store_manager.spreadsheets.layout import own_exports
 from store_manager.spreadsheets.layout.kinds import COSTS, DELIVERY, KINDS
 from store_manager.spreadsheets.layout.names import NAMES
 from store_manager.spreadsheets.numbers import DECIMAL_SIGNS
@@ -435,7 +436,7 @@ def _undo_one(batch_id: Any) -> Batch:
 
 
 @click.command()
-@click.argument("what", type=click.Choice(list(writing.COLUMNS)))
+@click.argument("what", type=click.Choice(list(own_exports.COLUMNS)))
 @click.argument("file", type=click.File("wb", atomic=True), default="-")
 def export(what: str, file: BinaryIO) -> None:
     """Write WHAT into FILE: .xlsx for a workbook, else CSV; without FILE, print it.
@@ -463,7 +464,7 @@ def _read_all(find_page: Callable[..., Page[Any]]) -> Iterator[Any]:
 
 def _read_products() -> Iterator[list[Value]]:
     for one in _read_all(products.find_page):
-        yield [writing.cell_of(getattr(one, name)) for name in writing.COLUMNS["products"]]
+        yield [writing.cell_of(getattr(one, name)) for name in own_exports.COLUMNS["products"]]
 
 
 def _read_stock() -> Iterator[list[Value]]:
@@ -488,7 +489,7 @@ def _read_prices() -> Iterator[list[Value]]:
 
 def _read_customers() -> Iterator[list[Value]]:
     for one in _read_all(users.find_page):
-        yield [getattr(one, name) for name in writing.COLUMNS["customers"]]
+        yield [getattr(one, name) for name in own_exports.COLUMNS["customers"]]
 
 
 def _by_sku(row: list[Value]) -> str:

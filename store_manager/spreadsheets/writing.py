@@ -15,7 +15,7 @@ from typing import TYPE_CHECKING, Any, cast
 
 from store_manager.spreadsheets.formats.cells import needs_apostrophe, trim
 from store_manager.spreadsheets.formats.escapes import escape
-from store_manager.spreadsheets.layout.kinds import BUYING_FIELDS
+from store_manager.spreadsheets.layout.own_exports import COLUMNS
 from store_manager.spreadsheets.sheets import SPOOLED
 
 if TYPE_CHECKING:
@@ -23,29 +23,6 @@ if TYPE_CHECKING:
     from typing import BinaryIO
 
 Value = str | int | Decimal | None
-
-COLUMNS: dict[str, tuple[str, ...]] = {
-    "products": (
-        *(
-            "sku",
-            "barcode",
-            "name",
-            "price",
-            "category",
-            "low_stock_at",
-            "description",
-            "tax_class",
-            "cost",
-            "supplier",
-        ),
-        *("sale_price", "sale_from", "sale_until", "family", "options", "unit", "price_per", "tracked", "open_price"),
-        *("barcodes", "scale_code", *BUYING_FIELDS),
-    ),
-    "stock": ("sku", "barcode", "name", "stock"),
-    "prices": ("sku", "barcode", "price"),
-    "customers": ("name", "email", "phone", "tax_exemption", "exempt_from"),
-}
-"""What can be exported, and the names of its columns."""
 
 _WIDTHS = {"name": 40, "description": 60, "email": 32}
 _USUAL_WIDTH = 18

@@ -27,6 +27,7 @@ from store_manager.spreadsheets.layout.names import (
     read_header,
     words_of,
 )
+from store_manager.spreadsheets.layout.own_exports import is_own_export
 from store_manager.spreadsheets.layout.questions import Questions, column_question
 from store_manager.spreadsheets.options import COMMAND_LIMITS
 from store_manager.spreadsheets.sales.columns import recognise as recognise_sales
@@ -167,7 +168,7 @@ class Layout:
     @property
     def is_export(self) -> bool:
         """Whether the store or a recognised program has written the file."""
-        return bool(self.program.name) or programs.is_own_export(self.header.names)
+        return bool(self.program.name) or is_own_export(self.header.names)
 
     @property
     def has_net_cost(self) -> bool:

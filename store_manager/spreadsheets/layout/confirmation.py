@@ -12,6 +12,7 @@ from store_manager.spreadsheets.faults import Choice, Fault, Question
 from store_manager.spreadsheets.layout import kinds, programs, unread
 from store_manager.spreadsheets.layout.columns import Layout, Remembered
 from store_manager.spreadsheets.layout.names import fold_name, letter_of, read_header
+from store_manager.spreadsheets.layout.own_exports import is_own_export
 
 if TYPE_CHECKING:
     from store_manager.spreadsheets.layout.headers import HeaderRow
@@ -36,7 +37,7 @@ def find_layout(header: HeaderRow, hints: Hints, target: Target) -> Layout:
 
 def _recall_kind(header: HeaderRow, confirmed: list[str]) -> str | None:
     """Return the kind that these headers always had, unless the file tells its own."""
-    is_export = programs.is_own_export(header.names) or programs.recognise(list(map(fold_name, header.names))).name
+    is_export = is_own_export(header.names) or programs.recognise(list(map(fold_name, header.names))).name
     # A delivery has the same headers. Read as counts, it would replace the stock.
     may_be_delivery = confirmed == [kinds.STOCK] and any(read_header(one).field == "quantity" for one in header.names)
     return confirmed[0] if len(confirmed) == 1 and not (is_export or may_be_delivery) else None

@@ -6,9 +6,6 @@ import re
 from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
-from store_manager.spreadsheets.layout.headers import original_headers
-from store_manager.spreadsheets.writing import COLUMNS
-
 if TYPE_CHECKING:
     from collections.abc import Mapping, Sequence
 
@@ -211,16 +208,6 @@ PROGRAMS = (
 )
 
 UNKNOWN = Program("", (), {})
-
-_OWN_HEADERS = (*COLUMNS.values(), (*COLUMNS["stock"], "location"))
-_OWN_NAME = re.compile("[a-z_]+")
-
-
-def is_own_export(headers: Sequence[str]) -> bool:
-    """Tell whether the command or the API has written these headers, and people have added none."""
-    names = tuple(filter(None, original_headers(list(headers))))
-    is_marked = {"sku", "low_stock_at"} <= set(names) or {"user_id", "email", "updated_at"} <= set(names)
-    return names in _OWN_HEADERS or (is_marked and all(map(_OWN_NAME.fullmatch, names)))
 
 
 def recognise(names: Sequence[str]) -> Program:

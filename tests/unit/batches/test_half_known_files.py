@@ -8,7 +8,8 @@ import pytest
 from store_manager.errors import SpreadsheetUnreadable
 from store_manager.models.products import Product
 from store_manager.services.shop.shop import Location
-from store_manager.spreadsheets import imports, reading, writing
+from store_manager.spreadsheets import imports, reading
+from store_manager.spreadsheets.layout import own_exports
 from store_manager.spreadsheets.layout.kinds import KINDS
 from store_manager.spreadsheets.options import Hints
 from tests.support.spreadsheets import read, store_of, values_of
@@ -55,7 +56,7 @@ def test_the_values_of_a_column_do_not_show_the_code_of_a_gift_card():
 @pytest.mark.parametrize(
     "content",
     [
-        *(f"{','.join(names)}¶A1" for names in writing.COLUMNS.values()),
+        *(f"{','.join(names)}¶A1" for names in own_exports.COLUMNS.values()),
         "user_id,name,email,updated_at¶1,Ann,ann@example.com,2026-01-01",
         "Handle,Title,Variant Price,Variant Grams¶mug,Mug,9.00,300",
     ],
