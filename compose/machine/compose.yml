@@ -33,6 +33,7 @@ x-store: &store
     # A container's own files are on the disk of Docker's volumes.
     DISK_ALARM_PATH: /
     WEBHOOK_PRIVATE_HOSTS: ${WEBHOOK_PRIVATE_HOSTS:-}
+    PRINTERS: ${PRINTERS:-}
     SMTP_HOST: ${SMTP_HOST:-}
     SMTP_PORT: ${SMTP_PORT:-}
     SMTP_TLS: ${SMTP_TLS:-}

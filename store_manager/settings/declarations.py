@@ -9,6 +9,7 @@ from typing import Any
 
 from store_manager.errors import SettingError
 from store_manager.settings.certificates import load_certificate, require_accepted_by_clients, require_served
+from store_manager.settings.printers import PRINTERS
 from store_manager.settings.values import (
     BOOLEAN,
     CERTIFICATES,
@@ -362,6 +363,9 @@ class Settings:
         (),
         "Hosts that webhooks may call although their addresses are not public",
         list_of(r"[A-Za-z0-9._:-]+(/\d{1,3})?", "host names, addresses or networks"),
+    )
+    printers: tuple[str, ...] = _declare(
+        (), "Network printer of each till, such as `front=192.168.1.50:9100,back=192.168.1.51:9100`", PRINTERS
     )
     smtp_host: str = _declare(
         "", "Mail server; empty: the store sends no e-mail", matching(r"[A-Za-z0-9._:-]+", "a host name or an address")
