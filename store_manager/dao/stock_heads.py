@@ -1,16 +1,23 @@
-"""The balances of all stocks, for reports that include every location and retired products."""
+"""The balances of all stocks, and the ids of all products, for reports that include retired products."""
 
 from __future__ import annotations
+
+from typing import TYPE_CHECKING
 
 from cassandra.cqlengine.connection import get_session
 
 from store_manager.database.statements import Statement
 from store_manager.models.stocks import Stock, StockId
 
+if TYPE_CHECKING:
+    from uuid import UUID
+
 # CQL text, because cqlengine can't prepare a comparison of tokens. The balance is the first row of its partition.
 _HEADS = f"SELECT {', '.join(Stock.columns_except())} FROM {{keyspace}}.stocks"
 _LIST_FIRST = Statement(f"{_HEADS} PER PARTITION LIMIT 1 LIMIT ?")
 _LIST_AFTER = Statement(f"{_HEADS} WHERE token(product_id) > token(?) PER PARTITION LIMIT 1 LIMIT ?")
+_FIRST_PRODUCTS = Statement("SELECT product_id FROM {keyspace}.products LIMIT ?")
+_PRODUCTS_AFTER = Statement("SELECT product_id FROM {keyspace}.products WHERE token(product_id) > token(?) LIMIT ?")
 
 
 def list_after(after: StockId | None, limit: int) -> list[Stock]:
@@ -20,3 +27,12 @@ def list_after(after: StockId | None, limit: int) -> list[Stock]:
     """
     statement, values = (_LIST_AFTER, [after, limit]) if after else (_LIST_FIRST, [limit])
     return [Stock.from_row(row) for row in get_session().execute(statement, values, fetch_size=limit + 1)]
+
+
+def list_product_ids_after(after: UUID | None, limit: int) -> list[UUID]:
+    """Return the ids of the products in any state that follow this one in the order of their tokens.
+
+    Consistency: the read level. Idempotent. Partitions: up to `limit`.
+    """
+    statement, values = (_PRODUCTS_AFTER, [after, limit]) if after else (_FIRST_PRODUCTS, [limit])
+    return [row["product_id"] for row in get_session().execute(statement, values, fetch_size=limit + 1)]

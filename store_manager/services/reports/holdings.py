@@ -7,11 +7,10 @@ from collections import defaultdict
 from dataclasses import dataclass
 from datetime import datetime, timedelta
 from typing import TYPE_CHECKING, NamedTuple
-from uuid import UUID
 
 from store_manager import clocks
 from store_manager.errors import field_error
-from store_manager.models.stocks import StockId, StockPlace
+from store_manager.models.stocks import StockPlace
 from store_manager.money import ZERO
 from store_manager.services.common import pages
 from store_manager.services.consignments import transit
@@ -29,7 +28,7 @@ if TYPE_CHECKING:
 PROVISIONAL = timedelta(minutes=1)
 """A request that is still running may book a movement this far back."""
 
-_CURSOR = re.compile(rf"\d{{4}}-\d\d-\d\dT([01]\d|2[0-3])(:[0-5]\d){{2}}\.\d{{3}}/{stock_scans.STOCK_ID}")
+_CURSOR = re.compile(rf"\d{{4}}-\d\d-\d\dT([01]\d|2[0-3])(:[0-5]\d){{2}}\.\d{{3}}/{stock_scans.POSITION}")
 
 
 class Valued(NamedTuple):
@@ -102,7 +101,7 @@ class Inventory:
         """Return a page of the stocks that had units on hand or in transit."""
         lines, last = stock_scans.read_lines(scope, self.look_back, after=_read_cursor(cursor)[1], limit=limit)
         moment = self.at.isoformat(timespec="milliseconds")
-        return HoldingPage(self.at, lines, pages.encode_cursor(f"{moment}/{last.hex}") if last else None)
+        return HoldingPage(self.at, lines, pages.encode_cursor(f"{moment}/{last}") if last else None)
 
     def _describe(self, stock: Stock, product: Product) -> Holding | None:
         """Return the holding of a stock with this balance, or None if it has no units."""
@@ -125,9 +124,9 @@ class Inventory:
         return None
 
 
-def _read_cursor(cursor: str | None) -> tuple[datetime | None, StockId | None]:
+def _read_cursor(cursor: str | None) -> tuple[datetime | None, str | None]:
     position = pages.decode_cursor(cursor, _CURSOR)
     if position is None:
         return None, None
-    moment, _, stock_id = position.partition("/")
-    return datetime.fromisoformat(moment), StockId(UUID(stock_id))
+    moment, _, after = position.partition("/")
+    return datetime.fromisoformat(moment), after

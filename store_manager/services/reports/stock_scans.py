@@ -4,34 +4,37 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 from functools import partial
-from typing import TYPE_CHECKING, TypeVar
+from typing import TYPE_CHECKING, NamedTuple, TypeVar
+from uuid import UUID
 
 from store_manager.dao import products, stock_heads, stocks
 from store_manager.database import context
-from store_manager.errors import DatabaseUnavailable
+from store_manager.errors import DatabaseUnavailable, field_error
 from store_manager.models.claims import ACTIVE
 from store_manager.models.locations import ALL
 from store_manager.models.products import RETIRED
-from store_manager.models.stocks import stock_id_of
-from store_manager.services.common import parallel
+from store_manager.models.stocks import StockId, stock_id_of
+from store_manager.services.common import parallel, upgrades
 from store_manager.services.shop import shop
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterator
-    from uuid import UUID
 
     from store_manager.models.products import Product
-    from store_manager.models.stocks import LedgerMovement, Stock, StockId, StockMovement
+    from store_manager.models.stocks import LedgerMovement, Stock, StockMovement
 
 T = TypeVar("T")
 
 HEADS_PER_READ = 500
+PRODUCTS_PER_READ = 100
+"""Few, because version 1.0.0 leaves tombstones in each product, and Cassandra warns of 1,000 in a page."""
 STOCKS_AT_ONCE = 16
 FIRST_MOVEMENTS, MAX_MOVEMENTS = 50, 2_000
 """How many movements of a stock the first read asks for, and a later one."""
 
-STOCK_ID = r"[0-9a-f]{32}"
-"""The pattern of a stock's id in a cursor."""
+_BY_PRODUCT = "p"
+POSITION = rf"{_BY_PRODUCT}?[0-9a-f]{{32}}"
+"""The pattern of a position in a cursor: a stock's id, or a product's if the stocks are found by their products."""
 
 
 @dataclass(frozen=True)
@@ -47,40 +50,66 @@ class Scope:
         return [one.location for one in shop.current().all_locations] if self.location == ALL else [self.location]
 
 
+class _Portion(NamedTuple):
+    """Balances, each with its position, and the position after which more may follow."""
+
+    heads: list[tuple[str, Stock]]
+    next: str | None
+
+
 def read_lines(
-    scope: Scope, describe: Callable[[Stock, Product], T | None], *, after: StockId | None, limit: int
-) -> tuple[list[T], StockId | None]:
-    """Return up to `limit` lines, and the stock after which more may follow. `describe` returns None for no line.
+    scope: Scope, describe: Callable[[Stock, Product], T | None], *, after: str | None, limit: int
+) -> tuple[list[T], str | None]:
+    """Return up to `limit` lines, and the position after which more may follow. `describe` returns None for no line.
 
     There are fewer lines if the request's time is nearly over.
     """
     allowed_s, lines, locations = context.require_time(), list[T](), set(scope.locations)
     while True:
-        heads = _list_heads(scope, after)
-        wanted = [head for head in heads if head.version and head.place.location in locations]
-        found = products.find_many({head.place.product_id for head in wanted})
+        heads, after = _read_portion(scope, after)
+        wanted = [(position, head) for position, head in heads if head.version and head.place.location in locations]
+        found = products.find_many({head.place.product_id for _, head in wanted})
         known = {key: product for key, product in found.items() if product.state in (ACTIVE, RETIRED)}
-        wanted = [head for head in wanted if head.place.product_id in known]
+        wanted = [(position, head) for position, head in wanted if head.place.product_id in known]
         for some in (wanted[start : start + STOCKS_AT_ONCE] for start in range(0, len(wanted), STOCKS_AT_ONCE)):
-            work = [partial(describe, head, known[head.place.product_id]) for head in some]
-            for head, line in zip(some, parallel.run(*work, pool="stock-reports"), strict=True):
+            work = [partial(describe, head, known[head.place.product_id]) for _, head in some]
+            for (position, _), line in zip(some, parallel.run(*work, pool="stock-reports"), strict=True):
                 lines += [] if line is None else [line]
                 if len(lines) == limit:
-                    return lines, None if head is wanted[-1] and len(heads) < HEADS_PER_READ else head.stock_id
+                    return lines, after if position == wanted[-1][0] else position
             if context.require_time() < allowed_s / 4:
-                return lines, some[-1].stock_id
-        after = heads[-1].stock_id if len(heads) == HEADS_PER_READ else None
+                return lines, after if position == wanted[-1][0] else position
         if after is None or context.require_time() < allowed_s / 4:
             return lines, after
 
 
-def _list_heads(scope: Scope, after: StockId | None) -> list[Stock]:
-    if scope.product_id is None:
-        return stock_heads.list_after(after, HEADS_PER_READ)
-    stock_ids = [stock_id_of(scope.product_id, location) for location in scope.locations]
-    rest = stock_ids[stock_ids.index(after) + 1 :] if after in stock_ids else stock_ids
-    found = stocks.find_many(rest)
-    return [found[key] for key in rest if key in found]
+def _read_portion(scope: Scope, after: str | None) -> _Portion:
+    key = UUID(after.removeprefix(_BY_PRODUCT)) if after else None
+    if scope.product_id is not None:
+        stock_ids = [stock_id_of(scope.product_id, location) for location in scope.locations]
+        rest = stock_ids[stock_ids.index(StockId(key)) + 1 :] if key in stock_ids else stock_ids
+        found = stocks.find_many(rest)
+        return _Portion([(one.hex, found[one]) for one in rest if one in found], None)
+    if after.startswith(_BY_PRODUCT) if after else _is_one_of_several(scope):
+        return _read_by_product(scope, key)
+    heads = [(head.stock_id.hex, head) for head in stock_heads.list_after(key and StockId(key), HEADS_PER_READ)]
+    return _Portion(heads, heads[-1][0] if len(heads) == HEADS_PER_READ else None)
+
+
+def _is_one_of_several(scope: Scope) -> bool:
+    """Tell whether to find the stocks by their products. A server of 1.1.0 would refuse the next cursor."""
+    return scope.location != ALL and len(shop.current().all_locations) > 1 and upgrades.TO_1_2.is_finished()
+
+
+def _read_by_product(scope: Scope, after: UUID | None) -> _Portion:
+    """Read the stocks of the next products at one location, and none of the others."""
+    if scope.location == ALL:
+        raise field_error("cursor", "is that of a report on one location")
+    product_ids = stock_heads.list_product_ids_after(after, PRODUCTS_PER_READ)
+    positions = {stock_id_of(key, scope.location): _BY_PRODUCT + key.hex for key in product_ids}
+    found = stocks.find_many(positions)
+    heads = [(position, found[key]) for key, position in positions.items() if key in found]
+    return _Portion(heads, _BY_PRODUCT + product_ids[-1].hex if len(product_ids) == PRODUCTS_PER_READ else None)
 
 
 def walk_back(stock: Stock) -> Iterator[StockMovement | LedgerMovement]:

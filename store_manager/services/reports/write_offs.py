@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING
 from uuid import UUID
 
 from store_manager import clocks
-from store_manager.models.stocks import StockId, StockPlace
+from store_manager.models.stocks import StockPlace
 from store_manager.services.common import pages
 from store_manager.services.common.pages import Page
 from store_manager.services.consignments import transit
@@ -32,7 +32,7 @@ if TYPE_CHECKING:
 REASONS = ("DAMAGED", "LOST", Action.COUNT.value)
 """The reasons of the movements that write units off, in the order of the fields of `WriteOff`."""
 
-_CURSOR = re.compile(stock_scans.STOCK_ID)
+_CURSOR = re.compile(stock_scans.POSITION)
 
 
 @dataclass(frozen=True)
@@ -65,9 +65,8 @@ def find_page(scope: Scope, days: DayRange, *, limit: int, cursor: str | None) -
         sums = (sum_valued(product, some) for some in (chain(*parts), *parts))
         return WriteOff(product, stock.place.location, *sums)
 
-    after = StockId(UUID(position)) if position else None
-    lines, last = stock_scans.read_lines(scope, describe, after=after, limit=limit)
-    return Page(lines, pages.encode_cursor(last.hex) if last else None)
+    lines, last = stock_scans.read_lines(scope, describe, after=position, limit=limit)
+    return Page(lines, pages.encode_cursor(last) if last else None)
 
 
 def _list_write_offs(stock: Stock, since: datetime, before: datetime) -> Iterator[MovementColumns]:
