@@ -1,4 +1,4 @@
-"""Adds to the built package what a checkout has beside it: the migrations, the commit, and Preact."""
+"""Adds to the built package what a checkout has beside it: the migrations, the commit, and the pages' libraries."""
 
 import shutil
 import sys
@@ -15,20 +15,20 @@ from store_manager import vendor  # noqa: E402 - needs the path above
 from store_manager.builds import COMMIT_FILE, read_commit  # noqa: E402
 
 
-def fetch_preact() -> None:
-    """Put Preact into the source tree, or end the build with the reason."""
+def fetch_libraries() -> None:
+    """Put the pages' libraries into the source tree, or end the build with the reason."""
     try:
         vendor.fetch()
     except vendor.VendorError as error:
         sys.exit(f"error: {error}")
 
 
-class SourceWithPreact(sdist):
+class SourceWithLibraries(sdist):
     """Makes a source distribution that builds without the npm registry."""
 
     def run(self) -> None:
-        """Fetch Preact before the files are listed."""
-        fetch_preact()
+        """Fetch the libraries before the files are listed."""
+        fetch_libraries()
         super().run()
 
 
@@ -37,7 +37,7 @@ class BuildWithMigrations(build_py):
 
     def run(self) -> None:
         """Copy the package, then the migrations and the commit into it; an editable installation has them already."""
-        fetch_preact()
+        fetch_libraries()
         super().run()
         if self.editable_mode:
             return
@@ -52,4 +52,4 @@ class BuildWithMigrations(build_py):
         return [*super().get_source_files(), *(f"migrations/{path.name}" for path in ROOT.glob("migrations/*.*"))]
 
 
-setup(cmdclass={"build_py": BuildWithMigrations, "sdist": SourceWithPreact})
+setup(cmdclass={"build_py": BuildWithMigrations, "sdist": SourceWithLibraries})

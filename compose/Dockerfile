@@ -13,7 +13,7 @@ RUN pip install --require-hashes --only-binary :all: --find-links wheels --requi
 COPY pyproject.toml setup.py README.md LICENSE ./
 COPY migrations migrations
 COPY store_manager store_manager
-# The build fetches Preact, unless the clone has it already (`python3 -m store_manager.vendor`).
+# The build fetches the pages' libraries, unless the clone has them already (`python3 -m store_manager.vendor`).
 ARG NPM_CONFIG_REGISTRY=
 # What installs packages has no place in a running service.
 RUN pip install --no-deps --no-build-isolation . && pip uninstall --yes pip setuptools

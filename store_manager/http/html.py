@@ -85,8 +85,8 @@ class AppPage(Page):
         self.texts = read_areas()  # type: ignore[assignment]
 
     def answer(self) -> Response:
-        """Return the page, or say how to complete an installation that lacks Preact."""
+        """Return the page, or say how to complete an installation that lacks a library."""
         if not vendor.is_complete():
-            message = "This page needs Preact, which this installation lacks. Run: python -m store_manager.vendor\n"
+            message = "This installation lacks a library of this page. Run: python -m store_manager.vendor\n"
             return Response(message, status=503, mimetype="text/plain")
         return super().answer()
