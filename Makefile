@@ -28,6 +28,10 @@ help:  ## Show these commands
 run: $(INSTALLED)  ## Start the store on a real Cassandra of its own (NODES=3 for three nodes)
 	@exec $(BIN)/store-manager run --nodes $(NODES) --die-with-parent
 
+.PHONY: setup
+setup: $(INSTALLED)  ## Make this machine a shop's server, for its tablets (ARGS="--address 192.168.1.20")
+	@exec $(BIN)/store-manager setup $(ARGS)
+
 .PHONY: reset
 reset: $(INSTALLED)  ## Remove the data of `make run`; on a terminal, ask first if it has sales
 	@$(BIN)/store-manager reset --ask-if-sold

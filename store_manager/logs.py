@@ -27,7 +27,7 @@ caller: ContextVar[str | None] = ContextVar("caller", default=None)
 """The name of who sent it, if that is known: every line has it."""
 
 muted_warnings: set[str] = set()
-"""The names of the warnings that this process does not log, because the person at the terminal has seen them."""
+"""The names or reasons of the warnings that this process does not log, because the operator has been told."""
 
 
 def configure(level: str, log_format: str, *, is_final: bool = False) -> None:
@@ -76,7 +76,7 @@ class _LineWriter:
 
 def _complete(_: Any, level: str, event: MutableMapping[str, Any]) -> MutableMapping[str, Any]:
     """Add what every line has: the request and its caller, the level, the time."""
-    if level == "warning" and event["event"] in muted_warnings:
+    if level == "warning" and not muted_warnings.isdisjoint((event["event"], str(event.get("reason")))):
         raise structlog.DropEvent
     if (known := request_id.get()) is not None:
         event["request_id"] = known

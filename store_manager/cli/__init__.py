@@ -23,6 +23,7 @@ if TYPE_CHECKING:
 
 COMMANDS: Mapping[str, tuple[str, str]] = {
     "run": ("run", "Start the store on this machine, with its own Cassandra."),
+    "setup": ("setup", "Make this machine a shop's server, for its tablets."),
     "reset": ("reset", "Remove all data of `run`."),
     "autostart": ("autostart", "Write a systemd unit that starts `run` at boot."),
     "serve": ("serve", "Serve the API on an existing Cassandra cluster."),
@@ -45,7 +46,7 @@ COMMANDS: Mapping[str, tuple[str, str]] = {
 """Each verb: the module of this package that has it under its name, and what it does."""
 
 
-NEED_LAB = {"run", "reset", "autostart", "lab"}
+NEED_LAB = {"run", "setup", "reset", "autostart", "lab"}
 """The verbs that need the packages of the extra `lab`."""
 
 

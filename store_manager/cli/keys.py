@@ -110,11 +110,12 @@ def link(name: str, role: str, url: str | None, named: tuple[str, ...]) -> None:
 
     settings = load()
     name = _check(settings, name, role)
-    if url is None and not settings.is_local:  # the settings have the address of this machine or container
+    # Other settings have only the address of this machine or container.
+    if url is None and not (settings.is_local or settings.store_address):
         raise click.UsageError("Add --url and the address by which that device reaches the store")
     with _connected(settings):
-        new = access_keys.create_link(name, role, _read_limit(named))
-    address = access_keys.url_of(new, (url or settings.http_url).rstrip("/"))
+        new = access_keys.create_link(name, role, _read_limit(named), is_closed=bool(settings.store_address))
+    address = access_keys.url_of(new, (url or settings.store_url).rstrip("/"))
     segno.make(address, error="l").terminal(out=sys.stderr, compact=True)
     click.echo(f"Open this on the device of {name} within {access_keys.LINK_MINUTES} minutes:", err=True)
     click.echo(address)

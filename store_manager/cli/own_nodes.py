@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import os
 import signal
+import sys
 from contextlib import closing, contextmanager, suppress
 from dataclasses import replace
 from pathlib import Path
@@ -17,6 +18,7 @@ from store_manager.database import connections
 from store_manager.errors import StoreError
 from store_manager.lab import jars
 from store_manager.lab.clusters import DEFAULT_NETWORK, Cluster
+from store_manager.lab.errors import LabError
 from store_manager.lab.nodes import CQL_PORT, DATA_CENTER, MAX_NODES
 from store_manager.lab.restarts import Supervisor
 from store_manager.settings import Settings
@@ -27,6 +29,15 @@ if TYPE_CHECKING:
 
 _NO_SALES = "no-sales"
 """The file that `run` leaves in a shop's folder if the shop has no order when it stops."""
+
+
+def require_linux() -> None:
+    """Raise LabError on any other system."""
+    if sys.platform != "linux":
+        raise LabError(
+            "`store-manager run` needs Linux, whose kernel ends the nodes together with the store; elsewhere, use "
+            "WSL 2, the development container, or Docker: docker compose -f compose/one-node.yml up --build"
+        )
 
 
 def are_used() -> bool:
@@ -52,6 +63,14 @@ def find_cluster(nodes: int, network: str | None = None) -> Cluster:
 def list_shops() -> list[int]:
     """Return the numbers of nodes that have a folder."""
     return [nodes for nodes in range(1, MAX_NODES + 1) if (find_home() / f"store-{nodes}").is_dir()]
+
+
+def choose_nodes(given: int | None) -> int:
+    """Return the given number of nodes, else that of the only shop here, else 1. Raises UsageError."""
+    shops = list_shops()
+    if given is None and len(shops) > 1:
+        raise click.UsageError(f"This folder has shops of {' and '.join(map(str, shops))} nodes: choose with --nodes.")
+    return given or (shops[0] if shops else 1)
 
 
 def may_have_sales(cluster: Cluster) -> bool:
@@ -97,6 +116,11 @@ def explain_other_hosts(settings: Settings, cluster: Cluster) -> str | None:
     if settings.cassandra_hosts != Settings().cassandra_hosts:
         return "`run` starts its own nodes. For the CASSANDRA_HOSTS of .env, use `store-manager serve`."
     return f"Put CASSANDRA_HOSTS={cluster.addresses[0]} into .env, or commands such as `backup` may reach another shop."
+
+
+def point_at_shop(settings: Settings, nodes: int) -> Settings:
+    """Return the settings that reach the database of a running `run`."""
+    return _point_at(find_cluster(nodes, os.environ.get("LAB_NETWORK")), settings) if are_used() else settings
 
 
 def _point_at(cluster: Cluster, settings: Settings) -> Settings:

@@ -19,7 +19,6 @@ from store_manager.cli.progress import console, showing_steps
 from store_manager.cluster import replication
 from store_manager.database import connections
 from store_manager.lab import owners
-from store_manager.lab.errors import LabError
 from store_manager.lab.nodes import MAX_NODES
 from store_manager.samples import first_start
 from store_manager.schema.runner import SyncOptions
@@ -30,6 +29,8 @@ from store_manager.services.indexes import legacy_search
 from store_manager.services.shop import regions
 from store_manager.services.upkeep import currency_changes, finishing_upgrades
 from store_manager.settings import Settings, load
+from store_manager.settings.replication import replication_warnings
+from store_manager.setup import codes, owner_links, serving, units
 
 if TYPE_CHECKING:
     from pathlib import Path
@@ -76,11 +77,7 @@ def run(
     and leaves it running. LAB_CASSANDRA=5.0 chooses Cassandra 5.0 for new nodes. On a terminal, it logs only warnings
     and errors, unless LOG_LEVEL is set.
     """
-    if sys.platform != "linux":
-        raise LabError(
-            "`store-manager run` needs Linux, whose kernel ends the nodes together with the store; elsewhere, use "
-            "WSL 2, the development container, or Docker: docker compose -f compose/one-node.yml up --build"
-        )
+    own_nodes.require_linux()
     if address is not None and not address.strip():
         raise click.BadParameter("is empty", param_hint="--restore")
     if not address and (key or confirm or skip or keep_keys):
@@ -95,6 +92,7 @@ def run(
     server.find_address(settings.http_host, settings.http_port)
     backup_target = own_backups.find_target(settings)
     with ExitStack() as stack, ExitStack() as fetched:
+        settings = stack.enter_context(serving.on_network(settings))
         backup = fetched.enter_context(restore.fetch(address, settings, key)) if address else None
         if backup:
             files.verify(backup)
@@ -102,6 +100,8 @@ def run(
             _mention_other_shops(nodes)
         settings = stack.enter_context(own_nodes.running(settings, nodes))
         logs.configure("ERROR" if settings.log_level == "ERROR" else "WARNING", settings.log_format)
+        if own_nodes.are_used() and nodes == 1:  # nobody chose that factor, and `_announce` says what it means
+            logs.muted_warnings.update(replication_warnings(settings, nodes))
         if backup:
             _restore(settings, nodes, backup, confirm, skip, keep_keys=keep_keys)
             fetched.close()
@@ -110,9 +110,16 @@ def run(
         _prepare(settings)
         if is_on_terminal:
             logs.muted_warnings.add("database_warning")  # each worker would repeat them when it connects
-        threading.Thread(target=_announce, args=(settings,), daemon=True).start()
+        link = owner_links.create_if_needed(settings) if _may_show_link(settings) else None
+        threading.Thread(target=_announce, args=(settings, link), daemon=True).start()
         with own_backups.scheduled(settings, backup_target):
             server.serve(settings)
+
+
+def _may_show_link(settings: Settings) -> bool:
+    # A desktop's terminal may have systemd's INVOCATION_ID, too.
+    is_unattended = os.environ.get(units.NO_LINK) or (os.environ.get("INVOCATION_ID") and not sys.stderr.isatty())
+    return bool(settings.http_tls_cert) and not settings.is_local and not is_unattended
 
 
 def _mention_other_shops(nodes: int) -> None:
@@ -159,7 +166,7 @@ def _replicate_system_keyspaces(database: Database, settings: Settings) -> None:
 
 
 def _prepare(settings: Settings) -> None:
-    """Sync the schema with the Models; on the first start of the store's own nodes, also load the sample data."""
+    """Sync the schema with the Models; a new shop on own nodes gets the sample data, unless `setup` made it."""
     with closing(connections.connect(settings)) as database:
         with showing_steps("Schema") as report:
             synced = sync(
@@ -171,10 +178,12 @@ def _prepare(settings: Settings) -> None:
         if not synced.was_empty:
             _finish_upgrade()
             return
-        if not own_nodes.are_used():
+        if not own_nodes.are_used() and not settings.store_address:
             console.print("The store is empty. `store-manager sample` loads sample data.")
             return
         _replicate_system_keyspaces(database, settings)
+        if settings.store_address:
+            return
         database.prepare()
         currency_changes.prepare(settings)
         with showing_steps("Sample") as report:
@@ -192,11 +201,18 @@ def _finish_upgrade() -> None:
         console.print(finishing_upgrades.REMINDER)
 
 
-def _announce(settings: Settings) -> None:
-    """Print the address of Swagger as soon as the service is ready."""
+def _announce(settings: Settings, link: str | None) -> None:
+    """Print the store's address as soon as it is ready, and the owner's link if there is one."""
     deadline_s = time.monotonic() + READY_TIMEOUT_S
-    while time.monotonic() < deadline_s:
-        if readiness.is_ready(settings, POLL_S * 5):
-            console.print(f"The store is ready: [bold]{settings.http_url}/[/bold]   (Ctrl-C stops it)")
+    while not readiness.is_ready(settings, POLL_S * 5):
+        if time.monotonic() > deadline_s:
             return
         time.sleep(POLL_S)
+    url = owner_links.find_url(settings)
+    console.print(f"The store is ready: [bold]{url}/[/bold]   (Ctrl-C stops it)", soft_wrap=True)
+    if own_nodes.are_used() and not settings.backup_to:
+        console.print("This machine has the only copy of the data.")
+    if link:
+        codes.show(settings, link)
+    elif settings.store_address:
+        console.print(f"A new device begins at {settings.first_page_url}", soft_wrap=True)

@@ -67,7 +67,7 @@ def is_allowed(header: str, settings: Settings) -> bool:
     if parts is None:
         return not header
     name = parts["address"] or parts["name"]
-    allowed = {host.lower() for host in (settings.http_host, *settings.http_allowed_hosts)}
+    allowed = {host.lower() for host in (settings.http_host, settings.store_address, *settings.http_allowed_hosts)}
     if is_loopback(name) or not allowed.isdisjoint((name, "*")):
         return True
     return not (is_loopback(settings.http_host) and settings.is_local) and _is_address(name)

@@ -69,13 +69,15 @@ def issue(authority: Identity, address: IPv4Address) -> str:
     return issued.key_pem + issued.certificate_pem
 
 
-def sign(name: str, signer: Identity | None, *extensions: x509.ExtensionType) -> Identity:
+def sign(
+    name: str, signer: Identity | None, *extensions: x509.ExtensionType, lifetime: timedelta = LIFETIME
+) -> Identity:
     """Return a new key with a certificate; without a signer, it signs itself."""
     key, now = ec.generate_private_key(ec.SECP256R1()), clocks.system_time()
     subject = x509.Name([x509.NameAttribute(NameOID.COMMON_NAME, name)])
     issuer, issuer_key = (signer.certificate.subject, signer.key) if signer else (subject, key)
     builder = x509.CertificateBuilder(
-        issuer, subject, key.public_key(), x509.random_serial_number(), now - CLOCK_MARGIN, now + LIFETIME
+        issuer, subject, key.public_key(), x509.random_serial_number(), now - CLOCK_MARGIN, now + lifetime
     )
     for extension in (
         x509.SubjectKeyIdentifier.from_public_key(key.public_key()),

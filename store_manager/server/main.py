@@ -70,6 +70,8 @@ def serve(settings: Settings) -> None:
     certificate, for another currency than that of the prices, and if other machines reach the service but there is no
     access key. If this process is killed, its workers end, too. SIGHUP has no effect if it was ignored before.
     """
+    if settings.store_address and not settings.http_tls_cert:
+        raise SettingError("A shop with STORE_ADDRESS starts with `store-manager run`", setting="STORE_ADDRESS")
     settings.check_certificate()
     logs.configure(settings.log_level, settings.log_format)
     address = find_address(settings.http_host, settings.http_port)
@@ -77,7 +79,7 @@ def serve(settings: Settings) -> None:
         from store_manager.app import require_schema  # noqa: PLC0415 - see above
 
         require_schema(settings)
-    if not settings.is_local:
+    if not (settings.is_local or settings.store_address):  # the latter is closed until its owner uses a link
         from store_manager.app import require_key  # noqa: PLC0415 - see above
 
         require_key(settings)
@@ -87,7 +89,9 @@ def serve(settings: Settings) -> None:
             directory = stack.enter_context(tempfile.TemporaryDirectory(prefix="store-manager-metrics-"))
             os.environ["PROMETHEUS_MULTIPROC_DIR"] = directory
         server = _make_server(settings, address)
-        server.on_startup(partial(log.info, "serving", url=f"{settings.http_url}/"))
+        server.on_startup(partial(log.info, "serving", url=f"{settings.store_url}/"))
+        if settings.store_address:
+            server.on_startup(partial(server.follow_certificate, Path(settings.http_tls_cert)))
         server.on_startup(partial(_end_with_terminal, signal.getsignal(signal.SIGHUP)))
         refusals: SimpleQueue[str] = multiprocessing.SimpleQueue()
         load = partial(_load_worker, _load_app, settings, refusals, logs.muted_warnings)

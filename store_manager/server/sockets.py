@@ -10,6 +10,7 @@ import struct
 import threading
 import time
 from contextlib import suppress
+from pathlib import Path
 from typing import TYPE_CHECKING
 
 if TYPE_CHECKING:
@@ -23,6 +24,9 @@ CLOSING_S, CLOSING_PAUSE_S = 1.0, 0.01
 
 _SENT_MS, _RECEIVED_MS, _SEGMENTS_RECEIVED, _SEGMENTS_SENT = 44, 52, 152, 156
 """Where `struct tcp_info` of Linux holds how long ago data was last sent and received, and how many segments were."""
+
+_LISTEN = "0A"
+"""The state of a listening socket in `/proc/net/tcp`."""
 
 answering: dict[int, tuple[str, float]] = {}
 """By thread: the address of the client whose complete request it is answering, and since when."""
@@ -79,6 +83,17 @@ def has_broken_request(port: int, client: str) -> bool:
         time.sleep(CLOSING_PAUSE_S)
         ended &= _find_ended(port, client)
     return bool(ended)
+
+
+def is_listening(pid: int, port: int) -> bool:
+    """Tell whether a process accepts connections at this port."""
+    for table in ("tcp", "tcp6"):
+        with suppress(OSError):  # no IPv6, or the process has closed a file or ended meanwhile
+            rows = [line.split() for line in Path("/proc/net", table).read_text(encoding="ascii").splitlines()]
+            listeners = {f"socket:[{row[9]}]" for row in rows if row[1].endswith(f":{port:04X}") and row[3] == _LISTEN}
+            if any(str(file.readlink()) in listeners for file in Path(f"/proc/{pid}/fd").iterdir()):
+                return True
+    return False
 
 
 def _find_ended(port: int, client: str) -> set[int]:

@@ -5,14 +5,18 @@ from __future__ import annotations
 import math
 import threading
 import time
+from contextlib import suppress
 from typing import TYPE_CHECKING, Any
 
 import structlog
 from granian import _signals
 from granian.server import MPServer
 
+from store_manager.server import sockets
+
 if TYPE_CHECKING:
     from collections.abc import Callable
+    from pathlib import Path
 
 FIRST_PAUSE_S = 1.0
 MAX_PAUSE_S = 30.0
@@ -20,6 +24,7 @@ STEADY_S = 60.0
 """After how long a new worker counts as one that works."""
 
 POLL_S = 0.1
+CERTIFICATE_CHECK_S = 1.0
 
 log = structlog.get_logger(__name__)
 
@@ -77,6 +82,38 @@ class PersistentServer(MPServer):
         for worker in self.wrks:
             worker.interrupt_by_parent = True
         super().signal_handler_interrupt(*received)  # type: ignore[no-untyped-call]
+
+    def follow_certificate(self, path: Path) -> None:
+        """Replace the workers whenever this file changes: a worker reads its certificate only when it starts."""
+
+        def follow(served: bytes) -> None:
+            while not self.interrupt_signal:
+                time.sleep(CERTIFICATE_CHECK_S)
+                with suppress(OSError):
+                    if (present := path.read_bytes()) != served:
+                        served = present
+                        self.signal_handler_reload()  # type: ignore[no-untyped-call]
+
+        threading.Thread(target=follow, args=(path.read_bytes(),), name="certificate-file", daemon=True).start()
+
+    def _reload(self, spawn_target: Any, target_loader: Any) -> None:
+        """Replace one worker after the other. granian would not wait until the new one listens."""
+        self.main_loop_interrupt.clear()
+        self.reload_signal = False
+        for index, old in enumerate(list(self.wrks)):
+            if self.interrupt_signal:
+                return
+            new = self.wrks[index] = self._spawn_worker(index, spawn_target, target_loader)  # type: ignore[no-untyped-call]
+            new.start()
+            while new.is_alive() and not (self.interrupt_signal or sockets.is_listening(new.inner.pid, self.bind_port)):
+                time.sleep(POLL_S)
+            old.terminate()
+            old.join(self.workers_kill_timeout)
+            if old.is_alive():
+                old.kill()
+        if self.interrupt_children:  # a worker died just before `clear`
+            self.main_loop_interrupt.set()
+        log.info("certificate_renewed")
 
     def _respawn_workers(self, workers: list[int], spawn_target: Any, target_loader: Any, delay: float = 0) -> None:
         is_steady = time.monotonic() - self._started_s > STEADY_S

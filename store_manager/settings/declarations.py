@@ -30,7 +30,8 @@ HOST_NAMES = list_of(r"\*|[A-Za-z0-9._:-]+", "host names or addresses without a 
 NETWORKS = list_of_networks("addresses or networks of proxies alone, such as 10.0.0.0/24")
 ORIGINS = list_of(r"https?://[a-z0-9._-]+(:\d{1,5})?", "origins in lowercase letters, without a path")
 ENDPOINTS = list_of(r"[A-Za-z0-9._-]+(:\d{1,5})?", "host or host:port")
-PORT = between(1, 65535, int)
+MAX_PORT = 65535
+PORT = between(1, MAX_PORT, int)
 SECONDS = between(0.1, 600, float)
 RESERVED_KEYSPACES = (
     "add|allow|alter|and|apply|asc|authorize|batch|begin|by|columnfamily|create|delete|desc|describe|drop|entries|execute"
@@ -340,6 +341,12 @@ class Settings:
         "Directory of your own migrations; empty: `migrations` in the working directory. The store's always run",
         TEXT,
     )
+    store_address: str = _declare(
+        "",
+        "Name or address at which `run` serves a shop's devices over HTTPS; `store-manager setup` writes it",
+        matching(r"[a-z0-9]+([.-]+[a-z0-9]+)*", "a name in lowercase letters, such as shop.local, or an IPv4 address"),
+    )
+    store_certificates: str = _declare(".lab/certificates", "Folder with the root certificate of that address", TEXT)
     store_currency: str = _declare(
         "",
         "Currency of all prices (ISO 4217), fixed once a price is stored; empty: the owner's choice, at first CAD",
@@ -407,7 +414,9 @@ class Settings:
             )
 
     def _check_address(self) -> None:
-        if not (self.is_local or self.http_tls_cert or self.http_trusted_proxies):
+        if self.store_address and self.first_page_port > MAX_PORT:
+            raise SettingError(f"HTTP_PORT must be below {MAX_PORT}: the shop also uses the next", setting="HTTP_PORT")
+        if not (self.is_local or self.http_tls_cert or self.http_trusted_proxies or self.store_address):
             raise SettingError(
                 f"HTTP_HOST is {self.http_host!r}, but must be a loopback address, because access keys would cross the "
                 "network unencrypted: set HTTP_TLS_CERT, or name the proxy in front that speaks HTTPS in "
@@ -453,22 +462,39 @@ class Settings:
     def check_certificate(self) -> None:
         """Raise SettingError if every client would reject the API's certificate, or the server can't use its key.
 
-        Only commands that are about to serve call it, so that an expired certificate stops no other one.
+        Only commands that are about to serve call it, so that an expired certificate stops no other one. That of
+        STORE_ADDRESS is not checked: `run` renews it, and a wrong clock must not keep the shop closed.
         """
-        if self.http_tls_cert:
+        if self.http_tls_cert and not self.store_address:
             require_accepted_by_clients(self.http_tls_cert, self.http_tls_key)
             require_served(self.http_tls_cert)
 
     @property
     def is_local(self) -> bool:
         """Whether only this machine reaches the API, so that nobody needs a key before there is one."""
-        return (self.http_published_on_loopback or is_loopback(self.http_host)) and not self.http_trusted_proxies
+        is_offered = self.http_trusted_proxies or self.store_address
+        return (self.http_published_on_loopback or is_loopback(self.http_host)) and not is_offered
 
     @property
     def http_url(self) -> str:
         """The URL of the API, without a slash at the end."""
         host = f"[{self.http_host}]" if ":" in self.http_host else self.http_host
-        return f"{'https' if self.http_tls_cert else 'http'}://{host}:{self.http_port}"
+        return f"{'https' if self.http_tls_cert or self.store_address else 'http'}://{host}:{self.http_port}"
+
+    @property
+    def store_url(self) -> str:
+        """The URL at STORE_ADDRESS, or else `http_url`."""
+        return f"https://{self.store_address}:{self.http_port}" if self.store_address else self.http_url
+
+    @property
+    def first_page_port(self) -> int:
+        """The port at which a shop with STORE_ADDRESS offers its root certificate, over plain HTTP."""
+        return self.http_port + 1
+
+    @property
+    def first_page_url(self) -> str:
+        """The URL of the page that offers the root certificate; empty without STORE_ADDRESS."""
+        return f"http://{self.store_address}:{self.first_page_port}/" if self.store_address else ""
 
 
 SETTINGS: tuple[Setting, ...] = tuple(

@@ -58,9 +58,12 @@ def create(name: str, role: str, days: int = DEFAULT_DAYS, locations: Collection
     return insert(KEY, name, role, now + timedelta(days=days), locations)
 
 
-def create_link(name: str, role: str, locations: Collection[str] = ()) -> NewKey:
-    """Make a link that signs one browser in. Raises Conflict as long as there is no key: then nobody has to sign in."""
-    if not any(key.kind in LASTING for key in access_keys.list_all()):
+def create_link(name: str, role: str, locations: Collection[str] = (), *, is_closed: bool = False) -> NewKey:
+    """Make a link that signs one browser in.
+
+    Raises Conflict while there is no key, and so nobody has to sign in, unless the store `is_closed` by its settings.
+    """
+    if not is_closed and not any(key.kind in LASTING for key in access_keys.list_all()):
         raise Conflict("This store has no access key yet, so nobody has to sign in. Create a key first.")
     return insert(LINK, name, role, clocks.now() + timedelta(minutes=LINK_MINUTES), locations)
 

@@ -73,7 +73,7 @@ def test_settings_of_another_cassandra_do_not_apply_to_the_store_s_own(
     monkeypatch.setattr(server, "find_address", lambda *_: None)
     monkeypatch.setattr(server, "serve", lambda _: None)
     monkeypatch.setattr("signal.signal", lambda *_: None)
-    monkeypatch.setattr("store_manager.cli.run._announce", lambda _: None)
+    monkeypatch.setattr("store_manager.cli.run._announce", lambda *_: None)
     monkeypatch.setattr("store_manager.cli.run._prepare", used.append)
     (home / ".env").write_text("CASSANDRA_TLS=true\nCASSANDRA_USERNAME=u\nCASSANDRA_PASSWORD=p\n", encoding="utf-8")
     monkeypatch.chdir(home)

@@ -40,7 +40,7 @@ def written(monkeypatch, tmp_path, capsys):
     monkeypatch.setattr(run.own_nodes, "running", lambda settings, _: nullcontext(settings))
     monkeypatch.setattr(run.own_backups, "save_before_upgrade", lambda _: None)
     monkeypatch.setattr(run, "_prepare", connect)
-    monkeypatch.setattr(run, "_announce", lambda _: None)
+    monkeypatch.setattr(run, "_announce", lambda *_: None)
     monkeypatch.setattr(run.server, "find_address", lambda *_: None)
     monkeypatch.setattr(run.server, "serve", serve)
     return run_store

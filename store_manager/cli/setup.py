@@ -1,0 +1,150 @@
+"""`store-manager setup`: the steps from a bare machine to a store that the shop's tablets can use."""
+
+from __future__ import annotations
+
+import os
+from pathlib import Path
+
+import click
+
+from store_manager import logs
+from store_manager.cli import own_nodes, signals, starts
+from store_manager.lab import owners
+from store_manager.lab.nodes import MAX_NODES
+from store_manager.settings import Settings, format_value, load
+from store_manager.settings.declarations import is_loopback
+from store_manager.settings.env_files import EnvFile
+from store_manager.settings.names import NAMES
+from store_manager.settings.printers import parse_printers
+from store_manager.setup import (
+    announcements,
+    certificates,
+    codes,
+    env_edits,
+    names,
+    networks,
+    owner_links,
+    ports,
+    serving,
+    units,
+)
+from store_manager.setup.questions import Questions
+
+ENV = Path(".env")
+
+
+@click.command()
+@click.option("--name", help='The shop\'s name. Devices find "Chez Léa" at chez-lea.local.')
+@click.option("--address", help="A fixed IP address or DNS name, for a network that blocks multicast DNS.")
+@click.option("--nodes", type=click.IntRange(1, MAX_NODES), help="Number of nodes; by default that of the shop here.")
+@click.option("--autostart/--no-autostart", default=True, help="Whether to start the store, now and at every boot.")
+@click.option("--yes", is_flag=True, help="Ask nothing, and keep the present settings.")
+@signals.exiting()
+def setup(name: str | None, address: str | None, nodes: int | None, *, autostart: bool, yes: bool) -> None:
+    """Make this machine a shop's server, and print the QR codes for its first tablet.
+
+    It writes .env, makes the shop's certificate, and installs a systemd unit, for which it uses sudo. Run it again to
+    change an answer or to get a new link: data, keys and other settings stay.
+    """
+    own_nodes.require_linux()
+    if os.geteuid() == 0 and os.environ.get("SUDO_USER", "root") != "root":
+        raise click.UsageError("Run it without sudo, so that the shop's files are yours. It uses sudo by itself.")
+    owners.hang_up_with_terminal()
+    logs.configure("ERROR", "console")
+    questions, nodes, before = Questions(is_asking=not yes), own_nodes.choose_nodes(nodes), load()
+    serving.require_no_other_https(before)
+    is_running = starts.Store(nodes).is_running()
+    if not before.store_address:
+        _confirm_move(questions, before, is_running=is_running)
+    values = _choose_network(before, is_running=is_running)
+    values["STORE_ADDRESS"] = _choose_address(questions, before, values, name, address)
+    values["PRINTERS"] = _ask_for_printers(questions, before)
+    settings = _save(before, values)
+    if autostart or starts.Store(nodes).is_up_to_date():
+        with starts.started(nodes) as store:
+            codes.show(settings, owner_links.create(store.settings))
+    else:
+        verb = "Restart the store to use it" if is_running else "`make run` or `store-manager run` starts the store"
+        click.echo(f"The shop is set up. {verb}.")
+
+
+def _confirm_move(questions: Questions, before: Settings, *, is_running: bool) -> None:
+    """Warn the owner of a shop that `run` began: a browser keeps what it stores apart for each address."""
+    if is_running and not units.is_active_for(Path.cwd()):
+        raise click.ClickException("The store runs. Stop it with Ctrl-C in its terminal, then run the setup again.")
+    if own_nodes.list_shops():
+        click.echo(
+            f"The shop here keeps its data and keys, but leaves {before.http_url}/. Sales that still wait in a "
+            "browser at that address would stay there."
+        )
+        if not questions.confirm("Have all tills sent their sales?", default=True):
+            raise click.Abort
+
+
+def _choose_network(before: Settings, *, is_running: bool) -> dict[str, str]:
+    host = networks.EVERY_ADDRESS if is_loopback(before.http_host) else before.http_host
+    values = {
+        "HTTP_HOST": host,
+        "HTTP_PORT": str(before.http_port if is_running else ports.choose(before, host)),
+    }
+    if not before.store_address and before.store_certificates == Settings().store_certificates:
+        values["STORE_CERTIFICATES"] = str(own_nodes.find_home() / "certificates")
+    return values
+
+
+def _choose_address(
+    questions: Questions, before: Settings, values: dict[str, str], name: str | None, fixed: str | None
+) -> str:
+    def require_free(address: str) -> str:
+        announcements.require_free(env_edits.preview(before, values | {"STORE_ADDRESS": address}))
+        return address
+
+    present = before.store_address
+    if fixed is not None:
+        address = require_free(names.read_fixed_address(fixed))
+        if name is not None:
+            click.echo("With --address, the store announces no name.")
+    elif name is not None:
+        address = require_free(names.to_address(name))
+    elif present:
+        address = require_free(present)
+    elif questions.is_asking:
+        address = questions.text("The shop's name", parse=lambda typed: require_free(names.to_address(typed)))
+    else:
+        raise click.UsageError("A new shop needs --name.")
+    if present and address != present:
+        click.echo(
+            f"The store would move from {present} to {address}. Each device then needs a new certificate and a new "
+            "enrolment, and can't send the sales that it still holds."
+        )
+        if questions.is_asking and not questions.confirm("Move it?", default=False):
+            raise click.Abort
+    return address
+
+
+def _ask_for_printers(questions: Questions, before: Settings) -> str:
+    def read(typed: str) -> str:
+        if typed.lower() in ("", "none", "no", "n"):
+            return ""
+        return ",".join(f"{till}={address}" for till, address in parse_printers(typed).items())
+
+    question = "Receipt printers on the network, such as front=192.168.1.30"
+    return questions.text(question, format_value(before.printers) or "none", read)
+
+
+def _save(before: Settings, values: dict[str, str]) -> Settings:
+    """Write the root before `.env`: until that names the address, the store starts as before."""
+    settings = env_edits.preview(before, values)
+    is_new = not certificates.has_root(settings)
+    certificates.provide_root(settings)
+    certificates.renew(settings)
+    env_edits.update(ENV, values)
+    click.echo(f"The store's address is {settings.store_url}/")
+    if is_new and settings.store_address == before.store_address:
+        click.echo("The shop's root certificate was missing. Each device has to install the new one.")
+    if is_loopback(settings.store_address):
+        click.echo("Only this machine reaches that address.")
+    written = EnvFile(ENV).data
+    if exported := sorted(name for name in NAMES if os.environ.get(name, "") not in ("", written.get(name))):
+        click.echo(f"These settings of this terminal overrule .env, but not at boot: {', '.join(exported)}", err=True)
+    return settings

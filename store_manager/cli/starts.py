@@ -1,0 +1,132 @@
+"""Starts the store for `store-manager setup`: by its systemd unit, or else in this terminal."""
+
+from __future__ import annotations
+
+import os
+import subprocess
+import time
+from contextlib import contextmanager, suppress
+from pathlib import Path
+from typing import TYPE_CHECKING
+
+import click
+
+from store_manager.cli import own_nodes
+from store_manager.cli.progress import console, showing_steps
+from store_manager.lab import jars
+from store_manager.machines.errors import DeploymentInvalid
+from store_manager.settings import load
+from store_manager.setup import serving, units
+
+if TYPE_CHECKING:
+    from collections.abc import Iterator
+
+    from store_manager.settings import Settings
+
+START_TIMEOUT_S = 1200.0
+POLL_S = 0.5
+
+
+class Store:
+    """The store of this folder. `settings` reach its database."""
+
+    def __init__(self, nodes: int) -> None:
+        self._nodes = nodes
+        self._child: subprocess.Popen[bytes] | None = None
+
+    @property
+    def settings(self) -> Settings:
+        """The settings as `.env` has them now."""
+        return own_nodes.point_at_shop(load(), self._nodes)
+
+    def is_running(self) -> bool:
+        """Tell whether the store runs or starts, under the unit or in any terminal."""
+        if not own_nodes.are_used():
+            return serving.is_ready(load())
+        cluster = own_nodes.find_cluster(self._nodes)
+        return units.is_active_for(Path.cwd()) or any(map(cluster.process, cluster.nodes))
+
+    def is_up_to_date(self) -> bool:
+        """Tell whether the store is ready, and has started since `.env` was last changed."""
+        record = own_nodes.find_cluster(self._nodes).directory / "cluster.json"  # every start writes it
+        is_older = own_nodes.are_used() and record.exists() and record.stat().st_mtime < Path(".env").stat().st_mtime
+        return not is_older and serving.is_ready(load())
+
+    def start(self) -> None:
+        """Return when the store is ready with the present settings. Raises ClickException and DeploymentInvalid."""
+        if self.is_up_to_date():
+            return
+        if self.is_running() and not units.is_active_for(Path.cwd()):
+            raise click.ClickException("The settings are saved. Stop the running store, then run the setup again.")
+        try:
+            self._start_unit()
+        except DeploymentInvalid as error:
+            if self.is_running():
+                raise click.ClickException(f"The store was not restarted, because {error.message}.") from error
+            click.echo(f"The store will not start with this machine, because {error.message}. It starts here instead.")
+            self._start_child()
+            self._await_ready()
+        else:
+            with showing_steps("Starting the store"):
+                self._await_ready()
+            click.echo("The store runs, and starts with this machine. `journalctl -u store-manager` shows its log.")
+
+    def restart(self) -> None:
+        """Stop and start the store, so that it reads `.env` again."""
+        if self._child:
+            self.end_child()
+            self._start_child()
+            self._await_ready()
+        else:
+            self.start()
+
+    def _start_unit(self) -> None:
+        if not own_nodes.are_used():
+            raise DeploymentInvalid("a unit would not know this terminal's CASSANDRA_HOSTS")
+        home = own_nodes.find_home().resolve()
+        release = own_nodes.find_cluster(self._nodes).release
+        jars.fetch(home / "jars", jars.read_lock_file(release), console)  # here, where its progress shows
+        units.install(units.describe(Path.cwd(), home, self._nodes), Path.cwd())
+
+    def _start_child(self) -> None:
+        self._child = subprocess.Popen(  # noqa: S603 - this program
+            [units.find_program(), "run", "--nodes", str(self._nodes), "--die-with-parent"],
+            stdin=subprocess.DEVNULL,
+            env=os.environ | {units.NO_LINK: "1"},
+        )
+
+    def _await_ready(self) -> None:
+        settings, deadline_s = load(), time.monotonic() + START_TIMEOUT_S
+        log = "See above" if self._child else "`journalctl -u store-manager` says why"
+        while not serving.is_ready(settings):
+            is_alive = self._child.poll() is None if self._child else units.is_active_for(Path.cwd())
+            if not is_alive or time.monotonic() > deadline_s:
+                raise click.ClickException(f"The store did not start. {log}. Then run the setup again.")
+            time.sleep(POLL_S)
+
+    def await_child(self) -> None:
+        """If the store runs in this terminal, return when it has ended. Raises Exit if it has failed."""
+        if self._child:
+            click.echo("The store runs until Ctrl-C. `make run` or `store-manager run` starts it again.")
+            with suppress(KeyboardInterrupt):
+                if self._child.wait():
+                    raise click.exceptions.Exit(1)
+
+    def end_child(self) -> None:
+        """Stop the store if it runs in this terminal, and wait until its nodes have stopped."""
+        while self._child and self._child.poll() is None:
+            with suppress(KeyboardInterrupt):
+                self._child.terminate()
+                self._child.wait()
+
+
+@contextmanager
+def started(nodes: int) -> Iterator[Store]:
+    """Yield the store when it is ready. If it runs in this terminal, the block ends only with the store."""
+    store = Store(nodes)
+    try:
+        store.start()
+        yield store
+        store.await_child()
+    finally:
+        store.end_child()

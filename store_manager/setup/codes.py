@@ -1,0 +1,46 @@
+"""Prints the QR codes by which a device gets the shop's root certificate, and the owner signs in."""
+
+from __future__ import annotations
+
+import sys
+from typing import TYPE_CHECKING
+
+import click
+import segno
+
+from store_manager.services.access.keys import LINK_MINUTES
+from store_manager.setup import certificates, names, networks
+
+if TYPE_CHECKING:
+    from store_manager.settings import Settings
+
+QUIET_ZONE = 2
+"""The margin around a code. It is narrow, so that a small terminal shows a whole code with its words."""
+
+
+def show(settings: Settings, link: str) -> None:
+    """Print the code of the first page with the root's fingerprint, then that of the owner's link."""
+    if not settings.store_address:
+        _show_code(f"Open this within {LINK_MINUTES} minutes to sign in as the owner. It works once.", link)
+        return
+    _show_code("1. Scan this with the tablet, and install the shop's certificate.", settings.first_page_url)
+    fingerprint = certificates.read_root(settings).fingerprint
+    _say("The tablet must show this SHA-256 fingerprint. If it shows another, remove that certificate.")
+    _say(f"  {fingerprint[:48]}\n  {fingerprint[48:]}")
+    if names.is_announced(settings.store_address):
+        _say("If the page does not open, check that both are on the same network. If that blocks names, use")
+        _say(f"`store-manager setup --address {networks.list_addresses()[0]}`, and fix that address in your router.")
+    _show_code(f"2. Then scan this within {LINK_MINUTES} minutes. It signs you in as the owner, once.", link)
+    _say("For a new link, run the setup again.\n")
+
+
+def _show_code(title: str, url: str) -> None:
+    _say(f"\n{title}")
+    # A terminal without Unicode gets colours instead of half blocks.
+    is_unicode = (sys.stderr.encoding or "").lower().startswith("utf")
+    segno.make_qr(url, error="l").terminal(out=sys.stderr, border=QUIET_ZONE, compact=is_unicode)
+    _say(url)
+
+
+def _say(text: str) -> None:
+    click.echo(text, err=True)

@@ -1,0 +1,29 @@
+"""The IPv4 networks that this machine is on now."""
+
+from __future__ import annotations
+
+import socket
+from ipaddress import IPv4Interface, IPv4Network
+
+import psutil
+
+EVERY_ADDRESS = "0.0.0.0"  # noqa: S104 - a shop's devices come from its network
+LOOPBACK = "127.0.0.1"
+
+
+def list_networks() -> list[tuple[str, ...]]:
+    """Return this machine's addresses in each network. Loopback counts only if there is no other one."""
+    states = psutil.net_if_stats()
+    found: dict[IPv4Network, tuple[str, ...]] = {}
+    for name, addresses in psutil.net_if_addrs().items():
+        for one in addresses:
+            if one.family == socket.AF_INET and name in states and states[name].isup:
+                interface = IPv4Interface(f"{one.address}/{one.netmask or 32}")
+                if not interface.is_loopback:
+                    found[interface.network] = (*found.get(interface.network, ()), one.address)
+    return list(found.values()) or [(LOOPBACK,)]
+
+
+def list_addresses() -> list[str]:
+    """Return the addresses of all networks, in the order of the interfaces."""
+    return [address for network in list_networks() for address in network]

@@ -1,0 +1,100 @@
+"""What `run` does for a shop that `setup` has prepared: it renews the certificate, and lets devices find the store."""
+
+from __future__ import annotations
+
+import http.client
+import socket
+import ssl
+import threading
+from contextlib import closing, contextmanager
+from dataclasses import replace
+from typing import TYPE_CHECKING
+
+import click
+
+from store_manager import clocks
+from store_manager.errors import SettingError, StoreError
+from store_manager.setup import certificates, networks
+
+if TYPE_CHECKING:
+    from collections.abc import Iterator
+
+    from store_manager.settings import Settings
+
+CHECK_EVERY_S = 30.0
+"""How often the certificate is checked. The clock may be corrected at any time after a boot."""
+
+PROBE_TIMEOUT_S = 5.0
+
+
+def require_no_other_https(settings: Settings) -> None:
+    """Raise SettingError if the settings bring a certificate or a proxy of their own."""
+    if settings.http_tls_cert or settings.http_trusted_proxies:
+        name = "HTTP_TLS_CERT" if settings.http_tls_cert else "HTTP_TRUSTED_PROXIES"
+        raise SettingError(
+            f"{name} is set, but a shop of `setup` (STORE_ADDRESS) makes its own certificate, and has no proxy: "
+            "use only one of the two",
+            setting=name,
+        )
+
+
+@contextmanager
+def on_network(settings: Settings) -> Iterator[Settings]:
+    """Serve the first page, announce the name and keep the certificate valid; yield the settings that use it.
+
+    Without STORE_ADDRESS it does nothing. Raises SettingError, DeploymentInvalid and AddressError.
+    """
+    if not settings.store_address:
+        yield settings
+        return
+    from store_manager.setup import announcements, plain_http  # noqa: PLC0415 - only such a shop needs their libraries
+
+    require_no_other_https(settings)
+    root = certificates.read_root(settings)
+    if certificates.is_clock_behind(root):
+        click.echo(
+            f"Warning: this machine's clock says {clocks.system_time():%Y-%m-%d}, which is before the shop was set up. "
+            "Set the clock, or sales get a wrong date.",
+            err=True,
+        )
+    certificates.renew(settings)
+    with plain_http.serving(settings, root), announcements.announcing(settings), _renewing(settings):
+        yield replace(settings, http_tls_cert=str(certificates.server_file_of(settings)))
+
+
+@contextmanager
+def _renewing(settings: Settings) -> Iterator[None]:
+    """Renew the certificate's file when it is due. The server notices that, and replaces its workers."""
+    stopping = threading.Event()
+
+    def follow() -> None:
+        reason = None
+        while not stopping.wait(CHECK_EVERY_S):
+            try:
+                certificates.renew(settings)
+            except StoreError as error:
+                if reason != error.message:
+                    click.echo(f"Warning: the certificate can't be renewed. {error.message}", err=True)
+                reason = error.message
+
+    threading.Thread(target=follow, name="certificate", daemon=True).start()
+    try:
+        yield
+    finally:
+        stopping.set()
+
+
+def is_ready(settings: Settings) -> bool:
+    """Tell whether this shop's store is ready, with a certificate that its devices accept."""
+    if not certificates.has_root(settings):
+        return False
+    host = networks.LOOPBACK if settings.http_host == networks.EVERY_ADDRESS else settings.http_host
+    context = ssl.create_default_context(cafile=certificates.folder_of(settings) / "root.crt")
+    try:
+        with closing(http.client.HTTPConnection(settings.store_address, settings.http_port)) as connection:
+            plain = socket.create_connection((host, settings.http_port), PROBE_TIMEOUT_S)
+            connection.sock = context.wrap_socket(plain, server_hostname=settings.store_address)
+            connection.request("GET", "/readyz")
+            return connection.getresponse().status == http.client.OK
+    except (OSError, http.client.HTTPException):
+        return False
