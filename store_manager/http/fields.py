@@ -295,7 +295,7 @@ class NestedOrNull(fields.Nested):
 
     def schema(self) -> dict[str, Any]:
         """Return the field as Swagger documents it."""
-        return {**super().schema(), "x-nullable": True}
+        return {**super().schema(), "type": "object", "x-nullable": True}
 
 
 class FlagField(ColumnField):

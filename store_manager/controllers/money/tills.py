@@ -111,7 +111,7 @@ CLOSING = Input(
 
 _IN_PATH = {"in": "path", "required": True}
 _TILL_PATH = {"till": {**_IN_PATH, "type": "string", "description": "The till's code", "x-example": "front"}}
-_SHIFT_PATH = _TILL_PATH | {"shift": {**_IN_PATH, "type": "integer", "description": "Its shift", "x-example": 1}}
+_SHIFT_PATH = _TILL_PATH | {"shift": {**_IN_PATH, "description": "The number of its shift", "x-example": "1"}}
 
 
 def _read_till(till: str) -> str:

@@ -1,8 +1,10 @@
 """`/openapi.json` describes the same API as `/swagger.json`. `make drill DRILLS=clients` generates clients from it."""
 
 import re
+from copy import deepcopy
 
 import pytest
+from jsonschema import Draft4Validator, FormatChecker
 
 
 @pytest.fixture(scope="module")
@@ -31,3 +33,31 @@ def test_null_is_allowed_where_a_response_has_it(document):
 
 def test_only_operations_that_need_a_key_ask_for_one(document):
     assert [document["paths"][path]["get"]["security"] for path in ("/livez", "/orders")] == [[], [{"accessKey": []}]]
+
+
+def find_schemas(value, path=""):
+    """Yield every object of the document with its path, but not the examples themselves."""
+    if isinstance(value, dict):
+        yield path, value
+    children = value.items() if isinstance(value, dict) else enumerate(value) if isinstance(value, list) else ()
+    for key, child in children:
+        if key != "example":
+            yield from find_schemas(child, f"{path}/{key}")
+
+
+def test_whatever_may_be_null_has_a_type(document):
+    assert [path for path, schema in find_schemas(document) if schema.get("nullable") and "type" not in schema] == []
+
+
+def test_every_example_fits_its_schema(document):
+    as_json_schema = deepcopy(document)
+    for _, schema in find_schemas(as_json_schema):
+        if schema.get("nullable"):
+            schema["type"] = [schema.get("type"), "null"]
+    validator = Draft4Validator(as_json_schema, format_checker=FormatChecker(["date", "uuid", "email"]))
+    examples = [(path, schema) for path, schema in find_schemas(as_json_schema) if "example" in schema]
+    misfits = [
+        (path, error.message) for path, schema in examples for error in validator.descend(schema["example"], schema)
+    ]
+    assert examples
+    assert misfits == []
