@@ -97,7 +97,7 @@ _FIND_RESERVATIONS = prepare(
 
 _MOVED = (
     *("sequence", "operation_id", "delta", "reserved_delta", "reason", "created_at", "order_id"),
-    *("value_delta", "opening_value", "consignment_id"),
+    *("value_delta", "opening_value", "consignment_id", "correction_value", "flows"),
 )
 _read_moved = attrgetter(*_MOVED)
 _VERSIONS = {"product_id": param(), "sequence__gt": param("since"), "sequence__lte": param("until")}
@@ -152,6 +152,8 @@ class ScannedMovement(NamedTuple):
     value_delta: Decimal | None = None
     opening_value: Decimal | None = None
     consignment_id: UUID | None = None
+    correction_value: Decimal | None = None
+    flows: dict[str, tuple[int, Decimal | None]] | None = None
 
 
 def limit_page(table: str, size: int) -> int:

@@ -48,7 +48,8 @@ _FIND_MANY = prepare(Stock.objects.filter(product_id__in=param("ids"), **_HEAD_K
 _INSERT = prepare(Stock.objects.if_not_exists().insert())
 _CHANGE = prepare(
     _HEAD.iff(version=param(), drained=param()).update(
-        **params("on_hand", "reserved", "version", "updated_at", "drained", "value", "counted")
+        **params("on_hand", "reserved", "version", "updated_at", "drained", "value", "counted"),
+        **params("missing", "sold_ahead"),
     )
 )
 
@@ -93,13 +94,14 @@ class StockChange:
     """What one version of a stock changes: a movement, and the record of an operation if there is one.
 
     `expected` is what the operation's row must still say, None if it must not be recorded yet. A taking also
-    makes the version before, whose movement is `reserving`.
+    makes the version before, whose movement is `reserving`. A delivery may also make the next one, `already_sold`.
     """
 
     movement: StockMovement
     operation: StockOperation | None = None
     expected: RecordedOperation | None = None
     reserving: StockMovement | None = None
+    already_sold: StockMovement | None = None
 
 
 @dataclass(frozen=True)
@@ -170,7 +172,7 @@ def commit(before: Stock | None, after: Stock, changes: list[StockChange], copie
     for change in changes:
         if change.operation is not None:
             parts.append(_write_operation(change.operation, change.expected))
-        for movement in (change.reserving, change.movement):
+        for movement in (change.reserving, change.movement, change.already_sold):
             if movement is not None:
                 movement.batch_id = batch_id
                 parts.append(_INSERT_MOVEMENT.part(movement))
@@ -185,7 +187,13 @@ def _write_head(before: Stock | None, after: Stock) -> BatchPart:
         return _INSERT.part(after)
     value = UNSET_VALUE if before.value is None and after.value is None else after.value  # null would be a tombstone
     counted = UNSET_VALUE if after.counted == before.counted else after.counted
-    return _CHANGE.part(after, if_version=before.version, if_drained=before.drained, value=value, counted=counted)
+    lots = {
+        name: UNSET_VALUE if (getattr(after, name) or None) == (getattr(before, name) or None) else getattr(after, name)
+        for name in ("missing", "sold_ahead")
+    }
+    return _CHANGE.part(
+        after, if_version=before.version, if_drained=before.drained, value=value, counted=counted, **lots
+    )
 
 
 def _write_operation(operation: StockOperation, before: RecordedOperation | None) -> BatchPart:

@@ -10,6 +10,7 @@ from store_manager.models.claims import Claim
 from store_manager.models.consignments import ConsignmentListing, ConsignmentListingDirectory, ConsignmentRow
 from store_manager.models.events import Webhook
 from store_manager.models.facts import StoreFact
+from store_manager.models.former_costs import FormerCost
 from store_manager.models.gift_cards import CardOperation, GiftCard
 from store_manager.models.imports import ConfirmedLayout
 from store_manager.models.journal import JournalDocument, JournalSum
@@ -59,6 +60,7 @@ MODELS: tuple[type[StoreModel], ...] = (
     CategoryListingDirectory,
     LowStock,
     ProductPhoto,
+    FormerCost,
     Claim,
     Stock,
     StockOperation,
@@ -128,6 +130,7 @@ __all__ = [
     "ConsignmentListing",
     "ConsignmentListingDirectory",
     "ConsignmentRow",
+    "FormerCost",
     "GiftCard",
     "JournalDocument",
     "JournalSum",

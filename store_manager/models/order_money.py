@@ -201,6 +201,11 @@ class LinePricing(JsonValue):
     open_price: bool = False
     cost: Decimal | None = None
 
+    @property
+    def shown_cost(self) -> Decimal | None:
+        """The `cost` with at most four decimal places. That of a return without an order is an average."""
+        return self.cost and round(self.cost, 4).normalize()
+
     @cached_property
     def measure(self) -> Self | None:
         """This pricing if the line is sold by weight, volume or length, else None."""

@@ -14,7 +14,7 @@ from typing import TYPE_CHECKING
 
 from store_manager.models.handovers import HANDED_OVER, RETURNED
 from store_manager.models.orders import FULFILMENT
-from store_manager.money import ZERO, round_to_step
+from store_manager.money import ZERO, round_amount, round_to_step
 
 if TYPE_CHECKING:
     from uuid import UUID
@@ -96,8 +96,21 @@ def value_goods(order: Order) -> dict[UUID, SoldGoods]:
 
 def value_return(order: Order, returned: Handover) -> dict[UUID, Decimal]:
     """Return by product the value that a return puts back into the stock, where it is known."""
+    if not any(order.demand.values()) and order.terms.is_sale:
+        return _value_at_line_costs(order, returned)
     found = value_goods(order).items()
     return {key: goods.restocked[returned.number] for key, goods in found if returned.number in goods.restocked}
+
+
+def _value_at_line_costs(order: Order, returned: Handover) -> dict[UUID, Decimal]:
+    """Value a return without a sale as its margin does."""
+    pricings = {line.row.line: line.pricing for line in order.present_lines}
+    found: dict[UUID, Decimal] = {}
+    for item in returned.items:
+        if item.restock and (cost := pricings[item.line].cost) is not None:
+            value = round_amount(Fraction(cost) * item.quantity / pricings[item.line].price_per, order.head.currency)
+            found[item.product_id] = found.get(item.product_id, ZERO) + value
+    return found
 
 
 def _count_units(handover: Handover) -> Counter[UUID]:

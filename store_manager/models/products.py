@@ -228,6 +228,12 @@ class Product(StoreModel):
         """Return the product with a location's regular price as its `price`. The result must not be stored."""
         return self.replace(price=self.prices[location]) if self.prices and location in self.prices else self
 
+    @property
+    def estimated_cost(self) -> Decimal | None:
+        """The cost at which reports count units of unknown value."""
+        cost: Decimal | None = self.purchase_cost if self.cost is None else self.cost
+        return cost
+
     def price_at(self, at: datetime) -> Decimal:
         """Return the price at a time (naive UTC): the sale price while the sale lasts, unless it is higher."""
         has_begun = self.sale_price is not None and (self.sale_from is None or self.sale_from <= at)

@@ -103,6 +103,10 @@ class Stock(StockPartition):
     drained = hidden(columns.BigInt())
     counted = hidden(columns.BigInt())
     """The version that the last count made. A sale that took its units before it puts none back."""
+    missing = hidden(columns.Tuple(columns.BigInt(), columns.Decimal()))
+    """The units that were written off and may turn up again, and their value."""
+    sold_ahead = hidden(columns.Tuple(columns.BigInt(), columns.Decimal()))
+    """The units that were sold beyond the stock since the last count, and their value. The next delivery lacks them."""
     branch = hidden(columns.Text())
     branch_product_id = hidden(columns.UUID())
     """The location and the product. Both are null at the main location, where the key is the product's id."""
@@ -166,7 +170,7 @@ class MovementColumns(StoreModel):
     reserved_delta = shown(columns.BigInt(), "Units added to those reserved", example=0)
     reason = on_create(
         columns.Text(),
-        "Why the stock changed",
+        "Why the stock changed. DAMAGED and LOST only remove units; FOUND, RECEIVED and RETURNED only add some",
         example="DAMAGED",
         enum=["CORRECTION", "DAMAGED", "FOUND", "LOST", "RECEIVED", "RETURNED"],
         required=True,
@@ -177,8 +181,15 @@ class MovementColumns(StoreModel):
     created_by = staff_name(columns.Text(), "Who did it: `store-manager` for the service itself; null if unknown")
     value_delta = shown(Cost(), "What it added to the stock's value; null while that is unknown", example="-25.00")
     opening_value = shown(
-        Cost(), "The part of `value_delta` that gave the units already on hand their first value", example="0.00"
+        Cost(),
+        "The part of `value_delta` that gave the units already on hand their first value, or that an undo took back",
+        example="0.00",
     )
+    correction_value = shown(
+        Cost(), "The part of `value_delta` that corrected the value of the units that stayed", example="0.00"
+    )
+    flows = hidden(columns.Map(columns.Text(), columns.Tuple(columns.BigInt(), columns.Decimal())))
+    """Units and value by `services.stock.flows.Flow`, if the reason does not tell them."""
     consignment_id = shown(columns.UUID(), "The transfer or purchase order that changed the stock; null if none did")
     batch_id = hidden(columns.UUID())
     """The batch that wrote it: after a lost answer, it tells whose batch was applied."""
@@ -187,7 +198,12 @@ class MovementColumns(StoreModel):
     def moved_value(self) -> Decimal | None:
         """The value of the units that came in or left, never negative; None if it is unknown."""
         delta: Decimal | None = self.value_delta
-        return None if delta is None else abs(delta - (self.opening_value or 0))
+        return None if delta is None else abs(delta - (self.opening_value or 0) - (self.correction_value or 0))
+
+    @property
+    def leaves_known_value(self) -> bool:
+        """Whether the stock had a value afterwards. An undo that takes back the opening value leaves none."""
+        return self.value_delta is not None and (self.opening_value is None or self.delta >= 0)
 
 
 class StockMovement(StockPartition, MovementColumns):

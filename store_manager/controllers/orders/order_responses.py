@@ -209,7 +209,11 @@ ORDER_LINE = Representation(
         "given_up": WholeField(description="Units that were refunded before the hand-over", required=True, example=0),
         "refunded": MoneyField(description="What was paid back for this line", required=True, example="0.00"),
         "card_id": IdField(attribute="pricing.card_id", description="The gift card that the line loads", **OPTIONAL),
-        "unit_cost": CostField(attribute="pricing.cost", description="Its `cost` when it was ordered", **OPTIONAL),
+        "unit_cost": CostField(
+            attribute="pricing.shown_cost",
+            description="Its `cost` when it was ordered; in a return without an order, the stock's average",
+            **OPTIONAL,
+        ),
     },
 )
 REFUNDED_ITEM = Representation(

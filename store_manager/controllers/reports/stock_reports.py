@@ -49,7 +49,7 @@ _STOCK = {
     **shown_fields(Product, only=("product_id", "sku", "name", "category", "unit"), under="product"),
     "location": LocationField("The location of the stock", required=True),
 }
-_ESTIMATED = "True if a value was not recorded: the product's `cost` or `purchase_cost` stands in, if it has one"
+_ESTIMATED = "True if a value was not recorded: the product's `cost` or `purchase_cost` of that time stands in"
 
 
 def _valued(units: str, value: str, source: str, description: str) -> Fields:
@@ -133,12 +133,13 @@ WRITE_OFF = Representation(
     "WriteOff",
     {
         **_STOCK,
-        **_valued("quantity", "value", "total", "All units that were written off or lost"),
+        **_valued("quantity", "value", "total", "All units that were written off or lost, less those that turned up"),
         **_valued("damaged", "damaged_value", "damaged", "Units that were removed as DAMAGED"),
         **_valued("lost", "lost_value", "lost", "Units that were removed as LOST"),
         **_valued("missing", "missing_value", "missing", "Units that a count did not find"),
         **_valued("lost_in_transit", "lost_in_transit_value", "lost_in_transit", "Units that a transfer has lost"),
         "estimated": FlagField(attribute="total.is_estimated", description=_ESTIMATED, required=True),
+        **_valued("corrected", "corrected_value", "corrected", "Units that were removed as a CORRECTION"),
     },
 )
 WRITE_OFFS = Representation(
@@ -190,8 +191,8 @@ class StockValueReport(StoreResource):
     def get(self, query: dict[str, Any]) -> Response:
         """Show what the units on hand and in transit are worth, by category.
 
-        It reads every product on sale; with `at` or `day`, also the retired ones. If the time runs out, `complete` is
-        false, and `next` leads to the rest.
+        It reads every stock, also of retired products. If the time runs out, `complete` is false, and `next` leads to
+        the rest.
         """
         scope, currency = _scope_of(query), store().currency
         return answer(STOCK_VALUE, stock_value.value_stock(scope, _moment_of(query, scope), currency, query["cursor"]))
@@ -236,8 +237,9 @@ class WriteOffReport(StoreResource):
         ),
     )
     def get(self, query: dict[str, Any]) -> Response:
-        """Show what each stock has lost: damaged, lost, missing at a count, or lost in a transfer that it sent.
+        """Show what each stock has lost: damaged, lost, corrected, missing at a count, or lost in a transfer it sent.
 
+        Units that turn up, and an undo, count against the losses when they are booked, so a figure can be negative.
         Returned units that were not restocked are in `written_off` of the margins.
         """
         days = days_of(query)

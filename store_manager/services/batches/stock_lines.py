@@ -29,7 +29,8 @@ from store_manager.services.batches.kinds import Batch, Kind, find_products, fit
 from store_manager.services.common.versions import ABSENT
 from store_manager.services.shop import locations
 from store_manager.services.stock import balances
-from store_manager.services.stock.balances import UNDO_REASON, UnitsChange, undo_id_of
+from store_manager.services.stock.balances import UnitsChange
+from store_manager.services.stock.flows import UNDO_NOTE, UNDO_REASON, undo_id_of
 from store_manager.services.stock.rules import Action, Operation
 
 if TYPE_CHECKING:
@@ -136,7 +137,7 @@ def _operation_of(line: Line, operation_id: UUID) -> Operation:
     if "delta" in given:
         reason, unit_cost = given.get("reason"), given.get("unit_cost")
         adjustment = Operation(Action.ADJUST, operation_id, given["delta"], reason=reason, unit_cost=unit_cost)
-        balances.require_valid_cost(adjustment)
+        balances.require_valid(adjustment)
         return adjustment
     if "initial_quantity" in given:
         return Operation(Action.COUNT, operation_id, given["initial_quantity"], expected_version=ABSENT)
@@ -216,7 +217,7 @@ def _plan_undo(batch: Batch, line: Line, *, must_be_unused: bool) -> Operation |
         undo_ids[0],
         -delta,
         reason=UNDO_REASON,
-        note=fit_note(f"Taken back: {batch.describe() or batch.head.batch_id}"),
+        note=fit_note(f"{UNDO_NOTE}{batch.describe() or batch.head.batch_id}"),
         expected_version=stock.version,
         value=next(one.moved_value for one in movements if one.movement_id == operation_id),
         digest=batch.head.request_digest,

@@ -5,7 +5,8 @@ from __future__ import annotations
 from functools import partial
 from typing import TYPE_CHECKING, Any
 
-from store_manager.dao import conditional, listings, products
+from store_manager import clocks
+from store_manager.dao import conditional, former_costs, listings, products
 from store_manager.errors import (
     BarcodeTaken,
     Conflict,
@@ -17,6 +18,7 @@ from store_manager.errors import (
 )
 from store_manager.models.claims import ACTIVE, BARCODE, SCALE_CODE, SKU, VARIANT
 from store_manager.models.events import PRODUCT
+from store_manager.models.former_costs import FormerCost
 from store_manager.models.products import RETIRED, Product
 from store_manager.services.catalogue import rules, sample_products
 from store_manager.services.common import barcodes, outcomes, texts, words
@@ -128,6 +130,11 @@ class _Products(UniqueResource[Product]):
             currencies.fix(row.currency)
         low_stock.add_before_raise(row, values.get("low_stock_at", row.low_stock_at))
         low_stock.add_before_return(row, row.replace(**values))
+        if row.replace(**values).estimated_cost != row.estimated_cost:
+            with outcomes.unknown_as_unavailable():
+                former_costs.insert(
+                    FormerCost(product_id=row.product_id, held_until=clocks.now(), cost=row.estimated_cost)
+                )
         return super().update(row, values)
 
 

@@ -16,6 +16,7 @@ from store_manager.models.order_values import value_return
 from store_manager.models.orders import CANCELLED, CONFIRMED, FULFILLED, REJECTED, SALE_STATUSES
 from store_manager.money import ZERO
 from store_manager.services.access import callers
+from store_manager.services.common import upgrades
 from store_manager.services.money import bookings, books, gift_cards, loyalty, points
 from store_manager.services.orders import sold_units, unpaid_loads
 from store_manager.services.orders.baskets import FIRST_VERSION
@@ -73,7 +74,7 @@ class Move:
             items = tuple(item for item in self.handover.items if item.product_id in self.units)
             if self.action is Action.HAND_OVER:
                 return reservations.hand_over(order_id, replace(self.handover, items=items), self.units, location)
-            values = value_return(self.order, self.handover)
+            values = value_return(self.order, self.handover) if upgrades.TO_1_1.is_finished() else {}
             reservations.return_items(order_id, replace(self.handover, items=items), location, values)
         elif self.action is Action.RELEASE:
             reservations.release(order_id, self.units, self.by, location)

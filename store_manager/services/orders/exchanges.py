@@ -22,6 +22,7 @@ from store_manager.services.orders import (
     pending,
     placing,
     refunds,
+    return_costs,
     sales,
     settling,
 )
@@ -158,6 +159,7 @@ def return_without_order(
 
     def make_draft(order_id: UUID, at: datetime) -> Draft:
         priced, found = baskets.draft(basket, order_id, at, allows_retired=True)
+        priced = return_costs.at_average(priced)
         stamp = payment_entries.make_stamp(at, till)
         items = tuple(
             HandoverItem(

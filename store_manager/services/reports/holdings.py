@@ -6,7 +6,7 @@ import re
 from collections import defaultdict
 from dataclasses import dataclass
 from datetime import datetime, timedelta
-from typing import TYPE_CHECKING, NamedTuple
+from typing import TYPE_CHECKING
 
 from store_manager import clocks
 from store_manager.errors import field_error
@@ -15,10 +15,9 @@ from store_manager.money import ZERO
 from store_manager.services.common import pages
 from store_manager.services.consignments import transit
 from store_manager.services.reports import stock_scans
-from store_manager.services.stock import values
+from store_manager.services.reports.estimates import Estimator, Valued, sum_valued
 
 if TYPE_CHECKING:
-    from collections.abc import Iterable
     from decimal import Decimal
 
     from store_manager.models.products import Product
@@ -29,28 +28,6 @@ PROVISIONAL = timedelta(minutes=1)
 """A request that is still running may book a movement this far back."""
 
 _CURSOR = re.compile(rf"\d{{4}}-\d\d-\d\dT([01]\d|2[0-3])(:[0-5]\d){{2}}\.\d{{3}}/{stock_scans.POSITION}")
-
-
-class Valued(NamedTuple):
-    """Units and their value. With `is_estimated`, the product's cost stands in; without a cost, the value is None."""
-
-    units: int = 0
-    value: Decimal | None = ZERO
-    is_estimated: bool = False
-
-
-def sum_valued(product: Product, parts: Iterable[tuple[int, Decimal | None]]) -> Valued:
-    """Add up units with their values. Units of unknown value count at the product's cost, else its supplier's."""
-    units, unknown, value = 0, 0, ZERO
-    for more, worth in parts:
-        units += more
-        unknown += more if worth is None else 0
-        value += worth or ZERO
-    if not unknown:
-        return Valued(units, value)
-    costed = product.replace(cost=product.purchase_cost) if product.cost is None else product
-    estimate = values.at_product_cost(costed, unknown)
-    return Valued(units, None if estimate is None else value + estimate, is_estimated=True)
 
 
 @dataclass(frozen=True)
@@ -105,9 +82,10 @@ class Inventory:
 
     def _describe(self, stock: Stock, product: Product) -> Holding | None:
         """Return the holding of a stock with this balance, or None if it has no units."""
-        on_hand = sum_valued(product, [(stock.on_hand, stock.value)])
-        in_transit = sum_valued(product, self._in_transit.get(stock.place, ()))
-        has_units = product.tracked and (on_hand.units or in_transit.units)
+        estimator = Estimator(product)
+        on_hand = estimator.value((stock.on_hand, stock.value), self.at)
+        in_transit = sum_valued(estimator.value(one, self.at) for one in self._in_transit.get(stock.place, ()))
+        has_units = on_hand.units or in_transit.units
         return Holding(product, stock.place.location, stock.version, on_hand, in_transit) if has_units else None
 
     def look_back(self, stock: Stock, product: Product) -> Holding | None:
@@ -117,7 +95,7 @@ class Inventory:
         on_hand, value = stock.on_hand, stock.value or ZERO
         for movement in stock_scans.walk_back(stock):
             if movement.created_at <= self.at:
-                known = None if movement.value_delta is None else value
+                known = value if movement.leaves_known_value else None
                 return self._describe(stock.replace(on_hand=on_hand, value=known, version=movement.sequence), product)
             on_hand -= movement.delta
             value -= movement.value_delta or ZERO

@@ -30,6 +30,7 @@ from store_manager.models.base import MAX_QUANTITY
 from store_manager.models.changes import STOCK, Change
 from store_manager.models.claims import DRAFT, KEY, REFUSED
 from store_manager.models.locations import MAIN
+from store_manager.models.products import RETIRED
 from store_manager.models.stocks import (
     DONE_TTL_S,
     LedgerMovement,
@@ -44,6 +45,7 @@ from store_manager.services.catalogue.products import PRODUCTS, is_on_sale
 from store_manager.services.common import outcomes, upgrades
 from store_manager.services.common.versions import version_stale_error
 from store_manager.services.indexes import change_log
+from store_manager.services.stock.flows import ALREADY_SOLD
 from store_manager.services.stock.rules import Action, Balance, Decision, Operation, Refusal, decide
 from store_manager.services.stock.writers import (
     CompletedOperation,
@@ -67,13 +69,7 @@ WRITERS = StockWriters()
 MOVEMENTS_TOGETHER = 100
 """How many movements are read together when one is looked for."""
 
-UNDO_REASON = "CORRECTION"
-"""The reason of a movement that undoes another one."""
-
-
-def undo_id_of(movement_id: UUID) -> UUID:
-    """Return the id of the movement that undoes this one."""
-    return uuid5(movement_id, UNDO_REASON)
+ADDING_REASONS, REMOVING_REASONS = ("FOUND", "RECEIVED", "RETURNED"), ("DAMAGED", "LOST")
 
 
 def find(product_id: UUID, location: str = MAIN, *, serial: bool = False) -> Stock | None:
@@ -137,8 +133,8 @@ def count(
     if first is None:
         done = _change_on_hand(place, _build_operation(Action.COUNT, quantity, version, key))
         if done is not None:
-            movement, balance = done
-            return build_head(place, balance, movement.created_at), movement.sequence == 1
+            movement, decision = done
+            return build_head(place, decision.after, movement.created_at), movement.sequence == 1
         first = _require_first_outcome(place, key)
     return get(product_id, location), first.done_version == 1
 
@@ -148,17 +144,35 @@ def _build_operation(action: Action, quantity: int, version: int | None, key: Id
     return Operation(action, operation_id, quantity, expected_version=version, digest=digest)
 
 
-def _change_on_hand(place: StockPlace, operation: Operation) -> tuple[StockMovement, Balance] | None:
-    """Count or adjust a stock; return the movement and the new balance, None if the operation was done before."""
-    require_valid_cost(operation)
-    product = _require_on_sale(place.product_id)
-    require_tracked(product)
+def _change_on_hand(place: StockPlace, operation: Operation) -> tuple[StockMovement, Decision] | None:
+    """Count or adjust a stock; return the movement and its decision, None if the operation was done before."""
+    require_valid(operation)
+    product = products.find(place.product_id)
+    if product is None or not _clears_leftovers(product, place, operation):
+        product = _require_on_sale(place.product_id, product)
+        require_tracked(product)
     completed = _run_operation(product, place, replace(operation, made_by=callers.caller_name()))
-    return None if completed.movement is None else (completed.movement, completed.decision.after)
+    return None if completed.movement is None else (completed.movement, completed.decision)
 
 
-def require_valid_cost(operation: Operation) -> None:
-    """Raise `RequestInvalid` for a unit cost that is negative or has no units to value, and `UpgradeUnfinished`."""
+def _clears_leftovers(product: Product, place: StockPlace, operation: Operation) -> bool:
+    """Tell whether an operation removes or revalues units that are left of a retired or untracked product."""
+    if product.state != RETIRED and not (is_on_sale(product) and not product.tracked):
+        return False
+    stock = stocks.find(place.stock_id)
+    if stock is None or not stock.on_hand:
+        return False
+    return operation.quantity <= (stock.on_hand if operation.action is Action.COUNT else 0)
+
+
+def require_valid(operation: Operation) -> None:
+    """Raise `RequestInvalid` for a sign that contradicts the reason or a wrong unit cost, and `UpgradeUnfinished`."""
+    if operation.quantity < 0 and operation.reason in ADDING_REASONS:
+        problem = FieldError("reason", "must be CORRECTION, DAMAGED or LOST if units are removed")
+        raise RequestInvalid(f"The reason {operation.reason} adds units, but `delta` is negative.", [problem])
+    if operation.quantity > 0 and operation.reason in REMOVING_REASONS:
+        problem = FieldError("reason", "must be CORRECTION, FOUND, RECEIVED or RETURNED if units are added")
+        raise RequestInvalid(f"The reason {operation.reason} removes units, but `delta` is positive.", [problem])
     if operation.unit_cost is None:
         return
     if operation.unit_cost < 0:
@@ -264,13 +278,16 @@ def change_units(product_id: UUID, operation: Operation, location: str = MAIN) -
     place = StockPlace(product_id, location)
     done = _change_on_hand(place, operation)
     if done is not None:
-        movement, balance = done
-        return UnitsChange(balance.on_hand - movement.delta, balance.on_hand)
+        return _units_change_of(done[1])
     since = clocks.now() - timedelta(seconds=DONE_TTL_S)
     changed = find_units_change(product_id, operation.operation_id, location, since=since)
     if changed is None:
         raise OutcomeUnknown("The stock may have been changed.", location=path_of(place))
     return changed
+
+
+def _units_change_of(decision: Decision) -> UnitsChange:
+    return UnitsChange(decision.after.on_hand - decision.delta, decision.last.on_hand)
 
 
 class FirstCount(NamedTuple):
@@ -302,12 +319,8 @@ def preview_changes(operations: list[tuple[UUID, Operation]], location: str = MA
     expected: list[UnitsChange | StoreError] = []
     for product_id, operation in operations:
         decision = decide(balances.get(product_id, Balance()), operation, None)
-        balances[product_id] = decision.after
-        on_hand = decision.after.on_hand
-        refused = decision.refusal is not None
-        expected.append(
-            _refusal_error(product_id, decision) if refused else UnitsChange(on_hand - decision.delta, on_hand)
-        )
+        balances[product_id] = decision.last
+        expected.append(_refusal_error(product_id, decision) if decision.refusal else _units_change_of(decision))
     return expected
 
 
@@ -323,9 +336,11 @@ def find_units_change(
     is_recorded = bool(stocks.find_operations(place.stock_id, [operation_id]))
     stock = stocks.find(place.stock_id, serial=True)
     on_hand = stock.on_hand if stock else 0
+    already_sold = 0
     for movement in read_back(stock, since=since - clocks.USUAL_SKEW):
         if movement.movement_id == operation_id:
-            return UnitsChange(on_hand - movement.delta, on_hand)
+            return UnitsChange(on_hand - movement.delta, on_hand + already_sold)
+        already_sold = movement.delta if movement.reason == ALREADY_SOLD else 0
         on_hand -= movement.delta
     if is_recorded:
         raise OutcomeUnknown("The stock was changed, but its movement can't be read.", location=path_of(place))
@@ -337,7 +352,7 @@ def find_last_movement(
 ) -> StockMovement | LedgerMovement | None:
     """Return the last movement that an operation has made; None if it made none since a time (naive UTC)."""
     movements = read_back(stocks.find(place.stock_id, serial=True), since=since)
-    return next((one for one in movements if one.operation_id == operation_id), None)
+    return next((one for one in movements if one.operation_id == operation_id and one.reason != ALREADY_SOLD), None)
 
 
 def read_back(stock: Stock | None, *, since: datetime | None) -> Iterator[StockMovement | LedgerMovement]:
@@ -357,8 +372,7 @@ def require_tracked(product: Product) -> None:
         raise ReferenceInvalid(f"The stock of {product.sku} is not tracked.", [problem])
 
 
-def _require_on_sale(product_id: UUID) -> Product:
-    product = products.find(product_id)
+def _require_on_sale(product_id: UUID, product: Product | None) -> Product:
     if product is None or not is_on_sale(product):
         problem = FieldError("product_id", f"no such product, or it is retired: {product_id}")
         raise ReferenceInvalid(f"There is no product {product_id}.", [problem])

@@ -12,8 +12,11 @@ from typing import TYPE_CHECKING
 from store_manager.models.base import MAX_QUANTITY
 from store_manager.models.stocks import DONE, HELD, RELEASED, VOID
 from store_manager.models.stocks import FULFILLED as TAKEN
+from store_manager.money import ZERO
 from store_manager.services.common.versions import is_expected
-from store_manager.services.stock import values
+from store_manager.services.stock import flows, values
+from store_manager.services.stock.flows import Flow, Parts
+from store_manager.services.stock.values import Lot
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Mapping
@@ -48,6 +51,17 @@ BY_HAND = (Action.COUNT, Action.ADJUST, Action.REVALUE)
 """What a person does to a stock directly, without an order or a consignment."""
 
 
+NO_UNITS = Lot()
+
+
+@dataclass(frozen=True)
+class Undo:
+    """What an undo takes back of each flow, and the value that the stock would have without what is undone."""
+
+    parts: Parts
+    value_after: Decimal | None
+
+
 @dataclass(frozen=True)
 class Operation:
     """One requested change of a product's stock.
@@ -63,6 +77,8 @@ class Operation:
     `value` is that of the units that move, if the caller knows it. `unit_cost` is that of a delivery or a revaluation,
     and needs the `product`. `place` may be left out at the main location. With a `history`, the operation is done only
     once even if a drain has deleted its row.
+    `flow` is given if the reason does not tell it. An `undo` holds only for the `expected_version`. The writer adds the
+    `average` for units that come into an empty stock.
     """
 
     action: Action
@@ -83,6 +99,9 @@ class Operation:
     unit_cost: Decimal | None = None
     place: StockPlace | None = None
     history: History | None = None
+    flow: Flow | None = None
+    undo: Undo | None = None
+    average: Lot | None = None
     product: Product | None = field(default=None, compare=False, repr=False)
 
     def __post_init__(self) -> None:
@@ -101,6 +120,8 @@ class Balance:
     """The units of a stock, and their value if it is known. A stock that was never counted has version 0.
 
     `counted` is the version that its last count made, and `drained` the last one that has left for the ledger.
+    `missing` and `sold_ahead` are those of `Stock`. While servers of 1.1.0 may run, the stock `is_plain`: those would
+    neither update these two, nor copy the `flows` and the `correction_value` of a movement to the ledger.
     """
 
     on_hand: int = 0
@@ -109,13 +130,19 @@ class Balance:
     value: Decimal | None = None
     counted: int = field(default=0, compare=False)
     drained: int = field(default=0, compare=False)
+    missing: Lot = field(default=NO_UNITS, compare=False)
+    sold_ahead: Lot = field(default=NO_UNITS, compare=False)
+    is_plain: bool = field(default=False, compare=False)
 
     @classmethod
-    def of(cls, head: Stock | None) -> Balance:
+    def of(cls, head: Stock | None, *, is_plain: bool = False) -> Balance:
         """Return the balance of a stock's first row, which may not exist yet."""
         if head is None:
-            return cls()
-        return cls(head.on_hand, head.reserved, head.version, head.value, head.counted or 0, head.drained)
+            return cls(is_plain=is_plain)
+        lots = Lot(*head.missing or ()), Lot(*head.sold_ahead or ())
+        return cls(
+            head.on_hand, head.reserved, head.version, head.value, head.counted or 0, head.drained, *lots, is_plain
+        )
 
     @property
     def available(self) -> int:
@@ -170,7 +197,8 @@ class Decision:
     `after` is the balance after it; `changes` says whether it makes a new version of the stock. An operation without a
     `refusal` is done, now or before. `state` and `held` are to be recorded for the operation. `value` is that
     of the units that it took or brought, now or before. `opening_value` is what it has valued the other units at.
-    A taking makes two versions, and `reserving` is the first.
+    A taking makes two versions, and `reserving` is the first. So does a delivery of which units were sold ahead, and
+    `already_sold` is the second. `parts` are those that the reason does not tell.
     """
 
     operation: Operation
@@ -184,7 +212,15 @@ class Decision:
     value: Decimal | None = None
     value_delta: Decimal | None = None
     opening_value: Decimal | None = None
+    correction_value: Decimal | None = None
+    parts: Parts | None = None
     reserving: Decision | None = None
+    already_sold: Decision | None = None
+
+    @property
+    def last(self) -> Balance:
+        """The balance after all its versions."""
+        return (self.already_sold or self).after
 
 
 def decide_all(
@@ -206,7 +242,7 @@ def decide_all(
             known[operation.operation_id] = Reservation(
                 decision.held, decision.state, operation.order_version, decision.value, decision.after.version
             )
-        balance = decision.after
+        balance = decision.last
         decisions.append(decision)
     return decisions
 
@@ -221,7 +257,7 @@ def decide(balance: Balance, operation: Operation, reservation: Reservation | No
         reservation = operation.history.last
     decision = _decide_units(balance, operation, reservation)
     if decision.changes:
-        return _with_value(balance, decision)
+        return _with_already_sold(_with_value(balance, decision))
     return replace(decision, value=reservation.value) if reservation and not decision.refusal else decision
 
 
@@ -259,27 +295,133 @@ def _decide_units(balance: Balance, operation: Operation, reservation: Reservati
 def _with_value(before: Balance, decision: Decision) -> Decision:
     """Return an accepted decision with what it does to the value. Every action passes here."""
     operation, delta = decision.operation, decision.delta
+    parts: Parts | None = None
+    if operation.undo is not None:
+        valued, parts = _value_undo(before, decision, operation.undo), operation.undo.parts
+    elif before.missing.units and _finds_units(decision):
+        valued, parts = _value_found(before, decision)
+    else:
+        valued = _value_units(before, operation, delta)
+    if operation.flow and not before.is_plain:
+        parts = {operation.flow: _signed(delta, valued.moved)}
+    if valued.after is not None or before.value is not None:
+        is_forgotten = valued.after is None and valued.opening is None
+        value_delta = None if is_forgotten else (valued.after or ZERO) - (before.value or ZERO)
+        own = _signed(delta, valued.moved).value
+        correction = None if value_delta is None or own is None else value_delta - own - (valued.opening or ZERO)
+        decision = replace(
+            decision,
+            after=replace(decision.after, value=valued.after),
+            value=valued.moved,
+            value_delta=value_delta,
+            opening_value=valued.opening,
+            correction_value=correction or None,
+        )
+    return _with_lots(before, replace(decision, parts=parts) if parts else decision)
+
+
+def _signed(delta: int, moved: Decimal | None) -> Lot:
+    return Lot(-delta, moved).negated() if delta < 0 else Lot(delta, moved)
+
+
+def _value_units(before: Balance, operation: Operation, delta: int) -> values.Valuation:
     product, given = operation.product, operation.value
     if product is not None and operation.unit_cost is not None:
         units = before.on_hand if operation.action is Action.REVALUE else delta
         given = values.at_unit_cost(product, units, operation.unit_cost)
-    elif given is None and operation.action is Action.RECEIVE and before.value is not None:
+    elif given is None and operation.action is Action.RECEIVE and (before.value is not None or not before.on_hand):
         given = values.at_product_cost(product, delta)
     if operation.action is Action.REVALUE:
-        valued = values.Valuation(after=given, opening=given if before.value is None else None)
-    elif delta > 0:
-        valued = values.add(before.value, before.on_hand, delta, given, product)
-    else:
-        valued = values.take(before.value, before.on_hand, -delta, given if delta else None)
-    if valued.after is None and before.value is None:
+        return values.Valuation(after=given, opening=given if before.value is None else None)
+    if delta > 0:
+        if given is None and not before.on_hand and operation.average:
+            given = operation.average.part(delta).value
+        return values.add(before.value, before.on_hand, delta, given, product)
+    if before.is_plain and given is not None and before.value is not None:
+        given = None if -delta == before.on_hand else min(given, before.value)
+    return values.take(before.value, before.on_hand, -delta, given if delta else None)
+
+
+def _value_undo(before: Balance, decision: Decision, undo: Undo) -> values.Valuation:
+    moved = decision.operation.value
+    if undo.value_after is None and before.value is not None and decision.delta < 0:
+        return values.Valuation(moved, None, opening=(moved or ZERO) - before.value)
+    return values.Valuation(moved, undo.value_after)
+
+
+def _finds_units(decision: Decision) -> bool:
+    """Tell whether an operation finds units that came without a document or a cost."""
+    operation = decision.operation
+    if decision.delta < 0 or operation.unit_cost is not None or operation.value is not None:
+        return False
+    if operation.action is Action.ADJUST:
+        return operation.reason in ("FOUND", "CORRECTION") and not operation.is_sale
+    return operation.action is Action.COUNT or operation.finds_all
+
+
+def _value_found(before: Balance, decision: Decision) -> tuple[values.Valuation, Parts]:
+    """Value units that were found. Missing ones come back at the value that left, and the others are a surplus.
+
+    A count also shows that units which were sold ahead had been missing ones.
+    """
+    operation, delta = decision.operation, decision.delta
+    back = before.missing.part(min(delta, before.missing.units))
+    first = _value_units(before, replace(operation, value=back.value), back.units)
+    between = replace(before, on_hand=before.on_hand + back.units, value=first.after)
+    second = _value_units(between, operation, delta - back.units)
+    turned_up, surplus = Lot(back.units, first.moved), Lot(delta - back.units, second.moved)
+    valued = values.Valuation(turned_up.plus(surplus).value, second.after, first.opening)
+    parts = flows.add_parts({Flow.TURNED_UP: turned_up, Flow.SURPLUSES: surplus})
+    if operation.action is Action.COUNT:
+        rest = before.missing.plus(back.negated())
+        sold = min(before.sold_ahead.units, rest.units)
+        moved = {Flow.TURNED_UP: rest.part(sold), Flow.SURPLUSES: before.sold_ahead.part(sold).negated()}
+        parts = flows.add_parts(parts, moved)
+    return valued, parts
+
+
+def _with_lots(before: Balance, decision: Decision) -> Decision:
+    """Return a decision whose balance has the units that are missing, and those that were sold ahead."""
+    operation, delta = decision.operation, decision.delta
+    is_found = delta > 0 and operation.reason == "FOUND"
+    if not (operation.action in BY_HAND or is_found or decision.parts):
         return decision
-    return replace(
-        decision,
-        after=replace(decision.after, value=valued.after),
-        value=valued.moved,
-        value_delta=None if valued.after is None else valued.after - (before.value or 0),
-        opening_value=valued.opening,
+    own, missing, sold_ahead = _signed(delta, decision.value), before.missing, before.sold_ahead
+    parts = decision.parts or {flows.flow_of(operation.reason or operation.action, delta): own}
+    for flow, part in parts.items():
+        if flow in (*flows.MAY_TURN_UP, Flow.TURNED_UP) and (part.units or part.value):
+            missing = missing.plus(part.negated())
+    if missing.units <= 0 or (before.is_plain and not before.missing.units):
+        missing = NO_UNITS
+    elif missing.value is not None and missing.value < 0:
+        missing = Lot(missing.units, missing.value * 0)
+    if operation.action is Action.COUNT:
+        sold_ahead = NO_UNITS
+    elif is_found and operation.is_sale and not (operation.finds_all or before.is_plain):
+        sold_ahead = sold_ahead.plus(own)
+    return replace(decision, after=replace(decision.after, missing=missing, sold_ahead=sold_ahead))
+
+
+def _with_already_sold(decision: Decision) -> Decision:
+    """Take off a delivery the units that were sold ahead. They were no surplus after all."""
+    operation, stock = decision.operation, decision.after
+    units = min(stock.sold_ahead.units, decision.delta)
+    if units <= 0 or not (operation.action is Action.RECEIVE or operation.reason == "RECEIVED"):
+        return decision
+    sold, value = stock.sold_ahead.part(units), Lot(decision.delta, decision.value).part(units).value
+    taking = Operation(
+        Action.SEND, operation.operation_id, reason=flows.ALREADY_SOLD, made_by=operation.made_by, value=value
     )
+    taken = _with_value(stock, _accept(stock, taking, delta=-units))
+    left = stock.sold_ahead.plus(sold.negated())
+    after = replace(taken.after, sold_ahead=left if left.units else NO_UNITS)
+    return replace(decision, already_sold=replace(taken, after=after, parts={Flow.SURPLUSES: sold.negated()}))
+
+
+def needs_average(before: Balance, decision: Decision) -> bool:
+    """Tell whether units without a value come into an empty stock, so that the operation must have its `average`."""
+    operation = decision.operation
+    return decision.delta > 0 and not before.on_hand and operation.value is None and operation.unit_cost is None
 
 
 def may_need_cost(before: Balance, decision: Decision) -> bool:
@@ -289,7 +431,7 @@ def may_need_cost(before: Balance, decision: Decision) -> bool:
         return False
     if before.on_hand == 0 or operation.action is Action.RECEIVE:
         return True
-    return before.value is None and operation.value is not None
+    return before.value is None and (operation.value is not None or bool(before.missing.units))
 
 
 def _reserve(balance: Balance, operation: Operation, reservation: Reservation | None) -> Decision:

@@ -1,7 +1,7 @@
 """The moving average cost: what a movement does to the value of a stock. Pure functions.
 
 Invariant: a value is never negative, is zero when no units are on hand, and has the decimal places of its currency.
-None means unknown. Only an empty stock can lose its value, when units without any cost come in.
+None means unknown. A stock loses its value only by an undo, or if it is empty and units without any cost come in.
 """
 
 from __future__ import annotations
@@ -27,6 +27,28 @@ class Valuation(NamedTuple):
     opening: Decimal | None = None
 
 
+class Lot(NamedTuple):
+    """Units and their value, which is None if it is unknown."""
+
+    units: int = 0
+    value: Decimal | None = ZERO
+
+    def plus(self, other: Lot) -> Lot:
+        """Return both lots together."""
+        is_known = self.value is not None and other.value is not None
+        return Lot(self.units + other.units, (self.value or ZERO) + (other.value or ZERO) if is_known else None)
+
+    def negated(self) -> Lot:
+        """Return the lot with the other sign."""
+        return Lot(-self.units, None if self.value is None else ZERO - self.value)
+
+    def part(self, units: int) -> Lot:
+        """Return this many units with their share of the value."""
+        if not units:
+            return Lot()
+        return Lot(units, None if self.value is None else share_of(self.value, units, self.units))
+
+
 def share_of(value: Decimal, units: int, of_units: int) -> Decimal:
     """Return the value of `units` if `of_units` are worth `value`, rounded half up to the places of `value`."""
     step = Decimal(1).scaleb(min(int(value.as_tuple().exponent), 0))
@@ -44,11 +66,15 @@ def at_product_cost(product: Product | None, units: int) -> Decimal | None:
 
 
 def take(value: Decimal | None, on_hand: int, units: int, exactly: Decimal | None = None) -> Valuation:
-    """Value units that leave: at the average, or at `exactly` as far as the invariant allows."""
+    """Value units that leave: at the average, or at `exactly`.
+
+    If the stock is worth less than that, or no unit stays, the units that stay keep their average.
+    """
     if value is None:
         return Valuation()
-    moved = share_of(value, units, on_hand) if exactly is None or units == on_hand else min(exactly, value)
-    return Valuation(moved, value - moved)
+    share = share_of(value, units, on_hand)
+    moved = share if exactly is None else exactly
+    return Valuation(moved, value - (share if moved > value or units == on_hand else moved))
 
 
 def add(value: Decimal | None, on_hand: int, units: int, brought: Decimal | None, product: Product | None) -> Valuation:

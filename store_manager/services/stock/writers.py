@@ -50,6 +50,7 @@ from store_manager.services.access import callers
 from store_manager.services.common import outcomes, upgrades
 from store_manager.services.common.versions import ABSENT
 from store_manager.services.indexes import low_stock
+from store_manager.services.stock import averages
 from store_manager.services.stock.backoff import Backoff
 from store_manager.services.stock.ledger_drains import MAX_REMEMBERED_PRODUCTS, Drains
 from store_manager.services.stock.rules import (
@@ -61,6 +62,7 @@ from store_manager.services.stock.rules import (
     Reservation,
     decide_all,
     may_need_cost,
+    needs_average,
 )
 
 if TYPE_CHECKING:
@@ -274,7 +276,7 @@ def _commit_operations(
     for pause_s in conditional.attempts(pause=False):
         if not is_known:
             head = stocks.find(stock_id, serial=is_serial)
-        balance = Balance.of(head)
+        balance = Balance.of(head, is_plain=not upgrades.TO_1_2.is_finished())
         is_known = False
         if not is_serial and balance.version in failed_versions:  # no race was lost, or a replica is behind
             is_serial = True
@@ -284,8 +286,10 @@ def _commit_operations(
         if not is_serial and not all(decision.changes for decision in decisions):
             is_serial = True
             continue
-        if any(map(may_need_cost, [balance, *(one.after for one in decisions)], decisions)):
-            operations = _add_product(place, operations)
+        befores = [balance, *(one.last for one in decisions)]
+        if any(map(may_need_cost, befores, decisions)):
+            average = averages.find(place, head) if any(map(needs_average, befores, decisions)) else None
+            operations = [replace(one, average=average) for one in _add_product(place, operations)]
             decisions = decide_all(balance, _without_early_costs(operations), recorded)
         at, lost_races = clocks.now(), len(failed_versions - {balance.version})
         changes = [build_change(stock_id, one, at, recorded) if one.changes else None for one in decisions]
@@ -296,7 +300,7 @@ def _commit_operations(
         ]
         if not written:
             return _Committed(completed, head, lost_races)
-        last = decisions[-1].after
+        last = decisions[-1].last
         product = next((operation.product for operation in operations if operation.product is not None), None)
         if is_main and last.available < balance.available:
             low_stock.add_before_fall(place.product_id, product, balance.available, last.available)
@@ -384,6 +388,8 @@ def build_head(place: StockPlace, balance: Balance, at: datetime | None, drained
         updated_at=at,
         drained=drained,
         counted=balance.counted or None,
+        missing=tuple(balance.missing) if balance.missing.units else None,
+        sold_ahead=tuple(balance.sold_ahead) if balance.sold_ahead.units else None,
         branch=None if is_main else place.location,
         branch_product_id=None if is_main else place.product_id,
     )
@@ -413,10 +419,14 @@ def build_change(
         created_by=operation.made_by,
         value_delta=decision.value_delta,
         opening_value=decision.opening_value,
+        correction_value=decision.correction_value,
+        flows={flow.value: tuple(part) for flow, part in (decision.parts or {}).items()},
         consignment_id=operation.consignment_id,
     )
+    second = decision.already_sold
+    already_sold = build_change(stock_id, second, at, {}).movement if second else None
     if decision.state is None:
-        return stocks.StockChange(movement)
+        return stocks.StockChange(movement, already_sold=already_sold)
     record = StockOperation(
         product_id=stock_id,
         kind=OPERATION,
@@ -434,4 +444,4 @@ def build_change(
     )
     first = decision.reserving
     reserving = build_change(stock_id, replace(first, state=None), at, {}).movement if first else None
-    return stocks.StockChange(movement, record, recorded.get(operation.operation_id), reserving)
+    return stocks.StockChange(movement, record, recorded.get(operation.operation_id), reserving, already_sold)

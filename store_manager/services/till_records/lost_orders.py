@@ -23,7 +23,7 @@ from store_manager.services.indexes import change_log, order_listings, sales_sum
 from store_manager.services.money import bookings, gift_cards
 from store_manager.services.orders import effects, lifecycle, settling, stock_replay
 from store_manager.services.shop import currencies, shop
-from store_manager.services.stock import balances, reservations
+from store_manager.services.stock import balances, flows, reservations
 from store_manager.services.stock.rules import Action, Operation
 from store_manager.services.till_records import lost_cards, lost_postings
 
@@ -167,9 +167,10 @@ def _keep_count(move: effects.Move, product_id: UUID, restored_at: datetime) -> 
     if own and any(one.reason == Action.COUNT and one.sequence < own.sequence for one in recent):
         undo = Operation(
             Action.ADJUST,
-            balances.undo_id_of(return_id),
+            flows.undo_id_of(return_id),
             -own.delta,
-            reason=balances.UNDO_REASON,
+            reason=flows.UNDO_REASON,
+            flow=flows.Flow.SURPLUSES,
             digest="",
             made_by=own.created_by,
             value=own.moved_value,

@@ -160,7 +160,7 @@ class DeliveryReader(SupplierReader):
         field = "cases" if "cases" in row.filled and "received" not in row.filled else "received"
         self.name_product(row, field)
         self.put_units(row, "delta", row.get(field), are_cases=field == "cases")
-        row.put("reason", "RECEIVED")
+        row.put("reason", "CORRECTION" if row.values.get("delta", 0) < 0 else "RECEIVED")
         if (location := self.places.locate(row)) != MAIN:
             row.put("location", location)
         if row.filled.keys() & {"cost", "case_cost"}:

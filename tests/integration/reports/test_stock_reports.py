@@ -12,7 +12,6 @@ from store_manager import clocks
 from store_manager.services.consignments import transfers
 from store_manager.services.consignments.steps import Item
 from store_manager.services.reports import stock_scans
-from store_manager.services.stock import stock_lists
 from tests.support import shops
 from tests.support.counters import new_item, one, pick
 from tests.support.stockrooms import Stockroom
@@ -99,7 +98,7 @@ def test_a_moment_before_the_first_value_is_estimated_and_every_page_has_the_sam
         api.call("GET", f"/stocks/reports/inventory?{query}", status=400)
 
 
-def test_write_offs_are_neither_sales_nor_corrections_nor_undone_batches(api):
+def test_write_offs_are_neither_sales_nor_undone_batches(api):
     item = new_item(on_hand=20, cost=Decimal("1.50"))
     api.sell(one(item))
     for units, reason in ((1, "DAMAGED"), (2, "DAMAGED"), (4, "LOST"), (1, "CORRECTION")):
@@ -109,7 +108,15 @@ def test_write_offs_are_neither_sales_nor_corrections_nor_undone_batches(api):
     api.call("DELETE", f"/batches/{batch['batch_id']}", status=207)
     api.call("PUT", f"/stocks/{item['product_id']}", quantity=9)
     [found] = read_all(api, "write-offs", item)
-    assert pick(found, "damaged damaged_value lost missing quantity value") == (3, "4.50", 4, 2, 9, "13.50")
+    assert pick(found, "damaged damaged_value lost missing corrected quantity value") == (
+        3,
+        "4.50",
+        4,
+        2,
+        1,
+        10,
+        "15.00",
+    )
     assert read_all(api, "write-offs", item, "&to=2020-01-01") == []
 
 
@@ -140,19 +147,19 @@ def test_margins_and_returns_use_the_value_that_left(api):
 
 @pytest.mark.usefixtures("chain")
 def test_goods_that_arrive_while_the_stock_is_valued_count_once(api, monkeypatch):
-    category, overview = shops.new_key(), stock_lists.overview
+    category, read_lines = shops.new_key(), stock_scans.read_lines
     item = new_item(on_hand=None, category=category)
     api.adjust(item, 5, unit_cost="2.00")
     transfer = api.call("POST", "/transfers", **{"from": "main", "to": "north"}, items=[one(item, quantity=3)])
     api.call("POST", f"/transfers/{transfer['transfer_id']}/dispatch")
 
-    def arrive_first(**options):
+    def arrive_first(*scope, **options):
         monkeypatch.undo()
         note_moment()
         transfers.receive(UUID(transfer["transfer_id"]), [Item(UUID(item["product_id"]), 3)])
-        return overview(**options)
+        return read_lines(*scope, **options)
 
-    monkeypatch.setattr(stock_lists, "overview", arrive_first)
+    monkeypatch.setattr(stock_scans, "read_lines", arrive_first)
     sums = api.call("GET", "/stocks/reports/value?location=all")["categories"]
     assert [pick(line, "at_cost in_transit") for line in sums if line["category"] == category] == [("4.00", "6.00")]
 

@@ -19,7 +19,7 @@ from store_manager.dao.stocks import LedgerCopy
 from store_manager.database.context import deadline
 from store_manager.errors import Contended, DatabaseUnavailable, OutcomeUnknown
 from store_manager.services.common import leases
-from store_manager.services.stock import backoff, ledger_drains
+from store_manager.services.stock import averages, backoff, ledger_drains
 from store_manager.services.stock import writers as stock_writers
 from store_manager.services.stock.backoff import Backoff
 from store_manager.services.stock.rules import Action, Operation
@@ -99,6 +99,7 @@ def rows(monkeypatch: pytest.MonkeyPatch) -> Rows:
     for name in ("find", "find_operations", "commit", "list_undrained", "copy_to_ledger"):
         monkeypatch.setattr(stocks, name, getattr(made, name))
     monkeypatch.setattr(leases, "hold_for_a_term", lambda *_: True)
+    monkeypatch.setattr(averages, "find", lambda *_: None)
     monkeypatch.setattr(products, "find", lambda _: None)  # a product that no list of low stock can have
     return made
 

@@ -1,0 +1,61 @@
+"""What units of unknown value count for in a report: the cost that their product had at the time."""
+
+from __future__ import annotations
+
+from functools import cached_property
+from typing import TYPE_CHECKING, NamedTuple
+
+from store_manager.dao import former_costs
+from store_manager.money import ZERO
+from store_manager.services.stock import values
+
+if TYPE_CHECKING:
+    from collections.abc import Iterable
+    from datetime import datetime
+    from decimal import Decimal
+
+    from store_manager.models.former_costs import FormerCost
+    from store_manager.models.products import Product
+
+
+class Valued(NamedTuple):
+    """Units and their value. With `is_estimated`, the product's cost stands in; without a cost, the value is None."""
+
+    units: int = 0
+    value: Decimal | None = ZERO
+    is_estimated: bool = False
+
+
+def sum_valued(several: Iterable[Valued]) -> Valued:
+    """Add up units with their values. The value is None while any units without one are left in the sum."""
+    units, without_value, value, is_estimated = 0, 0, ZERO, False
+    for one in several:
+        units += one.units
+        without_value += one.units if one.value is None else 0
+        value += one.value or ZERO
+        is_estimated |= one.is_estimated
+    return Valued(units, None if without_value else value, is_estimated)
+
+
+class Estimator:
+    """Values the units of one product. It reads the former costs only if an estimate needs them."""
+
+    def __init__(self, product: Product) -> None:
+        self._product = product
+
+    def value(self, lot: tuple[int, Decimal | None], at: datetime) -> Valued:
+        """Return units with their value, or with its estimate for a moment (naive UTC). Units may be negative."""
+        units, value = lot
+        if value is not None or not units:
+            return Valued(units, value or ZERO)
+        cost = self._find_cost(at)
+        estimate = None if cost is None else values.at_unit_cost(self._product, units, cost)
+        return Valued(units, estimate, is_estimated=True)
+
+    def _find_cost(self, at: datetime) -> Decimal | None:
+        later = self._former if self._product.updated_at > at else []
+        return next((one.cost for one in later if one.held_until > at), self._product.estimated_cost)
+
+    @cached_property
+    def _former(self) -> list[FormerCost]:
+        return former_costs.list_all(self._product.product_id)

@@ -1,0 +1,148 @@
+"""What a movement means in money: why units and value came into a stock, or left it. Pure functions.
+
+Invariant: the parts of a movement add up to its `delta`, and their known values to its `value_delta`. Most movements
+have one part, which follows from the reason. The others store their parts in `flows`. What is left is a revaluation.
+"""
+
+from __future__ import annotations
+
+from enum import StrEnum
+from typing import TYPE_CHECKING, Protocol, TypeAlias, TypeVar
+from uuid import UUID, uuid5
+
+from store_manager.models.stocks import MovementColumns
+from store_manager.money import ZERO
+from store_manager.services.stock.values import Lot
+
+if TYPE_CHECKING:
+    from collections.abc import Container, Iterable, Iterator, Mapping
+    from datetime import datetime
+    from decimal import Decimal
+
+UNDO_REASON = "CORRECTION"
+UNDO_NOTE = "Taken back: "
+"""The reason of a movement that undoes another one, and how its note begins."""
+
+ALREADY_SOLD = "ALREADY_SOLD"
+"""The reason of the movement that takes off a delivery what was sold before the delivery was booked."""
+
+MovementT = TypeVar("MovementT", bound=MovementColumns)
+
+
+class Flow(StrEnum):
+    """Why units or value came or left. The values are stored."""
+
+    PURCHASES = "purchases"
+    SUPPLIER_RETURNS = "supplier_returns"
+    TRANSFERS = "transfers"
+    COST_OF_SALES = "cost_of_sales"
+    DAMAGED = "damaged"
+    LOST = "lost"
+    MISSING = "missing"
+    CORRECTED = "corrected"
+    TURNED_UP = "turned_up"
+    SURPLUSES = "surpluses"
+    REVALUATIONS = "revaluations"
+
+    @property
+    def amount(self) -> str:
+        """The name of its amount in a roll-forward."""
+        return "losses" if self in LOSSES else self.value
+
+
+MAY_TURN_UP = (Flow.MISSING, Flow.LOST, Flow.CORRECTED)
+LOSSES = (Flow.DAMAGED, *MAY_TURN_UP, Flow.TURNED_UP)
+
+Parts: TypeAlias = dict[Flow, Lot]
+"""Units and value by flow. What leaves is negative."""
+
+_SALES = ("FULFILLED", "HANDED_OVER", "RELEASED")
+_WRITE_OFFS = {"DAMAGED": Flow.DAMAGED, "LOST": Flow.LOST, "COUNTED": Flow.MISSING}
+
+
+class Movement(Protocol):
+    """The columns of a movement that decide its parts."""
+
+    @property
+    def reason(self) -> str | None: ...  # noqa: D102
+    @property
+    def delta(self) -> int | None: ...  # noqa: D102
+    @property
+    def value_delta(self) -> Decimal | None: ...  # noqa: D102
+    @property
+    def opening_value(self) -> Decimal | None: ...  # noqa: D102
+    @property
+    def correction_value(self) -> Decimal | None: ...  # noqa: D102
+    @property
+    def order_id(self) -> UUID | None: ...  # noqa: D102
+    @property
+    def consignment_id(self) -> UUID | None: ...  # noqa: D102
+    @property
+    def flows(self) -> Mapping[str, tuple[int, Decimal | None]] | None: ...  # noqa: D102
+
+
+def undo_id_of(movement_id: UUID) -> UUID:
+    """Return the id of the movement that undoes this one."""
+    return uuid5(movement_id, UNDO_REASON)
+
+
+def split(movement: Movement, transfer_ids: Container[UUID] = ()) -> Parts:
+    """Return the parts of a movement of any version, without empty ones. Other consignments are purchase orders."""
+    parts = {Flow(name): Lot(*part) for name, part in (movement.flows or {}).items()}
+    if not parts and movement.reason != "REVALUED":
+        delta, value = movement.delta or 0, movement.value_delta
+        if value is not None:
+            value -= (movement.opening_value or 0) + (movement.correction_value or 0)
+        if movement.consignment_id is None:
+            flow = flow_of(movement.reason, delta, has_order=movement.order_id is not None)
+        elif movement.consignment_id in transfer_ids:
+            flow = Flow.TRANSFERS
+        else:
+            flow = Flow.SUPPLIER_RETURNS if movement.reason == "SENT" else Flow.PURCHASES
+        parts = {flow: Lot(delta, value)}
+    left = (movement.value_delta or ZERO) - sum(part.value or ZERO for part in parts.values())
+    return add_parts(parts, {Flow.REVALUATIONS: Lot(0, left)})
+
+
+def flow_of(reason: str | None, delta: int, *, has_order: bool = False) -> Flow:
+    """Return the flow of a movement without a consignment. Version 1.1.0 accepted every reason with either sign."""
+    if reason in _SALES or (has_order and reason == "RETURNED"):
+        return Flow.COST_OF_SALES
+    if delta < 0:
+        return _WRITE_OFFS.get(reason or "", Flow.CORRECTED)
+    return Flow.PURCHASES if reason == "RECEIVED" else Flow.SURPLUSES
+
+
+def add_parts(*several: Mapping[Flow, Lot]) -> Parts:
+    """Return the sum of each flow, without empty ones."""
+    sums: Parts = {}
+    for parts in several:
+        for flow, part in parts.items():
+            sums[flow] = sums.get(flow, Lot()).plus(part)
+    return {flow: part for flow, part in sums.items() if part.units or part.value}
+
+
+def split_since(
+    newest_first: Iterable[MovementT], since: datetime, transfer_ids: Container[UUID] = ()
+) -> Iterator[tuple[MovementT, Parts]]:
+    """Yield the movements from a time on (naive UTC) that have parts, newest first, each with its parts.
+
+    An undo by version 1.1.0 does not say which flow it takes back. Only for such an undo are older movements read.
+    """
+    waiting: list[tuple[MovementT, Parts]] = []
+    undos: dict[UUID, Parts] = {}
+    for one in newest_first:
+        if one.created_at < since and not undos:
+            break
+        parts = split(one, transfer_ids)
+        if undos and (of_undo := undos.pop(undo_id_of(one.movement_id), None)):
+            own = next(iter(of_undo))
+            of_undo[flow_of(one.reason, one.delta)] = of_undo.pop(own)
+        if parts and one.created_at >= since:
+            waiting.append((one, parts))
+            if one.reason == UNDO_REASON and not one.flows and (one.note or "").startswith(UNDO_NOTE):
+                undos[one.movement_id] = parts
+        if not undos:
+            yield from waiting
+            waiting = []
+    yield from waiting
