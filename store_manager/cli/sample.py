@@ -20,7 +20,7 @@ from store_manager.settings import load
     "--full",
     is_flag=True,
     help="Load a whole shop: taxes, a till, 60 products with pictures, promotions, points, four weeks of sales, "
-    "a supplier and an open purchase order. The store must have no settings, products or orders of its own.",
+    "suppliers and an open purchase order. The store must have no settings, products or orders of its own.",
 )
 @click.option("--chain", is_flag=True, help="As --full, with two more shops, their stock and sales, and a transfer.")
 def sample(*, full: bool, chain: bool) -> None:

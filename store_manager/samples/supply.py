@@ -1,4 +1,4 @@
-"""Where the sample shop's goods come from and go: a supplier's open order, two more shops, and a transfer.
+"""Where the sample shop's goods come from and go: suppliers, an open order, two more shops, and a transfer.
 
 Each step first looks whether it is done, so a second run changes nothing.
 """
@@ -41,13 +41,15 @@ COUNTS_AT_ONCE = 4
 
 
 def order_goods(found: Mapping[str, Product], currency: str) -> str:
-    """Add the supplier, and send it a purchase order. `found` has the products by SKU."""
+    """Add the suppliers of the products, and send one of them a purchase order. `found` has the products by SKU."""
     supplier_id = suppliers.id_of(str(SUPPLIER["name"]))
-    if supplier_rows.find(supplier_id, serial=True) is None:
-        suppliers.create(dict(SUPPLIER))
+    names = sorted({product.supplier for product in found.values() if product.supplier} | {SUPPLIER["name"]}, key=str)
+    for name in names:
+        if supplier_rows.find(suppliers.id_of(str(name)), serial=True) is None:
+            suppliers.create(dict(SUPPLIER) if name == SUPPLIER["name"] else {"name": name})
     create = partial(purchases.create, supplier_id, MAIN, _items_of(ORDERED, found), currency)
     _send_once("purchase order", create, purchases.dispatch)
-    return f"supplier {SUPPLIER['name']}, with an open purchase order"
+    return f"{len(names)} suppliers, and an open purchase order with {SUPPLIER['name']}"
 
 
 def open_branches(first_counts: Mapping[str, Mapping[str, int]], found: Mapping[str, Product]) -> str:

@@ -20,6 +20,7 @@ def test_the_owner_is_warned_and_downloads_a_backup(page, monkeypatch, tmp_path)
     page.click("Download a backup")
     until((saved / "shop.backup.age").exists)
     assert (saved / "shop.backup.age").read_bytes() == made.read_bytes()
+    page.see("The last backup is a download of")
 
     def fail(_settings):
         raise BackupFailed("No space left on device")

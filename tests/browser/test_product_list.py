@@ -165,6 +165,8 @@ def test_one_form_creates_all_sizes_and_colours_once_and_later_adds_a_size(page,
     page.fill("Name", name)
     page.fill("Price", "28")
     page.fill("Cost", "11")
+    page.see("Empty means 10")
+    page.fill("Minimum stock", "2")
     page.click("S, White")
     page.fill("Price, M, Navy", "30,5")
     page.fill("Stock, M, Navy", "7")
@@ -182,6 +184,7 @@ def test_one_form_creates_all_sizes_and_colours_once_and_later_adds_a_size(page,
     page.click("Create 3 variants")
     page.see(f"3 variants of {name} were created.", "from $28.00")
     made = variants()["M Navy"]
+    assert made["low_stock_at"] == 2
     assert [made[field] for field in ("sku", "price", "barcode")] == [f"{name[:8].upper()}-M-NAV", "30.50", barcode]
     assert site.get(f"/stocks/{made['product_id']}")["quantity"] == 7
 

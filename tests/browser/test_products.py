@@ -24,7 +24,6 @@ def test_an_owner_creates_a_product_and_then_a_copy_of_it(page, site):
     page.fill("Barcode", taken["barcode"] + Keys.ENTER)
     page.fill("SKU", word)
     page.fill("In stock now", "7")
-    page.click("Cost and supplier")
     page.fill("Cost", "4")
     page.click("Create the product")
     page.see("Enter an amount")
@@ -35,7 +34,7 @@ def test_an_owner_creates_a_product_and_then_a_copy_of_it(page, site):
     page.see("Another product has this barcode.")
     page.fill("Barcode", barcode)
     page.click("Create the product")
-    page.see(f"Shirt <b>{word}</b>", "7 available")
+    page.see(f"Shirt <b>{word}</b>", "7 available", "Add another product")
 
     page.click("Duplicate")
     page.fill("SKU", f"{word}-L")

@@ -265,7 +265,7 @@ def test_an_unknown_barcode_beeps_stays_visible_and_is_sold_on_the_spot(page, si
     assert page.driver.execute_script("return beeps") > 0
     page.check("till-unknown-390")
     page.click("Pay")
-    page.see("2 scans are not in the basket")
+    page.see("2 items are not in the basket")
     page.click("Cancel")
 
     page.click("Sell at an open price", row=first)

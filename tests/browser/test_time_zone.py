@@ -18,3 +18,18 @@ def test_an_owner_chooses_the_time_zone_and_a_till_elsewhere_warns(page, site):
         page.see("Devise et fuseau horaire", "Pacific/Chatham")
         page.open("/counter")
         page.see("but the shop is in Pacific/Chatham")
+        page.click("Understood")
+        page.open("/counter")
+        page.see("Basket")
+        assert "but the shop is in" not in page.text()
+
+
+def test_a_tax_preset_keeps_the_language_that_the_owner_has_chosen_for_receipts(page, site):
+    with configured_shop(preset=None, name="Chez Léa", language="en"):
+        page.open("/office#/settings")
+        page.click("Use a preset")
+        page.click("Quebec")
+        page.see("Language of receipts")
+        page.click("Save")
+        page.wait(lambda: site.get("/shop")["taxes"], "the taxes")
+        assert site.get("/shop")["language"] == "en"

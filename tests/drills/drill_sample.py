@@ -6,10 +6,11 @@ from datetime import UTC
 import pytest
 
 from store_manager.dao import scans
+from store_manager.dao import suppliers as supplier_rows
 from store_manager.errors import Conflict
 from store_manager.models.consignments import PURCHASE_ORDER
 from store_manager.samples import catalogue, full_shop
-from store_manager.services.catalogue import products
+from store_manager.services.catalogue import products, suppliers
 from store_manager.services.consignments import finding, transit
 from store_manager.services.money import points
 from store_manager.services.shop import promotions, shop
@@ -56,6 +57,7 @@ def test_the_full_sample_is_loaded_once_and_never_into_a_real_shop(database, set
 
         [purchase] = finding.list_open(PURCHASE_ORDER)
         assert (purchase.head.status, purchase.head.supplier_name) == ("SENT", "Rivière Paper")
+        assert supplier_rows.find(suppliers.id_of("Bureau Nord"))
 
         backups.run(own, "sample", "--chain")
         orders = [order for page in scans.scan_orders() for order in page.items]

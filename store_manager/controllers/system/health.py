@@ -14,7 +14,7 @@ from store_manager.builds import describe_build
 from store_manager.database.health import Availability, Coverage
 from store_manager.errors import DatabaseUnavailable, SchemaBehind, StoreError
 from store_manager.http.contexts import store
-from store_manager.http.fields import FlagField, NumberField, TextField
+from store_manager.http.fields import FlagField, NumberField, TextField, TimeField
 from store_manager.http.operations import Answer, Contract, StoreResource, answer, operation
 from store_manager.http.representations import Representation
 from store_manager.services.access.roles import MONITOR, NO_KEY
@@ -23,6 +23,7 @@ from store_manager.services.upkeep import backup_records, disks, repair_alarms
 
 if TYPE_CHECKING:
     from collections.abc import Iterator, Mapping
+    from datetime import datetime
 
     from store_manager.database.health import Health, NodeHealth
     from store_manager.database.node_settings import UnsafeSetting
@@ -49,6 +50,7 @@ class Condition:
     backup_overdue: bool | None = None
     backup_file: str | None = None
     backup_failure: str | None = None
+    backup_downloaded_at: datetime | None = None
     disk_free_mb: int | None = None
     disk_nearly_full: bool = False
     events_lag_s: float | None = None
@@ -136,6 +138,9 @@ SUMMARY = Representation(
             example=3600.0,
         ),
         "backup_file": TextField(description="Where that backup was written", required=True, nullable=True),
+        "backup_downloaded_at": TimeField(
+            description="When a backup was last made for a download, UTC; null if never", required=True, nullable=True
+        ),
         "backup_failure": TextField(
             description="Why a scheduled backup has failed since; null if none has", required=True, nullable=True
         ),
@@ -195,13 +200,14 @@ def _examine_with_upkeep() -> Condition:
         )
         age_s = backup_records.find_age_s()
         file, failure = backup_records.find_file_and_failure()
+        downloaded_at = backup_records.find_download_time()
         condition = replace(condition, events_lag_s=watermark.find_lag_s())
     except StoreError as error:
         reasons.append(f"It is not known whether a backup or a repair is overdue: {error.message}")
     else:
         backup = backup_records.describe_overdue(age_s, settings.backup_alarm_hours)
         reasons += filter(None, (*repairs, backup, failure and f"The last scheduled backup failed: {failure}"))
-        condition = replace(condition, backup_file=file, backup_failure=failure)
+        condition = replace(condition, backup_file=file, backup_failure=failure, backup_downloaded_at=downloaded_at)
         condition = replace(condition, repairs_overdue=len(repairs), backup_age_s=age_s, backup_overdue=bool(backup))
     return replace(condition, status=DEGRADED if reasons else READY, reasons=reasons, unsafe_settings=unsafe)
 

@@ -15,6 +15,21 @@ LAST_FILE, FAILURE = "last_backup_file", "backup_failure"
 """Two more: where the last good backup is, and why a scheduled one has failed since."""
 
 
+LAST_DOWNLOAD = "last_backup_download"
+"""When a backup was last made for a download. Nobody knows where that one is kept, so it ends no alarm."""
+
+
+def record_download() -> None:
+    """Record that a backup for a download was made now."""
+    metadata.record(LAST_DOWNLOAD, clocks.now().isoformat())
+
+
+def find_download_time() -> datetime | None:
+    """Return when a backup was last made for a download (naive UTC), or None."""
+    made = metadata.find(LAST_DOWNLOAD)
+    return datetime.fromisoformat(made) if made else None
+
+
 def record_backup(began_at: datetime, file: str = "") -> None:
     """Record that a verified backup has everything up to this time (naive UTC)."""
     metadata.record(LAST_BACKUP, began_at.isoformat())

@@ -113,6 +113,7 @@ def overdue(store_app: Flask, monkeypatch: pytest.MonkeyPatch) -> Any:
     monkeypatch.setattr(records, "find_repair", lambda _: SimpleNamespace(started_at=MADE))
     monkeypatch.setattr(backup_records, "find_age_s", lambda: None)
     monkeypatch.setattr(backup_records, "find_file_and_failure", lambda: (None, None))
+    monkeypatch.setattr(backup_records, "find_download_time", lambda: None)
     monkeypatch.setattr(watermark, "find_lag_s", lambda: None)
     return database
 

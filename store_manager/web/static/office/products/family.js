@@ -18,11 +18,11 @@ import { BATCH_TIMEOUT_MS, explainProblem, noteOf } from "../goods/batches.js";
 import { listAll } from "../goods/catalogue.js";
 import { categoriesOf, useCatalogue } from "../goods/catalogue-copy.js";
 import { isMeant } from "../goods/tally-view.js";
-import { parseUnits, priceUnitOf, unitsField } from "../goods/units.js";
+import { parseUnits, priceUnitOf, unitsField, unitsInput } from "../goods/units.js";
 import { BATCH_LINES } from "../import/batches.js";
 import { combine, keyOf, makeSkus, optionsOf, parseValues } from "./combinations.js";
 import { REFERENCE } from "./edits.js";
-import { ignoreEnter, taxClassOptions } from "./fields.js";
+import { ignoreEnter, minimumField, taxClassOptions } from "./fields.js";
 import { showFamily } from "./list.js";
 import { KindTabs } from "./new.js";
 import { byOptions } from "./rows.js";
@@ -66,6 +66,7 @@ function initialValues(name, variants) {
     supplier: like.supplier ?? "",
     tax_class: like.tax_class ?? "",
     tracked: like.tracked !== false,
+    low_stock_at: unitsInput(like.low_stock_at, like),
     optionCount: options.length,
     ...Object.fromEntries(
       options.flatMap((option, place) => [
@@ -201,6 +202,7 @@ function FamilyForm({ name, variants }) {
     ),
     may("report_margins") && h("div", { class: "columns" }, amount("cost"), shared("supplier", { maxLength: 200 })),
     shared("tracked", { kind: "checkbox" }),
+    values.tracked && h("div", { class: "columns" }, minimumField(like)),
   ];
   return h(
     "div",
@@ -279,7 +281,8 @@ function variantFields({ key, text, sku, isChosen }, form, measured) {
 /** A new variant takes over what the form does not ask from the family's first one. @param {Variant} variant @param {Values} values @param {Partial<Product>} like @param {boolean} hasStock @returns {Values} */
 function lineOf({ key, options, text, sku }, values, like, hasStock) {
   const { name, category, tax_class, cost, supplier, tracked } = values;
-  const { unit, price_per, description, low_stock_at, open_price } = like;
+  const { unit, price_per, description, open_price } = like;
+  const low_stock_at = tracked ? parseUnits(values.low_stock_at ?? "", like) : null;
   const price = values[`price.${key}`] ?? values.price;
   const prices = Object.entries(like.prices ?? {}).filter(([location]) => worksAt(location));
   const given = {

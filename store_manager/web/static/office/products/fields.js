@@ -8,7 +8,7 @@ import { may, shop } from "../../ui/session.js";
 import { taxClassName } from "../../ui/shop-names.js";
 import { texts } from "../../ui/texts.js";
 import { useCategories } from "../goods/catalogue-copy.js";
-import { COST_PLACES, priceUnitOf, unitsField } from "../goods/units.js";
+import { COST_PLACES, priceUnitOf, unitsField, unitsInput } from "../goods/units.js";
 import { listSuppliers } from "../suppliers/form.js";
 import { parseOptions } from "./values.js";
 
@@ -17,6 +17,9 @@ import { parseOptions } from "./values.js";
 /** @import { Measured } from "../goods/units.js" */
 
 const t = texts("products");
+
+/** As the server has it, in the units that the price is for. */
+const DEFAULT_MINIMUM = 10;
 
 /** @param {{ values: Values, measured: Measured, isNew: boolean }} props */
 export function ProductFields({ values, measured, isNew }) {
@@ -47,7 +50,11 @@ export function ProductFields({ values, measured, isNew }) {
   const units = ["piece", "g", "ml", "mm"].map((unit) => [unit === "piece" ? "" : unit, t(`unit_${unit}`)]);
   return [
     field("name", { required: true, maxLength: 200 }),
-    columns(amount("price", { required: true }), field("category", { maxLength: 64, list: categoriesId })),
+    columns(
+      amount("price", { required: true }),
+      may("report_margins") && amount("cost", { hint: t("cost_hint") }),
+      field("category", { maxLength: 64, list: categoriesId }),
+    ),
     h(
       "datalist",
       { id: categoriesId },
@@ -61,8 +68,7 @@ export function ProductFields({ values, measured, isNew }) {
     columns(
       isNew && field("unit", { kind: "select", options: units }),
       isNew && field("quantity", { ...unitsField(quantityLabel, measured), hint: t("quantity_hint") }),
-      (isNew || values.tracked) &&
-        field("low_stock_at", { ...unitsField(t("low_stock_at"), measured), hint: t("low_stock_hint") }),
+      (isNew || values.tracked) && minimumField(measured),
     ),
     branches.length > 0 &&
       section(
@@ -82,8 +88,8 @@ export function ProductFields({ values, measured, isNew }) {
     may("report_margins") &&
       section(
         "buying",
-        ["cost", "supplier", "supplier_sku", "pack_size", "purchase_cost"],
-        columns(amount("cost", { hint: t("cost_hint") }), field("supplier", { maxLength: 200, list: suppliersId })),
+        ["supplier", "supplier_sku", "pack_size", "purchase_cost"],
+        field("supplier", { maxLength: 200, list: suppliersId }),
         h(
           "datalist",
           { id: suppliersId },
@@ -134,6 +140,13 @@ export function ProductFields({ values, measured, isNew }) {
       field("description", { kind: "textarea", maxLength: 4000 }),
     ),
   ];
+}
+
+/** The field for a product's minimum, which names the one that applies without it. @param {Measured} measured */
+export function minimumField(measured) {
+  const usual = unitsInput(DEFAULT_MINIMUM * (measured.price_per ?? (measured.unit ? 1000 : 1)), measured);
+  const hint = t("low_stock_hint", { usual });
+  return h(Field, { name: "low_stock_at", ...unitsField(t("low_stock_at"), measured), placeholder: usual, hint });
 }
 
 export const taxClassOptions = () => [

@@ -56,7 +56,11 @@ export function OneProduct({ productId, isUncounted }) {
     );
 
   return [
-    h(Heading, { title: name, back: [href("products"), t("title")] }),
+    h(
+      Heading,
+      { title: name, back: [href("products"), t("title")] },
+      may("create_product") && h("a", { class: "button quiet", href: href("products", "new") }, t("add_another")),
+    ),
     isUncounted && h(Notice, { kind: "warn" }, t("count_failed")),
     loaded(load, (product) => [
       h("p", { class: "soft" }, `${t("sku")} ${product.sku}`),

@@ -58,7 +58,7 @@ export function DetailsDialog({ shop, onClose }) {
     field("phone", 40, { kind: "tel" }),
     field("business_number", 200, { hint: t("business_number_hint") }),
     field("receipt_footer", 500, { kind: "textarea", hint: t("receipt_footer_hint") }),
-    h(Field, { name: "language", label: t("language"), kind: "select", options: Object.entries(LANGUAGES) }),
+    languageField(),
   );
 }
 
@@ -137,3 +137,6 @@ export function TillDialog({ shop, till, location = currentLocation(), onClose }
 
 /** @param {Schema<"ShopTill">} till */
 export const nameOfTill = (till) => till.name || till.till;
+
+export const languageField = () =>
+  h(Field, { name: "language", label: t("language"), kind: "select", options: Object.entries(LANGUAGES) });

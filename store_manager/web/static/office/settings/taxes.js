@@ -5,12 +5,12 @@ import { Field, useForm } from "../../ui/form.js";
 import { date, decimalInput, number } from "../../ui/formats.js";
 import { loaded, useLoad } from "../../ui/loading.js";
 import { Notice } from "../../ui/notice.js";
-import { h, useState } from "../../ui/preact.js";
+import { h, useLayoutEffect, useState } from "../../ui/preact.js";
 import { nameOfClass, nameOfTax } from "../../ui/shop-names.js";
 import { language, texts } from "../../ui/texts.js";
 import { opener } from "../section.js";
 import { Editor, makeCode, withEntry } from "./editing.js";
-import { showValue } from "./shop.js";
+import { languageField, showValue } from "./shop.js";
 
 /** @import { Schema } from "../../ui/api.js" */
 /** @import { Values } from "../../ui/form.js" */
@@ -45,11 +45,14 @@ export function PresetDialog({ shop, onClose }) {
   const presets = useLoad(async () => (await call("GET", "/shop/presets")).presets, []);
   const form = useForm({ preset: "", percent: "" });
   const chosen = presets.data?.find((one) => one.preset === form.values.preset);
+  // The dialog that names the shop has also asked for the language of its receipts.
+  const usualLanguage = shop.name ? shop.language : chosen?.settings.language;
+  useLayoutEffect(() => form.set({ language: usualLanguage }), [usualLanguage]);
   /** @param {Values} values @returns {Edit | null} */
-  const edit = ({ preset, percent }) =>
+  const edit = ({ preset, percent, language }) =>
     chosen
       ? {
-          apply: () => ({ preset, ...(chosen.needs_percent && { percent }) }),
+          apply: () => ({ preset, language, ...(chosen.needs_percent && { percent }) }),
           describe: ({ taxes }) => taxes.map(describeTax).join(", "),
         }
       : null;
@@ -68,8 +71,8 @@ export function PresetDialog({ shop, onClose }) {
         !chosen.needs_percent && h("li", null, chosen.settings.taxes.map(describeTax).join(", ")),
         h("li", null, showValue("prices_include_tax", chosen.settings.prices_include_tax)),
         h("li", null, showValue("cash_step", chosen.settings.cash_step)),
-        h("li", null, t("receipts_in", { language: showValue("language", chosen.settings.language) })),
       ),
+    chosen && languageField(),
     shop.taxes.length > 0 && h(Notice, { kind: "warn" }, t("preset_replaces")),
     h("p", { class: "soft small" }, t("check_rates")),
   );

@@ -12,8 +12,8 @@ import { judgeBackup, judgeSchedule } from "./findings.js";
 
 const t = texts("state");
 
-/** @param {{ health: Schema<"Health"> }} props */
-export function Backup({ health }) {
+/** @param {{ health: Schema<"Health">, onDownload: () => unknown }} props */
+export function Backup({ health, onDownload }) {
   return h(
     Section,
     { title: t("backup") },
@@ -22,11 +22,12 @@ export function Backup({ health }) {
     ),
     health.backup_file && h("p", { class: "details" }, t("backup_file", { file: health.backup_file })),
     h("p", { class: "soft" }, t("backup_text")),
-    may("download_backup") && h(Download, null),
+    may("download_backup") && h(Download, { onDownload }),
   );
 }
 
-function Download() {
+/** @param {{ onDownload: () => unknown }} props */
+function Download({ onDownload }) {
   const [state, setState] = useState({ isBusy: false, failure: "" });
   async function run() {
     let failure = "";
@@ -34,6 +35,7 @@ function Download() {
     try {
       await downloadFile("/backup");
       notify(t("downloaded"));
+      onDownload();
     } catch (error) {
       if (!(error instanceof Unanswered && error.code === "BACKUP_FAILED")) {
         throw error;

@@ -1,6 +1,6 @@
 // Says in plain words what /health reports.
 
-import { number } from "../../ui/formats.js";
+import { dateTime, number } from "../../ui/formats.js";
 
 /** @import { Schema } from "../../ui/api.js" */
 /** @typedef {{ kind: "good" | "warn" | "bad", text: string, values?: Record<string, number | string> }} Finding `text` names a sentence. */
@@ -28,7 +28,10 @@ export function judgeNodes({ nodes }) {
 }
 
 /** @param {Schema<"Health">} health @returns {Finding} */
-export function judgeBackup({ backup_age_s: ageS }) {
+export function judgeBackup({ backup_age_s: ageS, backup_downloaded_at: downloadedAt }) {
+  if (ageS === null && downloadedAt) {
+    return { kind: "warn", text: "only_download", values: { time: dateTime(downloadedAt) } };
+  }
   if (ageS === null) {
     return { kind: "warn", text: "no_backup" };
   }

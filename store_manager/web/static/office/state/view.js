@@ -40,13 +40,13 @@ export function View() {
   );
   return [
     h(Heading, { title: t("title") }, h(Action, { run: health.reload, class: "quiet" }, t("check"))),
-    loaded(health, (found) => (found ? describe(found) : notice({ kind: "bad", text: "unreachable" }))),
+    loaded(health, (found) => (found ? describe(found, health.reload) : notice({ kind: "bad", text: "unreachable" }))),
     pages.length > 0 && h(Section, { title: t("technical") }, entryList(pages)),
   ];
 }
 
-/** @param {Schema<"Health">} health */
-function describe(health) {
+/** @param {Schema<"Health">} health @param {() => unknown} reload */
+function describe(health, reload) {
   const nodes = health.nodes.map(({ address, clock_skew_s: skew }) =>
     h(
       Entry,
@@ -58,7 +58,7 @@ function describe(health) {
   return [
     notice(judgeSelling(health)),
     judgeDisk(health).map(notice),
-    h(Backup, { health }),
+    h(Backup, { health, onDownload: reload }),
     h(Section, { title: t("nodes") }, notice(judgeNodes(health)), entryList(nodes)),
     reasons.length > 0 &&
       h(
