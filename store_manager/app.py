@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Any
 
 from flask import Flask
 
-from store_manager.controllers.access import devices, keys, pin_sessions, sign_in, staff
+from store_manager.controllers.access import devices, first_page, keys, pin_sessions, sign_in, staff
 from store_manager.controllers.batches import batches, spreadsheets
 from store_manager.controllers.catalogue import copies, products, suppliers
 from store_manager.controllers.consignments import purchase_orders, transfers
@@ -40,7 +40,7 @@ from store_manager.http.operations import NEEDS
 from store_manager.ring import cluster_api, page
 from store_manager.services.access import roles
 from store_manager.services.access.callers import AccessKeys
-from store_manager.services.common import upgrades
+from store_manager.services.common import identity, upgrades
 from store_manager.services.indexes import legacy_search
 from store_manager.services.till_records import seals
 from store_manager.services.upkeep import backup_records, currency_changes, jobs
@@ -126,6 +126,7 @@ def create_app(settings: Settings, database: Database | None = None) -> Flask:
     rates.install(app, settings)
     apis.register(app, NAMESPACES)
     page.register(app)
+    first_page.register(app)
     sign_in.register(app)
     counter.register(app)
     office.register(app)
@@ -143,6 +144,7 @@ def _check_data(settings: Settings, keys: AccessKeys) -> None:
     legacy_search.read_state()
     upgrades.read()
     seals.read_key()
+    identity.read_id()
     keys.read()
 
 

@@ -12,7 +12,7 @@ StoreError
 ├── Conflict: SkuTaken, BarcodeTaken, EmailTaken, StockShort, StockFull, CountBelowReserved, OrderStateConflict,
 │             KeyInUse, KeySpent, AccessKeyLimit, ReferenceTaken, TotalChanged, InsufficientBalance, ShiftClosed,
 │             NameTaken, LastOwner, SupplierExists, UpgradeUnfinished, ConsignmentStateConflict, TooManyUnits,
-│             MailNotSetUp, MailNotFailed, TooManyMails
+│             MailNotSetUp, MailNotFailed, TooManyMails, WrongStore
 ├── DatabaseUnavailable (nothing was changed): Contended, OrderGivenUp
 └── OutcomeUnknown (a change may have been made)
 ```
@@ -361,6 +361,12 @@ class UpgradeUnfinished(Conflict):
     """Servers of an older version may still run, and would misread or erase what the request stores."""
 
     code = "UPGRADE_UNFINISHED"
+
+
+class WrongStore(Conflict):
+    """The request is meant for another store than the one that answers."""
+
+    code = "WRONG_STORE"
 
 
 class MailNotSetUp(Conflict):

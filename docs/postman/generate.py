@@ -583,6 +583,7 @@ FOLDERS: dict[str, tuple[Step, ...]] = {
         Step("get_product", 404, name="Look for the retired product", path=THE_PRODUCT),
         Step("explain_problem", 200, path={"code": "PRODUCT_NOT_FOUND"}, checks=("answer.status === 404",)),
         Step("get_restore", 200, checks=("answer.restored_at === null",)),
+        Step("check_erasures", 200, body={"user_ids": []}, checks=("answer.erased.length === 0",)),
         Step("report_restore", 409),
         Step("upload_till_records", 409, body={"records": []}),
         Step("waive_till", 409),

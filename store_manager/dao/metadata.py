@@ -2,12 +2,17 @@
 
 from __future__ import annotations
 
+from typing import TYPE_CHECKING
+
 from cassandra.cqlengine.connection import get_session
 
 from store_manager.dao import conditional
 from store_manager.database.queries import param, prepare
 from store_manager.database.statements import Statement
 from store_manager.models.facts import StoreFact
+
+if TYPE_CHECKING:
+    from datetime import datetime
 
 UPGRADE_BEGUN, UPGRADE_FINISHED = "words_copied_until", "words_finished"
 """While only the first of these facts is recorded, servers of version 0.1.0 may still run."""
@@ -16,6 +21,7 @@ _FIND = prepare(StoreFact.objects.filter(name=param()))
 _RECORD = prepare(StoreFact.objects.insert("name", "value"))
 _RECORD_ONCE = prepare(StoreFact.objects.if_not_exists().insert("name", "value"))
 _FIND_MIGRATION = Statement("SELECT outcome FROM {keyspace}.schema_migrations WHERE book = ? AND name = ?")
+_FIND_FIRST_MIGRATION = Statement("SELECT ended_at FROM {keyspace}.schema_migrations WHERE book = ? LIMIT 1")
 
 
 def find(name: str) -> str | None:
@@ -43,6 +49,15 @@ def record_once(name: str, value: str) -> str:
     conditional.apply(lambda: _RECORD_ONCE.run(name=name, value=value), lambda: False)
     fact = _FIND.one(name=name, level=conditional.SERIAL)
     return record_once(name, value) if fact is None else str(fact.value)
+
+
+def find_creation_time() -> datetime | None:
+    """Return when the store's first migration ended or was found needless (naive UTC), or None if it has none.
+
+    Consistency: the read level. Idempotent. Partition: (book) of `schema_migrations`, one row of it.
+    """
+    row = get_session().execute(_FIND_FIRST_MIGRATION, ["store"]).one()
+    return None if row is None else row["ended_at"]
 
 
 def was_created_after(migration: str) -> bool:

@@ -39,7 +39,7 @@ from store_manager.errors import (
     TooManyRequests,
     VersionStale,
 )
-from store_manager.http import access, approvals, csv, masks, requests, till_records
+from store_manager.http import access, approvals, csv, masks, requests, store_ids, till_records
 from store_manager.http.contexts import store
 from store_manager.http.fields import ColumnField, IdField
 from store_manager.http.pagination import NEXT
@@ -234,6 +234,8 @@ def operation(namespace: Namespace, contract: Contract) -> Callable[[Handler], H
         def run(self: StoreResource, **path: str) -> Response:
             environ, context = request.environ, store()
             environ[approvals.IS_APPROVABLE] = contract.is_approvable
+            if store_ids.ENVIRON_KEY in environ:  # first: a 401 of another store would sign the till out
+                store_ids.check(context, environ[store_ids.ENVIRON_KEY])
             is_decided = access.admit(context, contract.name, contract.needs, is_keyed=contract.keyed)
             arguments = contract.read_request(environ, path)
             level = arguments.pop("level", None)

@@ -25,7 +25,7 @@ from store_manager.errors import (
     TooManyRequests,
 )
 from store_manager.http import rates
-from store_manager.http.fields import IdField, TextField, WholeField
+from store_manager.http.fields import IdField, TextField, TimeField, WholeField
 from store_manager.http.proxies import locate
 from store_manager.http.representations import Representation
 
@@ -141,6 +141,9 @@ PROBLEM_TYPES: dict[str, ProblemType] = {
         "The upgrade is not finished",
         "Stop all servers of older versions, then run `store-manager audit --finish-upgrade`.",
     ),
+    "WRONG_STORE": ProblemType(
+        409, "Another store answers at this address", "Keep the request until your store is restored."
+    ),
     "MAIL_NOT_SET_UP": ProblemType(409, "Mail is not set up", "Set what `detail` names, and restart the store."),
     "MAIL_NOT_FAILED": ProblemType(409, "The mail was sent", "Request a new mail to send another copy."),
     "TOO_MANY_MAILS": ProblemType(409, "Too many mails", "Print the document, or send it tomorrow."),
@@ -254,6 +257,7 @@ PROBLEM = Representation(
         "approval_request": TextField(
             description="With `OPERATION_NOT_ALLOWED`: what a colleague can approve by `POST /session/approvals`"
         ),
+        "restored_at": TimeField(description="With `DEVICE_NOT_ENROLLED`: the restore that revoked this device, UTC"),
         "replicas_required": WholeField(
             description="With 503 while nodes are down: how many replicas must respond", example=2
         ),

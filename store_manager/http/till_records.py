@@ -7,22 +7,34 @@ from functools import partial
 from typing import TYPE_CHECKING
 
 import orjson
-from flask import after_this_request
+from flask import after_this_request, request
 
 from store_manager.errors import DatabaseUnavailable, OutcomeUnknown
-from store_manager.services.common import till_notes
+from store_manager.models.claims import ACTIVE
+from store_manager.services.common import till_notes, upgrades
 from store_manager.services.till_records import records
 
 if TYPE_CHECKING:
     from flask import Response
 
+    from store_manager.models.users import User
+
 ENVIRON_KEY = "HTTP_TILL_RECORDS"
 """The header `Till-Records`, with any value."""
+
+WITH_CUSTOMERS = "customers"
+"""The value by which a till promises to delete the record of a customer whom the store erases."""
 
 
 def add_to_response() -> None:
     """Give the response the member `till_records`. A refusal gets it too: half of an exchange may be booked."""
     after_this_request(partial(_add, till_notes.collect()))
+
+
+def note_customer(user: User) -> None:
+    """Add the record of a new customer, if the till asks for those. A server of version 1.1.0 could not read it."""
+    if request.environ.get(ENVIRON_KEY) == WITH_CUSTOMERS and user.state == ACTIVE and upgrades.TO_1_2.is_finished():
+        till_notes.add(user)
 
 
 def _add(notes: list[till_notes.Note], response: Response) -> Response:

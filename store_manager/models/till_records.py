@@ -13,7 +13,8 @@ ORDER_CHANGED, REFUSED, UNREADABLE = "ORDER_CHANGED", "REFUSED", "UNREADABLE"
 
 PRODUCT_UNKNOWN, CUSTOMER_UNKNOWN, STOCK_FOUND = "PRODUCT_UNKNOWN", "CUSTOMER_UNKNOWN", "STOCK_FOUND"
 CARD_SHORT, CASH_DIFFERS, SHIFT_CLOSED = "CARD_SHORT", "CASH_DIFFERS", "SHIFT_CLOSED"
-REMARKS = (PRODUCT_UNKNOWN, CUSTOMER_UNKNOWN, STOCK_FOUND, CARD_SHORT, CASH_DIFFERS, SHIFT_CLOSED)
+EMAIL_TAKEN = "EMAIL_TAKEN"
+REMARKS = (PRODUCT_UNKNOWN, CUSTOMER_UNKNOWN, STOCK_FOUND, CARD_SHORT, CASH_DIFFERS, SHIFT_CLOSED, EMAIL_TAKEN)
 """What an owner should know about a record that came back."""
 
 
@@ -31,15 +32,20 @@ class UploadedRecord(StoreModel):
     position = hidden(columns.Text(primary_key=True))
     """The time of the booking, and what was booked. The same booking always has the same position."""
     sealed = hidden(columns.Text())
+    """That of a customer is emptied once it is applied, so that erasing the customer leaves no copy."""
     at = shown(columns.DateTime(), "When it was booked, UTC")
     kind = shown(
         columns.Text(),
-        "The kind of a receipt or cash movement, or ORDER, CLOSING, NEW_CARD, NEW_CODE or VOID",
+        "The kind of a receipt or cash movement, or ORDER, CLOSING, NEW_CARD, NEW_CODE, VOID or CUSTOMER",
         example="SALE",
     )
     till = shown(columns.Text(), "The till that took or paid the money", example="front")
     receipt_number = shown(columns.BigInt(), "The number of its receipt", example=42)
-    reference = shown(columns.Text(), "The order's number, the end of the card's code, or the shift", example="M2XD")
+    reference = shown(
+        columns.Text(),
+        "The order's number, the end of the card's code, the shift, or the customer's id",
+        example="M2XD",
+    )
     amount = shown(columns.Decimal(), "The money that came in, or that a closing counted", example="29.99")
     receipts = hidden(columns.Set(columns.Text()))
     """All receipts that the record has, as `till/number`. That of a return also has the sale."""

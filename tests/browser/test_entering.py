@@ -90,9 +90,9 @@ def test_an_installed_counter_is_enrolled_by_pasting_the_link(page, site):
     team = Team(site.app, "Marie")
     try:
         page.open("/counter", width=390)
-        page.fill("Enrolment link", f" {site.address}/sign-in#device={team.enrolment_code('Tablet')} ")
+        page.fill("Link", f" {site.address}/sign-in#device={team.enrolment_code('Tablet')} ")
         page.check("paste-link")
-        page.click("Enrol this device")
+        page.click("Continue")
         page.see("Pick your name", "Marie")
     finally:
         page.driver.get("about:blank")

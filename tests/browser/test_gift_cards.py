@@ -113,6 +113,8 @@ def test_an_imported_card_with_a_short_code_pays_once_a_manager_has_replaced_it(
         page.click("Enrol this device")
         page.click("Ada")
         page.fill("PIN of Ada", PIN + Keys.ENTER)
+        page.see("This device as a till")
+        page.click("Close")
         page.see("Basket")
         scan(page, tea["barcode"])
         page.click("Pay")

@@ -232,7 +232,10 @@ def test_a_sale_that_waited_for_a_removed_clerk_asks_for_a_pin_and_keeps_its_sel
     assert wait_for_sellers(page, team, product_id) == {"Ada (via Bob)"}
 
 
+@pytest.mark.usefixtures("chain")
 def test_a_manager_approves_a_discount_at_a_clerks_till(page, team):
+    for name, location in (("Nora", "north"), ("Max", "main")):
+        team.owner.post("/staff", json={"name": name, "role": "manager", "pin": PIN, "locations": [location]})
     become(page, team.till_of(team.add("Ada")))
     product_id = fill_basket(page, team)
     page.click("Discount")
@@ -243,6 +246,8 @@ def test_a_manager_approves_a_discount_at_a_clerks_till(page, team):
     pay_by_card(page)
     page.see("Ada wants to give a discount")
     assert "Discount: Scratched -$1.00 Total $9.00" in page.dialog()
+    page.see("Max")
+    assert "Nora" not in page.dialog()
     page.resize(390)
     page.check("counter-approval-phone")
     type_pin(page, "Marie")

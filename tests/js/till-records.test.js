@@ -4,7 +4,7 @@ import { KEPT_MS, Records } from "../../store_manager/web/static/till/offline/re
 
 function makeTill() {
   const disk = new Map();
-  const state = { now: 0, restoredAt: null, uploads: [], failsAt: -1, isAway: false };
+  const state = { now: 0, restoredAt: null, uploads: [], failsAt: -1, isAway: false, erased: [], erasedHere: [] };
   const table = {
     all: async () => [...disk.values()],
     update: async (key, change) => {
@@ -14,6 +14,8 @@ function makeTill() {
   };
   const store = {
     findRestore: async () => (state.isAway ? Promise.reject(new Error("away")) : state.restoredAt),
+    listErasedHere: () => state.erasedHere,
+    findErased: async (ids) => ids.filter((id) => state.erased.includes(id)),
     upload: async (texts, till) => {
       if (state.failsAt-- === 0) {
         throw new Error("cut");
@@ -21,7 +23,7 @@ function makeTill() {
       state.uploads.push([texts.length, till]);
     },
   };
-  return { disk, state, records: new Records(table, store, () => state.now) };
+  return { disk, state, store, records: new Records(table, store, () => state.now) };
 }
 
 test("a record is kept for three days, and for as long as the store is away", async () => {
@@ -52,4 +54,26 @@ test("a cut upload goes on, names the till last, and is repeated only for anothe
   Object.assign(state, { restoredAt: "second", now: 2 * KEPT_MS });
   await records.sync("front");
   assert.deepEqual(state.uploads, [...whole, ...whole]);
+});
+
+test("the record of a customer goes once the store or this device has erased them", async () => {
+  const { disk, state, records } = makeTill();
+  for (const name of ["Ada", "Bo", "Cy"]) {
+    await records.keep([`record of ${name}`], name);
+  }
+  state.erased = ["Ada"];
+  await records.sync("front");
+  Object.assign(state, { erased: [], erasedHere: ["Bo"], restoredAt: "first" });
+  await records.sync("front");
+  assert.deepEqual([[...disk.keys()], state.uploads], [["record of Cy"], [[1, "front"]]]);
+});
+
+test("another store neither gets nor ages the records of the till's former store", async () => {
+  const { disk, state, store, records } = makeTill();
+  store.id = "former";
+  await records.keep(["sale"]);
+  store.id = "other";
+  Object.assign(state, { now: KEPT_MS + 1, restoredAt: "first" });
+  await records.sync("front");
+  assert.deepEqual([disk.size, state.uploads], [1, [[0, "front"]]]);
 });

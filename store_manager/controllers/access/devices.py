@@ -2,11 +2,16 @@
 
 from __future__ import annotations
 
+import hashlib
+import ssl
+from dataclasses import dataclass
+from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from flask_restx import Namespace
+from flask_restx import fields as restx
 
-from store_manager.controllers.access.keys import LINK, Link, store_url
+from store_manager.controllers.access.keys import LINK, Link, draw_qr, store_url
 from store_manager.controllers.money.money_fields import collection_of
 from store_manager.errors import AccessKeyNotFound, Conflict
 from store_manager.http.contexts import store
@@ -46,14 +51,48 @@ DEVICE_SHOWN = Representation(
     },
 )
 DEVICES = collection_of("Devices", "devices", DEVICE_SHOWN, "All devices, newest first")
+FIRST_PAGE = Representation(
+    "FirstPage",
+    {
+        "url": TextField(description="Its address, without a secret", required=True),
+        "qr": LINK.model["qr"],
+        "fingerprint": TextField(description="The SHA-256 fingerprint of the root certificate", required=True),
+    },
+)
 DEVICE_LINK = Representation(
     "DeviceLink",
     {
         "device_id": IdField(attribute="key.key_id", description="The device's id", required=True),
         **{name: LINK.model[name] for name in ("ends_at", "url", "qr")},
+        "first_page": restx.Nested(
+            FIRST_PAGE.model,
+            description="Where a device installs the shop's root certificate first; null if `setup` has made none",
+            required=True,
+            allow_null=True,
+        ),
     },
 )
 DEVICE_NEW = Input("DeviceNew", {"name": device_name()})
+
+
+@dataclass(frozen=True)
+class _FirstPage:
+    url: str
+    qr: str
+    fingerprint: str
+
+
+@dataclass(frozen=True)
+class _DeviceLink(Link):
+    first_page: _FirstPage | None
+
+
+def _find_first_page() -> _FirstPage | None:
+    settings = store().settings
+    if not (url := settings.first_page_url):
+        return None
+    root = (Path(settings.store_certificates) / settings.store_address / "root.crt").read_text("ascii")
+    return _FirstPage(url, draw_qr(url), hashlib.sha256(ssl.PEM_cert_to_DER_cert(root)).digest().hex(":").upper())
 
 
 @ns.route("")
@@ -84,7 +123,8 @@ class Devices(StoreResource):
             raise Conflict("A device would lock everybody out of this store. Make its first owner at /sign-in.")
         new = devices.create_link(body["name"])
         store().keys.read_if_possible()
-        return answer(DEVICE_LINK, Link(new.key, f"{store_url()}/sign-in#device={new.secret}"), status=201)
+        url = f"{store_url()}/sign-in#device={new.secret}"
+        return answer(DEVICE_LINK, _DeviceLink(new.key, url, _find_first_page()), status=201)
 
 
 @ns.route("/<device_id>")

@@ -84,10 +84,15 @@ class Link:
 
     @property
     def qr(self) -> str:
-        """The code as a data URL, which a page shows without loading anything."""
-        import segno  # noqa: PLC0415 - only owners need it, seldom
+        """Its QR code."""
+        return draw_qr(self.url)
 
-        return str(segno.make(self.url, error="m").svg_data_uri(scale=6, border=4, light="white"))
+
+def draw_qr(url: str) -> str:
+    """Return a QR code as a data URL, which a page shows without loading anything."""
+    import segno  # noqa: PLC0415 - only owners need it, seldom
+
+    return str(segno.make(url, error="m").svg_data_uri(scale=6, border=4, light="white"))
 
 
 @dataclass(frozen=True)

@@ -6,6 +6,7 @@ from dataclasses import dataclass
 from datetime import timedelta
 from typing import TYPE_CHECKING, Any
 
+from flask import request
 from flask_restx import fields as restx
 
 from store_manager import clocks
@@ -43,7 +44,7 @@ if TYPE_CHECKING:
 __all__ = ["ns"]
 
 COLLEAGUE = Representation(
-    "Colleague", {name: STAFF_MEMBER.model[name] for name in ("staff_id", "name", "role", "is_locked")}
+    "Colleague", {name: STAFF_MEMBER.model[name] for name in ("staff_id", "name", "role", "locations", "is_locked")}
 )
 OWN_DEVICE = Representation(
     "OwnDevice",
@@ -152,7 +153,14 @@ class OwnDevice(StoreResource):
     )
     def get(self, query: dict[str, Any]) -> Response:
         """Show this enrolled browser, and who can sign in on it."""
-        return answer(OWN_DEVICE, _show_device(access.require_device(), query["may"]))
+        try:
+            device = access.require_device()
+        except DeviceNotEnrolled as error:
+            secret = request.cookies.get(access.cookie_name("store_device"))
+            if secret and (restored_at := devices.find_revoking_restore(secret)):
+                error.details["restored_at"] = f"{restored_at.isoformat(timespec='milliseconds')}Z"
+            raise
+        return answer(OWN_DEVICE, _show_device(device, query["may"]))
 
     @operation(
         ns,

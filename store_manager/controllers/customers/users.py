@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING, Any
 from flask_restx import Namespace
 
 from store_manager.errors import EmailTaken, UserNotFound
+from store_manager.http import till_records
 from store_manager.http.access import require_exemption_allowed
 from store_manager.http.operations import (
     READS_OTHER,
@@ -76,6 +77,7 @@ class Users(StoreResource):
         """
         require_exemption_allowed(body)
         user = users.create(body, key)
+        till_records.note_customer(user)
         return answer(USER, user, status=201, location=f"/users/{user.user_id}")
 
     @operation(

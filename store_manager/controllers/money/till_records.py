@@ -10,7 +10,7 @@ from flask_restx import fields as restx
 from store_manager.controllers.money.money_fields import list_of, text
 from store_manager.controllers.orders.order_inputs import require_own_till
 from store_manager.errors import Conflict, UpgradeUnfinished
-from store_manager.http.fields import FlagField, TextField, TimeField, WholeField
+from store_manager.http.fields import FlagField, IdField, TextField, TimeField, WholeField
 from store_manager.http.operations import READS_OTHER, Answer, Contract, StoreResource, answer, operation
 from store_manager.http.representations import Fields, Input, Representation, shown_fields
 from store_manager.models.till_records import (
@@ -25,10 +25,11 @@ from store_manager.models.till_records import (
 )
 from store_manager.services.access.roles import CLERK
 from store_manager.services.common import restores
-from store_manager.services.till_records import applying, uploads
+from store_manager.services.till_records import applying, lost_customers, uploads
 
 if TYPE_CHECKING:
     from datetime import datetime
+    from uuid import UUID
 
     from flask import Response
 
@@ -103,6 +104,25 @@ UPLOAD = Input(
     },
 )
 WAIVER = Input("TillWaiverNew", {"till": text("The till's code", "front", required=True)})
+CUSTOMERS = Input(
+    "RecordedCustomers",
+    {
+        "user_ids": restx.List(
+            IdField(description="A customer"),
+            description="Whose records a till has",
+            required=True,
+            max_items=MAX_RECORDS,
+        )
+    },
+)
+ERASED = Representation(
+    "ErasedCustomers",
+    {"erased": restx.List(IdField(description="A customer"), description="Those that are deleted", required=True)},
+)
+
+
+class _Erased(NamedTuple):
+    erased: list[UUID]
 
 
 class _Restore(NamedTuple):
@@ -126,6 +146,20 @@ class LastRestore(StoreResource):
         When this time changes, it uploads them.
         """
         return answer(RESTORE, _Restore(restores.find_time()))
+
+
+@ns.route("/erasure-checks")
+class ErasureChecks(StoreResource):
+    """Which records of customers a till has to delete."""
+
+    @operation(ns, Contract("check_erasures", {200: Answer("The erased ones", ERASED)}, body=CUSTOMERS, needs=CLERK))
+    def post(self, body: dict[str, Any]) -> Response:
+        """Tell which of these customers are deleted. Nothing is changed.
+
+        With `Till-Records: customers`, a till also gets the record of each customer that it adds. It asks here
+        regularly, and deletes the records of deleted customers, so that no restore brings them back.
+        """
+        return answer(ERASED, _Erased(lost_customers.find_erased(body["user_ids"])))
 
 
 @ns.route("/uploads")

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Any
 
+from flask import request
 from flask_restx import Namespace
 from flask_restx import fields as restx
 
@@ -18,8 +19,10 @@ from store_manager.errors import (
     ReferenceInvalid,
     StockShort,
     TotalChanged,
+    WrongStore,
     field_error,
 )
+from store_manager.http import till_records
 from store_manager.http.access import may
 from store_manager.http.fields import FlagField, MoneyField, TextField, TimeField, WholeField
 from store_manager.http.operations import READS_OTHER, Answer, Contract, StoreResource, answer, operation, path_id
@@ -27,6 +30,7 @@ from store_manager.http.pagination import page_of, page_query
 from store_manager.http.representations import Input, Representation, given_field
 from store_manager.models import OrderRow
 from store_manager.services.access.roles import CLERK, MANAGER
+from store_manager.services.common import identity
 from store_manager.services.orders import corrections, exchanges, offline, sales
 from store_manager.services.orders.refunds import ReturnedItem
 from store_manager.services.shop import locations
@@ -124,7 +128,7 @@ class Sales(StoreResource):
             {201: Answer("The paid and fulfilled order", SALE, located=True)},
             body=SALE_NEW,
             needs=CLERK,
-            refuses=_SALE_REFUSES,
+            refuses=(*_SALE_REFUSES, WrongStore),
             writes=True,
             keyed=True,
         ),
@@ -145,6 +149,8 @@ class Sales(StoreResource):
         basket = inputs.read_basket(body, is_offline="sold_at" in body)
         tenders, till = inputs.read_tenders(body), body.get("till")
         if "sold_at" in body:
+            if till_records.ENVIRON_KEY in request.environ:  # other programs may enter sales of the past
+                identity.require_own_sale(body["sold_at"], {item.product_id for item in basket.items})
             reported = offline.OfflineSale(
                 basket, tenders, body["sold_at"], till, location=body.get("location"), **rights._asdict()
             )

@@ -14,9 +14,11 @@ from store_manager.dao import access_keys, conditional
 from store_manager.errors import AccessKeyNotFound, Contended
 from store_manager.models.access_keys import DEVICE, ENROLMENT
 from store_manager.services.access import callers, keys
+from store_manager.services.common import restores
 from store_manager.services.common.outcomes import unknown_at
 
 if TYPE_CHECKING:
+    from datetime import datetime
     from uuid import UUID
 
     from store_manager.models import AccessKey, StaffMember
@@ -37,6 +39,13 @@ def list_all() -> list[AccessKey]:
 def create_link(name: str) -> keys.NewKey:
     """Make a link that enrols one browser under this name."""
     return keys.insert(ENROLMENT, name, None, clocks.now() + timedelta(minutes=keys.LINK_MINUTES))
+
+
+def find_revoking_restore(secret: str) -> datetime | None:
+    """Return the time of the last restore (naive UTC), unless the device with this secret was revoked after it."""
+    restored_at, digest = restores.find_time(), callers.digest_of(secret)
+    ends = (key.revoked_at or key.ends_at for key in keys.list_all() if key.digest == digest)
+    return restored_at if restored_at and all(end <= restored_at for end in ends) else None
 
 
 def enrol(link_id: UUID) -> keys.NewKey:

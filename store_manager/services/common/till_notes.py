@@ -9,6 +9,7 @@ if TYPE_CHECKING:
     from store_manager.models.gift_cards import CardOperation, GiftCard
     from store_manager.models.orders import Order
     from store_manager.models.tills import Posting, Shift
+    from store_manager.models.users import User
 
 
 class CardNote(NamedTuple):
@@ -18,7 +19,7 @@ class CardNote(NamedTuple):
     operation: CardOperation | None = None
 
 
-Note: TypeAlias = "Order | Posting | Shift | CardNote"
+Note: TypeAlias = "Order | Posting | Shift | CardNote | User"
 
 _notes: ContextVar[list[Note] | None] = ContextVar("till_notes", default=None)
 
@@ -31,6 +32,6 @@ def collect() -> list[Note]:
 
 
 def add(note: Note | None) -> None:
-    """Note something that is decided: an order, a posting, a closed shift, or a card."""
+    """Note something that is decided: an order, a posting, a closed shift, a card, or a new customer."""
     if note is not None and (notes := _notes.get()) is not None:
         notes.append(note)

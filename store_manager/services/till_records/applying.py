@@ -9,6 +9,7 @@ from __future__ import annotations
 import time
 from collections import Counter
 from dataclasses import dataclass
+from functools import partial
 from itertools import pairwise
 from typing import TYPE_CHECKING, NamedTuple
 
@@ -27,7 +28,7 @@ from store_manager.models.till_records import (
 )
 from store_manager.services.common import leases, upgrades
 from store_manager.services.shop import currencies, shop
-from store_manager.services.till_records import lost_cards, lost_orders, lost_postings, uploads
+from store_manager.services.till_records import lost_cards, lost_customers, lost_orders, lost_postings, uploads
 from store_manager.services.till_records.records import Record
 
 if TYPE_CHECKING:
@@ -97,20 +98,21 @@ def _apply_one(restored_at: datetime, position: str) -> None:
     if record is None:
         till_records.write(restored_at, position, outcome=UNREADABLE)
         return
+    finish = partial(till_records.write, restored_at, position, sealed="" if record.customer else None)
     # The mark is read second: whoever wrote the booking has written the mark before.
     if uploads.is_present(record) and not ((row := till_records.find(restored_at, position)) and row.is_begun):
-        till_records.write(restored_at, position, outcome=PRESENT)
+        finish(outcome=PRESENT)
         return
     _require_chosen_currency(record)
     till_records.write(restored_at, position, is_begun=True)
     try:
-        till_records.write(restored_at, position, outcome=BOOKED, remarks=_bring_back(record, restored_at))
+        finish(outcome=BOOKED, remarks=_bring_back(record, restored_at))
     except Contended:
         raise
     except lost_orders.OrderChanged:
-        till_records.write(restored_at, position, outcome=ORDER_CHANGED)
+        finish(outcome=ORDER_CHANGED)
     except Conflict as error:
-        till_records.write(restored_at, position, outcome=REFUSED, reason=error.message)
+        finish(outcome=REFUSED, reason=error.message)
 
 
 def _require_chosen_currency(record: Record) -> None:
@@ -127,6 +129,8 @@ def _bring_back(record: Record, restored_at: datetime) -> set[str]:
         return lost_cards.bring_back(record.card, record.operation, record)
     if record.closed:
         return lost_postings.close(record.closed, record)
+    if record.customer:
+        return lost_customers.bring_back(record.customer)
     return lost_postings.move_cash(record)
 
 

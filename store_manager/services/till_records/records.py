@@ -19,6 +19,7 @@ from store_manager.errors import DatabaseUnavailable
 from store_manager.models.gift_cards import CardOperation, GiftCard
 from store_manager.models.orders import PENDING, REJECTED, VOID, Order, OrderRow
 from store_manager.models.tills import CASH_MOVEMENT, Posting, Shift
+from store_manager.models.users import User
 from store_manager.services.common.till_notes import CardNote
 from store_manager.services.money import bookings, card_bookings, shifts
 from store_manager.services.till_records import seals
@@ -34,7 +35,7 @@ RowT = TypeVar("RowT", bound="StoreModel")
 
 @dataclass(frozen=True)
 class Record:
-    """An order, a card, a closed shift, or only a cash movement, with the postings. `at` orders the records."""
+    """An order, a card, a closed shift, a customer, or only a cash movement, with the postings. `at` orders them."""
 
     at: datetime
     postings: Sequence[Posting] = ()
@@ -42,6 +43,7 @@ class Record:
     card: GiftCard | None = None
     operation: CardOperation | None = None
     closed: Shift | None = None
+    customer: User | None = None
 
     @property
     def position(self) -> str:
@@ -52,6 +54,8 @@ class Record:
             subject = f"card/{self.card.card_id}/{self.operation.operation if self.operation else ''}"
         elif self.closed:
             subject = f"till/{self.closed.till}/{self.closed.shift}"
+        elif self.customer:
+            subject = f"customer/{self.customer.user_id}"
         else:
             subject = f"cash/{self.postings[0].change_id}"
         return f"{self.at.isoformat(timespec='milliseconds')}Z/{subject}"
@@ -80,7 +84,12 @@ class Record:
         return cls(datetime.fromisoformat(content["at"]), postings, **rows)
 
 
-_SINGLE_ROWS: dict[str, type[StoreModel]] = {"card": GiftCard, "operation": CardOperation, "closed": Shift}
+_SINGLE_ROWS: dict[str, type[StoreModel]] = {
+    "card": GiftCard,
+    "operation": CardOperation,
+    "closed": Shift,
+    "customer": User,
+}
 _READERS: dict[type, Callable[[Any], Any]] = {
     columns.UUID: UUID,
     columns.Decimal: Decimal,
@@ -124,6 +133,8 @@ def make_all(notes: Sequence[Note]) -> Iterator[Record]:
             booking = card_bookings.booking_of(card, operation) if operation else None
             timed = _add_postings(operation.at if operation else clocks.now(), [booking] if booking else [], posted)
             yield Record(*timed, card=card, operation=operation)
+        elif isinstance(note, User):
+            yield Record(note.created_at, customer=note)
         elif isinstance(note, Shift):
             yield Record(note.closed_at, closed=note)
         elif isinstance(note, Posting) and note.section == CASH_MOVEMENT:

@@ -17,7 +17,7 @@ from store_manager.services.access import callers
 from store_manager.services.common import parallel, restores, upgrades
 from store_manager.services.money import bookings
 from store_manager.services.shop import shop
-from store_manager.services.till_records import lost_cards, lost_orders, lost_postings
+from store_manager.services.till_records import lost_cards, lost_customers, lost_orders, lost_postings
 from store_manager.services.till_records.records import Record
 
 if TYPE_CHECKING:
@@ -61,11 +61,7 @@ def upload(texts: Sequence[str], till: str | None = None) -> Upload:
     shop.current(till=till)
     opened = {text: Record.unseal(text) for text in texts}
     moved_at = _find_end_of_move(restored_at)
-    lost = {
-        text: record
-        for text, record in opened.items()
-        if record and (record.at < restored_at or (record.at < moved_at and not is_present(record)))
-    }
+    lost = {text: record for text, record in opened.items() if record and _may_be_lost(record, restored_at, moved_at)}
     unreadable = [text for text, record in opened.items() if record is None]
     rows = [{"position": one.position, "sealed": text, **_describe(one)} for text, one in lost.items()]
     rows += [{"position": hashlib.sha256(text.encode()).hexdigest(), "outcome": UNREADABLE} for text in unreadable]
@@ -77,6 +73,13 @@ def upload(texts: Sequence[str], till: str | None = None) -> Upload:
     if till and not (known and known.uploaded_at):
         till_records.write_till(restored_at, till, uploaded_at=clocks.now(), uploaded_by=callers.caller_name())
     return Upload(len(opened) - len(unreadable), len(unreadable))
+
+
+def _may_be_lost(record: Record, restored_at: datetime, moved_at: datetime) -> bool:
+    # The details of a customer are stored only if they are needed: the store may have erased them.
+    if record.at < restored_at and not record.customer:
+        return True
+    return record.at < max(restored_at, moved_at) and not is_present(record)
 
 
 def _find_end_of_move(restored_at: datetime) -> datetime:
@@ -97,6 +100,8 @@ def is_present(record: Record) -> bool:
         return lost_cards.is_present(record.card, record.operation)
     if record.closed:
         return lost_postings.has_closing(record.closed)
+    if record.customer:
+        return lost_customers.is_present(record.customer)
     return lost_postings.has_movement(record.postings[0])
 
 
@@ -111,6 +116,8 @@ def _describe(record: Record) -> dict[str, Any]:
     """Return what the report shows of a record."""
     values: dict[str, Any] = {"at": record.at}
     values["receipts"] = {f"{one.till}/{one.number}" for one in record.postings if one.number}
+    if record.customer:
+        return values | {"kind": "CUSTOMER", "reference": str(record.customer.user_id)}
     if closed := record.closed:
         values |= {"till": closed.till, "reference": str(closed.shift), "last_number": closed.last_number}
         return values | {"kind": "CLOSING", "amount": closed.counted}

@@ -11,11 +11,11 @@ from structlog.testing import capture_logs
 from store_manager import clocks
 from store_manager.app import create_app
 from store_manager.backups import saving
-from store_manager.dao import metadata, orders
+from store_manager.dao import metadata, orders, till_records, users
 from store_manager.errors import DatabaseUnavailable
 from store_manager.models.orders import Order
 from store_manager.models.shop import LoyaltyRule
-from store_manager.services.common import restores
+from store_manager.services.common import identity, restores
 from store_manager.services.money import journal, shifts
 from store_manager.services.shop import locations, presets, shop
 from store_manager.services.till_records import lost_cards, seals, uploads
@@ -32,12 +32,14 @@ TILLS = ("front", "side", "busy", "sly", "idle")
 class Till(TillClient):
     """Keeps the records of its responses, as the page does."""
 
+    header = "true"
+
     def __init__(self, app, till):
         self.app, self.till, self.records = app, till, []
         self.product_id = str(shops.new_product(20, price=Decimal("10.00"), cost=Decimal("4.00")).product_id)
 
     def request(self, method, path, body=None, **options):
-        response = super().request(method, path, body, Till_Records="true", **options)
+        response = super().request(method, path, body, Till_Records=self.header, **options)
         self.records += (response.json or {}).get("till_records", [])
         return response
 
@@ -98,6 +100,30 @@ def use_points(till, user_id):
     return till.get(f"/users/{user_id}/points/history")
 
 
+def add_customers(till):
+    """Add customers as the page of this release does. The first one earns points."""
+    till.header = "customers"
+    added = [till.post("/users", {"name": name, "email": f"{name}@example.ca"}) for name in ("Bo", "Cy")]
+    till.header = "true"
+    till.sell_units(user_id=added[0]["user_id"])
+    return [till.get(f"/users/{one['user_id']}") for one in added], till.get(f"/users/{added[0]['user_id']}/points")
+
+
+def add_and_erase_customer(till):
+    till.header = "customers"
+    user_id = till.post("/users", {"name": "Eve"})["user_id"]
+    till.header = "true"
+    till.request("DELETE", f"/users/{user_id}")
+    return user_id
+
+
+def remove_store_id(database, own):
+    """Return the store's id, and leave the store without it, as the backups of earlier releases are."""
+    store_id = identity.read_id()
+    database.raw.execute(f"DELETE FROM {own.cassandra_keyspace}.store_facts WHERE name = 'store_id'")
+    return store_id
+
+
 def open_a_branch(app):
     """Work at a location, at a till and with products that the backup lacks."""
     locations.create({"location": NORTH, "name": "North"})
@@ -115,7 +141,7 @@ def quiet(*_):
 
 
 @pytest.fixture(scope="module")
-def story(database, settings, cassandra, tmp_path_factory):
+def story(database, settings, cassandra, tmp_path_factory):  # noqa: PLR0915 - one story, in its order
     """Lose a store, restore it, let the tills upload, sell again, and apply with interruptions."""
     path, seen = tmp_path_factory.mktemp("records") / "shop.backup", SimpleNamespace()
     with own_keyspace(database, settings, kept=cassandra.temporary) as own, used(own):
@@ -133,6 +159,7 @@ def story(database, settings, cassandra, tmp_path_factory):
         group = {"kind": "group", "parts": [{"count": 3, "products": [front.product_id]}], "price": "27.00"}
         seen.promotion = front.post("/promotions", {"name": "Trio", "code": "TRIO", **group})
         side.sell_units()
+        seen.erased, seen.store_ids = add_and_erase_customer(side), [remove_store_id(database, own)]
         seen.spent_twice, changed = busy.sell_card("20.00")["code"], sly.sell_units(2)
         half_done = {"items": side.items(), "payments": [{"method": "CASH"}], "till": "side"}
         with pytest.MonkeyPatch.context() as patch:
@@ -146,6 +173,7 @@ def story(database, settings, cassandra, tmp_path_factory):
             seen.half_done = side.post("/sales", half_done)
         seen.codes = work_a_day(front, side, early)
         seen.points = use_points(side, seen.regular)
+        seen.customers, seen.new_points = add_customers(side)
         seen.before = front.books(), side.books(), [front.balance(code) for code in seen.codes]
         busy.sell_units(1, {"gift_card": seen.spent_twice})
         busy.post(f"{busy.shift()}/closing", {"counted": "19.00", "left_in_drawer": "10.00"})
@@ -159,11 +187,14 @@ def story(database, settings, cassandra, tmp_path_factory):
         seen.late, restored_at = open_a_branch(app), clocks.now()
         seen.late.sell_units()  # a move to another machine: the old store still sells after the restore
     with own_keyspace(database, settings, kept=cassandra.temporary) as own, used(own):
+        seen.store_ids.append(identity.read_id())
         backups.run(own, "restore", path, "--yes")
+        seen.store_ids.append(identity.read_id())
         for till in tills:
             till.app = app
         metadata.record(restores.RESTORED, restored_at.isoformat())
         uploads.await_tills()
+        front.post("/users", {"name": "Cyril", "email": "Cy@example.ca"})
         sly.take_back(changed, 2)
         front.post("/restore/uploads", {"records": seen.late.records})
         seen.uploads = [till.upload() for till in (*tills, front)]
@@ -177,7 +208,7 @@ def apply_with_crashes(till):
     """Let the first three calls of some steps fail just after their write."""
     with pytest.MonkeyPatch.context() as patch:
         steps = (orders, "insert"), (orders, "overwrite"), (lost_cards, "apply"), (shifts, "add_posting")
-        for module, name in (*steps, (shifts, "open_next"), (journal, "add")):
+        for module, name in (*steps, (users, "insert"), (users, "change"), (shifts, "open_next"), (journal, "add")):
             patch.setattr(module, name, failing(getattr(module, name), [True, False, True]))
         for _ in range(40):
             response = till.app.test_client().post("/restore/applications")
@@ -221,6 +252,31 @@ def test_a_promotion_and_its_savings_are_as_before_the_loss(story):
 def test_a_customer_has_the_same_points_as_before_the_loss(story):
     assert len(story.points["changes"]) == 5
     assert story.side.get(f"/users/{story.regular}/points/history") == story.points
+
+
+def test_a_restore_keeps_the_id_of_the_store_also_if_the_backup_has_none(story):
+    lost, empty, restored = story.store_ids
+    assert restored == lost != empty
+
+
+def test_a_customer_who_was_added_at_a_till_comes_back_with_the_points(story):
+    bo, cy = story.customers
+    assert story.side.get(f"/users/{bo['user_id']}") == bo == story.side.get("/users?search=Bo")["users"][0]
+    assert story.side.get(f"/users/{bo['user_id']}/points") == story.new_points
+    assert story.new_points["points"] == 50
+    assert pick(story.side.get(f"/users/{cy['user_id']}"), "name email") == ["Cy", None]
+    remarks = {one["reference"]: one["remarks"] for one in story.report["records"] if one["kind"] == "CUSTOMER"}
+    assert remarks == {bo["user_id"]: [], cy["user_id"]: ["EMAIL_TAKEN"]}
+
+
+def test_an_erased_customer_does_not_return_and_no_upload_keeps_a_customers_details(story):
+    story.side.get(f"/users/{story.erased}", status=404)
+    asked = {"user_ids": [story.erased, story.regular, str(uuid4())]}
+    assert story.side.post("/restore/erasure-checks", asked) == {"erased": [story.erased]}
+    story.side.upload()
+    restored_at = restores.find_time()
+    rows = [one for one in till_records.walk(restored_at) if one.kind == "CUSTOMER"]
+    assert [till_records.find(restored_at, one.position).sealed for one in rows] == ["", ""]
 
 
 def test_the_audit_is_clean(story):

@@ -2,6 +2,8 @@
 
 from store_manager.dao import metadata
 from store_manager.services.common import restores
+from store_manager.services.customers import users
+from tests.support import shops
 from tests.support.effects import Call, Refused, case
 from tests.support.tills import configured_shop
 
@@ -17,6 +19,13 @@ def upload_till_records(shop):
     restored_till(shop)
     vary = {"records": ["altered"], "till": Refused("unknown", "REQUEST_INVALID")}
     return Call("/restore/uploads", {"records": []}, vary)
+
+
+@case("check_erasures")
+def check_erasures(_shop):
+    user_id = shops.new_user().user_id
+    users.delete(user_id, None)
+    return Call("/restore/erasure-checks", {"user_ids": []}, {"user_ids": [str(user_id)]})
 
 
 @case("waive_till")

@@ -20,6 +20,7 @@ from tests.support.tills import configured_shop
 
 MOVES_NOTHING = {
     "check_availability",
+    "check_erasures",
     "read_spreadsheet",
     "change_pin",
     "sign_out",

@@ -44,6 +44,7 @@ PAGES = {
     "/openapi.json",
     "/ring",
     "/sign-in",
+    "/trusted",
     "/counter",
     "/office",
     "/counter-worker.js",

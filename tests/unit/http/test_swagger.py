@@ -121,7 +121,7 @@ def test_every_call_of_the_table_is_documented(operations: dict[str, Any]) -> No
         "GET /problems/{code}",
         "GET /backup",
         *("GET /restore", "GET /restore/report"),
-        *(f"POST /restore/{name}" for name in ("uploads", "waivers", "applications")),
+        *(f"POST /restore/{name}" for name in ("erasure-checks", "uploads", "waivers", "applications")),
         *("GET /keys", "POST /keys", "POST /keys/links", "DELETE /keys/{key_id}"),
         *("GET /session", "POST /session", "DELETE /session"),
         *("GET /session/device", "POST /session/device", "POST /session/pin", "PUT /session/pin"),
@@ -269,6 +269,7 @@ def test_every_get_of_what_is_stored_takes_a_level_and_says_who_answered(operati
             "POST /gift-cards/lookup",
             "POST /orders/quote",
             "POST /catalogue/availability",
+            "POST /restore/erasure-checks",
         ):
             continue
         levels = [one for one in operation["all_parameters"] if one["name"] == "Consistency-Level"]

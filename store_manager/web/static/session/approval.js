@@ -14,6 +14,17 @@ import { PinPrompt } from "./pins.js";
 
 const t = texts("session");
 
+export const approvalHooks = {
+  /** Set by a till, which works at one location. @type {() => string[]} */
+  locations: () => session()?.locations ?? [],
+};
+
+/** An approval holds only at the locations of the colleague who gives it. @param {{ locations?: string[] | null }} colleague */
+function mayApproveHere({ locations }) {
+  const here = approvalHooks.locations();
+  return !locations?.length || here.length === 0 || here.some((code) => locations.includes(code));
+}
+
 /** The place of the dialog. Refused calls wait for it one after the other. */
 export function Approvals() {
   const [queue, setQueue] = useState(/** @type {Waiting[]} */ ([]));
@@ -31,7 +42,7 @@ export function Approvals() {
 /** @param {Waiting} props */
 function ApprovalDialog({ request, summary, answer }) {
   const [operation] = request.split(":");
-  const device = useLoad(() => findDevice(operation), []);
+  const approvers = useLoad(async () => (await findDevice(operation))?.staff.filter(mayApproveHere) ?? [], []);
   const action = t(hasText("session", `approve_${operation}`) ? `approve_${operation}` : "approve_other");
   /** @param {string} staffId @param {string} pin */
   async function onPin(staffId, pin) {
@@ -51,9 +62,9 @@ function ApprovalDialog({ request, summary, answer }) {
           null,
           summary.map((line) => h("p", null, line)),
         ),
-      loaded(device, (found) =>
-        found?.staff.length
-          ? h(PinPrompt, { staff: found.staff, submit: t("approve"), onPin })
+      loaded(approvers, (staff) =>
+        staff.length > 0
+          ? h(PinPrompt, { staff, submit: t("approve"), onPin })
           : h(Notice, { kind: "warn" }, t("no_approver")),
       ),
       h(

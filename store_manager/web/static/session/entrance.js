@@ -5,7 +5,7 @@ import { Field, Form, useForm } from "../ui/form.js";
 import { loaded, useLoad } from "../ui/loading.js";
 import { h } from "../ui/preact.js";
 import { pageUrl } from "../ui/routes.js";
-import { loadSession } from "../ui/session.js";
+import { loadSession, may } from "../ui/session.js";
 import { texts } from "../ui/texts.js";
 import { PinPrompt } from "./pins.js";
 
@@ -20,12 +20,16 @@ export const entranceHooks = {
   unanswered: () => {},
 };
 
-/** Return this browser as a device with its staff, or null if it is not enrolled. @param {string} [may] */
-export async function findDevice(may) {
+/** As the last look-up of this device found it. */
+let isRevokedByRestore = false;
+
+/** Return this browser as a device with its staff, or null if it is not enrolled. @param {string} [operation] */
+export async function findDevice(operation) {
   try {
-    return await call("GET", "/session/device", { query: { may } });
+    return await call("GET", "/session/device", { query: { may: operation } });
   } catch (error) {
     if (error instanceof Refused && error.code === "DEVICE_NOT_ENROLLED") {
+      isRevokedByRestore = Boolean(error.problem.restored_at);
       return null;
     }
     throw error;
@@ -44,23 +48,35 @@ export async function signIn(staffId, pin) {
   await noteSessionChange();
 }
 
+/** @param {string} secret What follows # in a link. */
+export const isEnrolment = (secret) => secret.startsWith("device=");
+
+/** Enrol this browser or sign it in, whichever the link is for. @param {string} secret What follows # in the link. */
+export async function redeemLink(secret) {
+  const body = { code: secret.replace("device=", "") };
+  await (isEnrolment(secret) ? call("POST", "/session/device", { body }) : call("POST", "/session", { body }));
+  await noteSessionChange();
+}
+
 /** An app on a phone's home screen has no address bar, and links open elsewhere. @param {{ onEnrolled: () => unknown }} props */
 function PastedLink({ onEnrolled }) {
   const form = useForm({ link: "" });
   /** @param {import("../ui/form.js").Values} values */
   async function onSubmit({ link }) {
-    const code = link.replace(/\s/g, "").match(/#device=([\w-]+)/)?.[1];
-    if (!code) {
-      return form.fail("link", t("not_an_enrolment_link"));
+    const secret = link.replace(/\s/g, "").match(/#((?:device=|smk_)[\w-]+)/)?.[1];
+    if (!secret) {
+      return form.fail("link", t("not_a_link"));
     }
-    await call("POST", "/session/device", { body: { code } });
-    await noteSessionChange();
+    await redeemLink(secret);
+    if (!isEnrolment(secret) && may("create_device")) {
+      return location.assign(`${pageUrl("/sign-in")}#set-up`);
+    }
     await onEnrolled();
   }
-  const field = { name: "link", label: t("enrolment_link"), hint: t("enrolment_link_hint"), required: true };
+  const field = { name: "link", label: t("link"), hint: t("link_hint"), required: true };
   return h(
     Form,
-    { form, submit: t("enrol"), onSubmit },
+    { form, submit: t("continue"), onSubmit },
     h(Field, { ...field, autocapitalize: "off", spellcheck: false }),
   );
 }
@@ -93,7 +109,7 @@ function WaysIn({ onSignedIn }) {
       found?.staff.length
         ? [h("p", null, t("pick_name")), h(PinPrompt, { staff: found.staff, submit: t("sign_in"), onPin })]
         : [
-            h("p", null, t(found ? "no_staff" : "not_enrolled")),
+            h("p", null, found ? t("no_staff") : t(isRevokedByRestore ? "restored" : "not_enrolled")),
             !found && h(PastedLink, { onEnrolled: device.reload }),
           ],
     ),

@@ -9,9 +9,10 @@ import { h, useEffect, useState } from "../ui/preact.js";
 import { pageUrl } from "../ui/routes.js";
 import { may, useSession } from "../ui/session.js";
 import { texts } from "../ui/texts.js";
-import { Entrance, noteSessionChange, signIn } from "./entrance.js";
+import { Entrance, isEnrolment, noteSessionChange, redeemLink, signIn } from "./entrance.js";
 import { newPinFields, readNewPin, roleName } from "./pins.js";
 import { RecoveryCode } from "./recovery-code.js";
+import { deviceField, enrolThisDevice, goToNewTill, lacksOwnerPin, listStaff, SetUp } from "./set-up.js";
 import { signOut } from "./who.js";
 
 /** @import { Schema } from "../ui/api.js" */
@@ -23,13 +24,15 @@ const ui = texts("ui");
 
 /** What follows # in the address. The secret of a link leaves the address at once, and with it the history. */
 const asked = location.hash.slice(1);
-if (asked !== "recovery") {
+const isStep = asked === "recovery" || asked === "set-up";
+if (!isStep) {
   history.replaceState(null, "", location.pathname + location.search);
 }
 addEventListener("hashchange", () => location.reload());
 
-const goToWork = () => location.assign(pageUrl(may("make_sale") ? "/counter" : "/office"));
 const goToOffice = () => location.assign(pageUrl("/office"));
+const goToTill = () => (isEnrolment(asked) ? goToNewTill() : location.assign(pageUrl("/counter")));
+const goToWork = () => (may("make_sale") ? goToTill() : goToOffice());
 
 /** @param {string} title @param {...ComponentChildren} content */
 const card = (title, ...content) =>
@@ -37,7 +40,7 @@ const card = (title, ...content) =>
 
 function SignInPage() {
   const { session, mustSignIn } = useSession();
-  const [step, setStep] = useState(asked === "recovery" ? asked : asked && "link");
+  const [step, setStep] = useState(isStep ? asked : asked && "link");
   const isOpen = session?.name === null && !mustSignIn;
   // The first owner's steps go on after they have closed the store.
   useEffect(() => setStep((present) => present || (isOpen ? "first-owner" : "")), [isOpen]);
@@ -45,13 +48,17 @@ function SignInPage() {
     return h(Recovery, null);
   }
   if (step === "link") {
-    return h(Link, { onUsed: () => setStep("") });
+    return h(Link, { onUsed: setStep });
   }
   if (step === "first-owner" || isOpen) {
     return h(FirstOwner, null);
   }
   if (!session || mustSignIn) {
     return card(t("sign_in"), h(Entrance, { onSignedIn: goToWork }));
+  }
+  if (step === "set-up" && may("create_device")) {
+    const notNow = h("a", { href: pageUrl("/office") }, t("not_now"));
+    return card(t("set_up"), h(SetUp, null), session.staff_id === null && h("p", { class: "small" }, notNow));
   }
   return card(
     t("signed_in"),
@@ -61,19 +68,20 @@ function SignInPage() {
       { class: "buttons" },
       may("make_sale") && h("a", { class: "button", href: pageUrl("/counter") }, t("to_counter")),
       may("list_products") && h("a", { class: "button quiet", href: pageUrl("/office") }, t("to_office")),
+      may("create_device") && !session.staff_id && h("a", { class: "button quiet", href: "#set-up" }, t("set_up")),
       h(Action, { run: signOut, class: "quiet" }, t("sign_out")),
     ),
   );
 }
 
-/** A click uses the link, not the visit: programs that preview messages open what they find. @param {{ onUsed: () => void }} props */
+/** A click uses the link, not the visit: programs that preview messages open what they find. @param {{ onUsed: (nextStep: string) => void }} props */
 function Link({ onUsed }) {
-  const enrols = asked.startsWith("device=");
+  const enrols = isEnrolment(asked);
   async function run() {
-    const body = { code: asked.replace("device=", "") };
-    await (enrols ? call("POST", "/session/device", { body }) : call("POST", "/session", { body }));
-    await noteSessionChange();
-    onUsed();
+    await redeemLink(asked);
+    // The link is spent, so a failed read must not offer it again.
+    const isFirst = !enrols && may("create_device") && (await listStaff().then(lacksOwnerPin, () => false));
+    onUsed(isFirst ? "set-up" : "");
   }
   const title = t(enrols ? "enrol" : "sign_in");
   return card(
@@ -83,13 +91,9 @@ function Link({ onUsed }) {
   );
 }
 
-const deviceField = () =>
-  h(Field, { name: "device", label: t("device_name"), hint: t("device_name_hint"), required: true, maxLength: 60 });
-
 function FirstOwner() {
   const form = useForm({ name: "", new_pin: "", repeated: "", device: t("first_device") });
   const [made, setMade] = useState(/** @type {Schema<"RecoveryCode"> & { pin: string } | null} */ (null));
-  const [isEnrolled, setEnrolled] = useState(false);
   /** @param {Values} values */
   async function onSubmit(values) {
     const pin = readNewPin(form, values);
@@ -113,11 +117,7 @@ function FirstOwner() {
   }
   // The store closes only now that the owner has the code: no lost response can lock them out.
   const closeStore = async () => {
-    if (!isEnrolled) {
-      const link = await call("POST", "/devices", { body: { name: form.values.device }, quiet: true });
-      await call("POST", "/session/device", { body: { code: link.url.split("#device=")[1] } });
-      setEnrolled(true);
-    }
+    await enrolThisDevice(form.values.device);
     await signIn(made.staff_id, made.pin);
     goToOffice();
   };

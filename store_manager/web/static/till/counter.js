@@ -1,16 +1,19 @@
 // Starts the page /counter.
 
+import { approvalHooks } from "../session/approval.js";
 import { entranceHooks } from "../session/entrance.js";
 import { ROOT } from "../ui/api.js";
 import { followClockOf } from "../ui/formats.js";
 import { start } from "../ui/frame.js";
 import { h, render } from "../ui/preact.js";
 import { useSession } from "../ui/session.js";
+import { isOtherStore, stayWithOwnStore } from "../ui/store-id.js";
 import { texts } from "../ui/texts.js";
 import { TillBar } from "./bar.js";
 import { guardDoubleTaps, guardScans } from "./input-guards.js";
 import { Waiting } from "./notices.js";
 import { LockedOffer } from "./offline/locked-offer.js";
+import { OtherStore } from "./offline/other-store.js";
 import { Shell, useTill } from "./shell.js";
 import { Till } from "./till.js";
 
@@ -19,16 +22,18 @@ const t = texts("counter");
 const UPDATE_CHECK_MS = 15 * 60 * 1000;
 
 const till = new Till();
+stayWithOwnStore(till.changed);
 followClockOf(() => till.location);
+approvalHooks.locations = () => [till.location];
 entranceHooks.Around = ({ children }) => h(LockedOffer, { till }, children);
 entranceHooks.unanswered = () => till.sync();
 
-/** While nobody is signed in, the frame draws no counter. The waiting sales must still be seen. */
+/** While nobody is signed in, the frame draws no counter. The waiting sales and a wrong store must still be seen. */
 function WaitingOutside() {
   useTill(till);
   const { session } = useSession();
-  return !session && till.waitingSales > 0
-    ? h("aside", { class: "page", "aria-label": t("title") }, h(Waiting, { till }))
+  return !session && (till.waitingSales > 0 || isOtherStore())
+    ? h("aside", { class: "page", "aria-label": t("title") }, h(OtherStore, { till }), h(Waiting, { till }))
     : null;
 }
 

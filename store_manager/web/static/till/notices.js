@@ -12,6 +12,7 @@ import { texts } from "../ui/texts.js";
 import { ClockNotice } from "./clock-notice.js";
 import { SlipLines } from "./last-sale.js";
 import { RefusedMails } from "./mail.js";
+import { OtherStore } from "./offline/other-store.js";
 import { WaitingSales } from "./offline/waiting-sales.js";
 import { confirmGivingBack, listTenders } from "./payment-step.js";
 
@@ -61,9 +62,10 @@ function Unsettled({ till, sale }) {
       await till.outbox.discard(sale.id);
     }
   }
+  const reason = sale.problemCode === "WRONG_STORE" ? texts("errors")("WRONG_STORE") : sale.problem;
   const sentence = sale.order
     ? t("booked_otherwise", { ...about, number: sale.order.number, booked: money(sale.order.total) })
-    : `${t(sale.path === "/sales" ? "sale_refused" : "order_refused", about)} ${sale.problem}`;
+    : `${t(sale.path === "/sales" ? "sale_refused" : "order_refused", about)} ${reason}`;
   return h(
     Notice,
     { kind: "bad" },
@@ -128,6 +130,7 @@ export function Notices({ till }) {
   return h(
     "div",
     { class: "notices" },
+    h(OtherStore, { till }),
     h(WrongLocation, { till }),
     h(Waiting, { till }),
     !till.isLocked && [

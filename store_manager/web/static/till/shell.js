@@ -9,6 +9,7 @@ import { texts } from "../ui/texts.js";
 import { focusField } from "./input-guards.js";
 import { NewCode } from "./new-code.js";
 import { Notices } from "./notices.js";
+import { Readiness } from "./offline/readiness.js";
 import { OrdersView } from "./orders/view.js";
 import { SaleView } from "./sale-view.js";
 import { ScanField } from "./scan/scan-field.js";
@@ -83,5 +84,6 @@ export function Shell({ till }) {
       h("div", { class: `view view-${current.name}` }, h(current.View, { key: current.name, till, path })),
     ),
     h(NewCode, null),
+    h(Readiness, { till }),
   );
 }

@@ -520,6 +520,15 @@ export class Till {
     return isResumed;
   }
 
+  /** Forget the products, baskets and choices of this store. Its sales, part payments and records stay. */
+  async forgetStore() {
+    await this.outbox.retryOfOtherStores();
+    await Promise.all([this.#database.clear("copies"), this.#database.clear("parked")]);
+    localStorage.removeItem(`${NAME}/code`);
+    localStorage.removeItem(`${NAME}/lock`);
+    sessionStorage.removeItem(NAME);
+  }
+
   /** Open an order in the basket, to change its items. @param {Schema<"Order">} order */
   async changeOrder(order) {
     const basket = await readBasketOfOrder(order.order_id, this);

@@ -45,6 +45,15 @@ function cachedAddressOf(request) {
   return FILES.has(request.url) ? request.url : undefined;
 }
 
+/** Tell whether the cache has all that the page needs to open. A browser may delete it. */
+async function hasFiles() {
+  const stored = new Set((await (await caches.open(CACHE)).keys()).map((request) => request.url));
+  return [...FILES, ...release.pages.map(addressOf)].every((address) => stored.has(address));
+}
+
+worker.addEventListener("message", (/** @type {any} */ event) =>
+  event.waitUntil(hasFiles().then((has) => event.ports[0]?.postMessage(has))),
+);
 worker.addEventListener("install", (/** @type {any} */ event) => event.waitUntil(install()));
 worker.addEventListener("activate", (/** @type {any} */ event) => event.waitUntil(activate()));
 worker.addEventListener("fetch", (/** @type {any} */ event) => {

@@ -1,5 +1,7 @@
 // Calls the public API, with the session of this browser.
 
+import { isOtherStore, noteStore, ownStoreId, HEADER as STORE_HEADER } from "./store-id.js";
+
 /** @import { Method, Options, Path, Result } from "./schema.js" */
 /**
  * @template {keyof import("../../../../build/api.js").components["schemas"]} Name
@@ -51,7 +53,7 @@ export const hooks = {
   approve: async () => null,
   /** Asked when an identical, abandoned call was booked. True books this one too. @type {() => Promise<boolean>} */
   bookAgain: async () => false,
-  /** Set by a till. It gets the records of what a call has booked. @type {((texts: string[]) => Promise<void>) | null} */
+  /** Set by a till. It gets the records of what a call has booked. @type {((texts: string[], customerId?: string) => Promise<void>) | null} */
   keepRecords: null,
 };
 
@@ -102,7 +104,7 @@ export async function call(method, path, options = {}) {
   if (!result) {
     throw new Unanswered();
   }
-  await takeRecords(result);
+  await takeRecords(result, path === "/users" ? result.user_id : undefined);
   const version = response.headers.get("ETag");
   if (version) {
     versions.set(result, version);
@@ -113,10 +115,10 @@ export async function call(method, path, options = {}) {
   return result;
 }
 
-/** Move the records of a response to the till's disk. @param {{ till_records?: string[] } | undefined} content */
-async function takeRecords(content) {
+/** Move the records of a response to the till's disk. @param {{ till_records?: string[] } | undefined} content @param {string} [customerId] */
+async function takeRecords(content, customerId) {
   if (content?.till_records) {
-    await hooks.keepRecords?.(content.till_records);
+    await hooks.keepRecords?.(content.till_records, customerId);
     content.till_records = undefined;
   }
 }
@@ -208,19 +210,27 @@ export function newKey() {
  * @param {string} method @param {string} path @param {string} address @param {AnyOptions} options
  */
 async function send(method, path, address, options) {
-  let headers = { ...headersOf(options), ...(hooks.keepRecords && method !== "GET" && { "Till-Records": "true" }) };
+  let headers = {
+    ...headersOf(options),
+    ...(hooks.keepRecords && method !== "GET" && { "Till-Records": "customers" }),
+  };
   for (let attempt = 0; ; attempt++) {
     const body = options.file ?? JSON.stringify(options.body);
     const signal = AbortSignal.timeout(options.timeoutMs ?? TIMEOUT_MS);
     const sentAt = Date.now();
     const response = await fetch(address, { method, headers, body, signal }).catch(() => null);
+    if (response) {
+      noteStore(response);
+    }
     if (response?.ok) {
       compareClocks(response, sentAt);
       return response;
     }
     const problem = await response?.json().catch(() => undefined);
     await takeRecords(problem);
-    if (!response || !problem?.code || response.status >= 500 || PASSING.has(problem.code)) {
+    // While another store answers, the till works as if its own did not respond.
+    const isAway = problem?.code === "WRONG_STORE" && isOtherStore();
+    if (!response || !problem?.code || response.status >= 500 || PASSING.has(problem.code) || isAway) {
       throw new Unanswered(problem?.code ? problem : undefined);
     }
     const refused = new Refused(response.status, problem);
@@ -248,6 +258,7 @@ async function remedy(refused, request) {
 function headersOf({ body, file, key, version, headers }) {
   return {
     Accept: "application/json",
+    [STORE_HEADER]: ownStoreId() ?? "*",
     ...(body !== undefined && { "Content-Type": "application/json" }),
     ...(file && { "Content-Type": "application/octet-stream" }),
     ...(key && { "Idempotency-Key": key }),

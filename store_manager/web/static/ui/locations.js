@@ -4,6 +4,7 @@ import { call, Refused, Unanswered } from "./api.js";
 import { h, useEffect, useState } from "./preact.js";
 import { Select } from "./select.js";
 import { session } from "./session.js";
+import { mayRemember } from "./store-id.js";
 import { texts } from "./texts.js";
 
 /** @import { Schema } from "./api.js" */
@@ -11,7 +12,7 @@ import { texts } from "./texts.js";
 /** @typedef {{ locations: Place[], chosen: string }} State */
 
 export const MAIN = "main";
-const STORAGE_KEY = "store-manager.locations";
+export const STORAGE_KEY = "store-manager.locations";
 
 const t = texts("ui");
 
@@ -91,7 +92,9 @@ export function LocationSelect({ value, options = locationOptions(), onChange = 
 function update(changes) {
   state = { ...state, ...changes };
   try {
-    localStorage.setItem(STORAGE_KEY, JSON.stringify(state));
+    if (mayRemember()) {
+      localStorage.setItem(STORAGE_KEY, JSON.stringify(state));
+    }
   } catch {
     // Without storage, the choice lasts until the page is loaded again.
   }

@@ -2,6 +2,7 @@
 
 import { call, hooks, Refused, Unanswered } from "./api.js";
 import { useEffect, useState } from "./preact.js";
+import { isOtherStore, mayRemember } from "./store-id.js";
 
 /** @import { Operation, Schema } from "./schema.js" */
 /** @typedef {{ session: Schema<"Session"> | null, shop: Schema<"Shop"> | null, mustSignIn: boolean, isLocked: boolean }} State */
@@ -47,7 +48,7 @@ export async function loadSession() {
       throw error;
     }
   }
-  if (state.session && !state.shop) {
+  if (state.session && (!state.shop || isOtherStore())) {
     await loadShop();
   }
 }
@@ -78,10 +79,12 @@ export function useSession() {
 function update(changes) {
   state = { ...state, ...changes };
   try {
-    localStorage.setItem(
-      STORAGE_KEY,
-      JSON.stringify({ session: state.isLocked ? null : state.session, shop: state.shop }),
-    );
+    if (mayRemember()) {
+      localStorage.setItem(
+        STORAGE_KEY,
+        JSON.stringify({ session: state.isLocked ? null : state.session, shop: state.shop }),
+      );
+    }
   } catch {
     // Without storage, the page works while the server answers.
   }

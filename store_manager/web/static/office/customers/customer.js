@@ -1,6 +1,7 @@
 // One customer, with store credit, loyalty points and orders.
 
 import { CustomerForm } from "../../shared/customer-form.js";
+import { noteErased } from "../../shared/erasures.js";
 import { OrderList } from "../../shared/orders/list.js";
 import { call, Refused, versionOf } from "../../ui/api.js";
 import { confirm } from "../../ui/dialog.js";
@@ -55,6 +56,7 @@ export function Customer({ id }) {
         load.reload();
         throw error;
       });
+      noteErased(path.user_id);
       notify(t("erased"));
       go("customers");
     }

@@ -1,12 +1,14 @@
 // After a restore: which tills have uploaded their records, applying them, and what came back.
 
-import { call, download } from "../../ui/api.js";
+import { listErased } from "../../shared/erasures.js";
+import { call, download, Refused } from "../../ui/api.js";
 import { confirm } from "../../ui/dialog.js";
 import { dateTime, money } from "../../ui/formats.js";
 import { Heading } from "../../ui/heading.js";
 import { loaded, useLoad } from "../../ui/loading.js";
 import { Action, Empty, Notice } from "../../ui/notice.js";
 import { h, useState } from "../../ui/preact.js";
+import { href } from "../../ui/routes.js";
 import { table } from "../../ui/table.js";
 import { hasText, texts } from "../../ui/texts.js";
 import { Entry, entryList, Section } from "../section.js";
@@ -68,6 +70,15 @@ function Tills({ report, reload }) {
   return h(Section, { title: t("tills") }, entryList(entries), warnings);
 }
 
+/** Erase the customers again who were erased in this browser. A till that was closed since has not heard of it. */
+async function eraseAgain() {
+  for (const user_id of listErased()) {
+    await call("DELETE", "/users/{user_id}", { path: { user_id } }).catch((error) =>
+      error instanceof Refused && error.status === 404 ? undefined : Promise.reject(error),
+    );
+  }
+}
+
 /** @param {Props} props */
 function Applying({ report, reload }) {
   const [left, setLeft] = useState(0);
@@ -77,6 +88,7 @@ function Applying({ report, reload }) {
         setLeft(waiting);
         ({ waiting } = await call("POST", "/restore/applications", { timeoutMs: 60_000 }));
       }
+      await eraseAgain();
     } finally {
       await reload();
       setLeft(0);
@@ -116,7 +128,10 @@ function Records({ report: { records, tills } }) {
         { title: t("time"), cell: ({ at }) => at && dateTime(at), isWide: true },
         {
           title: t("booking"),
-          cell: ({ kind, reference }) => [kind && hasText("restore", kind) ? t(kind) : kind, " ", reference],
+          cell: ({ kind, reference, outcome }) =>
+            kind === "CUSTOMER"
+              ? h(outcome === "BOOKED" ? "a" : "span", { href: href("customers", reference ?? "") }, t(kind))
+              : [kind && hasText("restore", kind) ? t(kind) : kind, " ", reference],
         },
         { title: t("receipt"), cell: (one) => [nameTill(one), " ", one.receipt_number], isWide: true },
         { title: t("amount"), cell: ({ amount }) => amount && money(amount), isNumber: true },

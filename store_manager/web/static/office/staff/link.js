@@ -5,11 +5,16 @@ import { texts } from "../../ui/texts.js";
 const t = texts("staff");
 const ui = texts("ui");
 
-/** A link for another device, with its QR code. @param {{ link: { url: string, qr: string }, onClose: () => void }} props */
+/** A link for another device, with its QR code. @param {{ link: { url: string, qr: string, first_page?: import("../../ui/api.js").Schema<"FirstPage"> | null }, onClose: () => void }} props */
 export const SharedLink = ({ link, onClose }) =>
   h(
     "div",
     { class: "stack" },
+    link.first_page && [
+      h("p", null, t("first_page_text")),
+      h("img", { class: "qr", src: link.first_page.qr, alt: t("first_page_qr") }),
+      h("p", { class: "secret" }, link.first_page.url, h("br", null), link.first_page.fingerprint),
+    ],
     h("p", null, t("link_text")),
     /^(localhost$|127\.|\[::1\])/.test(location.hostname) && h(Notice, { kind: "warn" }, t("link_is_local")),
     h("img", { class: "qr", src: link.qr, alt: t("qr") }),

@@ -66,7 +66,8 @@ export function People() {
   }
   const me = staff.data?.find((member) => member.staff_id === session()?.staff_id);
   const hasOwner = staff.data?.some((member) => member.role === "owner" && member.has_pin);
-  const add = () => show(h(PersonDialog, { isFirst: !hasOwner, onClose }));
+  const isOwnerListed = staff.data?.some((member) => member.role === "owner");
+  const add = () => show(h(PersonDialog, { isFirst: !isOwnerListed, onClose }));
   return h(
     Section,
     {
@@ -74,7 +75,7 @@ export function People() {
       buttons: h("button", { type: "button", disabled: !staff.data, onClick: add }, t("add_person")),
     },
     me?.role === "owner" && !me.has_recovery_code && h(Notice, { kind: "warn" }, t("no_code")),
-    hasOwner === false && h(Notice, { kind: "warn" }, t("no_owner")),
+    hasOwner === false && h(Notice, { kind: "warn" }, t(isOwnerListed ? "no_owner_pin" : "no_owner")),
     loaded(staff, (members) => members.length > 0 && entryList(members.map(entry))),
     dialog,
   );

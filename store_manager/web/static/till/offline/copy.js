@@ -62,6 +62,11 @@ export class CatalogueCopy {
     }
   }
 
+  /** Tell whether a start without the server would find the whole catalogue. */
+  async isOnDisk() {
+    return this.hasAllProducts && !this.isUnsaved && Boolean(await this.#table.get("catalogue"));
+  }
+
   /** Use the prices and the stock of a location. Requests name none in a single shop. @param {string | undefined} location */
   moveTo(location) {
     this.#location = location;

@@ -24,8 +24,12 @@ export class Lock {
     return shop() && this.#till.copy.hasAllProducts ? JSON.parse(localStorage.getItem(this.#name) ?? "null") : null;
   }
 
+  get isSetUp() {
+    return this.#setUp !== null;
+  }
+
   get maySell() {
-    return !this.#till.connection.isOnline && this.#setUp !== null;
+    return !this.#till.connection.isOnline && this.isSetUp;
   }
 
   /** Note that somebody who has signed in by PIN can sell here. */

@@ -3,6 +3,7 @@
 // Invariant: a sale leaves the disk unbooked only if its first request was refused while the clerk waited, or if a
 // person discards it. Every request for a sale has the same idempotency key, so it is booked once, whichever tab sends it.
 
+import { ownStoreId, HEADER as STORE_HEADER } from "../../ui/store-id.js";
 import { sendFormer } from "./former-page.js";
 
 /**
@@ -16,6 +17,7 @@ import { sendFormer } from "./former-page.js";
  * @typedef {object} Sale A sale, or an order for pick-up.
  * @property {string} id
  * @property {string} key
+ * @property {string} [storeId] The only store that may book it. Pages up to version 1.1.0 noted none.
  * @property {string} [number] What its slip shows until it is booked.
  * @property {boolean} [isLocked] Nobody was signed in.
  * @property {string} [basketId]
@@ -110,7 +112,8 @@ export class Outbox {
    * @param {Sale} sale
    */
   async keep(sale) {
-    const kept = await this.#update(sale.id, (stored) => stored ?? sale);
+    const storeId = ownStoreId();
+    const kept = await this.#update(sale.id, (stored) => stored ?? { ...sale, ...(storeId && { storeId }) });
     if (!kept?.key.startsWith(sale.key)) {
       throw new DuplicateSale();
     }
@@ -193,7 +196,7 @@ export class Outbox {
   async #sendOne(sale) {
     const { order, refusal, hasFailed } = await (sale.former
       ? sendFormer(sale.former, sale.body, this.#post)
-      : this.#post(sale.path, sale.body, sale.key));
+      : this.#post(sale.path, sale.body, sale.key, sale.storeId ? { [STORE_HEADER]: sale.storeId } : undefined));
     if (isFromOlderServer(refusal)) {
       // It would misread the sale without that field. An upgraded server gets a later attempt.
       this.obstacle = "older server";
@@ -223,6 +226,14 @@ export class Outbox {
   async retry(id) {
     await this.#advance(id, { state: "waiting", notBefore: 0 });
     await this.send();
+  }
+
+  /** Let the sales wait again that another store has refused. */
+  async retryOfOtherStores() {
+    await this.read();
+    for (const { id } of this.refused.filter(({ problemCode }) => problemCode === "WRONG_STORE")) {
+      await this.#advance(id, { state: "waiting", notBefore: 0 });
+    }
   }
 
   /**

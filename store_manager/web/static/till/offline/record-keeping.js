@@ -1,7 +1,9 @@
 // Connects the till's records to the API and to the disk.
 
+import { listErased } from "../../shared/erasures.js";
 import { call, hooks, serverNow } from "../../ui/api.js";
 import { may, shop } from "../../ui/session.js";
+import { ownStoreId } from "../../ui/store-id.js";
 import { Records } from "./records.js";
 import { Database } from "./storage.js";
 
@@ -16,12 +18,24 @@ const CHECK_TIMEOUT_MS = 4000;
  */
 export function keepRecords(name, onDiskFailure) {
   const store = {
+    get id() {
+      return ownStoreId();
+    },
     findRestore: async () => (await call("GET", "/restore", { quiet: true, timeoutMs: CHECK_TIMEOUT_MS })).restored_at,
+    listErasedHere: listErased,
+    /** @param {string[]} user_ids */
+    findErased: async (user_ids) =>
+      (await call("POST", "/restore/erasure-checks", { body: { user_ids }, quiet: true, timeoutMs: CHECK_TIMEOUT_MS }))
+        .erased,
     /** @param {string[]} records @param {string} [till] */
     upload: (records, till) => call("POST", "/restore/uploads", { body: { records, till }, quiet: true }),
   };
   const records = new Records(new Database(name, ["records"]).table("records"), store, serverNow);
-  hooks.keepRecords = (texts) => records.keep(texts).catch(onDiskFailure);
+  hooks.keepRecords = async (texts, customerId) => {
+    if (!customerId || may("check_erasures")) {
+      await records.keep(texts, customerId).catch(onDiskFailure);
+    }
+  };
   return async (findTill) => {
     if (shop() && may("upload_till_records")) {
       await records.sync(findTill()).catch(() => {});

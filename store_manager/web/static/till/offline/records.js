@@ -1,11 +1,16 @@
 // Keeps the store's sealed record of each booking made here, and uploads them after the store was restored.
 //
 // Invariant: a record is deleted only after the store has said that it was not restored, or has got the record.
+// Only the record of a customer who was erased is deleted at once.
 
 /**
- * @typedef {{text: string, at: number, uploadedFor?: string}} Kept `uploadedFor` is the time of a restore.
+ * @typedef {{text: string, at: number, storeId?: string, customerId?: string, uploadedFor?: string}} Kept
+ *   `uploadedFor` is the time of a restore.
  * @typedef {object} Store
+ * @property {string} [id]
  * @property {() => Promise<string | null>} findRestore
+ * @property {() => string[]} listErasedHere The customers who were erased on this device.
+ * @property {(customerIds: string[]) => Promise<string[]>} findErased
  * @property {(records: string[], till?: string) => Promise<unknown>} upload
  */
 
@@ -33,9 +38,15 @@ export class Records {
     this.#now = now;
   }
 
-  /** @param {string[]} texts */
-  async keep(texts) {
-    await Promise.all(texts.map((text) => this.#table.update(keyOf(text), () => ({ text, at: this.#now() }))));
+  /** @param {string[]} texts @param {string} [customerId] Whom they are about. */
+  async keep(texts, customerId) {
+    const about = { at: this.#now(), storeId: this.#store.id, customerId };
+    await Promise.all(texts.map((text) => this.#table.update(keyOf(text), () => ({ text, ...about }))));
+  }
+
+  /** The records of a store that the till has left stay untouched, in case that store is restored. */
+  async #listOwn() {
+    return (await this.#table.all()).filter(({ storeId }) => !storeId || storeId === this.#store.id);
   }
 
   /**
@@ -50,23 +61,36 @@ export class Records {
 
   /** @param {string | undefined} till */
   async #sync(till) {
+    const customers = (await this.#listOwn()).filter(({ customerId }) => customerId);
+    await this.#forget(customers, this.#store.listErasedHere());
     const restoredAt = await this.#store.findRestore();
     if (restoredAt && this.#uploaded !== `${restoredAt} ${till}`) {
       await this.#upload(restoredAt, till);
       this.#uploaded = `${restoredAt} ${till}`;
     }
+    for (let start = 0; start < customers.length; start += MAX_RECORDS) {
+      const ids = customers.slice(start, start + MAX_RECORDS).map(({ customerId = "" }) => customerId);
+      await this.#forget(customers, await this.#store.findErased(ids));
+    }
     if (this.#now() - this.#cleanedAt >= CLEANING_MS) {
-      for (const { text } of (await this.#table.all()).filter(({ at }) => this.#now() - at > KEPT_MS)) {
+      for (const { text } of (await this.#listOwn()).filter(({ at }) => this.#now() - at > KEPT_MS)) {
         await this.#table.update(keyOf(text), () => undefined);
       }
       this.#cleanedAt = this.#now();
     }
   }
 
+  /** @param {Kept[]} customers @param {string[]} erasedIds */
+  async #forget(customers, erasedIds) {
+    for (const { text } of customers.filter(({ customerId = "" }) => erasedIds.includes(customerId))) {
+      await this.#table.update(keyOf(text), () => undefined);
+    }
+  }
+
   /** @param {string} restoredAt @param {string | undefined} till */
   async #upload(restoredAt, till) {
     // The newest come first, so that the store knows the highest receipt number at once.
-    const waiting = (await this.#table.all())
+    const waiting = (await this.#listOwn())
       .filter(({ uploadedFor }) => uploadedFor !== restoredAt)
       .sort((one, other) => other.at - one.at);
     do {

@@ -63,6 +63,16 @@ export class Database {
     });
   }
 
+  /** @param {string} table */
+  async clear(table) {
+    const store = await this.#begin(table, "readwrite");
+    store.clear();
+    await new Promise((resolve, reject) => {
+      store.transaction.oncomplete = resolve;
+      store.transaction.onabort = () => reject(store.transaction.error);
+    });
+  }
+
   /**
    * @template T
    * @param {string} name

@@ -1,0 +1,59 @@
+"""Brings back a customer who was added at a till. The points follow with the sales, which name the same id.
+
+Invariant: a customer whom the store has erased does not return. The store keeps an erased customer's row, and no
+record overwrites it. A till deletes the records of those who were erased after the backup (`find_erased`).
+"""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+from uuid import uuid4
+
+from store_manager.dao import users as user_rows
+from store_manager.errors import EmailTaken
+from store_manager.models.claims import ACTIVE, DRAFT, REFUSED
+from store_manager.models.till_records import EMAIL_TAKEN
+from store_manager.models.users import DELETED
+from store_manager.services.customers.users import USERS
+from store_manager.services.unique.resources import time_next_change
+
+if TYPE_CHECKING:
+    from collections.abc import Collection
+    from uuid import UUID
+
+    from store_manager.models.users import User
+
+
+def find_erased(user_ids: Collection[UUID]) -> list[UUID]:
+    """Return those of these customers whom the store has erased."""
+    return sorted(key for key, user in user_rows.find_many(user_ids).items() if user.state == DELETED)
+
+
+def is_present(lost: User) -> bool:
+    """Tell whether the store has this customer, or has erased them."""
+    stored = user_rows.find(lost.user_id, serial=True)
+    return stored is not None and stored.state in (ACTIVE, DELETED)
+
+
+def bring_back(lost: User) -> set[str]:
+    """Create a customer under their former id. Idempotent. Return the remarks. Raises `Contended`."""
+    try:
+        stored = _create(lost)
+    except EmailTaken:
+        stored = _create(lost.replace(email=None))
+    return {EMAIL_TAKEN} if stored.state == ACTIVE and lost.email and not stored.email else set()
+
+
+def _create(lost: User) -> User:
+    """Take the steps of any creation, from wherever the backup or an earlier call has left them."""
+    stored = user_rows.find(lost.user_id, serial=True)
+    if stored is None:
+        user_rows.insert(lost.replace(state=DRAFT, version=1, change_id=uuid4()))
+    elif stored.state == REFUSED:
+        values = {name: getattr(lost, name) for name in USERS.erased}
+        user_rows.change(stored, values | {"state": DRAFT, "updated_at": time_next_change(stored)})
+    stored = USERS.read(lost.user_id)
+    if stored.state == DRAFT:
+        USERS.claim_or_refuse(stored)
+        stored = USERS.finish(stored)
+    return USERS.require_created(stored)

@@ -1,0 +1,115 @@
+// Checks that this device could open the till and sell without the store, and says how to put it on the home screen.
+
+import { ROOT } from "../../ui/api.js";
+import { Dialog } from "../../ui/dialog.js";
+import { Notice } from "../../ui/notice.js";
+import { h, useEffect, useState } from "../../ui/preact.js";
+import { go, useRoute } from "../../ui/routes.js";
+import { STORAGE_KEY as SESSION_KEY, session } from "../../ui/session.js";
+import { tillLabel } from "../../ui/shop-names.js";
+import { texts } from "../../ui/texts.js";
+
+/** @typedef {{till: import("../till.js").Till}} Props */
+
+const t = texts("device");
+
+const CHECK_MS = 1000;
+const SHOWN_KEY = `${ROOT}/till/installed`;
+
+const isInstalled = () => matchMedia("(display-mode: standalone)").matches;
+
+/** Ask the worker that serves this page whether it has each of its files. @returns {Promise<boolean>} */
+function hasFiles() {
+  return new Promise((answer) => {
+    const { port1, port2 } = new MessageChannel();
+    port1.onmessage = ({ data }) => answer(data === true);
+    setTimeout(() => answer(false), 5 * CHECK_MS); // the worker of version 1.1.0 does not respond
+    navigator.serviceWorker.controller?.postMessage("has files", [port2]);
+  });
+}
+
+/** Return what an offline start needs, and whether this device has it. @param {Props["till"]} till */
+async function check(till) {
+  const worker = navigator.serviceWorker?.controller?.state === "activated";
+  const [files, catalogue] = await Promise.all([worker && hasFiles(), till.copy.isOnDisk().catch(() => false)]);
+  const settings = Boolean(JSON.parse(localStorage.getItem(SESSION_KEY) ?? "{}").shop);
+  return {
+    worker,
+    files,
+    catalogue: catalogue && settings && till.hasStorage,
+    till: Boolean(till.code) || till.shop.tills.length === 0,
+    // A till opens without a session only if somebody has signed in at it by PIN. A store without keys needs none.
+    person: session()?.name === null || till.lock.isSetUp,
+  };
+}
+
+/** The dialog at #/device. An installed till may have its own data, so it checks itself at its first start. @param {Props} props */
+export function Readiness({ till }) {
+  const [name] = useRoute().parts;
+  useEffect(() => {
+    if (isInstalled() && !localStorage.getItem(SHOWN_KEY) && !till.isLocked) {
+      localStorage.setItem(SHOWN_KEY, "true");
+      go("device");
+    }
+  }, []);
+  return name === "device" && h(ReadinessDialog, { till });
+}
+
+/** @param {Props} props */
+function ReadinessDialog({ till }) {
+  const [checks, setChecks] = useState(/** @type {Record<string, boolean>} */ ({ worker: false }));
+  useEffect(() => {
+    let isOpen = true;
+    async function repeat() {
+      while (isOpen) {
+        setChecks(await check(till));
+        await new Promise((resume) => setTimeout(resume, CHECK_MS));
+      }
+    }
+    repeat();
+    return () => {
+      isOpen = false;
+    };
+  }, []);
+  const isReady = Object.values(checks).every(Boolean);
+  const onClose = () => go("sale");
+  const choices = (till.code ? [] : till.choices).map((one) =>
+    h("button", { type: "button", class: "quiet", onClick: () => till.chooseTill(one.till) }, tillLabel(one)),
+  );
+  const rows = Object.entries(checks).map(([name, isDone]) =>
+    h(
+      "li",
+      null,
+      h("span", { class: isDone ? "mark good" : "mark warn" }, t(isDone ? "yes" : "not_yet")),
+      h("span", null, t(name), !isDone && h("span", { class: "soft" }, " ", t(`${name}_hint`))),
+    ),
+  );
+  return h(
+    Dialog,
+    { title: t("title"), onClose },
+    h(
+      "div",
+      { class: "stack" },
+      !isInstalled() && [
+        h("h3", null, t("home_screen")),
+        h(
+          "ul",
+          { class: "home-screen" },
+          ["ipad", "android", "computer"].map((kind) => h("li", null, t(kind))),
+        ),
+      ],
+      h("ul", { class: "checks" }, rows),
+      choices.length > 0 && h("div", { class: "buttons" }, choices),
+      h(Notice, { kind: isReady ? "good" : "warn" }, h("strong", null, t(isReady ? "ready" : "not_ready"))),
+      h(
+        "div",
+        { class: "buttons" },
+        h(
+          "button",
+          { type: "button", class: isReady ? "" : "quiet", onClick: onClose },
+          isReady ? t("start") : texts("ui")("close"),
+        ),
+      ),
+    ),
+  );
+}
