@@ -122,7 +122,13 @@ MOVEMENT_PAGE = page_of("MovementPage", "movements", MOVEMENT)
 
 STOCK_NEW = Input("StockNew", {"product_id": given_field(Stock.column("product_id")), **_COUNT})
 STOCK_COUNT = Input("StockCount", _COUNT)
-ADJUSTMENT = Input("Adjustment", {**fields_on_create(LedgerMovement), **UNIT_COST})
+_FOR_SALE = FlagField(
+    description="With FOUND: a sale needs these units, which may be of a delivery that is not booked yet. They are "
+    "taken off the next delivery, unless the stock is counted first",
+    example=False,
+    limits=RARELY_SET,
+)
+ADJUSTMENT = Input("Adjustment", {**fields_on_create(LedgerMovement), **UNIT_COST, "for_sale": _FOR_SALE})
 REVALUATION = Input(
     "Revaluation",
     {

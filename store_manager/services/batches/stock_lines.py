@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from contextlib import suppress
 from dataclasses import replace
-from itertools import takewhile
+from itertools import chain, islice, takewhile
 from typing import TYPE_CHECKING
 from uuid import UUID, uuid4
 
@@ -25,12 +25,13 @@ from store_manager.errors import (
 )
 from store_manager.models.batches import CHANGED, UNCHANGED
 from store_manager.models.locations import MAIN
+from store_manager.models.stocks import StockPlace
 from store_manager.services.batches.kinds import Batch, Kind, find_products, fit_note, refuse_repeated
 from store_manager.services.common.versions import ABSENT
 from store_manager.services.shop import locations
-from store_manager.services.stock import balances
+from store_manager.services.stock import balances, undoing
 from store_manager.services.stock.balances import UnitsChange
-from store_manager.services.stock.flows import UNDO_NOTE, UNDO_REASON, undo_id_of
+from store_manager.services.stock.flows import UNDO_NOTE, UNDO_REASON, Flow, flow_of, undo_id_of
 from store_manager.services.stock.rules import Action, Operation
 
 if TYPE_CHECKING:
@@ -189,39 +190,47 @@ def _undo_movement(batch: Batch, line: Line, *, must_be_unused: bool) -> bool:
             return operation
         with suppress(VersionStale):
             balances.change_units(line.planned_id, operation, line.location)
+            if operation.undo and Flow.COST_OF_SALES in operation.undo.parts:
+                place = StockPlace(line.planned_id, line.location)
+                undoing.correct_sales(place, balances.find_last_movement(place, operation.operation_id))
             return True
     raise _contended_error()
 
 
 def _plan_undo(batch: Batch, line: Line, *, must_be_unused: bool) -> Operation | bool:
-    """Return the operation that undoes a line. If none is needed, tell whether the line was undone before."""
+    """Return the operation that undoes a line. If none is needed, tell whether it was undone, and finish that undo."""
     operation_id = _movement_id_of(batch, line)
     undo_ids = (undo_id_of(operation_id), batch.operation_id_of(line, UNDO_REASON))  # version 0.1.0 used the second
     stock = balances.find(line.planned_id, line.location, serial=True)
     if stock is None:
         return False
     movements = list(balances.read_back(stock, since=batch.head.created_at - clocks.USUAL_SKEW))
-    is_undone = any(one.movement_id in undo_ids for one in movements)
-    delta = 0 if is_undone else sum(one.delta for one in movements if one.movement_id == operation_id)
+    undo = next((one for one in movements if one.movement_id in undo_ids), None)
+    undoing.correct_sales(stock.place, undo)
+    delta = 0 if undo else sum(one.delta for one in movements if one.movement_id == operation_id)
     if must_be_unused and (stock.on_hand != delta or any(one.order_id for one in movements)):
         raise Conflict("This product was stocked or ordered since; nothing was changed.")
     if not delta:
-        return is_undone
+        return undo is not None
     locations.resolve(line.location)
     _require_no_count(_standing(list(takewhile(lambda one: one.movement_id != operation_id, movements))))
     own_ids = {_movement_id_of(batch, one) for one in batch.lines if one.product_id == line.product_id}
     if delta < 0 and stock.available < sum(one.delta for one in _standing(movements) if one.movement_id in own_ids):
         raise Conflict("Too few units are left to undo the other lines of this product; nothing was changed.")
-    return Operation(
+    original = next(one for one in movements if one.movement_id == operation_id)
+    operation = Operation(
         Action.ADJUST,
         undo_ids[0],
         -delta,
         reason=UNDO_REASON,
         note=fit_note(f"{UNDO_NOTE}{batch.describe() or batch.head.batch_id}"),
         expected_version=stock.version,
-        value=next(one.moved_value for one in movements if one.movement_id == operation_id),
+        value=original.moved_value,
         digest=batch.head.request_digest,
+        flow=flow_of(original.reason, delta),
     )
+    older = islice(balances.read_back(stock, since=None), len(movements), None)
+    return undoing.plan(stock, operation, chain(movements, older)) if delta > 0 else operation
 
 
 def _standing(movements: list[MovementColumns]) -> list[MovementColumns]:

@@ -14,6 +14,7 @@ from typing import TYPE_CHECKING, NamedTuple
 from store_manager import clocks
 from store_manager.dao import orders as order_rows
 from store_manager.errors import GiftCardNotFound, OperationNotAllowed, RequestInvalid
+from store_manager.models.consignments import PURCHASE_ORDER
 from store_manager.models.locations import MAIN
 from store_manager.models.order_money import PAYMENT, Entry, Flag
 from store_manager.models.orders import CARD_NOT_LOADED, PENDING
@@ -22,11 +23,13 @@ from store_manager.money import ZERO, round_amount, round_to_step
 from store_manager.services.access import callers
 from store_manager.services.catalogue.products import is_on_sale
 from store_manager.services.common.texts import identity_of
+from store_manager.services.consignments import finding
 from store_manager.services.indexes import order_listings, sales_sums
 from store_manager.services.money import gift_cards, methods, shifts
 from store_manager.services.orders import baskets, payment_entries, promotion_lines, store_credit, unpaid_loads
 from store_manager.services.shop import locations, shop
-from store_manager.services.stock import reservations
+from store_manager.services.stock import balances, reservations
+from store_manager.services.stock.values import Lot
 
 if TYPE_CHECKING:
     from collections.abc import Iterator, Sequence
@@ -35,6 +38,7 @@ if TYPE_CHECKING:
     from uuid import UUID
 
     from store_manager.models.orders import Order
+    from store_manager.models.stocks import Stock
 
 MAX_AGE = timedelta(days=30)
 MAX_AHEAD = timedelta(minutes=5)
@@ -325,9 +329,10 @@ def complete(order: Order) -> Order | None:
     """Reserve the units of a PENDING offline sale and decide it. Return None if another call has changed it first."""
     head, terms = order.head, order.terms
     since = terms.received_at or head.created_at
-    counted = reservations.find_counted(order.stock_demand, head.created_at, order.location)
+    heads = balances.find_many(order.stock_demand, order.location)
+    counted, ordered = reservations.find_counted(heads, head.created_at), _find_ordered(order, heads)
     found = reservations.reserve_sold(
-        head.order_id, order.stock_demand, order.name_for(PENDING), since, counted, order.location
+        head.order_id, order.stock_demand, order.name_for(PENDING), since, counted, order.location, ordered
     )
     flags, payments, demand = list(terms.flags), list[Entry](), order.demand
     for row in order.lines:
@@ -343,6 +348,19 @@ def complete(order: Order) -> Order | None:
     order_listings.add(order)
     sales_sums.note_change(head.created_at)
     return order_rows.complete_sale(order, payments, replace(terms, flags=tuple(flags)), at=clocks.now())
+
+
+def _find_ordered(order: Order, heads: dict[UUID, Stock]) -> dict[UUID, Lot]:
+    """Return what is on order of the products that have neither units nor any cost: their delivery may be unbooked."""
+    uncosted = {line.row.product_id for line in order.present_lines if line.pricing.cost is None}
+    stocked = {key for key, stock in heads.items() if stock.on_hand or stock.value is not None}
+    wanted = (uncosted & order.stock_demand.keys()) - stocked
+    return {
+        key: Lot(line.row.quantity, line.row.value)
+        for one in (finding.list_open(PURCHASE_ORDER) if wanted else ())
+        for key, line in one.lines.items()
+        if key in wanted and line.outstanding.units and one.head.destination == order.location
+    }
 
 
 def _debit_card(order: Order, payment: Entry, flags: list[Flag]) -> list[Entry]:

@@ -80,7 +80,8 @@ def _reserve(order: Order, units: dict[UUID, int], *, finds_missing: bool) -> bo
         reservations.reserve(head.order_id, units, by, order.location)
         return False
     # A later count already lacks the units that have left the shop.
-    counted = reservations.find_counted(units, head.created_at, order.location) if order.terms.is_sale else ()
+    heads = balances.find_many(units, order.location) if order.terms.is_sale else {}
+    counted = reservations.find_counted(heads, head.created_at)
     since = received_at or head.created_at
     return bool(reservations.reserve_sold(head.order_id, units, by, since, counted, order.location))
 

@@ -25,6 +25,7 @@ from store_manager.errors import (
     StockNotFound,
     StockShort,
     StoreError,
+    field_error,
 )
 from store_manager.models.base import MAX_QUANTITY
 from store_manager.models.changes import STOCK, Change
@@ -229,6 +230,10 @@ def adjust(
     be left than are reserved, `StockFull`, `VersionStale`; with an idempotency key also `KeyReused`.
     """
     operation = replace(_build_operation(Action.ADJUST, values["delta"], version, key), reason=values["reason"])
+    if values.get("for_sale"):
+        if operation.reason != "FOUND":
+            raise field_error("for_sale", "needs the reason FOUND")
+        operation = replace(operation, is_sale=True)
     return _move_once(StockPlace(product_id, location), operation, values, key)
 
 

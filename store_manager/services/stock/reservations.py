@@ -32,6 +32,8 @@ if TYPE_CHECKING:
     from store_manager.models.handovers import Handover
     from store_manager.models.orders import Order
     from store_manager.models.products import Product
+    from store_manager.models.stocks import Stock
+    from store_manager.services.stock.values import Lot
     from store_manager.services.stock.writers import CompletedOperation
 
 
@@ -95,13 +97,13 @@ def reserve(
     return _list_short(_run_operations(locate(operations, location)), demand)
 
 
-def find_counted(product_ids: Collection[UUID], since: datetime, location: str = MAIN) -> set[UUID]:
+def find_counted(heads: Mapping[UUID, Stock], since: datetime) -> set[UUID]:
     """Return those of these products whose stock was counted after a time (naive UTC).
 
     The first count of a product that was created after that time is left out: it can't lack units sold before.
     """
     counted = set()
-    for product_id, stock in balances.find_many(product_ids, location).items() if product_ids else ():
+    for product_id, stock in heads.items():
         movements = read_back(stock, since=since) if stock.updated_at > since else iter(())
         later = takewhile(lambda one: one.created_at > since, islice(movements, MAX_MOVEMENTS_SINCE_SALE))
         count = next((one for one in later if one.reason == Action.COUNT), None)
@@ -122,16 +124,19 @@ def reserve_sold(
     since: datetime,
     counted: Collection[UUID] = (),
     location: str = MAIN,
+    ordered: Mapping[UUID, Lot] | None = None,
 ) -> dict[UUID, int]:
     """Reserve units that have already left the shop, and book the missing ones as found. Return how many these were.
 
     All units of the `counted` products are missing. Idempotent, also in its result. `since` is a time before the first
-    attempt (naive UTC).
+    attempt (naive UTC). Missing units without an average cost come at that of the `ordered` units.
     """
     operations = locate(_build_operations(order_id, Action.RESERVE, demand, made_by), location)
     completed = _run_operations(
         {
-            key: replace(one, finds_missing=True, finds_all=key in counted, is_sale=True)
+            key: replace(
+                one, finds_missing=True, finds_all=key in counted, is_sale=True, average=(ordered or {}).get(key)
+            )
             for key, one in operations.items()
         }
     )

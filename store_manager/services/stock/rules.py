@@ -73,12 +73,13 @@ class Operation:
     idempotency key. `made_by` is the name of the caller. `product` is the row if the caller has just read it.
     A reservation with `finds_missing` is never short: it adds the missing units to those on hand. With `finds_all` it
     adds all its units, because a count has already taken them off.
-    `is_sale` marks both steps of a sale in one call, where the second takes exactly the `quantity` of the first.
+    `is_sale` marks both steps of a sale in one call, where the second takes exactly the `quantity` of the first. It
+    also marks an adjustment that finds the units for a sale.
     `value` is that of the units that move, if the caller knows it. `unit_cost` is that of a delivery or a revaluation,
     and needs the `product`. `place` may be left out at the main location. With a `history`, the operation is done only
     once even if a drain has deleted its row.
-    `flow` is given if the reason does not tell it. An `undo` holds only for the `expected_version`. The writer adds the
-    `average` for units that come into an empty stock.
+    `flow` is given if the reason does not tell it. An `undo` holds only for the `expected_version`. The `average` is
+    for units that come into an empty stock. The writer replaces it by the stock's own, if there is one.
     """
 
     action: Action
@@ -302,7 +303,7 @@ def _with_value(before: Balance, decision: Decision) -> Decision:
         valued, parts = _value_found(before, decision)
     else:
         valued = _value_units(before, operation, delta)
-    if operation.flow and not before.is_plain:
+    if operation.flow and not (parts or before.is_plain):
         parts = {operation.flow: _signed(delta, valued.moved)}
     if valued.after is not None or before.value is not None:
         is_forgotten = valued.after is None and valued.opening is None

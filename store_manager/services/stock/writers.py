@@ -289,7 +289,7 @@ def _commit_operations(
         befores = [balance, *(one.last for one in decisions)]
         if any(map(may_need_cost, befores, decisions)):
             average = averages.find(place, head) if any(map(needs_average, befores, decisions)) else None
-            operations = [replace(one, average=average) for one in _add_product(place, operations)]
+            operations = [replace(one, average=average or one.average) for one in _add_product(place, operations)]
             decisions = decide_all(balance, _without_early_costs(operations), recorded)
         at, lost_races = clocks.now(), len(failed_versions - {balance.version})
         changes = [build_change(stock_id, one, at, recorded) if one.changes else None for one in decisions]

@@ -36,6 +36,12 @@ def deliver(shop):
     return Call(f"{url}/adjustments", {"delta": 1, "reason": "RECEIVED"}, NORTH | {"unit_cost": 7}, f"{url}/locations")
 
 
+@case("adjust_stock")
+def find_for_a_sale(shop):
+    vary = {"for_sale": Refused(value=True, code="REQUEST_INVALID")}
+    return Call(f"/stocks/{shop.product(5)}/adjustments", {"delta": 1, "reason": "RECEIVED"}, vary)
+
+
 @case("batch_adjustments")
 def deliver_in_a_batch(shop):
     product_id = shop.product(5)

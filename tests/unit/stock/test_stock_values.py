@@ -6,9 +6,10 @@ from uuid import uuid4
 
 import pytest
 
-from store_manager.models import Product
-from store_manager.services.stock import values
+from store_manager.models import Product, StockMovement
+from store_manager.services.stock import flows, values
 from store_manager.services.stock.rules import Action, Balance, Operation, Reservation, decide, decide_all
+from store_manager.services.stock.writers import build_change
 
 
 def product_of(cost=None, currency="USD", price_per=1):
@@ -104,3 +105,54 @@ def test_the_value_is_the_sum_of_its_movements_never_negative_and_gone_with_the_
         stock, total = done.after, total + (done.value_delta or 0)
         assert (stock.value or 0) == total >= 0
         assert stock.on_hand or not stock.value
+
+
+@pytest.mark.parametrize(
+    ("stored", "expected"),
+    [
+        ("RECEIVED 2 60.00 50.00", {"purchases": (2, "10.00"), "revaluations": (0, "50.00")}),
+        ("RECEIVED -5 -20.00 -", {"corrected": (-5, "-20.00")}),
+        ("LOST 5 20.00 -", {"surpluses": (5, "20.00")}),
+        ("RETURNED 1 4.00 -", {"surpluses": (1, "4.00")}),
+        ("FULFILLED -1 - -", {"cost_of_sales": (-1, "None")}),
+        ("REVALUED 0 9.00 9.00", {"revaluations": (0, "9.00")}),
+        ("RESERVED 0 - -", {}),
+    ],
+)
+def test_a_movement_of_an_older_version_has_its_parts(stored, expected):
+    reason, *numbers = stored.split()
+    delta, value, opening = (None if one == "-" else Decimal(one) for one in numbers)
+    parts = flows.split(StockMovement(reason=reason, delta=int(delta), value_delta=value, opening_value=opening))
+    assert {flow: (part.units, str(part.value)) for flow, part in parts.items()} == expected
+
+
+def test_units_that_leave_at_more_than_the_stock_is_worth_show_the_difference():
+    done = apply(Balance(12, 0, 7, Decimal("60.00")), Action.SEND, 10, value="90.00")
+    assert (str(done.value), str(done.after.value), str(done.correction_value)) == ("90.00", "10.00", "40.00")
+
+
+@pytest.mark.parametrize("seed", range(20))
+def test_the_parts_of_the_movements_add_up_to_the_stock(seed):
+    dice, stock, units, total = random.Random(seed), Balance(), 0, 0
+    for _ in range(200):
+        action, key = dice.choice([Action.ADJUST, Action.COUNT, Action.SEND, Action.RECEIVE, Action.TAKE]), uuid4()
+        quantity = dice.randint(-4 if action is Action.ADJUST else int(action is not Action.COUNT), 4)
+        operation = Operation(
+            action,
+            key,
+            quantity,
+            reason=dice.choice(["LOST", "FOUND", "RECEIVED", "CORRECTION"]) if action is Action.ADJUST else None,
+            value=dice.choice([None, Decimal(dice.randrange(900)).scaleb(-2)]) if action is Action.RECEIVE else None,
+            finds_missing=True,
+            finds_all=action is Action.TAKE and dice.random() < 0.3,
+            is_sale=action is Action.TAKE,
+            product=product_of(dice.choice([None, "0.07"])),
+        )
+        done = decide(stock, operation, None)
+        stock, change = done.last, build_change(key, done, None, {})
+        for movement in filter(None, (change.reserving, change.movement, change.already_sold)):
+            parts = flows.split(movement).values()
+            units, total = units + sum(one.units for one in parts), total + sum(one.value or 0 for one in parts)
+        assert (units, total) == (stock.on_hand, stock.value or 0)
+        assert total >= 0
+        assert stock.on_hand or not total

@@ -15,7 +15,7 @@ import { isPlain, priceBasket, reprice } from "./basket/basket.js";
 import { readBasketOfOrder } from "./basket/order-basket.js";
 import { nameOf } from "./catalogue.js";
 import { now } from "./offline/connection.js";
-import { DuplicateSale } from "./offline/outbox.js";
+import { DuplicateSale, isFromOlderServer } from "./offline/outbox.js";
 import { numberOfSlip } from "./offline/slip-numbers.js";
 import { orderRequestOf, saleRequestsOf, slipOf } from "./offline/slips.js";
 
@@ -103,16 +103,15 @@ async function bookAsFound(till, shortages) {
   }
   for (const { product_id, requested, available } of short) {
     const body = { delta: requested - available, reason: /** @type {const} */ ("FOUND"), note: t("found_note") };
-    const options = {
-      path: { product_id },
-      query: { location: till.namedLocation },
-      body,
-      key: newKey(),
-      summary: sentences,
-    };
-    const request = call("POST", "/stocks/{product_id}/adjustments", options);
+    const options = { path: { product_id }, query: { location: till.namedLocation }, summary: sentences };
+    /** @param {{ for_sale?: boolean }} more */
+    const book = (more) =>
+      till.connection.attempt(
+        call("POST", "/stocks/{product_id}/adjustments", { ...options, body: { ...body, ...more }, key: newKey() }),
+      );
     // Without a response the sale goes on offline, and the server books the missing units with it.
-    const { refusal } = await till.connection.attempt(request);
+    const first = await book({ for_sale: true });
+    const { refusal } = isFromOlderServer(first.refusal) ? await book({}) : first;
     if (refusal) {
       throw refusal;
     }

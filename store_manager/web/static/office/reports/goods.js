@@ -21,7 +21,7 @@ const t = texts("reports");
 const MAX_ROWS = 400;
 const PAGE_SIZE = 100;
 const TIMEOUT_MS = 60000;
-const CAUSES = /** @type {const} */ (["damaged", "lost", "missing", "lost_in_transit"]);
+const CAUSES = /** @type {const} */ (["damaged", "lost", "missing", "corrected", "lost_in_transit"]);
 
 /**
  * Read all pages of a report, and return its lines with the highest value first.
@@ -130,7 +130,7 @@ export function WriteOffs(props) {
             title: t(cause),
             isNumber: true,
             isWide: true,
-            cell: (/** @type {Schema<"WriteOff">} */ row) => row[cause] > 0 && unitsOf(row[cause], row),
+            cell: (/** @type {Schema<"WriteOff">} */ row) => row[cause] !== 0 && unitsOf(row[cause], row),
           })),
           { title: t("units_lost"), isNumber: true, cell: (row) => unitsOf(row.quantity, row) },
         ]),

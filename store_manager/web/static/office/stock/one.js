@@ -37,12 +37,31 @@ export const readStock = (product_id, location = currentLocation()) =>
     throw error;
   });
 
+/**
+ * Return a product. Of a retired one with units, return what the inventory knows, as if it were not tracked.
+ * @param {string} product_id @param {string} location @param {Product | null} shown Stays once its units are gone.
+ * @returns {Promise<Product>}
+ */
+const readProduct = (product_id, location, shown) =>
+  call("GET", "/products/{product_id}", { path: { product_id } }).catch(async (error) => {
+    if (error instanceof Refused && error.code === "PRODUCT_NOT_FOUND" && may("report_inventory")) {
+      const query = { product_id, location: named(location) };
+      const [line] = (await call("GET", "/stocks/reports/inventory", { query })).stocks;
+      if (line || shown) {
+        return /** @type {Product} */ (/** @type {unknown} */ ({ ...(line ?? shown), tracked: false }));
+      }
+    }
+    throw error;
+  });
+
 /** @param {{ productId: string, location: string }} props */
 export function OneStock({ productId, location }) {
   const [kind, setKind] = useState(/** @type {Kind | null} */ (null));
+  const shown = useRef(/** @type {Product | null} */ (null));
   const load = useLoad(async () => {
-    const product = await call("GET", "/products/{product_id}", { path: { product_id: productId } });
-    return { product, stock: product.tracked === false ? null : await readStock(productId, location) };
+    const product = await readProduct(productId, location, shown.current);
+    shown.current = product;
+    return { product, stock: await readStock(productId, location) };
   }, []);
   function onClose() {
     setKind(null);
@@ -58,20 +77,22 @@ export function OneStock({ productId, location }) {
     ),
     h(LocationSelect, null),
     loaded(load, ({ product, stock }) =>
-      product.tracked === false
+      product.tracked === false && !stock?.quantity
         ? h(Empty, { title: texts("goods")("untracked") })
         : [
             h(
               "div",
               { class: "card stack" },
               h(Units, { product, stock }),
-              stock && h(StockValue, { product, stock }),
+              product.tracked === false ? h("p", null, t("left_over")) : stock && h(StockValue, { product, stock }),
               h(
                 "div",
                 { class: "buttons" },
-                may("adjust_stock") && [button("receive"), stock && button("write_off")],
-                may("batch_counts") && button("recount"),
-                may("revalue_stock") && Boolean(stock?.quantity) && button("revalue"),
+                may("adjust_stock") && [product.tracked !== false && button("receive"), stock && button("write_off")],
+                product.tracked !== false && [
+                  may("batch_counts") && button("recount"),
+                  may("revalue_stock") && Boolean(stock?.quantity) && button("revalue"),
+                ],
               ),
             ),
             isChain() && h(Everywhere, { product, location, version: stock?.version }),

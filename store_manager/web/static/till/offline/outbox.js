@@ -246,7 +246,7 @@ export class Outbox {
 }
 
 /** Tell whether a server has refused a field that only later releases know. @param {Refusal | undefined} refusal */
-const isFromOlderServer = (refusal) =>
+export const isFromOlderServer = (refusal) =>
   refusal?.problem.errors?.some(({ message }) => message.startsWith("is unknown; known are"));
 
 /**

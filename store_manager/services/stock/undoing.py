@@ -1,0 +1,201 @@
+"""An undo leaves the stock, and the cost of later sales, as if the undone movements had never been booked.
+
+Invariant: the undo's part `cost_of_sales` is what the margins change by. The movement is written first, and the orders
+follow. If the process dies in between, the undo is unfinished, and its next attempt corrects the remaining orders.
+"""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, field, replace
+from typing import TYPE_CHECKING
+from uuid import uuid5
+
+from store_manager.dao import chunks, conditional, orders, products
+from store_manager.dao import sales_sums as sum_rows
+from store_manager.errors import Contended
+from store_manager.models.handovers import HANDED_OVER
+from store_manager.models.order_values import value_goods
+from store_manager.models.orders import FULFILMENT
+from store_manager.money import ZERO
+from store_manager.services.common import upgrades
+from store_manager.services.indexes import sales_sums
+from store_manager.services.stock import balances, flows
+from store_manager.services.stock.flows import Flow, Parts, undo_id_of
+from store_manager.services.stock.replays import SELLING, Booked, Replay
+from store_manager.services.stock.rules import Action, Operation, Undo
+from store_manager.services.stock.values import Lot
+
+if TYPE_CHECKING:
+    from collections.abc import Iterable, Iterator
+    from decimal import Decimal
+    from uuid import UUID
+
+    from store_manager.models.orders import Order
+    from store_manager.models.stocks import LedgerMovement, MovementColumns, Stock, StockMovement, StockPlace
+
+    Sales = dict[UUID, list[tuple[MovementColumns, Decimal | None]]]
+    """By order, the movements that took its units, each with its right value."""
+
+
+@dataclass
+class _Search:
+    """The search for what an undo takes back: the movement that its id names, or `left` of a consignment's arrivals."""
+
+    undo_id: UUID
+    consignment_id: UUID | None
+    left: Lot
+    found: list[Booked] = field(default_factory=list)
+
+    def take(self, one: Booked) -> bool:
+        """Note a movement if it is one of those."""
+        movement, (units, value) = one.movement, self.left
+        if self.consignment_id is None:
+            is_mine = undo_id_of(movement.movement_id) == self.undo_id
+        else:
+            is_arrival = movement.consignment_id == self.consignment_id and movement.reason == Action.RECEIVE
+            is_mine = is_arrival and (
+                movement.delta < units or (movement.delta, movement.moved_value) == (units, value)
+            )
+        if is_mine:
+            self.found.append(one)
+            self.left = self.left.plus(Lot(movement.delta, movement.moved_value).negated())
+        return is_mine
+
+    @property
+    def is_over(self) -> bool:
+        """Whether all of them were found."""
+        return bool(self.found) and not self.left.units
+
+
+def _is_undo_of_inflow(one: MovementColumns) -> bool:
+    if one.consignment_id:
+        return one.reason == Action.SEND and Flow.PURCHASES in one.flows
+    return bool(one.delta < 0 and one.reason == flows.UNDO_REASON and (one.note or "").startswith(flows.UNDO_NOTE))
+
+
+def _read_window(
+    stock: Stock, newest_first: Iterable[StockMovement | LedgerMovement], own: _Search, *, is_booked: bool = False
+) -> tuple[Lot, list[Booked]]:
+    """Return the stock before the movements that `own` finds, and the movements since that no undo has taken back.
+
+    The window begins earlier if it contains the undo of an earlier delivery. `is_booked` says that `own` is in it.
+    """
+    on_hand, value, window, searches = stock.on_hand, stock.value or ZERO, list[Booked](), [] if is_booked else [own]
+    ended = set[int]()
+    for movement in newest_first:
+        on_hand, value = on_hand - movement.delta, value - (movement.value_delta or ZERO)
+        window.append(one := Booked(movement, on_hand, value))
+        if search := next((each for each in searches if each.take(one)), None):
+            if search.is_over:
+                searches.remove(search)
+                ended.update(each.movement.sequence for each in search.found if is_booked or search is not own)
+        elif _is_undo_of_inflow(movement):
+            left = Lot(-movement.delta, movement.moved_value)
+            search = own if movement.operation_id == own.undo_id else _Search(movement.movement_id, None, left)
+            search.consignment_id, search.left, search.found = movement.consignment_id, left, [one]
+            searches.append(search)
+        if own.is_over and not searches:
+            break
+    return window[-1].before, [one for one in reversed(window) if one.movement.sequence not in ended]
+
+
+def plan(stock: Stock, operation: Operation, newest_first: Iterable[StockMovement | LedgerMovement]) -> Operation:
+    """Return an operation that takes units out again, with its `undo` for this version of the stock.
+
+    The operation is returned as it is if its original can't be found, or if servers of 1.1.0 may run.
+    """
+    if not upgrades.TO_1_2.is_finished():
+        return operation
+    units = abs(operation.quantity)
+    own = _Search(operation.operation_id, operation.consignment_id, Lot(units, operation.value))
+    start, window = _read_window(stock, newest_first, own)
+    if not own.is_over or stock.available < units:
+        return operation
+    versions = {one.movement.sequence for one in own.found}
+    others = [one for one in window if one.movement.sequence not in versions]
+    product_id = stock.place.product_id
+    product = products.find(product_id) if others else None
+    wrong, right = Replay(start, product).run(window), Replay(start, product).run(others)
+    sales = _list_sales(others, right, wrong)
+    less_cost = sum(
+        (
+            _cost_of(order, product_id)
+            - _cost_of(_corrected(order, product_id, sales[order.head.order_id]), product_id)
+            for order in _read_orders(sales)
+        ),
+        ZERO,
+    )
+    parts = flows.add_parts(
+        *({flow: part.negated() for flow, part in flows.split(one.movement).items()} for one in own.found),
+        *(_compare(one.movement, wrong, right) for one in others),
+        {Flow.COST_OF_SALES: Lot(0, less_cost)},
+    )
+    parts.pop(Flow.REVALUATIONS, None)
+    value = right.stock.value if stock.on_hand > units or stock.value is None else stock.value * 0
+    return replace(operation, undo=Undo(parts, value), expected_version=stock.version)
+
+
+def _compare(movement: StockMovement | LedgerMovement, wrong: Replay, right: Replay) -> Parts:
+    """Return what a count or an adjustment would have been worth more. Documents keep their values."""
+    more = (right.moved.get(movement.sequence) or ZERO) - (wrong.moved.get(movement.sequence) or ZERO)
+    if not more or movement.consignment_id or movement.reason == flows.ALREADY_SOLD:
+        return {}
+    flow = next(iter(flows.split(movement)))
+    return {} if flow is Flow.COST_OF_SALES else {flow: Lot(0, more if movement.delta > 0 else -more)}
+
+
+def _list_sales(window: Iterable[Booked], right: Replay, wrong: Replay | None = None) -> Sales:
+    """Return the sales whose value may be wrong: without the `wrong` replay, all of them."""
+    sales: Sales = {}
+    for movement, *_ in window:
+        value = right.moved.get(movement.sequence)
+        is_right = wrong is not None and value == movement.moved_value == wrong.moved.get(movement.sequence)
+        if movement.reason in SELLING and movement.order_id and movement.delta and not is_right:
+            sales.setdefault(movement.order_id, []).append((movement, value))
+    return sales
+
+
+def _read_orders(sales: Sales) -> Iterator[Order]:
+    for some in chunks.split(sales, sum_rows.MAX_KEYS):
+        yield from sum_rows.find_orders(some)
+
+
+def _corrected(order: Order, product_id: UUID, sales: list[tuple[MovementColumns, Decimal | None]]) -> Order:
+    """Return an order with the right values in the place of those that it has stored."""
+    stored = {version: dict(by_product) for version, by_product in order.head.stock_values.items()}
+    handed_over = [one.version for one in order.handovers if one.kind == HANDED_OVER]
+    for movement, value in sales:
+        versions = {uuid5(movement.operation_id, f"{Action.HAND_OVER} {one}"): one for one in handed_over}
+        by_product = stored.get(versions.get(movement.movement_id, FULFILMENT), {})
+        if by_product.pop(product_id, None) is not None and value is not None:
+            by_product[product_id] = value
+    return order.replace(stock_values={version: one for version, one in stored.items() if one})
+
+
+def _cost_of(order: Order, product_id: UUID) -> Decimal:
+    goods = value_goods(order).get(product_id)
+    return (goods.value or ZERO) + goods.written_off if goods else ZERO
+
+
+def correct_sales(place: StockPlace, undo: StockMovement | LedgerMovement | None) -> None:
+    """Give the sales before an undo the cost that the undo has booked for them. Idempotent. Raises `Contended`."""
+    if undo is None or Flow.COST_OF_SALES not in undo.flows:
+        return
+    stock = balances.find(place.product_id, place.location, serial=True) or balances.get(*place)
+    own = _Search(undo.operation_id, None, Lot())
+    start, window = _read_window(stock, balances.read_back(stock, since=None), own, is_booked=True)
+    last = next(one.sequence for one in balances.read_back(stock, since=None) if Flow.COST_OF_SALES in one.flows)
+    window = [one for one in window if one.movement.sequence < last]
+    sales = _list_sales(window, Replay(start, products.find(place.product_id)).run(window))
+    for order in _read_orders(sales):
+        _store(order, place.product_id, sales[order.head.order_id])
+        sales_sums.note_change(order.head.created_at)
+
+
+def _store(order: Order, product_id: UUID, sales: list[tuple[MovementColumns, Decimal | None]]) -> None:
+    for _ in conditional.attempts():
+        values = _corrected(order, product_id, sales).head.stock_values
+        if values == order.head.stock_values or orders.replace_stock_values(order, values):
+            return
+        order = orders.find(order.head.order_id, serial=True) or order
+    raise Contended("Other requests keep changing an order of this product; send the request again.")
