@@ -5,8 +5,9 @@ Each operation is done once, and returns the same result when it is repeated.
 
 from __future__ import annotations
 
+from dataclasses import replace
 from datetime import timedelta
-from typing import TYPE_CHECKING, NamedTuple
+from typing import TYPE_CHECKING, NamedTuple, TypeGuard
 from uuid import UUID, uuid5
 
 from store_manager import clocks
@@ -14,13 +15,16 @@ from store_manager.dao import stocks
 from store_manager.errors import OutcomeUnknown
 from store_manager.models.orders import INTENT_TTL_S
 from store_manager.models.stocks import StockPlace
-from store_manager.services.stock import balances
+from store_manager.services.stock import balances, undoing
+from store_manager.services.stock.flows import Flow
 from store_manager.services.stock.rules import Action, Operation
 
 if TYPE_CHECKING:
     from collections.abc import Mapping
     from datetime import datetime
     from decimal import Decimal
+
+UNDO_ATTEMPTS = 3
 
 
 class Moved(NamedTuple):
@@ -61,18 +65,27 @@ def send(
     `since`, here and below, is when the step was decided (naive UTC). A stock forgets an operation after 60 days, so
     an old step is first looked for in the movements.
     """
-    operations = {
+    return _run_once(_build_sendings(consignment_id, number, units, values or {}, made_by), location, since)
+
+
+def _build_sendings(
+    consignment_id: UUID,
+    number: int,
+    units: Mapping[UUID, int],
+    values: Mapping[UUID, Decimal | None],
+    made_by: str | None,
+) -> dict[UUID, Operation]:
+    return {
         product_id: Operation(
             Action.SEND,
             sending_id_of(consignment_id, product_id, number),
             quantity,
             made_by=made_by,
             consignment_id=consignment_id,
-            value=(values or {}).get(product_id),
+            value=values.get(product_id),
         )
         for product_id, quantity in units.items()
     }
-    return _run_once(operations, location, since)
 
 
 def receive(
@@ -102,9 +115,46 @@ def receive(
     return _run_once(operations, location, since)
 
 
+def take_back(
+    consignment_id: UUID,
+    number: int,
+    units: Mapping[UUID, int],
+    location: str,
+    *,
+    values: Mapping[UUID, Decimal | None],
+    made_by: str | None = None,
+    since: datetime | None = None,
+) -> dict[UUID, Moved]:
+    """Do what `send` does, and leave each stock's value as if these goods had never arrived.
+
+    A stock that keeps changing loses just the `values`. Raises `Contended`.
+    """
+    operations = {
+        product_id: replace(operation, flow=Flow.PURCHASES)
+        for product_id, operation in _build_sendings(consignment_id, number, units, values, made_by).items()
+    }
+    waiting = {} if _may_be_forgotten(since) else operations
+    for _ in range(UNDO_ATTEMPTS):
+        planned = {
+            key: undoing.plan(stock, waiting[key], balances.read_back(stock, since=None))
+            for key, stock in balances.find_many(waiting, location).items()
+        }
+        done = balances.run_together(balances.locate(planned, location))
+        waiting = {key: waiting[key] for key, one in done.items() if one.decision.refusal}
+    moved = _run_once(operations, location, since)
+    for product_id, one in moved.items():
+        place = StockPlace(product_id, location)
+        undoing.correct_sales(place, stocks.find_movement(place.stock_id, one.version))
+    return moved
+
+
+def _may_be_forgotten(since: datetime | None) -> TypeGuard[datetime]:
+    return since is not None and clocks.now() - since > timedelta(seconds=INTENT_TTL_S)
+
+
 def _run_once(operations: Mapping[UUID, Operation], location: str, since: datetime | None) -> dict[UUID, Moved]:
     moved = {}
-    if since is not None and clocks.now() - since > timedelta(seconds=INTENT_TTL_S):
+    if _may_be_forgotten(since):
         for product_id, operation in operations.items():
             place = StockPlace(product_id, location)
             if found := balances.find_last_movement(place, operation.operation_id, since=since - clocks.WORST_SKEW):

@@ -245,6 +245,20 @@ def test_a_wrong_first_delivery_is_corrected_by_the_right_one_and_an_undo_that_m
     assert books_of(item) == {"purchases": 40, "cost_of_sales": -4}
 
 
+@pytest.mark.parametrize(
+    ("unit_cost", "value", "books"), [(None, None, {}), (4, "36.00", {"purchases": 40, "cost_of_sales": -4})]
+)
+def test_the_undo_of_imported_purchase_orders_does_the_same(api, unit_cost, value, books):
+    item, supplier = api.stocked(unit_cost=unit_cost), api.call("POST", "/suppliers", name=shops.new_key())["name"]
+    items = [one(item, quantity=10, received=10, unit_cost=400)]
+    lines = [{"number": shops.new_key(), "supplier": supplier, "items": items} for _ in range(2)]
+    batch = api.call("POST", "/batches/purchases", lines=lines, status=207)
+    api.sell(one(item))
+    assert api.undo(batch) == []
+    assert (api.worth(item), api.margin(item)[0]) == ((9, value), "4.00" if value else "0.00")
+    assert books_of(item) == books
+
+
 @pytest.mark.usefixtures("during_upgrade_to_1_2")
 def test_beside_older_servers_nothing_new_is_stored_and_their_undo_counts_against_its_original(api, travel):
     item = api.stocked()

@@ -211,6 +211,7 @@ def test_a_movement_is_answered_the_same_from_the_stock_and_from_the_ledger(mode
         "consignment_id": None,
         "value_delta": None,
         "opening_value": None,
+        "correction_value": None,
     }
 
 

@@ -135,7 +135,7 @@ def test_units_that_leave_at_more_than_the_stock_is_worth_show_the_difference():
 def test_the_parts_of_the_movements_add_up_to_the_stock(seed):
     dice, stock, units, total = random.Random(seed), Balance(), 0, 0
     for _ in range(200):
-        action, key = dice.choice([Action.ADJUST, Action.COUNT, Action.SEND, Action.RECEIVE, Action.TAKE]), uuid4()
+        action, key = dice.choice([Action.ADJUST, Action.COUNT, Action.SEND, Action.RECEIVE, Action.RESERVE]), uuid4()
         quantity = dice.randint(-4 if action is Action.ADJUST else int(action is not Action.COUNT), 4)
         operation = Operation(
             action,
@@ -144,13 +144,13 @@ def test_the_parts_of_the_movements_add_up_to_the_stock(seed):
             reason=dice.choice(["LOST", "FOUND", "RECEIVED", "CORRECTION"]) if action is Action.ADJUST else None,
             value=dice.choice([None, Decimal(dice.randrange(900)).scaleb(-2)]) if action is Action.RECEIVE else None,
             finds_missing=True,
-            finds_all=action is Action.TAKE and dice.random() < 0.3,
-            is_sale=action is Action.TAKE,
+            finds_all=action is Action.RESERVE and dice.random() < 0.3,
+            is_sale=action is Action.RESERVE,
             product=product_of(dice.choice([None, "0.07"])),
         )
-        done = decide(stock, operation, None)
-        stock, change = done.last, build_change(key, done, None, {})
-        for movement in filter(None, (change.reserving, change.movement, change.already_sold)):
+        decisions = decide_all(stock, [operation, Operation(Action.FULFIL, key)], {})
+        stock, changes = decisions[-1].last, [build_change(key, one, None, {}) for one in decisions if one.changes]
+        for movement in (row for one in changes for row in (one.movement, one.already_sold) if row):
             parts = flows.split(movement).values()
             units, total = units + sum(one.units for one in parts), total + sum(one.value or 0 for one in parts)
         assert (units, total) == (stock.on_hand, stock.value or 0)

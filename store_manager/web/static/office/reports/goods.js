@@ -3,9 +3,10 @@
 import { call } from "../../ui/api.js";
 import { money } from "../../ui/formats.js";
 import { loaded, useLoad } from "../../ui/loading.js";
-import { locationName } from "../../ui/locations.js";
+import { currentLocation, locationName } from "../../ui/locations.js";
 import { Empty, Notice } from "../../ui/notice.js";
 import { h } from "../../ui/preact.js";
+import { href } from "../../ui/routes.js";
 import { table } from "../../ui/table.js";
 import { texts } from "../../ui/texts.js";
 import { showUnits } from "../goods/units.js";
@@ -52,11 +53,11 @@ const knownTotal = (rows, amountOf) => money(total(rows, (row) => amountOf(row) 
  */
 function drawLines(label, rows, scope, details) {
   /** @param {Line} row */
-  const nameCell = ({ name, sku, location }) =>
+  const nameCell = ({ product_id, name, sku, location }) =>
     h(
       "div",
       { class: "named" },
-      name,
+      location === currentLocation() ? h("a", { href: href("stock", product_id) }, name) : name,
       h("span", { class: "soft small" }, scope === ALL ? `${sku} · ${locationName(location)}` : sku),
     );
   /** @param {Line} row */
