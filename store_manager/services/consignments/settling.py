@@ -11,7 +11,7 @@ from uuid import uuid4
 from store_manager import clocks
 from store_manager.dao import conditional, consignments
 from store_manager.errors import OutcomeUnknown
-from store_manager.models.consignments import VOID, Consignment, ConsignmentRow
+from store_manager.models.consignments import UNDONE, VOID, WITHDRAWN, Consignment, ConsignmentRow
 from store_manager.services.consignments import finding
 from store_manager.services.stock import consignment_moves
 
@@ -46,7 +46,8 @@ def move_stock(step: Step) -> list[ConsignmentRow]:
     if step.is_outflow:
         wanted = {item.product_id: item.requested for item in items}
         values = {item.product_id: item.value for item in items}
-        moved = consignment_moves.send(
+        is_undo = (row.step_key or "").endswith((UNDONE, WITHDRAWN))
+        moved = (consignment_moves.take_back if is_undo else consignment_moves.send)(
             row.consignment_id, row.step, wanted, row.location, values=values, made_by=row.made_by, since=row.made_at
         )
         items = tuple(

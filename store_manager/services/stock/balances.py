@@ -168,12 +168,16 @@ def _clears_leftovers(product: Product, place: StockPlace, operation: Operation)
 
 def require_valid(operation: Operation) -> None:
     """Raise `RequestInvalid` for a sign that contradicts the reason or a wrong unit cost, and `UpgradeUnfinished`."""
+    _require_valid_cost(operation)
     if operation.quantity < 0 and operation.reason in ADDING_REASONS:
         problem = FieldError("reason", "must be CORRECTION, DAMAGED or LOST if units are removed")
         raise RequestInvalid(f"The reason {operation.reason} adds units, but `delta` is negative.", [problem])
     if operation.quantity > 0 and operation.reason in REMOVING_REASONS:
         problem = FieldError("reason", "must be CORRECTION, FOUND, RECEIVED or RETURNED if units are added")
         raise RequestInvalid(f"The reason {operation.reason} removes units, but `delta` is positive.", [problem])
+
+
+def _require_valid_cost(operation: Operation) -> None:
     if operation.unit_cost is None:
         return
     if operation.unit_cost < 0:

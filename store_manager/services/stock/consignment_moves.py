@@ -7,11 +7,12 @@ from __future__ import annotations
 
 from dataclasses import replace
 from datetime import timedelta
+from itertools import islice
 from typing import TYPE_CHECKING, NamedTuple, TypeGuard
 from uuid import UUID, uuid5
 
 from store_manager import clocks
-from store_manager.dao import stocks
+from store_manager.dao import conditional, stocks
 from store_manager.errors import OutcomeUnknown
 from store_manager.models.orders import INTENT_TTL_S
 from store_manager.models.stocks import StockPlace
@@ -24,7 +25,8 @@ if TYPE_CHECKING:
     from datetime import datetime
     from decimal import Decimal
 
-UNDO_ATTEMPTS = 3
+UNDO_ATTEMPTS = 30
+"""The lines of one import may compete for a stock, and each round lets at least one of them through."""
 
 
 class Moved(NamedTuple):
@@ -127,20 +129,22 @@ def take_back(
 ) -> dict[UUID, Moved]:
     """Do what `send` does, and leave each stock's value as if these goods had never arrived.
 
-    A stock that keeps changing loses just the `values`. Raises `Contended`.
+    A stock that keeps changing loses just the `values`. Raises `OutcomeUnknown`.
     """
     operations = {
         product_id: replace(operation, flow=Flow.PURCHASES)
         for product_id, operation in _build_sendings(consignment_id, number, units, values, made_by).items()
     }
     waiting = {} if _may_be_forgotten(since) else operations
-    for _ in range(UNDO_ATTEMPTS):
+    for _ in islice(conditional.attempts(), UNDO_ATTEMPTS):
         planned = {
             key: undoing.plan(stock, waiting[key], balances.read_back(stock, since=None))
             for key, stock in balances.find_many(waiting, location).items()
         }
         done = balances.run_together(balances.locate(planned, location))
         waiting = {key: waiting[key] for key, one in done.items() if one.decision.refusal}
+        if not waiting:
+            break
     moved = _run_once(operations, location, since)
     for product_id, one in moved.items():
         place = StockPlace(product_id, location)

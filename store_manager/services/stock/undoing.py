@@ -7,17 +7,18 @@ follow. If the process dies in between, the undo is unfinished, and its next att
 from __future__ import annotations
 
 from dataclasses import dataclass, field, replace
+from itertools import tee
 from typing import TYPE_CHECKING
 from uuid import uuid5
 
 from store_manager.dao import chunks, conditional, orders, products
 from store_manager.dao import sales_sums as sum_rows
-from store_manager.errors import Contended
+from store_manager.errors import OutcomeUnknown
 from store_manager.models.handovers import HANDED_OVER
 from store_manager.models.order_values import value_goods
 from store_manager.models.orders import FULFILMENT
 from store_manager.money import ZERO
-from store_manager.services.common import upgrades
+from store_manager.services.common import outcomes, upgrades
 from store_manager.services.indexes import sales_sums
 from store_manager.services.stock import balances, flows
 from store_manager.services.stock.flows import Flow, Parts, undo_id_of
@@ -33,8 +34,8 @@ if TYPE_CHECKING:
     from store_manager.models.orders import Order
     from store_manager.models.stocks import LedgerMovement, MovementColumns, Stock, StockMovement, StockPlace
 
-    Sales = dict[UUID, list[tuple[MovementColumns, Decimal | None]]]
-    """By order, the movements that took its units, each with its right value."""
+    Sales = dict[UUID, list[StockMovement | LedgerMovement]]
+    """By order, the movements that took its units."""
 
 
 @dataclass
@@ -68,9 +69,10 @@ class _Search:
 
 
 def _is_undo_of_inflow(one: MovementColumns) -> bool:
+    """Tell whether a movement is such an undo by this version. One by version 1.1.0 has corrected nothing."""
     if one.consignment_id:
         return one.reason == Action.SEND and Flow.PURCHASES in one.flows
-    return bool(one.delta < 0 and one.reason == flows.UNDO_REASON and (one.note or "").startswith(flows.UNDO_NOTE))
+    return bool(one.delta < 0 and one.flows and (one.note or "").startswith(flows.UNDO_NOTE))
 
 
 def _read_window(
@@ -116,15 +118,7 @@ def plan(stock: Stock, operation: Operation, newest_first: Iterable[StockMovemen
     product_id = stock.place.product_id
     product = products.find(product_id) if others else None
     wrong, right = Replay(start, product).run(window), Replay(start, product).run(others)
-    sales = _list_sales(others, right, wrong)
-    less_cost = sum(
-        (
-            _cost_of(order, product_id)
-            - _cost_of(_corrected(order, product_id, sales[order.head.order_id]), product_id)
-            for order in _read_orders(sales)
-        ),
-        ZERO,
-    )
+    less_cost = _compare_sales(product_id, _list_sales(others), wrong, right)
     parts = flows.add_parts(
         *({flow: part.negated() for flow, part in flows.split(one.movement).items()} for one in own.found),
         *(_compare(one.movement, wrong, right) for one in others),
@@ -144,14 +138,26 @@ def _compare(movement: StockMovement | LedgerMovement, wrong: Replay, right: Rep
     return {} if flow is Flow.COST_OF_SALES else {flow: Lot(0, more if movement.delta > 0 else -more)}
 
 
-def _list_sales(window: Iterable[Booked], right: Replay, wrong: Replay | None = None) -> Sales:
-    """Return the sales whose value may be wrong: without the `wrong` replay, all of them."""
+def _compare_sales(product_id: UUID, sales: Sales, wrong: Replay, right: Replay) -> Decimal:
+    """Return by how much the margins' cost of these sales falls, after their returns."""
+    changed = {
+        key: some
+        for key, some in sales.items()
+        if any(wrong.moved.get(one.sequence) != right.moved.get(one.sequence) for one in some)
+    }
+    less = ZERO
+    for order in _read_orders(changed):
+        for sign, replay in ((1, wrong), (-1, right)):
+            goods = value_goods(_corrected(order, product_id, changed, replay)).get(product_id)
+            less += sign * ((goods.value or ZERO) + goods.written_off) if goods else ZERO
+    return less
+
+
+def _list_sales(window: Iterable[Booked]) -> Sales:
     sales: Sales = {}
     for movement, *_ in window:
-        value = right.moved.get(movement.sequence)
-        is_right = wrong is not None and value == movement.moved_value == wrong.moved.get(movement.sequence)
-        if movement.reason in SELLING and movement.order_id and movement.delta and not is_right:
-            sales.setdefault(movement.order_id, []).append((movement, value))
+        if movement.reason in SELLING and movement.order_id and movement.delta:
+            sales.setdefault(movement.order_id, []).append(movement)
     return sales
 
 
@@ -160,42 +166,47 @@ def _read_orders(sales: Sales) -> Iterator[Order]:
         yield from sum_rows.find_orders(some)
 
 
-def _corrected(order: Order, product_id: UUID, sales: list[tuple[MovementColumns, Decimal | None]]) -> Order:
-    """Return an order with the right values in the place of those that it has stored."""
+def _corrected(order: Order, product_id: UUID, sales: Sales, replay: Replay) -> Order:
+    """Return an order with the replayed values in the place of those that it has stored."""
     stored = {version: dict(by_product) for version, by_product in order.head.stock_values.items()}
     handed_over = [one.version for one in order.handovers if one.kind == HANDED_OVER]
-    for movement, value in sales:
+    for movement in sales[order.head.order_id]:
         versions = {uuid5(movement.operation_id, f"{Action.HAND_OVER} {one}"): one for one in handed_over}
         by_product = stored.get(versions.get(movement.movement_id, FULFILMENT), {})
+        value = replay.moved.get(movement.sequence)
         if by_product.pop(product_id, None) is not None and value is not None:
             by_product[product_id] = value
     return order.replace(stock_values={version: one for version, one in stored.items() if one})
 
 
-def _cost_of(order: Order, product_id: UUID) -> Decimal:
-    goods = value_goods(order).get(product_id)
-    return (goods.value or ZERO) + goods.written_off if goods else ZERO
-
-
 def correct_sales(place: StockPlace, undo: StockMovement | LedgerMovement | None) -> None:
-    """Give the sales before an undo the cost that the undo has booked for them. Idempotent. Raises `Contended`."""
+    """Give the sales before an undo the cost that the undo has booked for them. Idempotent. Raises `OutcomeUnknown`.
+
+    If another undo follows meanwhile, it begins again, because it may have overwritten the costs of that one.
+    """
     if undo is None or Flow.COST_OF_SALES not in undo.flows:
         return
-    stock = balances.find(place.product_id, place.location, serial=True) or balances.get(*place)
-    own = _Search(undo.operation_id, None, Lot())
-    start, window = _read_window(stock, balances.read_back(stock, since=None), own, is_booked=True)
-    last = next(one.sequence for one in balances.read_back(stock, since=None) if Flow.COST_OF_SALES in one.flows)
-    window = [one for one in window if one.movement.sequence < last]
-    sales = _list_sales(window, Replay(start, products.find(place.product_id)).run(window))
-    for order in _read_orders(sales):
-        _store(order, place.product_id, sales[order.head.order_id])
-        sales_sums.note_change(order.head.created_at)
+    corrected_until = 0
+    with outcomes.unknown_at(balances.path_of(place)):
+        while stock := balances.find(*place, serial=True):
+            newest_first, again = tee(balances.read_back(stock, since=None))
+            last = next(one.sequence for one in again if Flow.COST_OF_SALES in one.flows)
+            if last == corrected_until:
+                return
+            start, window = _read_window(stock, newest_first, _Search(undo.operation_id, None, Lot()), is_booked=True)
+            window = [one for one in window if one.movement.sequence < last]
+            sales, right = _list_sales(window), Replay(start, products.find(place.product_id)).run(window)
+            for order in _read_orders(sales):
+                _store(order, place.product_id, sales, right)
+            for order in orders.find_many(sales).values():
+                sales_sums.note_change(order.head.created_at)
+            corrected_until = last
 
 
-def _store(order: Order, product_id: UUID, sales: list[tuple[MovementColumns, Decimal | None]]) -> None:
+def _store(order: Order, product_id: UUID, sales: Sales, right: Replay) -> None:
     for _ in conditional.attempts():
-        values = _corrected(order, product_id, sales).head.stock_values
+        values = _corrected(order, product_id, sales, right).head.stock_values
         if values == order.head.stock_values or orders.replace_stock_values(order, values):
             return
         order = orders.find(order.head.order_id, serial=True) or order
-    raise Contended("Other requests keep changing an order of this product; send the request again.")
+    raise OutcomeUnknown("Other requests keep changing an order of this product.")

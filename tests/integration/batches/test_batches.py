@@ -33,7 +33,7 @@ pytestmark = pytest.mark.usefixtures("database")
 
 
 def received(product: Product, units: int) -> dict[str, Any]:
-    return {"sku": product.sku, "delta": units, "reason": "RECEIVED"}
+    return {"sku": product.sku, "delta": units, "reason": "RECEIVED" if units > 0 else "CORRECTION"}
 
 
 def units_of(*products: Product) -> list[int]:

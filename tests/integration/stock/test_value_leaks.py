@@ -117,7 +117,7 @@ def test_an_offline_sale_of_a_sold_out_product_has_a_cost_and_is_taken_off_the_n
     api.adjust(item, 2, unit_cost=5)
     assert api.worth(item) == (0, "0.00")
     [line] = api.deliver_in_batch(item, 5)["lines"]
-    assert (line["after"], api.worth(item)) == ({"quantity": 9}, (9, "45.00"))
+    assert (line["to"], api.worth(item)) == ({"quantity": 9}, (9, "45.00"))
     assert books_of(item) == {"purchases": 68, "cost_of_sales": -20, "revaluations": -3}
 
 
@@ -228,7 +228,7 @@ def test_an_undo_corrects_the_cost_of_what_has_left_since(api):
     assert books_of(item) == {"purchases": 40, "cost_of_sales": -8, "losses": -4}
 
 
-def test_a_wrong_first_delivery_is_corrected_by_the_right_one_and_an_undo_that_may_be_interrupted(api, monkeypatch):
+def test_the_right_delivery_and_an_interrupted_undo_correct_a_wrong_first_one(api, monkeypatch, travel):
     item = new_item(on_hand=None, name=shops.new_key())
     batch = api.deliver_in_batch(item, 400)
     api.sell(one(item))
@@ -240,6 +240,7 @@ def test_a_wrong_first_delivery_is_corrected_by_the_right_one_and_an_undo_that_m
     with monkeypatch.context() as broken:
         broken.setattr(orders, "replace_stock_values", fail)
         assert api.undo(batch)
+    travel.by(minutes=5)  # the batch waits for late writes
     assert api.undo(batch) == []
     assert (api.worth(item), api.margin(item)) == ((9, "36.00"), ("4.00", "0.00"))
     assert books_of(item) == {"purchases": 40, "cost_of_sales": -4}
