@@ -203,7 +203,7 @@ class MovementColumns(StoreModel):
     @property
     def leaves_known_value(self) -> bool:
         """Whether the stock had a value afterwards. An undo that takes back the opening value leaves none."""
-        return self.value_delta is not None and (self.opening_value is None or self.delta >= 0)
+        return self.value_delta is not None and bool(self.opening_value is None or self.delta >= 0)
 
 
 class StockMovement(StockPartition, MovementColumns):

@@ -125,7 +125,7 @@ def plan(stock: Stock, operation: Operation, newest_first: Iterable[StockMovemen
         {Flow.COST_OF_SALES: Lot(0, less_cost)},
     )
     parts.pop(Flow.REVALUATIONS, None)
-    value = right.stock.value if stock.on_hand > units or stock.value is None else stock.value * 0
+    value = right.stock.value if stock.on_hand > units or stock.value is None else ZERO * stock.value
     return replace(operation, undo=Undo(parts, value), expected_version=stock.version)
 
 

@@ -2,6 +2,7 @@
 
 from dataclasses import replace
 from datetime import datetime
+from decimal import Decimal
 from itertools import chain, repeat
 from types import SimpleNamespace
 from zoneinfo import ZoneInfo
@@ -50,10 +51,13 @@ def test_a_stock_value_that_runs_out_of_time_says_so_and_links_to_the_rest(shop,
         hurried.setattr(stock_value, "PRODUCTS_PER_READ", 1)
         hurried.setattr(stock_value, "context", SimpleNamespace(require_time=lambda: next(seconds_left)))
         first = shop.client.get("/stocks/reports/value")
-    assert (first.json["complete"], first.json["total_at_cost"]) == (False, "10.00")
+    assert (first.json["complete"], len(first.json["categories"])) == (False, 1)
     rest = shop.send("GET", f"/stocks/reports/value?cursor={first.json['next']}")
-    own = [line["at_cost"] for line in rest["categories"] if shop.word in (line["category"] or "")]
-    assert own == ["6.00"]
+    lines = first.json["categories"] + rest["categories"]
+    own = {line["category"]: line["at_cost"] for line in lines if shop.word in (line["category"] or "")}
+    assert own == {f"{shop.word}-older": "6.00", f"{shop.word}-newer": "10.00"}
+    whole = shop.send("GET", "/stocks/reports/value")["total_at_cost"]
+    assert Decimal(first.json["total_at_cost"]) + Decimal(rest["total_at_cost"]) == Decimal(whole)
 
 
 def test_a_ranking_as_a_table_has_all_entries_unless_a_limit_is_given(shop):

@@ -83,9 +83,9 @@ def margins(shop):
 
 @case("report_stock_value")
 def stock_value(shop):
-    shop.product()
+    shop.product(1, cost=2)
     shop.product(3, cost=2)
-    cursor = shop.send("GET", "/stocks/reports/overview-stocks?limit=1")["next"]
+    cursor = shop.send("GET", "/stocks/reports/inventory?limit=1")["next"]
     return Call("/stocks/reports/value", vary={"?cursor": cursor})
 
 
