@@ -1,12 +1,15 @@
 """A chain of shops at the till and in the back office, and what the stock is worth."""
 
 from datetime import datetime, timedelta
+from uuid import UUID
 from zoneinfo import ZoneInfo
 
 import pytest
 
 from store_manager import clocks
 from store_manager.services.access import keys
+from store_manager.services.catalogue import products
+from store_manager.services.stock import balances
 from tests.support.clerks import booked, items, open_counter, pay, scan, total_is
 from tests.support.locations import chain_of_shops
 from tests.support.order_pages import save_table
@@ -228,6 +231,16 @@ def test_a_cost_is_booked_and_the_stock_is_valued_at_a_past_day(page, site):
     page.see_no(tea["name"])
     page.see_no("Loading")
     assert tea["name"] not in page.text()
+
+    products.retire(UUID(tea["product_id"]), None)
+    page.open(f"/office#/stock/{tea['product_id']}")
+    page.see("until you write them off")
+    page.check("stock-of-retired")
+    page.click("Write off")
+    page.fill("Quantity to write off", "3")
+    page.click("Book")
+    page.see("Written off: 3")
+    assert balances.get(UUID(tea["product_id"])).on_hand == 0
     assert not page.driver.find_elements("css selector", ".notice.bad")
 
 
