@@ -25,6 +25,7 @@ from store_manager.controllers.reports import (
     margins,
     reordering,
     reports,
+    roll_forward,
     stock_reports,
 )
 from store_manager.controllers.reports import promotions as promotion_report
@@ -70,6 +71,7 @@ NAMESPACES = (
     margins.ns,
     promotion_report.ns,
     stock_reports.ns,
+    roll_forward.ns,
     journal_files.ns,
     users.ns,
     points.ns,

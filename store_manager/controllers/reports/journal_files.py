@@ -7,7 +7,7 @@ from typing import Any
 from flask import Response
 from flask_restx import Namespace
 
-from store_manager.controllers.reports.reports import DAYS_QUERY, days_of
+from store_manager.controllers.reports.reports import DAYS_QUERY, INCLUDE, days_of, includes_stock
 from store_manager.errors import ReportNotReady
 from store_manager.http.contexts import store
 from store_manager.http.fields import TextField
@@ -34,6 +34,7 @@ EXPORT_QUERY = Query(
             limits={"enum": ["day", "document"]},
             default="day",
         ),
+        "include": INCLUDE,
         "date_order": TextField(
             description="For `quickbooks` and `sage`: whether the day or the month comes first. By default the month "
             "if the currency is CAD or USD",
@@ -71,6 +72,8 @@ class JournalExport(StoreResource):
         """
         choices = journal_files.Choices(query["layout"], query["date_order"], query["tax_rate"])
         currency = store().currency
-        file = journal_files.export(days_of(query), choices, currency, per_day=query["per"] == "day")
+        file = journal_files.export(
+            days_of(query), choices, currency, per_day=query["per"] == "day", with_stock=includes_stock(query)
+        )
         headers = {"Content-Disposition": f'attachment; filename="{file.name}"'}
         return Response(file.text, content_type="text/plain; charset=utf-8", headers=headers)

@@ -13,13 +13,15 @@ from store_manager import clocks
 from store_manager.controllers.money.money_fields import METHOD_TAKINGS, amount, list_of, summary_fields, text
 from store_manager.controllers.shop.location_fields import LocationField
 from store_manager.errors import FieldError, ReportNotReady, RequestInvalid
+from store_manager.http.access import require_operation
 from store_manager.http.contexts import store
-from store_manager.http.fields import CostField, DayField, IdField, MoneyField, TextField, WholeField
+from store_manager.http.fields import SEES_COST, CostField, DayField, IdField, MoneyField, TextField, WholeField
 from store_manager.http.operations import READS_REPORT, Answer, Contract, StoreResource, answer, operation
 from store_manager.http.pagination import limit_field
 from store_manager.http.representations import Query, Representation
 from store_manager.models.locations import ALL, MAIN
 from store_manager.services.access.roles import MANAGER
+from store_manager.services.common.pages import Page
 from store_manager.services.reports import accounting, comparisons, sales
 from store_manager.services.reports.sales import DayRange
 from store_manager.services.shop import locations
@@ -136,7 +138,9 @@ JOURNAL_LINE = Representation(
     "JournalLine",
     {
         "date": DayField(attribute="day", description="The local day", required=True),
-        "document": text("An order's entry, a payout, a closing or a day", "order/7KQ4-M2XD/1", required=True),
+        "document": text(
+            "An order's entry, a payout, a closing, a day, or a day's stock", "order/7KQ4-M2XD/1", required=True
+        ),
         "account": text("The account", "sales", required=True),
         "account_number": text("Its number in the shop's settings", "4000", required=True, nullable=True),
         "debit": amount("The debit", example="0.00"),
@@ -161,7 +165,11 @@ _CURSOR = TextField(
     description=f"To read more documents in pages: `{accounting.FIRST_PAGE}`, then the `next` value of each page",
     limits={"minLength": 1, "maxLength": 500},
 )
-JOURNAL_QUERY = Query("JournalQuery", {**_DAYS, "per": _PER, "cursor": _CURSOR})
+INCLUDE = TextField(
+    description=f"`stock` adds a document for each day and location (to the last page). It needs `{SEES_COST}`",
+    limits={"enum": ["stock"]},
+)
+JOURNAL_QUERY = Query("JournalQuery", {**_DAYS, "per": _PER, "cursor": _CURSOR, "include": INCLUDE})
 
 _FIGURES = {
     "orders": DAY_SALES.model["orders"],
@@ -203,6 +211,13 @@ def days_at(location: str, query: dict[str, Any]) -> DayRange:
     last: date = query["end"] or clocks.day_of(clocks.now(), timezone)
     first = query["start"] or last - min(timedelta(days=DEFAULT_DAYS - 1), last - date.min)
     return DayRange(first, last, timezone, location)
+
+
+def includes_stock(query: dict[str, Any]) -> bool:
+    """Tell whether a journal is to include the stock. Raises `OperationNotAllowed` if the caller may not see costs."""
+    if query["include"]:
+        require_operation(SEES_COST)
+    return bool(query["include"])
 
 
 def answer_report(representation: Representation, days: DayRange, entries: Any, cursor: str | None = None) -> Response:
@@ -376,10 +391,12 @@ class JournalReport(StoreResource):
 
         Each document balances. A journal is never truncated: one that is too long is refused, or read in pages.
         """
-        days = days_of(query)
+        days, with_stock = days_of(query), includes_stock(query)
         if query["per"] == "document":
             page = accounting.journal_per_document(days, query["cursor"])
-            return answer_report(JOURNAL, days, page.items, page.next)
-        if query["cursor"]:
+        elif query["cursor"]:
             raise RequestInvalid("A journal of days has no pages.", [FieldError("cursor", "needs `per=document`")])
-        return answer_report(JOURNAL, days, accounting.journal_per_day(days))
+        else:
+            page = Page(accounting.journal_per_day(days), None)
+        lines = accounting.add_stock(page.items, days) if with_stock and not page.next else page.items
+        return answer_report(JOURNAL, days, lines, page.next)

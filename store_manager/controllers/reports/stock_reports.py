@@ -36,7 +36,7 @@ _WHEN = {
     "at": TimeField(description="The moment; by default, now"),
     "day": DayField(description="Instead of `at`: the end of this day, in the location's time zone"),
 }
-_ONE_PRODUCT = {"product_id": IdField(description="Only this product")}
+ONE_PRODUCT = {"product_id": IdField(description="Only this product")}
 _CURRENCY = {
     "currency": TextField(
         attribute=lambda _: store().currency,
@@ -45,7 +45,7 @@ _CURRENCY = {
         required=True,
     )
 }
-_STOCK = {
+STOCK = {
     **shown_fields(Product, only=("product_id", "sku", "name", "category", "unit"), under="product"),
     "location": LocationField("The location of the stock", required=True),
 }
@@ -108,7 +108,7 @@ VALUE_QUERY = Query("StockValueQuery", {"cursor": page_query("AnyPage").model["c
 HOLDING = Representation(
     "Holding",
     {
-        **_STOCK,
+        **STOCK,
         **_valued("quantity", "value", "on_hand", "Units on hand"),
         **_valued("in_transit", "in_transit_value", "in_transit", "Units that had left in a transfer and not arrived"),
         "estimated": FlagField(attribute="is_estimated", description=_ESTIMATED, required=True),
@@ -127,12 +127,12 @@ INVENTORY = Representation(
     },
     rows=("stocks",),
 )
-INVENTORY_QUERY = page_query("InventoryQuery", {**_WHERE, **_WHEN, **_ONE_PRODUCT})
+INVENTORY_QUERY = page_query("InventoryQuery", {**_WHERE, **_WHEN, **ONE_PRODUCT})
 
 WRITE_OFF = Representation(
     "WriteOff",
     {
-        **_STOCK,
+        **STOCK,
         **_valued("quantity", "value", "total", "All units that were written off or lost, less those that turned up"),
         **_valued("damaged", "damaged_value", "damaged", "Units that were removed as DAMAGED"),
         **_valued("lost", "lost_value", "lost", "Units that were removed as LOST"),
@@ -151,7 +151,7 @@ WRITE_OFFS = Representation(
     },
     rows=("write_offs",),
 )
-WRITE_OFF_QUERY = page_query("WriteOffQuery", {**DAYS_QUERY.model, **_WHERE, **_ONE_PRODUCT})
+WRITE_OFF_QUERY = page_query("WriteOffQuery", {**DAYS_QUERY.model, **_WHERE, **ONE_PRODUCT})
 
 
 def _scope_of(query: dict[str, Any]) -> Scope:

@@ -10,6 +10,7 @@ import re
 from collections import defaultdict
 from decimal import Decimal
 from itertools import dropwhile, islice
+from operator import attrgetter
 from typing import TYPE_CHECKING, NamedTuple
 from uuid import UUID, uuid5
 
@@ -22,10 +23,11 @@ from store_manager.money import ZERO
 from store_manager.services.common.pages import Page, decode_cursor, encode_cursor
 from store_manager.services.indexes import periods
 from store_manager.services.money import bookings, journal, methods, summaries
+from store_manager.services.reports import stock_journal
 from store_manager.services.shop import shop
 
 if TYPE_CHECKING:
-    from collections.abc import Iterable
+    from collections.abc import Iterable, Mapping
     from datetime import date
 
     from store_manager.services.reports.sales import DayRange
@@ -56,6 +58,7 @@ FIXED_ACCOUNTS = (
     "loyalty_costs",
     "cash_transfers",
     "payments",
+    *stock_journal.ACCOUNTS,
 )
 """The accounts beside `payments:<METHOD>` and `tax:<CODE>`."""
 
@@ -91,7 +94,7 @@ def journal_per_document(days: DayRange, cursor: str | None = None) -> Page[Jour
     if has_more and cursor is None:
         advice = f"must be day, or the period must be shorter; or read it in pages with `cursor={FIRST_PAGE}`"
         raise RequestInvalid(f"These days have more than {MAX_DOCUMENTS:,} documents.", [FieldError("per", advice)])
-    lines = _list_lines((clocks.day_of(one.at, days.timezone), _name(one), figures) for one, figures in page)
+    lines = _list_lines((clocks.day_of(one.at, days.timezone), _name(one), debits_of(figures)) for one, figures in page)
     return Page(lines, encode_cursor(str(page[-1][0])) if has_more else None)
 
 
@@ -102,10 +105,17 @@ def journal_per_day(days: DayRange) -> list[JournalLine]:
     edges = (row.start + offset for row in journal.list_days(*days.bounds) for offset in (0 * periods.DAY, periods.DAY))
     local_days = sorted({clocks.day_of(edge, days.timezone) for edge in edges})
     return _list_lines(
-        (day, f"day/{day}", journal.total(*clocks.bounds_of_day(day, days.timezone)).at(days.location))
+        (day, f"day/{day}", debits_of(journal.total(*clocks.bounds_of_day(day, days.timezone)).at(days.location)))
         for day in local_days
         if days.start <= day <= days.end
     )
+
+
+def add_stock(lines: list[JournalLine], days: DayRange) -> list[JournalLine]:
+    """Return these lines and those of the stock, by day. Raises as `stock_journal.sum_debits` does."""
+    found = sorted(stock_journal.sum_debits(days).items())
+    of_stock = _list_lines((day, f"stock/{day}/{location}", debits) for (day, location), debits in found)
+    return sorted([*lines, *of_stock], key=attrgetter("day"))
 
 
 def debits_of(figures: Figures) -> dict[str, Decimal]:
@@ -129,12 +139,12 @@ def debits_of(figures: Figures) -> dict[str, Decimal]:
     return {account: amount for account, amount in debits.items() if amount}
 
 
-def _list_lines(named: Iterable[tuple[date, str, Figures]]) -> list[JournalLine]:
+def _list_lines(named: Iterable[tuple[date, str, Mapping[str, Decimal]]]) -> list[JournalLine]:
     numbers = {one.account: one.number for one in shop.current().accounts}
     return [
         JournalLine(day, name, account, numbers.get(account), max(ZERO, debit), max(ZERO, -debit))
-        for day, name, figures in named
-        for account, debit in debits_of(figures).items()
+        for day, name, debits in named
+        for account, debit in debits.items()
     ]
 
 

@@ -18,16 +18,17 @@ from store_manager.services.reports import stock_scans
 from store_manager.services.reports.estimates import Estimator, Valued, sum_valued
 
 if TYPE_CHECKING:
+    from collections.abc import Iterable
     from decimal import Decimal
 
     from store_manager.models.products import Product
-    from store_manager.models.stocks import Stock
+    from store_manager.models.stocks import LedgerMovement, Stock, StockMovement
     from store_manager.services.reports.stock_scans import Scope
 
 PROVISIONAL = timedelta(minutes=1)
 """A request that is still running may book a movement this far back."""
 
-_CURSOR = re.compile(rf"\d{{4}}-\d\d-\d\dT([01]\d|2[0-3])(:[0-5]\d){{2}}\.\d{{3}}/{stock_scans.POSITION}")
+_MOMENT = r"\d{4}-\d\d-\d\dT([01]\d|2[0-3])(:[0-5]\d){2}\.\d{3}"
 
 
 @dataclass(frozen=True)
@@ -69,16 +70,15 @@ class Inventory:
     def __init__(self, at: datetime | None = None, cursor: str | None = None) -> None:
         if at is not None and at > clocks.now() + clocks.USUAL_SKEW:
             raise field_error("at", "is in the future")
-        self.at = _read_cursor(cursor)[0] or at or clocks.now()
+        self.at = read_cursor(cursor)[0] or at or clocks.now()
         self._in_transit: dict[StockPlace, list[tuple[int, Decimal | None]]] = defaultdict(list)
         for one in transit.in_transit_at(self.at):
             self._in_transit[StockPlace(one.product_id, one.transfer.head.source)].append((one.quantity, one.value))
 
     def find_page(self, scope: Scope, *, limit: int, cursor: str | None) -> HoldingPage:
         """Return a page of the stocks that had units on hand or in transit."""
-        lines, last = stock_scans.read_lines(scope, self.look_back, after=_read_cursor(cursor)[1], limit=limit)
-        moment = self.at.isoformat(timespec="milliseconds")
-        return HoldingPage(self.at, lines, pages.encode_cursor(f"{moment}/{last}") if last else None)
+        lines, last = stock_scans.read_lines(scope, self.look_back, after=read_cursor(cursor)[1], limit=limit)
+        return HoldingPage(self.at, lines, write_cursor(self.at, last))
 
     def _describe(self, stock: Stock, product: Product) -> Holding | None:
         """Return the holding of a stock with this balance, or None if it has no units."""
@@ -88,12 +88,14 @@ class Inventory:
         has_units = on_hand.units or in_transit.units
         return Holding(product, stock.place.location, stock.version, on_hand, in_transit) if has_units else None
 
-    def look_back(self, stock: Stock, product: Product) -> Holding | None:
-        """Return what a stock held at the moment, or None if it had no units."""
+    def look_back(
+        self, stock: Stock, product: Product, movements: Iterable[StockMovement | LedgerMovement] | None = None
+    ) -> Holding | None:
+        """Return what a stock held at the moment, or None if it had no units. `movements` are those of `walk_back`."""
         if stock.updated_at is None or stock.updated_at <= self.at:
             return self._describe(stock, product)
         on_hand, value = stock.on_hand, stock.value or ZERO
-        for movement in stock_scans.walk_back(stock):
+        for movement in movements or stock_scans.walk_back(stock):
             if movement.created_at <= self.at:
                 known = value if movement.leaves_known_value else None
                 return self._describe(stock.replace(on_hand=on_hand, value=known, version=movement.sequence), product)
@@ -102,8 +104,14 @@ class Inventory:
         return None
 
 
-def _read_cursor(cursor: str | None) -> tuple[datetime | None, str | None]:
-    position = pages.decode_cursor(cursor, _CURSOR)
+def write_cursor(at: datetime, after: str | None) -> str | None:
+    """Return the cursor of the next page of a report on a moment; None if no position is left."""
+    return pages.encode_cursor(f"{at.isoformat(timespec='milliseconds')}/{after}") if after else None
+
+
+def read_cursor(cursor: str | None, pattern: str = stock_scans.POSITION) -> tuple[datetime | None, str | None]:
+    """Return the moment and the position of a cursor. Raises `RequestInvalid` unless the position fits the pattern."""
+    position = pages.decode_cursor(cursor, re.compile(f"{_MOMENT}/{pattern}"))
     if position is None:
         return None, None
     moment, _, after = position.partition("/")

@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING, NamedTuple
 from store_manager.errors import FieldError, RequestInvalid
 from store_manager.models.locations import ALL, MAIN
 from store_manager.money import round_amount
+from store_manager.services.common.pages import Page
 from store_manager.services.reports import accounting
 from store_manager.services.reports.journal_layouts import DAY_FIRST, LAYOUTS, MONTH_FIRST, Layout, Row
 from store_manager.services.shop import shop
@@ -50,15 +51,19 @@ class JournalFile(NamedTuple):
     text: str
 
 
-def export(days: DayRange, choices: Choices, currency: str, *, per_day: bool) -> JournalFile:
+def export(days: DayRange, choices: Choices, currency: str, *, per_day: bool, with_stock: bool = False) -> JournalFile:
     """Return the journal of these days in a layout. Raises `ReportNotReady`, and `RequestInvalid` as `write` does."""
-    if per_day:
-        return write(accounting.journal_per_day(days), days, choices, shop.read(), currency)
-    page = accounting.journal_per_document(days, accounting.FIRST_PAGE)
+    settings = shop.read()
+    page = (
+        Page(accounting.journal_per_day(days), None)
+        if per_day
+        else accounting.journal_per_document(days, accounting.FIRST_PAGE)
+    )
     if page.next:
         limit = f"{accounting.MAX_DOCUMENTS:,}"
         raise _invalid_error("per", f"must be day, or the period must have at most {limit} documents")
-    return write(page.items, days, choices, shop.read(), currency)
+    lines = accounting.add_stock(page.items, days) if with_stock else page.items
+    return write(lines, days, choices, settings, currency)
 
 
 def write(lines: Sequence[JournalLine], days: DayRange, choices: Choices, settings: Shop, currency: str) -> JournalFile:

@@ -22,11 +22,14 @@ _MAX_JOURNAL_NO = 21
 """The length of a journal number in QuickBooks."""
 
 _CLASSES = {
-    "assets": ("payments", "cash_transfers"),
-    "liabilities": ("tax", "gift_cards", "store_credit", "loyalty_points", "customer_deposits"),
+    "assets": ("payments", "cash_transfers", "inventory", "goods_in_transit", "stock_transfers"),
+    "liabilities": ("tax", "gift_cards", "store_credit", "loyalty_points", "customer_deposits", "goods_received"),
     "equity": ("opening_balances",),
     "revenues": ("sales", "returns", "voided_balances"),
-    "expenses": ("cash_rounding", "cash_differences", "loyalty_costs"),
+    "expenses": (
+        *("cash_rounding", "cash_differences", "loyalty_costs"),
+        *("cost_of_goods_sold", "stock_losses", "stock_surpluses", "stock_revaluations"),
+    ),
 }
 CLASS_OF = {kind: name for name, kinds in _CLASSES.items() for kind in kinds}
 """By these first parts of their names, hledger puts accounts into its balance sheet and its income statement."""
@@ -52,6 +55,11 @@ class Row(NamedTuple):
     currency: str
     date_order: str
     tax_rate: str
+
+    @property
+    def is_stock(self) -> bool:
+        """Whether its document books goods, and no money."""
+        return self.document.startswith("stock/")
 
 
 @dataclass(frozen=True)
@@ -183,8 +191,8 @@ LAYOUTS = {
         "FEC",
         Columns(
             {
-                "JournalCode": "VE",
-                "JournalLib": "Ventes",
+                "JournalCode": lambda row: "ST" if row.is_stock else "VE",
+                "JournalLib": lambda row: "Stocks" if row.is_stock else "Ventes",
                 "EcritureNum": attrgetter("entry"),
                 "EcritureDate": _compact_day,
                 "CompteNum": attrgetter("number"),

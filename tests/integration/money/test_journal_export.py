@@ -1,12 +1,9 @@
 """The real hledger reads the exported journal."""
 
-import csv
-import io
-import os
-import subprocess
 from datetime import datetime
 
 from store_manager.services.reports import accounting
+from tests.support.hledger import hledger
 from tests.support.tills import TillClient, configured_shop
 from tests.support.times import at
 
@@ -16,15 +13,6 @@ MONTH = "from=2019-05-01&to=2019-05-31"
 
 def on(day):
     return at(datetime.fromisoformat(f"2019-05-{day:02}T12:00"))
-
-
-def hledger(journal, *arguments):
-    command = ["hledger", "-f", "-", "--strict", *arguments, "-O", "csv"]
-    done = subprocess.run(
-        command, input=journal, capture_output=True, check=False, env=os.environ | {"LC_ALL": "C.UTF-8"}
-    )
-    assert done.returncode == 0, done.stderr
-    return {name: amount for name, amount, *_ in csv.reader(io.StringIO(done.stdout.decode())) if amount}
 
 
 def test_hledger_balances_a_month_with_returns_gift_cards_and_closings(app, monkeypatch):

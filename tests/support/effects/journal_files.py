@@ -14,4 +14,13 @@ def export_journal(shop):
     invalid = Refused("DMY", "REQUEST_INVALID")  # hledger has no use for these two
     vary = {"?from": day(2), "?to": day(-2), "?per": "document", "?date_order": invalid, "?tax_rate": invalid}
     url = f"/journal/export?layout=hledger&from={day(-2)}&to={day(2)}"
-    return Call(url, vary=vary | {"?location": "north", "?layout": Refused("fec", "REQUEST_INVALID")})
+    shop.product(5, cost=2)
+    return Call(
+        url, vary=vary | {"?include": "stock"} | {"?location": "north", "?layout": Refused("fec", "REQUEST_INVALID")}
+    )
+
+
+@case("report_journal")
+def journal_with_stock(shop):
+    shop.product(5, cost=2)
+    return Call("/orders/reports/journal?per=day", vary={"?include": "stock"})

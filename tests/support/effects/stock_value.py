@@ -100,3 +100,35 @@ def write_offs(shop):
     call = shop.pages(url, NORTH | {"?product_id": shop.product(), "?from": day(3), "?to": day(-3)})
     call.only = ("write_offs",)
     return call
+
+
+def period_of(product_id):
+    return f"location=all&product_id={product_id}&from={day(-3)}&to={day(3)}"
+
+
+def other_periods(shop):
+    return {"?product_id": shop.product(), "?from": day(3), "?to": day(-3)}
+
+
+@case("report_roll_forward")
+def roll_forward(shop):
+    url = f"/stocks/reports/roll-forward?{period_of(stocked_twice(shop))}"
+    cursor = shop.send("GET", url.replace("?", "/stocks?limit=1&"))["next"]
+    return Call(url, vary=NORTH | other_periods(shop) | {"?cursor": cursor}, only=("opening", "losses", "closing"))
+
+
+@case("report_roll_forward_stocks")
+def roll_forward_stocks(shop):
+    url = f"/stocks/reports/roll-forward/stocks?{period_of(stocked_twice(shop))}"
+    call = shop.pages(url, NORTH | other_periods(shop) | {"?figure": "purchases"})
+    call.only = ("stocks",)
+    return call
+
+
+@case("report_roll_forward_movements")
+def roll_forward_movements(shop):
+    url = f"/stocks/reports/roll-forward/movements?at_location=main&{period_of(stocked_twice(shop))}"
+    vary = {"?location": Refused("north", "REQUEST_INVALID"), "?at_location": "north", "?figure": "losses"}
+    call = shop.pages(url, other_periods(shop) | vary)
+    call.only = ("movements",)
+    return call

@@ -5,6 +5,7 @@ import io
 from dataclasses import replace
 from datetime import UTC, date, timedelta
 from decimal import Decimal
+from itertools import cycle
 
 import pytest
 
@@ -101,8 +102,8 @@ def test_missing_and_unfit_account_numbers_are_named():
 def test_every_account_and_document_has_a_name_and_a_method_stays_text(layout):
     accounts = [*FIXED_ACCOUNTS, 'payments:=A1,"X"', "tax:GONE"]
     settings = replace(SHOP, accounts=tuple(Account(account, "0530") for account in accounts))
-    kinds = ("day", "order", "closing", "payout", "opening", "void")
-    lines = [line for kind in kinds for account in accounts for line in sale(DAY, f"{kind}/1", account)]
+    kinds = ("day", "order", "closing", "payout", "opening", "void", "stock")
+    lines = [line for kind, account in zip(cycle(kinds), accounts) for line in sale(DAY, f"{kind}/1", account)]
     text = export(layout, lines, settings).text
     rows = [line.split("\t") for line in text.splitlines()] if layout == "fec" else list(csv.reader(io.StringIO(text)))
     cells = {cell for row in rows for cell in row}
@@ -110,6 +111,11 @@ def test_every_account_and_document_has_a_name_and_a_method_stays_text(layout):
     assert any(cell.endswith(': =A1,"X"') for cell in cells)
     assert not any(cell.startswith("=") for cell in cells)
     assert export("hledger", lines).text.count("\naccount ") == len(accounts)
+
+
+def test_a_fec_has_the_stock_in_a_journal_of_its_own():
+    lines = sale() + sale(document=f"stock/{DAY}/north")
+    assert [line[:9] for line in export("fec", lines).text.splitlines()[1::2]] == ["VE\tVentes", "ST\tStocks"]
 
 
 def test_the_days_of_two_locations_have_different_names():

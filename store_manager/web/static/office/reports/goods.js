@@ -19,9 +19,9 @@ import { cutNote, tiles, total, useReport } from "./parts.js";
 
 const t = texts("reports");
 
-const MAX_ROWS = 400;
-const PAGE_SIZE = 100;
-const TIMEOUT_MS = 60000;
+export const MAX_ROWS = 400;
+export const PAGE_SIZE = 100;
+export const TIMEOUT_MS = 60000;
 const CAUSES = /** @type {const} */ (["damaged", "lost", "missing", "corrected", "lost_in_transit"]);
 
 /**
@@ -47,19 +47,27 @@ const unitsOf = (units, line) => showUnits(units, /** @type {import("../goods/un
 const knownTotal = (rows, amountOf) => money(total(rows, (row) => amountOf(row) ?? "0"));
 
 /**
+ * Return a stock's name above its SKU, and above its location in a report on the whole chain.
+ * @param {{ sku: string, location: string }} stock @param {string | undefined} scope
+ * @param {import("../../ui/preact.js").ComponentChildren} name
+ */
+export const stockName = ({ sku, location }, scope, name) =>
+  h(
+    "div",
+    { class: "named" },
+    name,
+    h("span", { class: "soft small" }, scope === ALL ? `${sku} · ${locationName(location)}` : sku),
+  );
+
+/**
  * @template {Line} Row
  * @param {string} label @param {Row[]} rows @param {string | undefined} scope
  * @param {(import("../../ui/table.js").Column<Row> | false)[]} details The columns before the value.
  */
 function drawLines(label, rows, scope, details) {
   /** @param {Line} row */
-  const nameCell = ({ product_id, name, sku, location }) =>
-    h(
-      "div",
-      { class: "named" },
-      location === currentLocation() ? h("a", { href: href("stock", product_id) }, name) : name,
-      h("span", { class: "soft small" }, scope === ALL ? `${sku} · ${locationName(location)}` : sku),
-    );
+  const nameOf = ({ product_id, name, location }) =>
+    location === currentLocation() ? h("a", { href: href("stock", product_id) }, name) : name;
   /** @param {Line} row */
   const valueCell = ({ value, estimated }) => (value === null ? "–" : `${estimated ? "≈ " : ""}${money(value)}`);
   return [
@@ -68,7 +76,7 @@ function drawLines(label, rows, scope, details) {
       label,
       rows: rows.slice(0, MAX_ROWS),
       columns: [
-        { title: t("product"), cell: nameCell },
+        { title: t("product"), cell: (row) => stockName(row, scope, nameOf(row)) },
         ...details,
         { title: t("at_cost"), isNumber: true, cell: valueCell },
       ],

@@ -12,7 +12,10 @@ import { texts } from "../../ui/texts.js";
 /** @import { Column } from "../../ui/table.js" */
 /** @typedef {{ from: string, to: string, location?: string }} Days In a chain, they are those of a location or of `all`. */
 /** @typedef {{ day?: string, at?: string, location?: string }} Moment Without `day` and `at`, it is now. */
-/** @typedef {{ days: Days, moment: Moment, option: string }} ReportProps `option` is the report's own choice, such as its grouping. */
+/**
+ * @typedef {{ days: Days, moment: Moment, option: string, include?: "stock" }} ReportProps
+ * `option` is the report's own choice, such as its grouping. `include` is for the journal.
+ */
 
 const t = texts("reports");
 

@@ -18,6 +18,7 @@ import { Balances } from "./balances.js";
 import { SalesByClerk, SalesByHour } from "./breakdowns.js";
 import { Comparison } from "./comparison.js";
 import { Inventory, WriteOffs } from "./goods.js";
+import { RollForward } from "./roll-forward.js";
 import { BestSellers, HighestSpenders, Margins, SalesByDay, StockValue } from "./selling.js";
 
 /** @import { ComponentType } from "../../ui/preact.js" */
@@ -127,6 +128,14 @@ const REPORTS = [
     covers: "moment",
   },
   {
+    name: "roll-forward",
+    needs: "report_roll_forward",
+    isOffered: () => may("report_margins"),
+    component: RollForward,
+    path: "/stocks/reports/roll-forward/stocks",
+    covers: "period",
+  },
+  {
     name: "write-offs",
     needs: "report_write_offs",
     component: WriteOffs,
@@ -167,6 +176,7 @@ export function View({ parts: [name, till, shift], query: asked }) {
   const [day, setDay] = useState(today());
   const [options, setOptions] = useState(/** @type {Record<string, string>} */ ({}));
   const [time, setTime] = useState("");
+  const [content, setContent] = useState("money");
   const { scope, location, select } = useScope();
   const allowed = REPORTS.filter((one) => may(one.needs) && (one.isOffered?.() ?? true));
   const report = allowed.find((one) => one.name === name) ?? allowed[0];
@@ -186,6 +196,8 @@ export function View({ parts: [name, till, shift], query: asked }) {
     ...(time ? { at: fromShopClock(`${day}T${time}`, timezoneOf(location ?? MAIN)) } : day !== today() && { day }),
     location: where,
   };
+  const offersStock = report.name === "journal" && may("report_margins");
+  const include = offersStock && content === "stock" ? content : undefined;
   const title = t(`report_${report.name}`);
   const span = [where && location && locationName(location), ...new Set([days.from, days.to])]
     .filter(Boolean)
@@ -196,7 +208,7 @@ export function View({ parts: [name, till, shift], query: asked }) {
       ...(covers === "period" && days),
       ...(covers === "day" && { day, location: where }),
       ...(covers === "moment" && moment),
-      ...(report.name === "journal" && { cursor: journalCursor(chosen) }),
+      ...(report.name === "journal" && { cursor: journalCursor(chosen), include }),
       ...(option && option.name !== "till" && { [option.name]: chosen }),
     };
     return download(report.path.replace("{till}", chosen), query, `${title} ${span}.csv`);
@@ -240,6 +252,13 @@ export function View({ parts: [name, till, shift], query: asked }) {
           options: values,
           onChange: (value) => setOptions({ ...options, [report.name]: value }),
         }),
+      offersStock &&
+        h(Choice, {
+          label: t("content"),
+          value: content,
+          options: ["money", "stock"].map((one) => [one, t(`content_${one}`)]),
+          onChange: setContent,
+        }),
     ),
     h(
       "div",
@@ -254,7 +273,7 @@ export function View({ parts: [name, till, shift], query: asked }) {
           h(Action, { class: "bare", run: saveSales }, t("export_sales")),
       ),
     ),
-    h(report.component, { key: `${report.name} ${chosen} ${where}`, days, moment, option: chosen }),
+    h(report.component, { key: `${report.name} ${chosen} ${where} ${include}`, days, moment, option: chosen, include }),
     h("p", { class: "soft small" }, t(`about_${report.name}`)),
   ];
 }

@@ -1,0 +1,207 @@
+"""The roll-forward of the stock's value. The use cases are in `store_manager.services.reports.roll_forward`."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Any
+
+from flask_restx import Namespace
+
+from store_manager.controllers.money.money_fields import list_of, text
+from store_manager.controllers.orders.order_responses import OPTIONAL
+from store_manager.controllers.reports.reports import DAYS_QUERY, SALES_BY_DAY, answer_report, days_of
+from store_manager.controllers.reports.stock_reports import ONE_PRODUCT, STOCK
+from store_manager.controllers.shop.location_fields import LocationField
+from store_manager.errors import field_error
+from store_manager.http.fields import CostField, FlagField, IdField, StaffField, TextField, TimeField, WholeField
+from store_manager.http.operations import READS_REPORT, Answer, Contract, StoreResource, operation
+from store_manager.http.pagination import NEXT, page_query
+from store_manager.http.representations import Fields, Query, Representation
+from store_manager.models.locations import ALL
+from store_manager.models.stocks import StockPlace
+from store_manager.services.access.roles import MANAGER
+from store_manager.services.reports import roll_forward
+from store_manager.services.reports.stock_books import CHANGES, ESTIMATE
+from store_manager.services.shop import locations
+
+if TYPE_CHECKING:
+    from collections.abc import Callable
+
+    from flask import Response
+
+ns = Namespace(
+    "roll-forward", path="/stocks/reports/roll-forward", description="From the stock's opening to its closing value"
+)
+
+_MEANINGS = {
+    "opening": "The value on hand and in transit before the first day",
+    "purchases": "Deliveries and arrivals from suppliers, with freight",
+    "supplier_returns": "What went back to suppliers; negative",
+    "transfers": "What has arrived from other locations, less what has arrived at them from here",
+    "cost_of_sales": "What left for customers, less what they brought back; usually negative",
+    "losses": "The write-offs, also in transit, less what has turned up; usually negative",
+    "surpluses": "Units that came without a delivery, such as those of a first count",
+    "revaluations": "Changes of value without units, also a first valuation and a changed estimate",
+    "closing": "The value at the end of the last day, and the sum of the other eight amounts",
+}
+
+
+def _figures(source: str) -> Fields:
+    def read(kind: str, name: str) -> Callable[[Any], Any]:
+        return lambda one: getattr(getattr(one, source), kind)[name]
+
+    amounts = {
+        name: CostField(attribute=read("amounts", name), description=meaning, **OPTIONAL)
+        for name, meaning in _MEANINGS.items()
+    }
+    units = {
+        f"{name}_unknown_units": WholeField(
+            attribute=read("unknown_units", name),
+            description=f"Units without a recorded value. `{name}` has them at their product's cost, if it had one",
+            example=0,
+            required=True,
+        )
+        for name in _MEANINGS
+    }
+    return {**amounts, **units}
+
+
+def _figure(names: tuple[str, ...], description: str, **options: Any) -> TextField:
+    return TextField(description=description, limits={"enum": list(names)}, example="losses", **options)
+
+
+_PERIOD = {name: SALES_BY_DAY.model[name] for name in ("from", "to", "currency")}
+_NEXT_PAGE = {NEXT: TextField(description="The cursor of the next page; null on the last page", **OPTIONAL)}
+
+ROLL_FORWARD = Representation(
+    "RollForward",
+    {
+        **_PERIOD,
+        **_figures("entries"),
+        "complete": FlagField(
+            attribute=lambda report: report.next is None,
+            description="False if more stocks remain; request them with `next`",
+            required=True,
+        ),
+        NEXT: TextField(description="The `cursor` for the remaining stocks; add their amounts to these", **OPTIONAL),
+    },
+    rows=("totals",),  # it has no such list, so the table has one row
+)
+ROLL_FORWARD_QUERY = Query(
+    "RollForwardQuery", {**DAYS_QUERY.model, **ONE_PRODUCT, "cursor": page_query("AnyPage").model["cursor"]}
+)
+
+STOCK_FIGURES = Representation("StockRollForward", {**STOCK, **_figures("figures")})
+STOCKS = Representation(
+    "RollForwardStocks",
+    {**_PERIOD, "stocks": list_of(STOCK_FIGURES, "In no particular order", attribute="entries"), **_NEXT_PAGE},
+    rows=("stocks",),
+)
+STOCKS_QUERY = page_query(
+    "RollForwardStocksQuery",
+    {**DAYS_QUERY.model, **ONE_PRODUCT, "figure": _figure(roll_forward.FIGURES, "Only the stocks that add to it")},
+)
+
+MOVEMENT = Representation(
+    "RollForwardMovement",
+    {
+        "at": TimeField(description="When it was booked", required=True),
+        "figure": _figure(CHANGES, "The amount that it adds to", required=True),
+        "reason": text(f"That of the movement, a transfer's action, or {ESTIMATE}", "DAMAGED", required=True),
+        "in_transit": FlagField(
+            attribute="is_in_transit", description="True if it changed the goods in transit", required=True
+        ),
+        "quantity": WholeField(attribute="units", description="Negative if units left", example=-2, required=True),
+        "value": CostField(description="What it adds to the figure; null without any cost", **OPTIONAL),
+        "unknown_units": WholeField(description="The units whose value was not recorded", example=0, required=True),
+        "made_by": StaffField(description="Who booked it; null if unknown"),
+        "note": text("Any text", "Dropped", **OPTIONAL),
+        "order_id": IdField(description="Its order", **OPTIONAL),
+        "transfer_id": IdField(description="Its transfer", **OPTIONAL),
+        "purchase_order_id": IdField(description="Its purchase order", **OPTIONAL),
+    },
+)
+MOVEMENTS = Representation(
+    "RollForwardMovements",
+    {**_PERIOD, "movements": list_of(MOVEMENT, "Newest first", attribute="entries"), **_NEXT_PAGE},
+    rows=("movements",),
+)
+MOVEMENTS_QUERY = page_query(
+    "RollForwardMovementsQuery",
+    {
+        "product_id": IdField(description="The product", required=True),
+        **DAYS_QUERY.model,
+        "at_location": LocationField("The stock's location; needed with `location=all`, whose days then apply"),
+        "figure": _figure(CHANGES, "Only the movements that add to it"),
+    },
+)
+
+
+@ns.route("")
+class RollForwardReport(StoreResource):
+    """The roll-forward of a period."""
+
+    @operation(
+        ns,
+        Contract(
+            "report_roll_forward",
+            {200: Answer("The amounts", ROLL_FORWARD)},
+            query=ROLL_FORWARD_QUERY,
+            needs=MANAGER,
+            reads=READS_REPORT,
+        ),
+    )
+    def get(self, query: dict[str, Any]) -> Response:
+        """Show what leads from the stock's opening value to its closing value.
+
+        A movement counts when it was booked, and goods in transit count at the location that sent them. If the time
+        runs out, `complete` is false, and `next` leads to the rest.
+        """
+        days = days_of(query)
+        return answer_report(ROLL_FORWARD, days, *roll_forward.sum_stocks(days, query["product_id"], query["cursor"]))
+
+
+@ns.route("/stocks")
+class RollForwardStocks(StoreResource):
+    """The stocks behind a roll-forward."""
+
+    @operation(
+        ns,
+        Contract(
+            "report_roll_forward_stocks",
+            {200: Answer("A page of stocks with their amounts", STOCKS)},
+            query=STOCKS_QUERY,
+            needs=MANAGER,
+            reads=READS_REPORT,
+        ),
+    )
+    def get(self, query: dict[str, Any]) -> Response:
+        """Show the roll-forward of each stock."""
+        days, product_id = days_of(query), query["product_id"]
+        page = roll_forward.find_stocks(days, product_id, query["figure"], limit=query["limit"], cursor=query["cursor"])
+        return answer_report(STOCKS, days, page.items, page.next)
+
+
+@ns.route("/movements")
+class RollForwardMovements(StoreResource):
+    """The movements behind the roll-forward of a stock."""
+
+    @operation(
+        ns,
+        Contract(
+            "report_roll_forward_movements",
+            {200: Answer("A page of movements", MOVEMENTS)},
+            query=MOVEMENTS_QUERY,
+            needs=MANAGER,
+            reads=READS_REPORT,
+        ),
+    )
+    def get(self, query: dict[str, Any]) -> Response:
+        """Show what each movement of one stock adds to the roll-forward. A movement may add to several figures."""
+        days = days_of(query)
+        named = query["at_location"]
+        location = locations.resolve(named, "at_location", allows_closed=True) if named else days.location
+        if location == ALL or days.location not in (ALL, location):
+            raise field_error("at_location", "must name one location that the report covers")
+        place = StockPlace(query["product_id"], location)
+        page = roll_forward.find_entries(days, place, query["figure"], limit=query["limit"], cursor=query["cursor"])
+        return answer_report(MOVEMENTS, days, page.items, page.next)

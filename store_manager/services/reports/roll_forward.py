@@ -1,0 +1,99 @@
+"""The roll-forward: from the stock's opening value to its closing value, in total, by stock, and by movement."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, field
+from typing import TYPE_CHECKING
+
+from store_manager.database import context
+from store_manager.money import ZERO
+from store_manager.services.common.pages import Page
+from store_manager.services.reports import holdings, stock_scans
+from store_manager.services.reports.stock_books import CHANGES, StockBooks
+from store_manager.services.reports.stock_scans import Scope
+
+if TYPE_CHECKING:
+    from decimal import Decimal
+    from uuid import UUID
+
+    from store_manager.models.products import Product
+    from store_manager.models.stocks import Stock, StockPlace
+    from store_manager.services.reports.sales import DayRange
+    from store_manager.services.reports.stock_books import Entry
+
+FIGURES = ("opening", *CHANGES, "closing")
+
+STOCKS_PER_PAGE = 500
+
+
+@dataclass
+class Figures:
+    """Each of `FIGURES` as an amount, and with its units of unknown value."""
+
+    amounts: dict[str, Decimal] = field(default_factory=lambda: dict.fromkeys(FIGURES, ZERO))
+    unknown_units: dict[str, int] = field(default_factory=lambda: dict.fromkeys(FIGURES, 0))
+
+    def add(self, figure: str, value: Decimal | None, unknown_units: int) -> None:
+        """Add to one figure."""
+        self.amounts[figure] += value or ZERO
+        self.unknown_units[figure] += unknown_units
+
+
+@dataclass(frozen=True)
+class StockFigures:
+    """The figures of one stock."""
+
+    product: Product
+    location: str
+    figures: Figures
+
+
+def sum_stocks(days: DayRange, product_id: UUID | None, cursor: str | None) -> tuple[Figures, str | None]:
+    """Return the figures of all stocks. If the time runs out, the cursor leads to the figures of the others."""
+    allowed_s, total = context.require_time(), Figures()
+    until, after = holdings.read_cursor(cursor)
+    books = StockBooks(days, until)
+    while True:
+        lines, after = _read_stocks(books, Scope(days.location, product_id), FIGURES, after, STOCKS_PER_PAGE)
+        for line in lines:
+            for name in FIGURES:
+                total.add(name, line.figures.amounts[name], line.figures.unknown_units[name])
+        if after is None or context.require_time() < allowed_s / 4:
+            return total, holdings.write_cursor(books.until, after)
+
+
+def find_stocks(
+    days: DayRange, product_id: UUID | None, figure: str | None, *, limit: int, cursor: str | None
+) -> Page[StockFigures]:
+    """Return a page of the stocks that add to this figure, or to any."""
+    until, after = holdings.read_cursor(cursor)
+    books, wanted = StockBooks(days, until), (figure,) if figure else FIGURES
+    lines, last = _read_stocks(books, Scope(days.location, product_id), wanted, after, limit)
+    return Page(lines, holdings.write_cursor(books.until, last))
+
+
+def _read_stocks(
+    books: StockBooks, scope: Scope, wanted: tuple[str, ...], after: str | None, limit: int
+) -> tuple[list[StockFigures], str | None]:
+    def describe(stock: Stock, product: Product) -> StockFigures | None:
+        (opening, entries, closing), figures = books.read(stock, product), Figures()
+        figures.add("opening", opening.value, opening.unknown_units)
+        figures.add("closing", closing.value, closing.unknown_units)
+        for entry in entries:
+            figures.add(entry.figure, entry.value, entry.unknown_units)
+        is_wanted = any(figures.amounts[name] or figures.unknown_units[name] for name in wanted)
+        return StockFigures(product, stock.place.location, figures) if is_wanted else None
+
+    return stock_scans.read_lines(scope, describe, after=after, limit=limit)
+
+
+def find_entries(
+    days: DayRange, place: StockPlace, figure: str | None, *, limit: int, cursor: str | None
+) -> Page[Entry]:
+    """Return a page of the entries of one stock for this figure, or for all, newest first."""
+    until, after = holdings.read_cursor(cursor, r"\d{1,9}")
+    books, start = StockBooks(days, until), int(after or 0)
+    found, _ = stock_scans.read_lines(Scope(place.location, place.product_id), books.read, after=None, limit=1)
+    entries = [entry for account in found for entry in account.entries if figure in (None, entry.figure)]
+    rest = str(start + limit) if len(entries) > start + limit else None
+    return Page(entries[start : start + limit], holdings.write_cursor(books.until, rest))

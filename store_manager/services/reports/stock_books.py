@@ -1,0 +1,197 @@
+"""The books of a stock for some days: its opening value, an entry for each change, and its closing value.
+
+Invariant: opening + entries = closing. The two ends are those of the value report, which goes back from the balance.
+The entries come from the flows of the movements, and from the steps of the transfers that left the stock. So a
+movement or a step that no figure accounts for shows as a difference. Only estimates are brought up to date by an entry.
+"""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from dataclasses import dataclass, replace
+from datetime import datetime
+from itertools import chain, tee
+from operator import attrgetter
+from typing import TYPE_CHECKING, NamedTuple
+
+from store_manager import clocks
+from store_manager.models.consignments import CLOSING, TRANSFER
+from store_manager.models.stocks import StockPlace
+from store_manager.money import ZERO
+from store_manager.services.consignments import finding
+from store_manager.services.reports import stock_scans
+from store_manager.services.reports.estimates import Estimator
+from store_manager.services.reports.holdings import Inventory
+from store_manager.services.stock import flows
+from store_manager.services.stock.flows import Flow
+from store_manager.services.stock.values import Lot
+
+if TYPE_CHECKING:
+    from collections.abc import Iterable, Iterator
+    from decimal import Decimal
+    from uuid import UUID
+
+    from store_manager.models.consignments import Consignment
+    from store_manager.models.products import Product
+    from store_manager.models.stocks import LedgerMovement, Stock, StockMovement
+    from store_manager.services.reports.holdings import Holding
+    from store_manager.services.reports.sales import DayRange
+
+CHANGES = tuple(dict.fromkeys(flow.amount for flow in Flow))
+"""The figures between the opening and the closing value."""
+
+ESTIMATE = "ESTIMATE"
+"""The reason of the entry that follows a changed cost, or drops the estimate of units that have got a value."""
+
+_BEFORE_ANY_STORE = datetime(1970, 1, 1)  # noqa: DTZ001 - naive UTC
+
+
+@dataclass(frozen=True)
+class Entry:
+    """What a movement, or a step of a transfer, adds to one of `CHANGES`. What leaves is negative.
+
+    The value of `unknown_units` is an estimate, or None without a cost.
+    """
+
+    at: datetime
+    figure: str
+    reason: str
+    units: int
+    value: Decimal | None
+    unknown_units: int = 0
+    is_in_transit: bool = False
+    made_by: str | None = None
+    note: str | None = None
+    order_id: UUID | None = None
+    transfer_id: UUID | None = None
+    purchase_order_id: UUID | None = None
+
+
+class Amount(NamedTuple):
+    """A value, the part of it that is an estimate, and the units whose value is unknown."""
+
+    value: Decimal = ZERO
+    estimate: Decimal = ZERO
+    unknown_units: int = 0
+
+
+class Account(NamedTuple):
+    """The books of one stock. The entries are newest first."""
+
+    opening: Amount
+    entries: list[Entry]
+    closing: Amount
+
+
+class StockBooks:
+    """The books of these days, up to a moment `until` (naive UTC), by default now."""
+
+    def __init__(self, days: DayRange, until: datetime | None = None) -> None:
+        start, end = (max(bound, _BEFORE_ANY_STORE) - clocks.TICK for bound in days.bounds)
+        self.until = min(end, until or clocks.now())
+        self._closing, self._opening = Inventory(self.until), Inventory(min(start, self.until))
+        self._since = self._opening.at + clocks.TICK
+        found = chain(finding.list_open(TRANSFER), finding.list_closed(TRANSFER, self._since - clocks.USUAL_SKEW))
+        self._transfers = {one.head.consignment_id: one for one in found}
+        self._in_transit: dict[StockPlace, list[Entry]] = defaultdict(list)
+        self._sent_without_value: set[tuple[UUID, UUID]] = set()
+        for transfer_id, transfer in self._transfers.items():
+            for product_id, entry in _list_transit_entries(transfer):
+                self._in_transit[StockPlace(product_id, transfer.head.source)].append(entry)
+                if entry.unknown_units:
+                    self._sent_without_value.add((transfer_id, product_id))
+
+    def read(self, stock: Stock, product: Product) -> Account:
+        """Return the books of a stock. It reads the movements since the first day once."""
+        to_opening, to_closing, movements = tee(stock_scans.walk_back(stock), 3)
+        in_transit, estimator = self._in_transit.get(stock.place, []), Estimator(product)
+        opening = _sum_holding(self._opening.look_back(stock, product, to_opening), in_transit, self._opening.at)
+        closing = _sum_holding(self._closing.look_back(stock, product, to_closing), in_transit, self.until)
+        found = chain(
+            self._list_moved(product.product_id, movements) if stock.updated_at >= self._since else (),
+            reversed(in_transit),
+        )
+        entries = [
+            replace(one, value=estimator.value((one.units, None), one.at).value) if one.unknown_units else one
+            for one in found
+            if self._since <= one.at <= self.until
+        ]
+        entries += self._follow_estimate(opening, entries, closing)
+        return Account(opening, sorted(entries, key=attrgetter("at"), reverse=True), closing)
+
+    def _list_moved(self, product_id: UUID, movements: Iterable[StockMovement | LedgerMovement]) -> Iterator[Entry]:
+        at = datetime.max  # noqa: DTZ901 - naive UTC
+        for movement, parts in flows.split_since(movements, self._since, self._transfers):
+            at = min(at, movement.created_at)  # as in the value report, if the clocks of two servers differ
+            document_id, arrived = movement.consignment_id, parts.get(Flow.TRANSFERS)
+            is_transfer, booked = document_id in self._transfers, parts
+            if arrived and arrived.value and (document_id, product_id) in self._sent_without_value:
+                first_value = {Flow.REVALUATIONS: Lot(0, arrived.value)}
+                booked = flows.add_parts(parts | {Flow.TRANSFERS: Lot(arrived.units, None)}, first_value)
+            for flow, (units, value) in booked.items():
+                yield Entry(
+                    at,
+                    flow.amount,
+                    movement.reason,
+                    units,
+                    value,
+                    unknown_units=units if value is None else 0,
+                    made_by=movement.created_by,
+                    note=movement.note,
+                    order_id=movement.order_id,
+                    transfer_id=document_id if is_transfer else None,
+                    purchase_order_id=None if is_transfer else document_id,
+                )
+
+    def _follow_estimate(self, opening: Amount, entries: list[Entry], closing: Amount) -> list[Entry]:
+        """Return the entry for what the estimate has changed by without a movement, if it has."""
+        estimated = [one for one in entries if one.unknown_units]
+        value = closing.estimate - opening.estimate - sum(one.value or ZERO for one in estimated)
+        units = closing.unknown_units - opening.unknown_units - sum(one.unknown_units for one in estimated)
+        if not value and not units:
+            return []
+        revalued = [one.at for one in entries if one.unknown_units or one.figure == Flow.REVALUATIONS]
+        at = max(revalued) if revalued and not closing.unknown_units else self.until
+        return [Entry(at, Flow.REVALUATIONS.amount, ESTIMATE, 0, value, unknown_units=units)]
+
+
+def _list_transit_entries(transfer: Consignment) -> Iterator[tuple[UUID, Entry]]:
+    """Yield with their products the entries of a transfer's goods in transit, which count at its source."""
+    is_lost = False
+    for step in transfer.steps:
+        row, is_closing = step.row, step.row.action == CLOSING
+        if is_closing:
+            signs = {Flow.LOST: -1}
+        else:  # goods that turn up after the closing are no loss any more
+            signs = {Flow.LOST: 1, Flow.TRANSFERS: -1} if is_lost else {Flow.TRANSFERS: 1 if step.is_outflow else -1}
+        is_lost |= is_closing
+        for item in step.items:
+            at = row.made_at if is_closing else item.moved_at
+            for flow, sign in signs.items() if at and item.quantity else ():
+                units = sign * item.quantity
+                entry = Entry(
+                    at,
+                    flow.amount,
+                    row.action,
+                    units,
+                    None if item.value is None else ZERO + sign * item.value,
+                    unknown_units=units if item.value is None else 0,
+                    is_in_transit=True,
+                    made_by=row.made_by,
+                    note=row.note,
+                    transfer_id=row.consignment_id,
+                )
+                yield item.product_id, entry
+
+
+def _sum_holding(holding: Holding | None, in_transit: list[Entry], at: datetime) -> Amount:
+    """Return what the value report shows of a stock at a moment."""
+    if holding is None:
+        return Amount()
+    on_hand, sent = holding.on_hand, holding.in_transit
+    estimate, unknown = (on_hand.value or ZERO, on_hand.units) if on_hand.is_estimated else (ZERO, 0)
+    if sent.is_estimated:
+        so_far = [one for one in in_transit if one.at <= at]
+        estimate += (sent.value or ZERO) - sum(one.value or ZERO for one in so_far)
+        unknown += sum(one.unknown_units for one in so_far)
+    return Amount((on_hand.value or ZERO) + (sent.value or ZERO), estimate, unknown)

@@ -1,0 +1,216 @@
+// The roll-forward of the stock's value. A figure leads to its products, and a product to its movements.
+
+import { call } from "../../ui/api.js";
+import { Dialog } from "../../ui/dialog.js";
+import { dateTime, money, number } from "../../ui/formats.js";
+import { loaded, useLoad, usePages } from "../../ui/loading.js";
+import { Empty, Notice } from "../../ui/notice.js";
+import { h, useEffect, useRef, useState } from "../../ui/preact.js";
+import { href } from "../../ui/routes.js";
+import { signedBy } from "../../ui/shop-names.js";
+import { pagedTable, table } from "../../ui/table.js";
+import { hasText, texts } from "../../ui/texts.js";
+import { showChange } from "../goods/units.js";
+import { MAX_ROWS, PAGE_SIZE, stockName, TIMEOUT_MS } from "./goods.js";
+import { cutNote, total } from "./parts.js";
+
+/** @import { Schema } from "../../ui/api.js" */
+/** @import { Measured } from "../goods/units.js" */
+/** @import { Days, ReportProps } from "./parts.js" */
+/** @typedef {(typeof FIGURES)[number]} Figure */
+/** @typedef {Schema<"StockRollForward">} Line */
+
+const t = texts("reports");
+
+const FIGURES = /** @type {const} */ ([
+  "opening",
+  "purchases",
+  "supplier_returns",
+  "transfers",
+  "cost_of_sales",
+  "losses",
+  "surpluses",
+  "revaluations",
+  "closing",
+]);
+
+/** @param {Figure} figure @returns {figure is "opening" | "closing"} */
+const isBalance = (figure) => figure === "opening" || figure === "closing";
+
+/** @param {Line | Schema<"RollForward">} sums @param {Figure} figure */
+const unknownOf = (sums, figure) => sums[`${figure}_unknown_units`];
+
+/** @template {{ next: string | null }} Page @param {(cursor: string | null) => Promise<Page>} readPage */
+async function readPages(readPage) {
+  const pages = [];
+  let cursor = /** @type {string | null} */ (null);
+  do {
+    const page = await readPage(cursor);
+    pages.push(page);
+    cursor = page.next;
+  } while (cursor);
+  return pages;
+}
+
+/** @param {ReportProps} props */
+export function RollForward({ days }) {
+  const [chosen, setChosen] = useState(/** @type {Figure | null} */ (null));
+  /** @param {string | null} cursor */
+  const readPage = (cursor) =>
+    call("GET", "/stocks/reports/roll-forward", { query: { ...days, cursor }, timeoutMs: TIMEOUT_MS });
+  return loaded(
+    useLoad(() => readPages(readPage), [days.from, days.to]),
+    (pages) => {
+      const rows = FIGURES.map((figure) => ({
+        figure,
+        value: total(pages, (page) => page[figure] ?? "0"),
+        unknown: pages.reduce((units, page) => units + unknownOf(page, figure), 0),
+      }));
+      const hasUnknown = rows.some((row) => row.unknown);
+      /** @param {Figure} figure */
+      const opener = (figure) =>
+        h(
+          "button",
+          {
+            type: "button",
+            class: "bare opener",
+            "aria-pressed": figure === chosen,
+            onClick: () => setChosen(figure === chosen ? null : figure),
+          },
+          t(`figure_${figure}`),
+        );
+      return h(
+        "div",
+        { class: "roll-forward" },
+        h(
+          "div",
+          { class: "stack" },
+          table({
+            label: t("report_roll-forward"),
+            rows,
+            columns: [
+              { title: t("figure"), cell: (row) => opener(row.figure) },
+              hasUnknown && {
+                title: t("unknown_units"),
+                isNumber: true,
+                cell: (row) => row.unknown !== 0 && number(row.unknown),
+              },
+              {
+                title: t("at_cost"),
+                isNumber: true,
+                cell: (row) => h(isBalance(row.figure) ? "strong" : "span", null, money(row.value)),
+              },
+            ],
+          }),
+          hasUnknown && h(Notice, { kind: "warn" }, t("unknown_units_text")),
+        ),
+        chosen ? h(Stocks, { key: chosen, days, figure: chosen }) : h("p", { class: "soft" }, t("choose_figure")),
+      );
+    },
+  );
+}
+
+/** The stocks behind a figure, with the largest amount first. @param {{ days: Days, figure: Figure }} props */
+function Stocks({ days, figure }) {
+  const [line, setLine] = useState(/** @type {Line | null} */ (null));
+  const ref = useRef(/** @type {HTMLElement | null} */ (null));
+  // On a phone, the stocks stand below the figures.
+  useEffect(() => void ref.current?.scrollIntoView({ block: "nearest" }), []);
+  async function load() {
+    const pages = await readPages((cursor) =>
+      call("GET", "/stocks/reports/roll-forward/stocks", {
+        query: { ...days, figure, cursor, limit: PAGE_SIZE },
+        timeoutMs: TIMEOUT_MS,
+      }),
+    );
+    /** @param {Line} one */
+    const sizeOf = (one) => Math.abs(Number(one[figure]));
+    return pages.flatMap((page) => page.stocks).sort((one, other) => sizeOf(other) - sizeOf(one));
+  }
+  /** @param {Line} row */
+  const nameCell = (row) =>
+    stockName(
+      row,
+      days.location,
+      isBalance(figure)
+        ? h("a", { href: href("stock", row.product_id) }, row.name)
+        : h("button", { type: "button", class: "bare opener", onClick: () => setLine(row) }, row.name),
+    );
+  const title = t(`figure_${figure}`);
+  return h(
+    "section",
+    { class: "stack", ref },
+    h("h3", null, title),
+    loaded(useLoad(load, [days.from, days.to]), (rows) =>
+      rows.length === 0
+        ? h(Empty, { title: t("empty") })
+        : [
+            table({
+              label: title,
+              rows: rows.slice(0, MAX_ROWS),
+              columns: [
+                { title: t("product"), cell: nameCell },
+                rows.some((row) => unknownOf(row, figure)) && {
+                  title: t("unknown_units"),
+                  isNumber: true,
+                  cell: (row) =>
+                    unknownOf(row, figure) !== 0 && showChange(unknownOf(row, figure), /** @type {Measured} */ (row)),
+                },
+                { title: t("at_cost"), isNumber: true, cell: (row) => money(row[figure] ?? "0") },
+              ],
+            }),
+            rows.length > MAX_ROWS && cutNote(MAX_ROWS),
+          ],
+    ),
+    line && !isBalance(figure) && h(Movements, { days, figure, line, onClose: () => setLine(null) }),
+  );
+}
+
+/** @param {Schema<"RollForwardMovement">} movement */
+function reasonCell({ at, reason, in_transit, note, order_id, transfer_id, purchase_order_id }) {
+  const [area, name] = in_transit ? ["reports", `transit_${reason}`] : ["stock", `reason_${reason}`];
+  const text = hasText(area, name) ? texts(area)(name) : reason;
+  const address =
+    (order_id && href("sales", order_id)) ||
+    (transfer_id && href("transfers", transfer_id)) ||
+    (purchase_order_id && href("purchases", purchase_order_id));
+  return h(
+    "div",
+    { class: "named" },
+    address ? h("a", { href: address }, text) : text,
+    h("span", { class: "soft small" }, dateTime(at)),
+    note && h("span", { class: "soft small" }, note),
+  );
+}
+
+/** @param {{ days: Days, figure: Exclude<Figure, "opening" | "closing">, line: Line, onClose: () => void }} props */
+function Movements({ days, figure, line, onClose }) {
+  const stock = texts("stock");
+  const pages = usePages(async (cursor) => {
+    const { movements, next } = await call("GET", "/stocks/reports/roll-forward/movements", {
+      query: { ...days, product_id: line.product_id, at_location: line.location, figure, cursor, limit: PAGE_SIZE },
+      timeoutMs: TIMEOUT_MS,
+    });
+    return { rows: movements, next };
+  }, []);
+  return h(
+    Dialog,
+    { title: `${t(`figure_${figure}`)} – ${line.name}`, onClose },
+    pagedTable({
+      label: stock("movements"),
+      pages,
+      empty: h(Empty, { title: stock("no_movements") }),
+      columns: [
+        { title: stock("reason"), cell: reasonCell },
+        { title: stock("who"), isWide: true, cell: (one) => signedBy(one.made_by) },
+        {
+          title: stock("change"),
+          isNumber: true,
+          cell: (one) => one.quantity !== 0 && showChange(one.quantity, /** @type {Measured} */ (line)),
+        },
+        { title: stock("value"), isNumber: true, cell: (one) => (one.value === null ? "–" : money(one.value)) },
+      ],
+    }),
+    h("div", { class: "buttons" }, h("button", { type: "button", class: "quiet", onClick: onClose }, t("close"))),
+  );
+}

@@ -1,0 +1,30 @@
+"""The roll-forward, and the stock in the journal, in the back office."""
+
+from tests.support.order_pages import save_file
+
+
+def test_a_loss_leads_to_its_movement_and_into_the_journal(page, site, seller, tmp_path):
+    product = site.product(10, cost="4.00")
+    site.product(3)
+    seller.sell(product, 2)
+    site.post(f"/stocks/{product['product_id']}/adjustments", {"delta": -3, "reason": "DAMAGED", "note": "Dropped"})
+    page.open("/office#/reports/roll-forward")
+    page.see("Units without a value")
+    assert page.row("Closing stock").endswith("$20.00")
+    page.click("Losses")
+    assert page.row(product["name"]).endswith("-$12.00")
+    page.check("roll-forward")
+    page.open("/office?lang=fr#/reports/roll-forward", width=390)
+    page.click("Pertes")
+    page.check("roll-forward-phone")
+    page.click(product["name"])
+    page.see("Dropped")
+    page.check("roll-forward-movements-phone")
+
+    page.open("/office?lang=en#/reports/journal")
+    page.fill("Content", "Money and stock")
+    assert "$8.00" in page.row("Cost of goods sold")
+    page.check("journal-with-stock")
+    page.click("Save for an accounting program")
+    page.fill("Program", "hledger")
+    assert "assets:inventory  20.00 CAD" in save_file(page, tmp_path, "Save the file", "*.journal").read_text()
