@@ -355,7 +355,12 @@ def stocks_keep_their_location_and_value(_shop):
         balances.adjust(
             product_id, {"delta": 3, "reason": "RECEIVED", "unit_cost": Decimal(unit_cost)}, location=location
         )
+    unvalued = shops.new_product(5).product_id
+    for delta, reason in ((-3, "LOST"), (1, "FOUND")):
+        balances.adjust(unvalued, {"delta": delta, "reason": reason})
     yield RESTORED
+    assert balances.get(unvalued).missing == (2, None)
+    assert next(balances.read_back(balances.get(unvalued), since=None)).flows == {"turned_up": (1, None)}
     lost = balances.adjust(product_id, {"delta": -1, "reason": "LOST"}, location="north")
     north = balances.get(product_id, "north")
     assert (north.place, str(north.value), str(lost.value_delta)) == ((product_id, "north"), "6.67", "-3.33")

@@ -497,6 +497,9 @@ class Clerk:
     def write_off(self):
         lost = {"delta": self.pick(-1, -7), "reason": self.pick("LOST", "DAMAGED", "CORRECTION", "RECEIVED")}
         known = self.list_own_changes("STOCK")
+        if lost["reason"] == "RECEIVED":
+            assert self.alone("adjust_stock", lost, product_id=self.dear) is None
+            lost["reason"] = "CORRECTION"
         self.alone("adjust_stock", lost, product_id=self.dear)
         self.alone("batch_adjustments", {"lines": [lost | {"product_id": self.cheap}]})
         self.oracle.judge_adjustment(
