@@ -55,6 +55,8 @@ class Store:
     def start(self) -> None:
         """Return when the store is ready with the present settings. Raises ClickException and DeploymentInvalid."""
         if self.is_up_to_date():
+            if not units.is_active_for(Path.cwd()):
+                click.echo("The store runs in another terminal. To install its unit, stop it and run the setup again.")
             return
         if self.is_running() and not units.is_active_for(Path.cwd()):
             raise click.ClickException("The settings are saved. Stop the running store, then run the setup again.")
@@ -70,15 +72,6 @@ class Store:
             with showing_steps("Starting the store"):
                 self._await_ready()
             click.echo("The store runs, and starts with this machine. `journalctl -u store-manager` shows its log.")
-
-    def restart(self) -> None:
-        """Stop and start the store, so that it reads `.env` again."""
-        if self._child:
-            self.end_child()
-            self._start_child()
-            self._await_ready()
-        else:
-            self.start()
 
     def _start_unit(self) -> None:
         if not own_nodes.are_used():

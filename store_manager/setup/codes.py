@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import io
+import os
 import sys
 from typing import TYPE_CHECKING
 
@@ -14,12 +16,17 @@ from store_manager.setup import certificates, names, networks
 if TYPE_CHECKING:
     from store_manager.settings import Settings
 
+LINES_OF_BOTH = 50
+
 QUIET_ZONE = 2
 """The margin around a code. It is narrow, so that a small terminal shows a whole code with its words."""
 
 
-def show(settings: Settings, link: str) -> None:
-    """Print the code of the first page with the root's fingerprint, then that of the owner's link."""
+def show(settings: Settings, link: str, *, may_pause: bool = False) -> None:
+    """Print the code of the first page with the root's fingerprint, then that of the owner's link.
+
+    With `may_pause`, a terminal that can't show both waits for Enter between them.
+    """
     if not settings.store_address:
         _show_code(f"Open this within {LINK_MINUTES} minutes to sign in as the owner. It works once.", link)
         return
@@ -30,16 +37,18 @@ def show(settings: Settings, link: str) -> None:
     if names.is_announced(settings.store_address):
         _say("If the page does not open, check that both are on the same network. If that blocks names, use")
         _say(f"`store-manager setup --address {networks.list_addresses()[0]}`, and fix that address in your router.")
+    if may_pause and sys.stderr.isatty() and 0 < os.get_terminal_size(sys.stderr.fileno()).lines < LINES_OF_BOTH:
+        click.prompt("Press Enter for the second code", "", show_default=False, err=True)
     _show_code(f"2. Then scan this within {LINK_MINUTES} minutes. It signs you in as the owner, once.", link)
     _say("For a new link, run the setup again.\n")
 
 
 def _show_code(title: str, url: str) -> None:
-    _say(f"\n{title}")
     # A terminal without Unicode gets colours instead of half blocks.
     is_unicode = (sys.stderr.encoding or "").lower().startswith("utf")
-    segno.make_qr(url, error="l").terminal(out=sys.stderr, border=QUIET_ZONE, compact=is_unicode)
-    _say(url)
+    code = io.StringIO()
+    segno.make_qr(url, error="l").terminal(out=code, border=QUIET_ZONE, compact=is_unicode)
+    click.echo(f"\n{title}\n{code.getvalue()}{url}", err=True, color=True)  # at once, so no log line cuts the code
 
 
 def _say(text: str) -> None:

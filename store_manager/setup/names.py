@@ -38,9 +38,16 @@ def read_fixed_address(text: str) -> str:
     host = parse_host(text)
     if isinstance(host, IPv6Address):
         raise DeploymentInvalid(f"{host} is an IPv6 address. Use one such as 192.168.1.20.")
-    if not isinstance(host, str) and not host.is_loopback and str(host) not in (own := networks.list_addresses()):
-        raise DeploymentInvalid(f"This machine does not have the address {host}. It has {', '.join(own)}.")
+    if is_foreign(str(host)):
+        own = ", ".join(networks.list_addresses())
+        raise DeploymentInvalid(f"This machine does not have the address {host}. It has {own}.")
     return str(host)
+
+
+def is_foreign(address: str) -> bool:
+    """Tell whether this is an IP address that this machine does not have."""
+    host = parse_host(address)
+    return not (isinstance(host, str) or host.is_loopback or address in networks.list_addresses())
 
 
 def is_announced(address: str) -> bool:

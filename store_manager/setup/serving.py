@@ -14,7 +14,7 @@ import click
 
 from store_manager import clocks
 from store_manager.errors import SettingError, StoreError
-from store_manager.setup import certificates, networks
+from store_manager.setup import certificates, names, networks
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
@@ -55,6 +55,12 @@ def on_network(settings: Settings) -> Iterator[Settings]:
         click.echo(
             f"Warning: this machine's clock says {clocks.system_time():%Y-%m-%d}, which is before the shop was set up. "
             "Set the clock, or sales get a wrong date.",
+            err=True,
+        )
+    if names.is_foreign(settings.store_address):
+        click.echo(
+            f"Warning: this machine does not have the address {settings.store_address}, so devices can't reach the "
+            "store. Give it back to this machine in your router.",
             err=True,
         )
     certificates.renew(settings)

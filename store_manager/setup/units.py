@@ -6,6 +6,7 @@ import os
 import shutil
 import subprocess
 import sys
+import tempfile
 from pathlib import Path
 
 from store_manager.machines.errors import DeploymentInvalid
@@ -86,17 +87,14 @@ def install(unit: str, folder: Path) -> None:
     present, other = _read_installed(), _find_folder()
     if present and not present.startswith(FIRST_LINE):
         raise DeploymentInvalid(f"{UNITS / NAME} exists, and was not written by this program")
-    if other not in (None, folder) and os.path.lexists(other or ""):
+    if other and other != folder and os.path.lexists(other):
         raise DeploymentInvalid(f"{UNITS / NAME} starts the shop in {other}")
     if present != unit:
-        _administer("install", "--mode=644", "/dev/stdin", str(UNITS / NAME), text=unit)
+        with tempfile.NamedTemporaryFile("wb", buffering=0) as file:
+            file.write(unit.encode())
+            _administer("install", "--mode=644", file.name, str(UNITS / NAME))
     _administer("systemctl", "daemon-reload")
     _administer("systemctl", "enable", "--quiet", NAME)
-    restart()
-
-
-def restart() -> None:
-    """Start the unit, or stop and start it. Raises DeploymentInvalid."""
     _administer("systemctl", "restart", NAME)
 
 
@@ -124,12 +122,12 @@ def _ask(*arguments: str) -> bool:
     return bool(program and subprocess.run([program, *arguments], capture_output=True, check=False).returncode == 0)  # noqa: S603
 
 
-def _administer(*command: str, text: str = "") -> None:
+def _administer(*command: str) -> None:
     """Run a command as root. sudo asks for the password on the terminal."""
     if os.geteuid() != 0:
         command = ("sudo", "--prompt=To start the store with this machine, type the password of %p: ", *command)
     try:
-        subprocess.run(command, input=text.encode(), check=True)  # noqa: S603 - no shell, and no word of the user's
+        subprocess.run(command, check=True)  # noqa: S603 - no shell, and no word of the user's
     except FileNotFoundError as error:
         raise DeploymentInvalid(f"this machine has no {command[0]}") from error
     except subprocess.CalledProcessError as error:
