@@ -100,10 +100,12 @@ class PersistentServer(MPServer):
         """Replace one worker after the other. granian would not wait until the new one listens."""
         self.main_loop_interrupt.clear()
         self.reload_signal = False
-        for index, old in enumerate(list(self.wrks)):
+        former: list[Any] = list(self.wrks)
+        for index, old in enumerate(former):
             if self.interrupt_signal:
                 return
-            new = self.wrks[index] = self._spawn_worker(index, spawn_target, target_loader)  # type: ignore[no-untyped-call]
+            new: Any = self._spawn_worker(index, spawn_target, target_loader)
+            self.wrks[index] = new
             new.start()
             while new.is_alive() and not (self.interrupt_signal or sockets.is_listening(new.inner.pid, self.bind_port)):
                 time.sleep(POLL_S)

@@ -128,7 +128,7 @@ def _find_rival(responder: zeroconf.Zeroconf, settings: Settings) -> str | None:
     """Describe who else answers to the name. This shop's running store does not count, nor this machine's own name."""
     # An answer by unicast could reach another of this machine's sockets on the same port.
     multicast = zeroconf.DNSQuestionType.QM
-    resolver = zeroconf.AddressResolverIPv4(f"{settings.store_address}.")
+    resolver = zeroconf.AddressResolverIPv4(f"{settings.store_address}.")  # type: ignore[attr-defined]
     if not resolver.request(responder, ANSWER_TIMEOUT_MS, multicast):
         return None
     if others := set(resolver.parsed_addresses()) - {networks.LOOPBACK, *networks.list_addresses()}:
