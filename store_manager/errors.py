@@ -369,6 +369,30 @@ class WrongStore(Conflict):
     code = "WRONG_STORE"
 
 
+class PrinterNotSetUp(Conflict):
+    """The settings name no printer for the till."""
+
+    code = "PRINTER_NOT_SET_UP"
+
+
+class PrinterBusy(StoreError):
+    """Other jobs are waiting for printers; nothing was sent."""
+
+    code = "PRINTER_BUSY"
+
+
+class PrinterUnreachable(StoreError):
+    """The printer accepted no connection; nothing was sent."""
+
+    code = "PRINTER_UNREACHABLE"
+
+
+class PrinterSilent(StoreError):
+    """The printer did not confirm a job in time, and may have printed all or a part of it."""
+
+    code = "PRINTER_SILENT"
+
+
 class MailNotSetUp(Conflict):
     """The settings name no mail server or no sender."""
 

@@ -556,6 +556,8 @@ FOLDERS: dict[str, tuple[Step, ...]] = {
                 "close_shift",
             )
         ),
+        Step("send_print", 404, path={"till": NO_SHIFT["till"]}, file="A line of text"),
+        Step("open_drawer", 404, path={"till": NO_SHIFT["till"]}, body={"pulse": False}),
         Step("issue_gift_card", 201, saves={"card_id": "answer.card_id", "card_code": "answer.code"}),
         Step("find_gift_card", 200, body={"code": "{{card_code}}"}, checks=("Number(answer.balance) === 0",)),
         Step("get_gift_card", 200, path=THE_CARD),

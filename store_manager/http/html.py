@@ -30,12 +30,12 @@ SHARED_TEXTS = read_texts("shop")
 
 
 class Page:
-    """A page, whose template and sentences have its name. It may load only its own files, and `images`."""
+    """A page, whose template and sentences have its name. It may load only its own files, `images` and `scripts`."""
 
-    def __init__(self, name: str, *, images: str = "'self'") -> None:
+    def __init__(self, name: str, *, images: str = "'self'", scripts: str = "'self'") -> None:
         self._template = f"{name}.html"
         self._policy = (
-            f"default-src 'none'; script-src 'self'; style-src 'self'; img-src {images}; connect-src 'self'; "
+            f"default-src 'none'; script-src {scripts}; style-src 'self'; img-src {images}; connect-src 'self'; "
             "base-uri 'none'; form-action 'none'; frame-ancestors 'none'"
         )
         self.texts = read_texts(name)
@@ -81,7 +81,7 @@ class AppPage(Page):
     """A page that Preact draws. Its template extends `app.html`, and gets the sentences of all areas."""
 
     def __init__(self, name: str) -> None:
-        super().__init__(name, images="'self' data: blob:")
+        super().__init__(name, images="'self' data: blob:", scripts="'self' 'wasm-unsafe-eval'")  # for the camera
         self._policy += "; manifest-src 'self'; frame-src 'self'"  # receipts are printed in a frame
         self.texts = read_areas()  # type: ignore[assignment]
 

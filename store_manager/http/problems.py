@@ -144,6 +144,7 @@ PROBLEM_TYPES: dict[str, ProblemType] = {
     "WRONG_STORE": ProblemType(
         409, "Another store answers at this address", "Keep the request until your store is restored."
     ),
+    "PRINTER_NOT_SET_UP": ProblemType(409, "The till has no printer", "Name it in `PRINTERS`, and restart the store."),
     "MAIL_NOT_SET_UP": ProblemType(409, "Mail is not set up", "Set what `detail` names, and restart the store."),
     "MAIL_NOT_FAILED": ProblemType(409, "The mail was sent", "Request a new mail to send another copy."),
     "TOO_MANY_MAILS": ProblemType(409, "Too many mails", "Print the document, or send it tomorrow."),
@@ -206,6 +207,9 @@ PROBLEM_TYPES: dict[str, ProblemType] = {
         retry_after_s=2,
     ),
     "OVERLOADED": ProblemType(503, "The service is overloaded", "Nothing was changed. Try again.", retry_after_s=1),
+    "PRINTER_BUSY": ProblemType(503, "The printer is busy", "Nothing was printed. Try again.", retry_after_s=3),
+    "PRINTER_UNREACHABLE": ProblemType(503, "The printer can't be reached", "Check its power, cable and address."),
+    "PRINTER_SILENT": ProblemType(503, "The printer did not confirm", "It may have printed. Check its paper and lid."),
     "BACKUP_FAILED": ProblemType(503, "No backup was made", "`detail` says why. Correct that, and try again."),
     "SCHEMA_BEHIND": ProblemType(
         503, "The database schema is outdated", "Operators: run `store-manager schema sync`.", retry_after_s=10

@@ -27,6 +27,9 @@ DELETED, LOCKED, UNLOCKED, RECOVERED = "DELETED", "LOCKED", "UNLOCKED", "RECOVER
 CLOSED, PAID_OUT = "CLOSED", "PAID_OUT"
 """What is done with the shift of a till, and with the balance of a card."""
 
+DRAWER_OPENED = "DRAWER_OPENED"
+"""The drawer of a till was opened without a sale."""
+
 VOIDED, CODE_REPLACED, IMPORTED, IMPORT_UNDONE = "VOIDED", "CODE_REPLACED", "IMPORTED", "IMPORT_UNDONE"
 """What else is done with a card without an order."""
 
@@ -56,8 +59,8 @@ class Change(Listing):
         columns.Text(),
         "What was done: the new status of an order, or HANDED_OVER (in part), GIVEN_UP or RETURNED; the `reason` of a "
         "movement; CREATED, CHANGED, RETIRED, DELETED or REVOKED; for staff, also LOCKED, UNLOCKED or RECOVERED; for a "
-        "till, FLOAT, IN, OUT or CLOSED; for a gift card or store credit, PAID_OUT, VOIDED, CODE_REPLACED, IMPORTED or "
-        "IMPORT_UNDONE",
+        "till, FLOAT, IN, OUT, CLOSED or DRAWER_OPENED; for a gift card or store credit, PAID_OUT, VOIDED, "
+        "CODE_REPLACED, IMPORTED or IMPORT_UNDONE",
         example=CHANGED,
     )
     made_by = shown(

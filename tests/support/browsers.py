@@ -40,14 +40,14 @@ class HeadlessShell(webdriver.Chrome):
         super().quit()
 
 
-def start_chrome(profile: Path | None = None, program: str | None = None) -> Chrome:
+def start_chrome(profile: Path | None = None, program: str | None = None, more_flags: tuple[str, ...] = ()) -> Chrome:
     """Start Chromium, or skip the test where there is none. Quit it afterwards."""
     if CHROMIUM is None or DRIVER is None:
         pytest.skip("no browser: install Chromium and its driver (Debian: chromium, chromium-driver)")
     options = webdriver.ChromeOptions()
     options.binary_location = program or CHROMIUM
     flags = ("headless=new", "no-sandbox", "disable-dev-shm-usage", "disable-gpu", "disable-quic", *NETWORK_FLAGS)
-    for flag in (*flags, *SAVING_FLAGS) if program else flags:
+    for flag in (*flags, *more_flags, *(SAVING_FLAGS if program else ())):
         options.add_argument(f"--{flag}")
     if profile:
         options.add_argument(f"--user-data-dir={profile}")

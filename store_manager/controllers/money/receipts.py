@@ -20,7 +20,7 @@ from store_manager.controllers.catalogue.product_fields import shown_details
 from store_manager.controllers.money.money_fields import RateField, amount, list_of, text, write_rate
 from store_manager.controllers.orders.order_responses import PROMOTION
 from store_manager.controllers.shop.shop import letterhead_fields
-from store_manager.errors import NotFound, OrderNotFound, OrderStateConflict
+from store_manager.errors import NotFound, OrderNotFound, OrderStateConflict, field_error
 from store_manager.http.contexts import store
 from store_manager.http.fields import FlagField, TextField, TimeField, WholeField
 from store_manager.http.html import read_texts
@@ -30,6 +30,7 @@ from store_manager.models.order_money import read_pricing
 from store_manager.models.orders import OrderRow
 from store_manager.services.access.roles import CLERK
 from store_manager.services.money import methods, receipts
+from store_manager.services.money.bookings import SALE
 from store_manager.services.orders import lifecycle
 
 if TYPE_CHECKING:
@@ -164,7 +165,8 @@ PRINT_OPTIONS = {
     "lang": TextField(description="The language; by default, the shop's", limits={"enum": list(TEXTS)}),
 }
 _BUYER = text("The buyer to name on this print, such as a business. It is not stored", "Garage Roy inc.")
-PRINT_QUERY = Query("ReceiptPrintQuery", {**_ENTRY, **PRINT_OPTIONS, "buyer": _BUYER})
+_GIFT = FlagField(description="Only for a sale: leave out all prices and payments", default=False)
+PRINT_QUERY = Query("ReceiptPrintQuery", {**_ENTRY, **PRINT_OPTIONS, "buyer": _BUYER, "gift": _GIFT})
 _contract = partial(Contract, needs=CLERK, refuses=(OrderNotFound, NotFound, OrderStateConflict), reads=READS_OTHER)
 
 
@@ -190,14 +192,17 @@ class PrintedReceipt(StoreResource):
     @operation(ns, _contract("print_receipt", {200: Answer("The page")}, query=PRINT_QUERY, media_type="text/html"))
     def get(self, order_id: UUID, query: dict[str, Any]) -> Response:
         """Show a receipt as a page to print, with a barcode of the order number."""
-        return answer_page(receipts.build(lifecycle.get(order_id), query["entry"]), query)
+        receipt = receipts.build(lifecycle.get(order_id), query["entry"])
+        if query["gift"] and receipt.kind != SALE:
+            raise field_error("gift", "is only for the receipt of a sale")
+        return answer_page(receipt, query)
 
 
 def answer_page(receipt: receipts.Receipt, query: dict[str, Any]) -> Response:
     """Return a receipt as a page. `query` has the `PRINT_OPTIONS`."""
     language = query["lang"] or receipt.shop.language
     headers = {"Content-Language": language, "Content-Security-Policy": POLICY, "X-Frame-Options": "SAMEORIGIN"}
-    page = _render(receipt, language, query["paper"], query.get("buyer"))
+    page = _render(receipt, language, query["paper"], query.get("buyer"), is_gift=bool(query.get("gift")))
     return Response(page, headers=headers, mimetype="text/html")
 
 
@@ -221,7 +226,7 @@ def _draw_code(number: str) -> _Code:
     return _Code("bars", f"data:image/svg+xml,{quote(svg)}")
 
 
-def _render(receipt: receipts.Receipt, language: str, paper: str, buyer: str | None) -> str:
+def _render(receipt: receipts.Receipt, language: str, paper: str, buyer: str | None, *, is_gift: bool = False) -> str:
     texts, places = TEXTS[language], money.decimal_places(receipt.currency)
     timezone = ZoneInfo(receipt.shop.timezone) if receipt.shop.timezone else store().timezone
     separators = FRENCH_NUMBERS if language == "fr" else {}
@@ -237,6 +242,7 @@ def _render(receipt: receipts.Receipt, language: str, paper: str, buyer: str | N
         language=language,
         paper=paper,
         buyer=buyer,
+        is_gift=is_gift,
         texts=texts,
         time=receipt.at.replace(tzinfo=UTC).astimezone(timezone).strftime("%Y-%m-%d %H:%M"),
         till_name=till if _SAYS_TILL.search(till) else texts["till"].format(till=till),

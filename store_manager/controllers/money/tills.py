@@ -110,11 +110,12 @@ CLOSING = Input(
 )
 
 _IN_PATH = {"in": "path", "required": True}
-_TILL_PATH = {"till": {**_IN_PATH, "type": "string", "description": "The till's code", "x-example": "front"}}
-_SHIFT_PATH = _TILL_PATH | {"shift": {**_IN_PATH, "description": "The number of its shift", "x-example": "1"}}
+TILL_PATH = {"till": {**_IN_PATH, "type": "string", "description": "The till's code", "x-example": "front"}}
+_SHIFT_PATH = TILL_PATH | {"shift": {**_IN_PATH, "description": "The number of its shift", "x-example": "1"}}
 
 
-def _read_till(till: str) -> str:
+def read_till(till: str) -> str:
+    """Return the code in a path. Raises `RequestInvalid`, and `OperationNotAllowed` for another location's till."""
     if not re.fullmatch(TILL_CODE, code := till.strip().lower()):
         raise field_error("till", "must be a till's code, such as front")
     require_own_till(code)
@@ -124,7 +125,7 @@ def _read_till(till: str) -> str:
 def _read_shift(till: str, shift: str) -> tuple[str, int]:
     if not re.fullmatch("[0-9]{1,9}", shift):
         raise field_error("shift", "must be a shift's number, such as 1")
-    return _read_till(till), int(shift)
+    return read_till(till), int(shift)
 
 
 def _reading(name: str, result: Answer, needs: str = CLERK, **options: Any) -> Contract:
@@ -148,25 +149,25 @@ class Tills(StoreResource):
 
 
 @ns.route("/<till>")
-@ns.doc(params=_TILL_PATH)
+@ns.doc(params=TILL_PATH)
 class OneTill(StoreResource):
     """One till."""
 
     @operation(ns, _reading("get_till", Answer("The till", TILL)))
     def get(self, till: str) -> Response:
         """Read a till with its open shift."""
-        return answer(TILL, closings.get_till(_read_till(till)))
+        return answer(TILL, closings.get_till(read_till(till)))
 
 
 @ns.route("/<till>/shifts")
-@ns.doc(params=_TILL_PATH)
+@ns.doc(params=TILL_PATH)
 class Shifts(StoreResource):
     """The shifts of a till."""
 
     @operation(ns, _reading("list_shifts", Answer("A page of shifts", SHIFT_PAGE), MANAGER, query=PAGE_QUERY))
     def get(self, till: str, query: dict[str, Any]) -> Response:
         """List the shifts of a till with their closing reports, newest first."""
-        return answer(SHIFT_PAGE, closings.list_shifts(_read_till(till), **query))
+        return answer(SHIFT_PAGE, closings.list_shifts(read_till(till), **query))
 
 
 @ns.route("/<till>/shifts/<shift>")

@@ -1,4 +1,4 @@
-"""`/counter`: the till, and the service worker that lets it open without the server."""
+"""`/counter`: the till, the customer's display, and the service worker that lets them open without the server."""
 
 from __future__ import annotations
 
@@ -6,7 +6,7 @@ import base64
 import hashlib
 import json
 import re
-from functools import lru_cache
+from functools import lru_cache, partial
 from pathlib import Path
 from typing import TYPE_CHECKING
 
@@ -20,28 +20,31 @@ if TYPE_CHECKING:
 WEB = Path(__file__).resolve().parents[2] / "web"
 STATIC = WEB / "static"
 WORKER = STATIC / "till" / "worker.js"
-TEMPLATES = (WEB / "templates" / "app.html", WEB / "templates" / "counter.html")
-PAGE = AppPage("counter")
+TEMPLATES = tuple(WEB / "templates" / f"{name}.html" for name in ("app", "counter", "display"))
+PAGE, DISPLAY = AppPage("counter"), AppPage("display")
 
 _LINK = re.compile(r"filename='([^']+)'\)")
 _IMPORT = re.compile(r'^(?:import|export|\})(?: [^\n"]*from| from)? "(\.[^"]+)";', re.MULTILINE)
+_LOADED_LATER = re.compile(r'new URL\("(\.[^"]+\.(?:js|wasm))", import\.meta\.url\)')
 
 
 def register(app: Flask) -> None:
-    """Register the page and its service worker on this application."""
-    app.add_url_rule("/counter", "counter", _send_page, methods=["GET"])
+    """Register the pages and their service worker on this application."""
+    app.add_url_rule("/counter", "counter", partial(_send_page, PAGE), methods=["GET"])
+    app.add_url_rule("/counter/display", "display", partial(_send_page, DISPLAY), methods=["GET"])
     app.add_url_rule("/counter-worker.js", "counter_worker", _send_worker, methods=["GET"])
 
 
-def _send_page() -> Response:
-    page = PAGE.answer()
-    page.headers["X-Page-Release"] = describe_release()[0]
-    return page
+def _send_page(page: AppPage) -> Response:
+    response = page.answer()
+    response.headers["X-Page-Release"] = describe_release()[0]
+    return response
 
 
 def _send_worker() -> Response:
     name, files = describe_release()
-    pages = ["counter", *(f"counter?lang={language}" for language in PAGE.texts)]
+    queries = ["", *(f"?lang={language}" for language in PAGE.texts)]
+    pages = [path + query for path in ("counter", "counter/display") for query in queries]
     script = f"self.RELEASE = {json.dumps({'name': name, 'pages': pages, 'files': files})};\n"
     headers = {"Content-Security-Policy": "default-src 'none'; connect-src 'self'"}
     return Response(script + WORKER.read_text("utf-8"), mimetype="text/javascript", headers=headers)
@@ -59,13 +62,14 @@ def describe_release() -> tuple[str, dict[str, str]]:
 
 
 def _examine(path: Path) -> tuple[str, tuple[Path, ...]]:
-    """Return a file's hash for subresource integrity, and the modules that it imports."""
+    """Return a file's hash for subresource integrity, and the files that it imports or loads later."""
     return _examine_version(path, path.stat().st_mtime_ns)
 
 
 @lru_cache(maxsize=1000)
 def _examine_version(path: Path, _modified_ns: int) -> tuple[str, tuple[Path, ...]]:
     content = path.read_bytes()
-    names = dict.fromkeys(_IMPORT.findall(content.decode()) if path.suffix == ".js" else ())
+    code = content.decode() if path.suffix == ".js" else ""
+    names = dict.fromkeys([*_IMPORT.findall(code), *_LOADED_LATER.findall(code)])
     digest = base64.b64encode(hashlib.sha256(content).digest()).decode()
     return f"sha256-{digest}", tuple((path.parent / name).resolve() for name in names)

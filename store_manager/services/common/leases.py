@@ -45,6 +45,11 @@ def hold_for_a_term(name: str, holder: UUID) -> bool:
     return _acquire(name, holder)
 
 
+def claim(name: str, term_s: int) -> bool:
+    """Return whether this call is the first to claim a name within a term. Unlike a lease, it needs the database."""
+    return leases.acquire(name, uuid4(), term_s)
+
+
 def _acquire(name: str, holder: UUID) -> bool:
     try:
         return leases.acquire(name, holder, TERM_S)

@@ -1,5 +1,8 @@
 """The shop's settings, taxes, tills, gift cards, receipts and the reports for the accountant."""
 
+from datetime import timedelta
+
+from store_manager import clocks
 from store_manager.services.common.pages import encode_cursor
 from tests.support.effects import LONG_AGO, Call, Refused, case
 from tests.support.effects.orders import one_unit
@@ -188,9 +191,18 @@ def get_receipt(shop):
 
 @case("print_receipt")
 def print_receipt(shop):
-    return Call(
-        f"{refunded_sale(shop)}/receipt.html", vary={"?entry": 2, "?lang": "fr", "?paper": "a4", "?buyer": "Roy"}
-    )
+    vary = {"?entry": 2, "?lang": "fr", "?paper": "a4", "?buyer": "Roy", "?gift": "true"}
+    return Call(f"{refunded_sale(shop)}/receipt.html", vary=vary)
+
+
+@case("open_drawer")
+def open_drawer(shop):
+    open_till(shop)
+    url, now = f"/tills/{shop.word}/drawer-openings", clocks.now()
+    refused = {"pulse": Refused(value=True, code="PRINTER_NOT_SET_UP")}
+    body = {"opened_at": f"{now.isoformat()}Z", "opened_by": shop.word}
+    vary = {"opened_at": f"{(now - timedelta(days=3)).isoformat()}Z", "opened_by": "Ada"}
+    return [Call(url, {}, refused, read="/shop/presets"), Call(url, body, vary, read=f"/changes?by={shop.word}")]
 
 
 @case("print_payout_receipt")

@@ -25,6 +25,8 @@ MOVES_NOTHING = {
     "change_pin",
     "sign_out",
     "mail_receipt",
+    "send_print",
+    "open_drawer",
     "upload_till_records",
 }
 """The calls of the role that can't move goods or money, besides those with GET. The clerk uses all others."""

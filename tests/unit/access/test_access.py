@@ -46,6 +46,7 @@ PAGES = {
     "/sign-in",
     "/trusted",
     "/counter",
+    "/counter/display",
     "/office",
     "/counter-worker.js",
     "/import",

@@ -94,6 +94,7 @@ def test_every_call_of_the_table_is_documented(operations: dict[str, Any]) -> No
         *("GET /locations", "POST /locations", "GET /locations/{location}", "PATCH /locations/{location}"),
         *("GET /tills", "GET /tills/{till}", "GET /tills/{till}/shifts", f"GET {SHIFT}", f"GET {SHIFT}/receipts"),
         *(f"GET {SHIFT}/cash-movements", f"POST {SHIFT}/cash-movements", f"POST {SHIFT}/closing"),
+        *("POST /tills/{till}/prints", "POST /tills/{till}/drawer-openings"),
         *("POST /gift-cards", "POST /gift-cards/lookup"),
         *("GET /users/{user_id}/points", "GET /users/{user_id}/points/history"),
         *("POST /gift-cards/{card_id}/code", "POST /gift-cards/{card_id}/voids", "GET /gift-cards/reports/balances"),
@@ -184,10 +185,10 @@ def test_every_operation_with_a_body_documents_it_and_what_is_refused_of_it(oper
         assert len(bodies) == expected, name
         if bodies:
             assert {"413", "415"} <= set(operation["responses"]), name
-            if not name.endswith(("/spreadsheets", "/photo")):  # they take a file
+            if not name.endswith(("/spreadsheets", "/photo", "/prints")):  # they take a file
                 assert bodies[0]["schema"]["$ref"].startswith("#/definitions/"), name
             is_optional = re.fullmatch(
-                "POST .*/(mails|payment|fulfilment|cancellations|review|voids|.*_id./closing)", name
+                "POST .*/(mails|payment|fulfilment|cancellations|review|voids|drawer-openings|.*_id./closing)", name
             )
             assert bodies[0]["required"] == (not is_optional), name
 
@@ -296,6 +297,8 @@ def test_every_post_takes_an_idempotency_key_unless_its_answer_has_a_secret_that
         if name in ("POST /mails/{mail_id}/retry", "POST /mail-sending/resumption"):  # a repeat changes nothing
             continue
         if name == "POST /catalogue/availability":  # only reads
+            continue
+        if operation["tags"] == ["printers"]:  # paper and a pulse are never repeated automatically
             continue
         if operation["tags"] == ["restore"]:  # each record counts once
             continue

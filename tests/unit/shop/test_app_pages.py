@@ -5,6 +5,7 @@ from pathlib import Path
 
 import pytest
 
+from store_manager import vendor
 from store_manager.http.html import TEXTS, read_areas
 
 ROOT = Path(__file__).parents[3]
@@ -45,3 +46,11 @@ def test_scripts_import_only_files_of_the_store():
     for path, code in SCRIPTS.items():
         for name in re.findall(r'^(?:import|export|\}) [^;"]*?\bfrom "([^"]+)";', code, re.MULTILINE):
             assert (path.parent / name).is_file(), f"{path.name} imports {name}"
+
+
+def test_the_tills_worker_keeps_every_library_and_the_display(client):
+    worker = client.get("/counter-worker.js").text.partition("\n")[0]
+    libraries = [name for package in vendor.PACKAGES for name in package.files if not name.startswith("LICENSE")]
+    assert [name for name in libraries if f'"static/vendor/{name}"' not in worker] == []
+    assert '"counter/display?lang=fr"' in worker
+    assert client.get("/static/vendor/zxing_reader.wasm").mimetype == "application/wasm"

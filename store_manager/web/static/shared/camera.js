@@ -1,5 +1,6 @@
-// Reads barcodes with the camera, where the browser can.
+// Reads barcodes with the camera.
 
+import { Mistake } from "../ui/errors.js";
 import { h, useEffect, useRef } from "../ui/preact.js";
 import { texts } from "../ui/texts.js";
 
@@ -8,23 +9,46 @@ const t = texts("counter");
 const EVERY_MS = 120;
 const SAME_AGAIN_MS = 2000; // so long the same code in front of the camera counts as one scan
 const FORMATS = ["ean_13", "ean_8", "upc_a", "upc_e", "code_128", "code_39", "itf", "qr_code"];
+/** By default, the library would load its decoder from a public host. */
+const DECODER_OPTIONS = { locateFile: () => new URL("../vendor/zxing_reader.wasm", import.meta.url).href };
+/** A detector may fail for one frame, as while the picture starts. */
+const MAX_FAILURES = 25;
 
-/** TypeScript has no types for this API. */
-const detectorClass = () => /** @type {any} */ (globalThis).BarcodeDetector;
+/** Browsers offer the camera only over HTTPS and on this machine. */
+export const hasCamera = () => Boolean(navigator.mediaDevices);
 
-export const hasCamera = () => Boolean(detectorClass() && navigator.mediaDevices);
+/** Return the browser's own detector, or else that of a library of 1 MB. TypeScript has no types for either. */
+async function createDetector() {
+  const Own = /** @type {any} */ (globalThis).BarcodeDetector;
+  /** @type {string[]} */
+  const supported = (await Own?.getSupportedFormats()) ?? [];
+  if (supported.includes("ean_13")) {
+    return new Own({ formats: FORMATS.filter((format) => supported.includes(format)) });
+  }
+  const library = await import(new URL("../vendor/barcode-detector.js", import.meta.url).href);
+  await library.prepareZXingModule({ overrides: DECODER_OPTIONS, fireImmediately: true });
+  return new library.BarcodeDetector({ formats: FORMATS });
+}
 
 /** @param {HTMLVideoElement} video @param {(code: string) => void} onCode @param {AbortSignal} signal */
 async function watch(video, onCode, signal) {
-  const stream = await navigator.mediaDevices.getUserMedia({ video: { facingMode: "environment" } });
+  const wanted = { video: { facingMode: "environment", width: { ideal: 1280 } } };
+  const stream = await navigator.mediaDevices.getUserMedia(wanted).catch(() => {
+    throw new Mistake(t("camera_refused"));
+  });
   try {
     video.srcObject = stream;
-    const supported = await detectorClass().getSupportedFormats();
-    const detector = new (detectorClass())({ formats: FORMATS.filter((format) => supported.includes(format)) });
+    const detector = await createDetector();
+    let failures = 0;
     let last = { code: "", at: 0 };
     while (!signal.aborted) {
-      const [barcode] = await detector.detect(video).catch(() => []);
-      if (barcode) {
+      const found = await detector.detect(video).catch(() => undefined);
+      failures = found || video.readyState < video.HAVE_CURRENT_DATA ? 0 : failures + 1;
+      if (failures > MAX_FAILURES) {
+        throw new Mistake(t("camera_failed"));
+      }
+      const barcode = found?.[0];
+      if (barcode && !signal.aborted) {
         if (barcode.rawValue !== last.code || performance.now() - last.at > SAME_AGAIN_MS) {
           navigator.vibrate?.(40);
           onCode(barcode.rawValue);
@@ -40,14 +64,14 @@ async function watch(video, onCode, signal) {
   }
 }
 
-/** The camera runs for as long as its picture is drawn. @param {{onCode: (code: string) => void, onRefused: () => void, onClose: () => void}} props */
+/** The camera runs for as long as its picture is drawn. @param {{onCode: (code: string) => void, onRefused: (reason: string) => void, onClose: () => void}} props */
 export function CameraPicture({ onCode, onRefused, onClose }) {
   const video = useRef(/** @type {HTMLVideoElement | null} */ (null));
   useEffect(() => {
     const stop = new AbortController();
     document.addEventListener("visibilitychange", onClose, { signal: stop.signal });
-    watch(/** @type {HTMLVideoElement} */ (video.current), onCode, stop.signal).catch(() => {
-      onRefused();
+    watch(/** @type {HTMLVideoElement} */ (video.current), onCode, stop.signal).catch((error) => {
+      onRefused(error instanceof Mistake ? error.message : t("camera_failed"));
       onClose();
     });
     return () => stop.abort();

@@ -3,13 +3,15 @@
 import { call } from "../ui/api.js";
 import { dateTime, money, number, time } from "../ui/formats.js";
 import { loaded, useLoad } from "../ui/loading.js";
-import { h } from "../ui/preact.js";
+import { Action } from "../ui/notice.js";
+import { h, useRef } from "../ui/preact.js";
 import { shop } from "../ui/session.js";
 import { signedBy, tillName } from "../ui/shop-names.js";
 import { texts } from "../ui/texts.js";
+import { paper } from "./equipment/choices.js";
+import { printDocument } from "./equipment/printer.js";
 import { taxName } from "./orders/details.js";
 import { figures, isRealMethod, methodName } from "./orders/labels.js";
-import { paper } from "./orders/printing.js";
 
 /** @import { Schema } from "../ui/api.js" */
 /** @typedef {Schema<"Shift">} Shift */
@@ -63,6 +65,8 @@ export function CashMovements({ shift: { till, shift, expected } }) {
 /** @param {{ shift: Shift }} props */
 export function ShiftReport({ shift }) {
   const { counted, difference, left_in_drawer: left } = shift;
+  const report = useRef(/** @type {HTMLElement | null} */ (null));
+  const run = () => printDocument(() => /** @type {HTMLElement} */ (report.current));
   const times = [
     t("opened_at", { time: dateTime(shift.opened_at) }),
     shift.closed_at
@@ -72,10 +76,10 @@ export function ShiftReport({ shift }) {
       t("receipt_range", { count: shift.receipts, first: shift.first_receipt, last: shift.last_receipt }),
   ];
   return [
-    h("div", { class: "buttons" }, h("button", { type: "button", class: "quiet", onClick: () => print() }, t("print"))),
+    h("div", { class: "buttons" }, h(Action, { class: "quiet", run }, t("print"))),
     h(
       "article",
-      { class: `card stack shift-report paper-${paper()}` },
+      { ref: report, class: `card stack shift-report paper-${paper()}` },
       h(
         "h2",
         null,

@@ -14,6 +14,7 @@ import { texts } from "../ui/texts.js";
 import { isPlain, priceBasket, reprice } from "./basket/basket.js";
 import { readBasketOfOrder } from "./basket/order-basket.js";
 import { nameOf } from "./catalogue.js";
+import { serveCustomer } from "./equipment/attach.js";
 import { now } from "./offline/connection.js";
 import { DuplicateSale, isFromOlderServer } from "./offline/outbox.js";
 import { numberOfSlip } from "./offline/slip-numbers.js";
@@ -200,7 +201,8 @@ async function submit(till, content, body) {
     refusal = headers ? await store(till, sale, body, headers) : refusal;
   }
   if (!refusal) {
-    return till.endSale(sale.id);
+    till.endSale(sale.id);
+    return serveCustomer(till, sale);
   }
   const location = sale.slip.pickupLocation ?? till.location;
   if (refusal.code === "STOCK_SHORT" && location !== till.location) {

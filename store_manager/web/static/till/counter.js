@@ -10,6 +10,7 @@ import { useSession } from "../ui/session.js";
 import { isOtherStore, stayWithOwnStore } from "../ui/store-id.js";
 import { texts } from "../ui/texts.js";
 import { TillBar } from "./bar.js";
+import { attachEquipment } from "./equipment/attach.js";
 import { guardDoubleTaps, guardScans } from "./input-guards.js";
 import { Waiting } from "./notices.js";
 import { LockedOffer } from "./offline/locked-offer.js";
@@ -58,6 +59,7 @@ async function install() {
 guardDoubleTaps();
 guardScans(till.keys, (text) => till.say(t("scan_missed", { text }), "bad"));
 await till.open();
+attachEquipment(till);
 await start(
   "counter",
   () => h(Shell, { till }),

@@ -1,11 +1,12 @@
 // The slip of a sale that is made. Without the server, it is what the customer gets on paper.
 
+import { printDocument } from "../shared/equipment/printer.js";
 import { priceText } from "../shared/measures.js";
-import { printReceipt } from "../shared/orders/printing.js";
+import { GiftReceipt, printReceipt } from "../shared/orders/printing.js";
 import { dateTime, money, number, quantity as quantityText } from "../ui/formats.js";
 import { locationName } from "../ui/locations.js";
 import { Action } from "../ui/notice.js";
-import { Fragment, h } from "../ui/preact.js";
+import { Fragment, h, render } from "../ui/preact.js";
 import { language, texts } from "../ui/texts.js";
 import { describeBalances } from "./balances.js";
 import { PointsEarned } from "./basket/rewards.js";
@@ -14,6 +15,7 @@ import { focusField } from "./input-guards.js";
 import { MailLastReceipt } from "./mail.js";
 
 /** @import {Sale} from "./offline/outbox.js" */
+/** @import {Slip} from "./offline/slips.js" */
 
 const t = texts("counter");
 
@@ -21,13 +23,24 @@ const t = texts("counter");
 export const figure = (label, amount, control) =>
   h("p", { class: "figure" }, h("span", null, label), control, h("span", { class: "number" }, money(amount)));
 
-/** @param {import("./till.js").Till} till @param {import("./offline/slips.js").Slip} slip */
-export const taxFigures = (till, { taxes, pricesIncludeTax }) =>
-  taxes.map(({ code, percent, amount }) => {
-    const tax = till.shop.taxes.find((one) => one.code === code);
-    const name = (language === "fr" && tax?.name_fr) || tax?.name || code;
-    return figure(t(pricesIncludeTax ? "tax_included" : "tax", { name, percent: number(percent, 4) }), amount);
-  });
+/** @param {import("./till.js").Till} till @param {Slip} slip @param {Slip["taxes"][number]} charged */
+export function taxLabel(till, { pricesIncludeTax }, { code, percent }) {
+  const tax = till.shop.taxes.find((one) => one.code === code);
+  const name = (language === "fr" && tax?.name_fr) || tax?.name || code;
+  return t(pricesIncludeTax ? "tax_included" : "tax", { name, percent: number(percent, 4) });
+}
+
+/** @param {import("./till.js").Till} till @param {Slip} slip */
+export const taxFigures = (till, slip) => slip.taxes.map((tax) => figure(taxLabel(till, slip, tax), tax.amount));
+
+/** Return the slip of a sale outside the page, for the receipt printer. @param {import("./till.js").Till} till @param {Sale} sale */
+export function drawSlip(till, sale) {
+  const place = document.createElement("div");
+  render(h(LastSale, { till, sale }), place);
+  const slip = /** @type {Element} */ (place.cloneNode(true));
+  render(null, place);
+  return slip;
+}
 
 /** @param {{till: import("./till.js").Till, sale: Sale}} props */
 export function SlipLines({ till, sale: { slip } }) {
@@ -75,9 +88,10 @@ export function LastSale({ till, sale }) {
     await till.showSlip();
     focusField();
   }
-  function printCards() {
-    print();
-    return till.outbox.markPrinted(sale.id);
+  const printSlip = () => printDocument(() => drawSlip(till, sale));
+  async function printCards() {
+    await printSlip();
+    await till.outbox.markPrinted(sale.id);
   }
   return h(
     Fragment,
@@ -85,7 +99,7 @@ export function LastSale({ till, sale }) {
     h(
       "div",
       { class: "printed letterhead" },
-      letterhead.filter(Boolean).map((line) => h("p", null, line)),
+      letterhead.filter(Boolean).map((line) => h("p", { class: line === name ? "shop" : undefined }, line)),
     ),
     h(
       "div",
@@ -101,7 +115,7 @@ export function LastSale({ till, sale }) {
     ),
     h(
       "p",
-      { class: "soft small" },
+      { class: "soft small", "data-code": slipNumber },
       slipNumber && h("span", { class: "order-number" }, slipNumber, " · "),
       dateTime(sale.at),
     ),
@@ -126,9 +140,8 @@ export function LastSale({ till, sale }) {
         h(Action, { class: sale.isUnprinted ? "" : "quiet", run: printCards }, t("print_gift_card")),
       h("button", { type: "button", class: sale.isUnprinted ? "quiet next" : "next", onClick: next }, t("next_sale")),
       hasReceipt && h(Action, { class: "quiet", run: () => printReceipt(order.order_id) }, t("print_receipt")),
-      !hasReceipt &&
-        slip.cards.length === 0 &&
-        h("button", { type: "button", class: "quiet", onClick: () => print() }, t("print_slip")),
+      hasReceipt && slip.lines.length > 0 && h(GiftReceipt, { orderId: order.order_id }),
+      !hasReceipt && slip.cards.length === 0 && h(Action, { class: "quiet", run: printSlip }, t("print_slip")),
       h(MailLastReceipt, { till, sale }),
     ),
   );

@@ -1,9 +1,11 @@
 // Gives a gift card a new code, and shows the code until the customer has it.
 
+import { printDocument } from "../shared/equipment/printer.js";
 import { call } from "../ui/api.js";
 import { confirm, Dialog } from "../ui/dialog.js";
 import { money } from "../ui/formats.js";
-import { h, useLayoutEffect, useState } from "../ui/preact.js";
+import { Action } from "../ui/notice.js";
+import { h, useLayoutEffect, useRef, useState } from "../ui/preact.js";
 import { shop } from "../ui/session.js";
 import { texts } from "../ui/texts.js";
 
@@ -58,8 +60,9 @@ function NewCodeDialog({ code, onDone }) {
     addEventListener("beforeunload", warn);
     return () => removeEventListener("beforeunload", warn);
   }, [isPrinted]);
-  function printCode() {
-    print();
+  const sheet = useRef(/** @type {HTMLElement | null} */ (null));
+  async function printCode() {
+    await printDocument(() => /** @type {HTMLElement} */ (sheet.current));
     setPrinted(true);
   }
   const onClose = async () => (isPrinted || (await confirmLeavingCard())) && onDone();
@@ -68,7 +71,7 @@ function NewCodeDialog({ code, onDone }) {
     { title: t("new_code"), onClose },
     h(
       "div",
-      { class: "new-code" },
+      { ref: sheet, class: "new-code" },
       h("p", { class: "printed" }, shop()?.name),
       h("p", null, t("GIFT_CARD"), " ", h("strong", { class: "code" }, code)),
     ),
@@ -76,7 +79,7 @@ function NewCodeDialog({ code, onDone }) {
     h(
       "div",
       { class: "buttons" },
-      h("button", { type: "button", class: isPrinted ? "quiet" : "", onClick: printCode }, t("print_gift_card")),
+      h(Action, { class: isPrinted ? "quiet" : "", run: printCode }, t("print_gift_card")),
       h("button", { type: "button", class: isPrinted ? "" : "quiet", onClick: onClose }, t("done")),
     ),
   );

@@ -6,6 +6,7 @@ import { h, useLayoutEffect, useState } from "../ui/preact.js";
 import { useRoute } from "../ui/routes.js";
 import { loadShop, useSession } from "../ui/session.js";
 import { texts } from "../ui/texts.js";
+import { EquipmentView } from "./equipment/view.js";
 import { focusField } from "./input-guards.js";
 import { NewCode } from "./new-code.js";
 import { Notices } from "./notices.js";
@@ -31,6 +32,9 @@ const VIEWS = [
   { name: "shift", needs: "get_till", View: ShiftView },
 ];
 
+/** The shift leads to this view, which has no tab. */
+const EQUIPMENT = { name: "equipment", View: EquipmentView };
+
 /** Draw the component again whenever the till changes. @param {Till} till */
 export function useTill(till) {
   const [, setTick] = useState({});
@@ -46,7 +50,9 @@ export function useTill(till) {
 export function useViews(till) {
   const [name, ...path] = useRoute().parts;
   const allowed = VIEWS.filter((view) => till.may(view.needs));
-  return { allowed, current: allowed.find((view) => view.name === name) ?? allowed[0], path };
+  const named =
+    name === EQUIPMENT.name && till.may("get_till") ? EQUIPMENT : allowed.find((view) => view.name === name);
+  return { allowed, current: named ?? allowed[0], path };
 }
 
 /** @param {{till: Till}} props */

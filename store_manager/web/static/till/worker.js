@@ -38,9 +38,10 @@ async function activate() {
 /** Return the address under which the cache has a request's response, if it has one. @param {Request} request */
 function cachedAddressOf(request) {
   const address = new URL(request.url);
-  if (address.origin + address.pathname === addressOf("counter")) {
-    const inLanguage = `counter?lang=${address.searchParams.get("lang")}`;
-    return addressOf(release.pages.includes(inLanguage) ? inLanguage : "counter");
+  const page = release.pages.find((path) => addressOf(path) === address.origin + address.pathname);
+  if (page) {
+    const inLanguage = `${page}?lang=${address.searchParams.get("lang")}`;
+    return addressOf(release.pages.includes(inLanguage) ? inLanguage : page);
   }
   return FILES.has(request.url) ? request.url : undefined;
 }

@@ -187,6 +187,13 @@ export async function downloadFile(path, query) {
   save(new Blob([file], { type: "application/octet-stream" }), filename);
 }
 
+/** Return the body of a page of the API, without showing it. @param {string} path @param {Record<string, unknown>} [query] */
+export async function readPage(path, query) {
+  const response = await send("GET", path, url(path, query), { headers: { Accept: "text/html" } });
+  const page = await response.text().catch(() => Promise.reject(new Unanswered()));
+  return new DOMParser().parseFromString(page, "text/html").body;
+}
+
 /** @param {Blob} file @param {string} filename */
 function save(file, filename) {
   const link = document.createElement("a");

@@ -21,24 +21,27 @@ export const Empty = ({ title, text, children }) =>
     children && h("div", { class: "buttons" }, children),
   );
 
-/** @type {(message: { text: string }) => void} */
+/** @type {(message: { text: string, kind: string }) => void} */
 let showMessage = () => {};
 
-/** Report a success for some seconds. A failure belongs beside its cause. @param {string} text */
-export const notify = (text) => showMessage({ text });
+/**
+ * Report a success for some seconds. A failure belongs beside its cause, unless that has left the page.
+ * @param {string} text @param {"good" | "bad"} [kind]
+ */
+export const notify = (text, kind = "good") => showMessage({ text, kind });
 
 /** The place of the passing message. The frame draws it. */
 export function Messages() {
-  const [message, setMessage] = useState({ text: "" });
+  const [message, setMessage] = useState({ text: "", kind: "" });
   showMessage = setMessage;
   useEffect(() => {
-    const timer = message.text ? setTimeout(() => setMessage({ text: "" }), SHOWN_MS) : undefined;
+    const timer = message.text ? setTimeout(() => setMessage({ text: "", kind: "" }), SHOWN_MS) : undefined;
     return () => clearTimeout(timer);
   }, [message]);
   return h(
     "div",
     { class: "messages", role: "status" },
-    message.text && h("p", { class: "notice good" }, message.text),
+    message.text && h("p", { class: `notice ${message.kind}` }, message.text),
   );
 }
 

@@ -1,5 +1,7 @@
 // Gift cards and store credit: the balance, its history, a payout, a void and a new code.
 
+import { openDrawerFor } from "../../shared/equipment/drawer.js";
+import { printerHooks } from "../../shared/equipment/printer.js";
 import { decimalOf, methodName, methodOptions } from "../../shared/orders/labels.js";
 import { printPayout } from "../../shared/orders/printing.js";
 import { call, callOnce } from "../../ui/api.js";
@@ -145,7 +147,11 @@ function Payout({ id, balance, onClose }) {
   /** @param {Values} values */
   async function onSubmit({ amount, method, till }) {
     const body = { amount, method, till: till ?? undefined };
-    await onClose(await callOnce("POST", "/gift-cards/{card_id}/payouts", { path: { card_id: id }, body }));
+    const payout = await callOnce("POST", "/gift-cards/{card_id}/payouts", { path: { card_id: id }, body });
+    if (till && till === printerHooks.till()) {
+      openDrawerFor([body]);
+    }
+    await onClose(payout);
   }
   return h(
     Dialog,

@@ -173,7 +173,7 @@ export function Picker({ onPick, onBusy }) {
     isCameraOn &&
       h(CameraPicture, {
         onCode: enqueue,
-        onRefused: () => show({ text: counter("camera"), failure: counter("camera_refused") }),
+        onRefused: (failure) => show({ text: counter("camera"), failure }),
         onClose: () => setCameraOn(false),
       }),
     open.map(drawLookup),

@@ -10,7 +10,7 @@ import { language, texts } from "../../ui/texts.js";
 import { MailReceipt, mayMail, useMails } from "../mail.js";
 import { priceText } from "../measures.js";
 import { decimalOf, figures, methodName, nameUnits, unitsOf } from "./labels.js";
-import { PaperChoice, printReceipt } from "./printing.js";
+import { GiftReceipt, PaperChoice, printReceipt } from "./printing.js";
 
 /** @import { Schema } from "../../ui/api.js" */
 /** @import { Line, Order } from "./refunds.js" */
@@ -96,6 +96,8 @@ function drawTotals(order) {
 /** @param {{ order: Order }} props */
 function Entries({ order }) {
   const { order_id, entries, currency } = order;
+  const isSold =
+    order.history.some(({ status }) => status === "PAID" || status === "FULFILLED") && order.lines.length > 0;
   const mails = useMails(order_id);
   const [buyer, setBuyer] = useState("");
   const id = useId();
@@ -119,7 +121,7 @@ function Entries({ order }) {
       Action,
       {
         class: "bare",
-        run: () => printReceipt(order_id, number, buyer.trim()),
+        run: () => printReceipt(order_id, number, { buyer: buyer.trim() }),
         "aria-label": t("print_entry", { number }),
       },
       t("print"),
@@ -151,6 +153,7 @@ function Entries({ order }) {
         h("input", { id, value: buyer, onInput, maxLength: 200, autocomplete: "off" }),
       ),
       h(PaperChoice, null),
+      isSold && h("div", { class: "buttons" }, h(GiftReceipt, { orderId: order_id })),
     ],
   );
 }

@@ -1,15 +1,13 @@
-// Prints the store's documents through a hidden frame; receipts on the paper that was chosen on this device.
+// Prints the store's documents: receipts on this device's receipt printer if it has one, or through a hidden frame.
 
-import { call, Unanswered, url } from "../../ui/api.js";
+import { call, readPage, Unanswered, url } from "../../ui/api.js";
+import { Action } from "../../ui/notice.js";
 import { h, useId } from "../../ui/preact.js";
 import { texts } from "../../ui/texts.js";
+import { PAPER_KEY, PAPERS, paper } from "../equipment/choices.js";
+import { printDocument } from "../equipment/printer.js";
 
 const t = texts("orders");
-
-const PAPER_KEY = "store-manager.paper";
-const PAPERS = ["80mm", "58mm", "a4"];
-
-export const paper = () => PAPERS.find((one) => one === localStorage.getItem(PAPER_KEY)) ?? PAPERS[0];
 
 /** Print a page of the API. Throws `Unanswered` if it is no document. @param {string} path @param {object} [query] */
 async function print(path, query) {
@@ -29,20 +27,43 @@ async function print(path, query) {
   focused?.focus();
 }
 
+/** @typedef {{entry?: number | undefined, buyer?: string, gift?: boolean}} ReceiptQuery */
+
+/** Return a receipt for the receipt printer. @param {string} order_id @param {ReceiptQuery} [query] */
+export const readReceipt = (order_id, query) => readPage(`/orders/${order_id}/receipt.html`, query);
+
 /**
- * Print the receipt of a sale, or that of one of its payments or refunds. Throws `Refused` or `Unanswered`.
- * @param {string} order_id @param {number} [entry] @param {string} [buyer] The name for the buyer line.
+ * Print the receipt of a sale, or that of one of its payments or refunds. Throws what `explain` knows.
+ * @param {string} order_id @param {number} [entry] @param {Omit<ReceiptQuery, "entry">} [options]
  */
-export async function printReceipt(order_id, entry, buyer) {
-  // A frame can't tell why it failed, and can't ask for a sign-in.
-  await call("GET", "/orders/{order_id}/receipt", { path: { order_id }, query: { entry } });
-  await print(`/orders/${order_id}/receipt.html`, { entry, buyer });
-}
+export const printReceipt = (order_id, entry, options) =>
+  printDocument(
+    () => readReceipt(order_id, { entry, ...options }),
+    async () => {
+      // A frame can't tell why it failed, and can't ask for a sign-in.
+      await call("GET", "/orders/{order_id}/receipt", { path: { order_id }, query: { entry } });
+      await print(`/orders/${order_id}/receipt.html`, { entry, ...options });
+    },
+  );
+
+/** Prints the receipt of a sale without its prices. @param {{orderId: string}} props */
+export const GiftReceipt = ({ orderId }) =>
+  h(
+    Action,
+    { class: "quiet", run: () => printReceipt(orderId, undefined, { gift: true }) },
+    texts("equipment")("gift_receipt"),
+  );
 
 /** @param {string} card_id @param {string} payout_id */
-export async function printPayout(card_id, payout_id) {
-  await call("GET", "/gift-cards/{card_id}/payouts/{payout_id}/receipt", { path: { card_id, payout_id } });
-  await print(`/gift-cards/${card_id}/payouts/${payout_id}/receipt.html`);
+export function printPayout(card_id, payout_id) {
+  const path = `/gift-cards/${card_id}/payouts/${payout_id}/receipt.html`;
+  return printDocument(
+    () => readPage(path),
+    async () => {
+      await call("GET", "/gift-cards/{card_id}/payouts/{payout_id}/receipt", { path: { card_id, payout_id } });
+      await print(path);
+    },
+  );
 }
 
 /** @param {string} purchase_order_id @param {string} lang */
@@ -51,10 +72,14 @@ export async function printPurchaseOrder(purchase_order_id, lang) {
   await print(`/purchase-orders/${purchase_order_id}/order.html`, { lang, paper: null });
 }
 
-export function PaperChoice() {
+/** @param {{onChosen?: () => void}} props */
+export function PaperChoice({ onChosen }) {
   const id = useId();
   /** @param {Event} event */
-  const onChange = (event) => localStorage.setItem(PAPER_KEY, /** @type {HTMLSelectElement} */ (event.target).value);
+  function onChange(event) {
+    localStorage.setItem(PAPER_KEY, /** @type {HTMLSelectElement} */ (event.target).value);
+    onChosen?.();
+  }
   const options = PAPERS.map((value) => h("option", { value, selected: value === paper() }, t(`paper_${value}`)));
   return h(
     "div",

@@ -1,12 +1,13 @@
 // The list of the sales that this device holds and the server has not booked.
 
+import { openPrintDialog, printDocument } from "../../shared/equipment/printer.js";
 import { Dialog } from "../../ui/dialog.js";
 import { dateTime, money, quantity as quantityText } from "../../ui/formats.js";
 import { Action } from "../../ui/notice.js";
 import { Fragment, h, useLayoutEffect, useState } from "../../ui/preact.js";
 import { mustSignIn, session } from "../../ui/session.js";
 import { hasText, texts } from "../../ui/texts.js";
-import { LastSale } from "../last-sale.js";
+import { drawSlip, LastSale } from "../last-sale.js";
 
 /**
  * @import {Sale} from "./outbox.js"
@@ -53,7 +54,13 @@ const reasonOf = ({ problem, problemCode = "" }) =>
 /** @param {{till: Till, onClose: () => void}} props */
 export function WaitingDialog({ till, onClose }) {
   const [printed, setPrinted] = useState(/** @type {{sale: Sale} | null} */ (null));
-  useLayoutEffect(() => void (printed && print()), [printed]);
+  useLayoutEffect(() => void (printed && openPrintDialog()), [printed]);
+  /** @param {Sale} sale */
+  const reprint = (sale) =>
+    printDocument(
+      () => drawSlip(till, sale),
+      () => setPrinted({ sale }),
+    );
   const all = [...till.outbox.waiting, ...till.outbox.refused].sort((one, other) => other.at.localeCompare(one.at));
   const shown = all.filter((sale) => sale.isLocked || (session() && !till.isLocked));
   return h(
@@ -64,7 +71,7 @@ export function WaitingDialog({ till, onClose }) {
       h(
         "ul",
         { class: "waiting-sales" },
-        shown.map((sale) => h(Row, { key: sale.id, till, sale, onPrint: () => setPrinted({ sale }) })),
+        shown.map((sale) => h(Row, { key: sale.id, till, sale, onPrint: () => reprint(sale) })),
       ),
     all.length > shown.length && h("p", { class: "soft" }, t("hidden", { count: all.length - shown.length })),
     h(
@@ -76,7 +83,7 @@ export function WaitingDialog({ till, onClose }) {
   );
 }
 
-/** @param {{till: Till, sale: Sale, onPrint: () => void}} props */
+/** @param {{till: Till, sale: Sale, onPrint: () => unknown}} props */
 function Row({ till, sale, onPrint }) {
   const { slip } = sale;
   const state = stateOf(till, sale);
@@ -103,7 +110,7 @@ function Row({ till, sale, onPrint }) {
       state === "refused" &&
         till.isOnline &&
         h(Action, { class: "quiet", run: () => till.outbox.retry(sale.id) }, texts("counter")("send_again")),
-      h("button", { type: "button", class: "quiet", onClick: onPrint }, t("print_again")),
+      h(Action, { class: "quiet", run: onPrint }, t("print_again")),
     ),
   );
 }

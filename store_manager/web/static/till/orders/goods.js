@@ -1,5 +1,6 @@
 // The steps in which goods are scanned: an exchange, and a return without an order.
 
+import { openDrawerFor } from "../../shared/equipment/drawer.js";
 import {
   decimalOf,
   figures,
@@ -174,6 +175,7 @@ export function Exchange({ till, order, onEnd }) {
           summary,
         });
         const entries = after.entries.slice(order.entries.length);
+        openDrawerFor([...entries, ...sale.entries]);
         await onEnd({
           kind: "good",
           sentences: [
@@ -277,7 +279,9 @@ export function UnlistedReturn({ till }) {
       await confirm({ title, text: t("unlisted_question", { method: methodName(method) }), action: t("return_now") })
     ) {
       await book(async () => {
-        setOutcome(outcomeOf(t("returned"), await callOnce("POST", "/returns", { body, summary }), 0));
+        const returned = await callOnce("POST", "/returns", { body, summary });
+        openDrawerFor(returned.entries);
+        setOutcome(outcomeOf(t("returned"), returned, 0));
         cart.clear();
       });
     }

@@ -1,5 +1,6 @@
 // One order at the till, with the steps that its status allows.
 
+import { openDrawerFor } from "../../shared/equipment/drawer.js";
 import { OrderDetails } from "../../shared/orders/details.js";
 import { CustomerName, locationMark, places, statusMark } from "../../shared/orders/labels.js";
 import { refundable, unitsToReturn } from "../../shared/orders/refunds.js";
@@ -83,7 +84,9 @@ export function OrderPage({ till, id }) {
   /** @param {Order} order @param {Promise<Order>} request @param {string} sentence */
   async function finish(order, request, sentence) {
     try {
-      await end(outcomeOf(sentence, await request, order.entries.length));
+      const changed = await request;
+      openDrawerFor(changed.entries.slice(order.entries.length));
+      await end(outcomeOf(sentence, changed, order.entries.length));
     } catch (error) {
       if (!(error instanceof Refused && error.code === "VERSION_STALE")) {
         throw error;
@@ -106,8 +109,10 @@ export function OrderPage({ till, id }) {
       if (latest === order) {
         return finish(order, Promise.reject(error), "");
       }
+      openDrawerFor(latest.entries.slice(order.entries.length));
       return end({ kind: "bad", sentences: [`${t("paid_partly")} ${explain(error)}`] });
     }
+    openDrawerFor(latest.entries.slice(order.entries.length));
     const sentence = latest.status === "PAID" ? t("paid") : t("deposit_paid", { due: money(latest.due) });
     const outcome = outcomeOf(sentence, latest, order.entries.length);
     await end({ ...outcome, sentences: [...outcome.sentences, ...describeBalances(paid)] });

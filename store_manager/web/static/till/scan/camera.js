@@ -12,6 +12,6 @@ export const Camera = ({ till, onCode, onClose }) =>
   h(
     "div",
     { class: "camera" },
-    h(CameraPicture, { onCode, onClose, onRefused: () => till.say(t("camera_refused"), "bad") }),
+    h(CameraPicture, { onCode, onClose, onRefused: (reason) => till.say(reason, "bad") }),
     iconButton("close", t("camera_close"), onClose),
   );

@@ -1,5 +1,6 @@
 // The dialogs that record cash and close a shift.
 
+import { openDrawer } from "../../shared/equipment/drawer.js";
 import { decimalOf, unitsOf } from "../../shared/orders/labels.js";
 import { describeDifference } from "../../shared/shift-report.js";
 import { call, callOnce, Refused, versionOf } from "../../ui/api.js";
@@ -34,6 +35,7 @@ export function CashDialog({ kind, shift: { till, shift }, onClose }) {
       const isTooMuch = error instanceof Refused && error.code === "INSUFFICIENT_BALANCE";
       throw isTooMuch ? new Mistake(t("too_much_out")) : error;
     });
+    openDrawer();
     notify(t("recorded", { what: t(`movement_${kind}`), amount: money(amount) }));
     await onClose();
   }

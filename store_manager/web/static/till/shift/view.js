@@ -1,5 +1,6 @@
 // The till's shift: the float, cash in and out, its receipts, and the closing.
 
+import { mayOpenWithoutSale, openWithoutSale, reportShutDrawer } from "../../shared/equipment/drawer.js";
 import { Choice } from "../../shared/orders/period.js";
 import { PaperChoice, printReceipt } from "../../shared/orders/printing.js";
 import { CashMovements, drawerFigures, ShiftReport } from "../../shared/shift-report.js";
@@ -13,6 +14,7 @@ import { may } from "../../ui/session.js";
 import { signedBy, tillLabel, tillName } from "../../ui/shop-names.js";
 import { pagedTable } from "../../ui/table.js";
 import { texts } from "../../ui/texts.js";
+import { DrawerButton } from "../equipment/view.js";
 import { CashDialog, ClosingDialog } from "./dialogs.js";
 
 /** @import { Schema } from "../../ui/api.js" */
@@ -46,6 +48,13 @@ export function ShiftView({ till, path: [number] }) {
       (number
         ? h(Report, { code, shift: Number(number) })
         : h(OpenShift, { key: code, code, waitingSales: till.waitingSales })),
+    !number &&
+      h(
+        "div",
+        { class: "buttons" },
+        h(DrawerButton, null),
+        h("a", { class: "button quiet", href: href("equipment") }, texts("equipment")("link")),
+      ),
   );
 }
 
@@ -83,11 +92,15 @@ function OpenShift({ code, waitingSales }) {
       may("move_cash") &&
       h("button", { type: "button", class: look, onClick: () => setDialog({ kind, shift }) }, t(`record_${kind}`));
     // The count is compared with the shift as it is when the count begins.
-    const beginClosing = async () =>
+    async function beginClosing() {
       setDialog({
         kind: "close",
         shift: await call("GET", "/tills/{till}/shifts/{shift}", { path: { till: code, shift: shift.shift } }),
       });
+      if (mayOpenWithoutSale()) {
+        openWithoutSale().catch(reportShutDrawer);
+      }
+    }
     return [
       h(
         "div",

@@ -1,0 +1,1 @@
+"""Receipt printers on the network, and the cash drawers that hang on them."""

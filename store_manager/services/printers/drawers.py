@@ -1,0 +1,76 @@
+"""Lists each opening of a drawer that no cash explains.
+
+A clerk can send the pulse without the till's page. So the server does not ask why a drawer opened: each recent booking
+of cash explains one pulse, and every other pulse is listed among the changes.
+"""
+
+from __future__ import annotations
+
+from datetime import timedelta
+from typing import TYPE_CHECKING
+from uuid import NAMESPACE_OID, uuid4, uuid5
+
+from store_manager import clocks
+from store_manager.dao import changes as change_rows
+from store_manager.dao import listings
+from store_manager.dao import shifts as shift_rows
+from store_manager.errors import DatabaseUnavailable, OutcomeUnknown
+from store_manager.models.changes import DRAWER_OPENED, KEPT_DAYS, TILL, Change
+from store_manager.models.journal import Figures
+from store_manager.models.order_money import CORRECTION
+from store_manager.models.tills import CASH_MOVEMENT, RECEIPT
+from store_manager.services.access import callers
+from store_manager.services.common import leases
+from store_manager.services.indexes import change_log
+from store_manager.services.money import shifts, summaries
+
+if TYPE_CHECKING:
+    from collections.abc import Iterator
+    from datetime import datetime
+    from uuid import UUID
+
+    from store_manager.models.tills import Posting
+
+EXPLAINS_FOR = timedelta(minutes=1)
+"""How long after a booking its pulse may come."""
+
+CLAIM_S = 3600
+"""A claim outlasts `EXPLAINS_FOR` by far, also for a booking whose time lies ahead."""
+
+RECEIPTS_EXAMINED = 10
+
+
+def record_opening(till: str, at: datetime | None = None) -> None:
+    """List that the caller opened a drawer without a sale, by default now. Raises `DatabaseUnavailable`.
+
+    With `at` (naive UTC) it is idempotent. A time that the list could not show is moved to now.
+    """
+    now = clocks.now()
+    opening_id = uuid4() if at is None else uuid5(NAMESPACE_OID, f"{till} {at}")
+    if at is None or not now - timedelta(days=KEPT_DAYS) < at < now + clocks.WORST_SKEW:
+        at = now
+    change_rows.add(change_log.additions_of(_describe_opening(till, opening_id, at)))
+
+
+def account_for_pulse(till: str) -> None:
+    """List a pulse that was sent, unless cash explains it. Without the database, only the log tells of it."""
+    try:
+        is_explained = any(leases.claim(f"drawer {one.change_id}", CLAIM_S) for one in _find_recent_cash(till))
+    except (DatabaseUnavailable, OutcomeUnknown):
+        return
+    if not is_explained:
+        change_log.add(_describe_opening(till, uuid4(), clocks.now()))
+
+
+def _describe_opening(till: str, opening_id: UUID, at: datetime) -> Change:
+    position, made_by = listings.position_of(opening_id, at), callers.caller_name()
+    return Change(kind=TILL, key=opening_id, position=position, action=DRAWER_OPENED, made_by=made_by, label=till)
+
+
+def _find_recent_cash(till: str) -> Iterator[Posting]:
+    shift, now = shifts.get_open(till).shift, clocks.now()
+    for receipt in shift_rows.list_postings(till, shift, RECEIPT, limit=RECEIPTS_EXAMINED):
+        moves_cash = receipt.kind != CORRECTION and summaries.cash_taken(Figures.decode(receipt.figures))
+        if moves_cash and abs(now - receipt.at) < EXPLAINS_FOR:
+            yield receipt
+    yield from (one for one in shift_rows.list_postings(till, shift, CASH_MOVEMENT) if abs(now - one.at) < EXPLAINS_FOR)

@@ -1,0 +1,81 @@
+// Tells the customer's display what to show. It gets no customer's name, and no code or balance of a card.
+
+import { priceText } from "../../shared/measures.js";
+import { ROOT } from "../../ui/api.js";
+import { money, quantity as quantityText } from "../../ui/formats.js";
+import { session, shop } from "../../ui/session.js";
+import { texts } from "../../ui/texts.js";
+import { taxLabel } from "../last-sale.js";
+import { slipOf } from "../offline/slips.js";
+
+/**
+ * @import {Till} from "../till.js"
+ * @typedef {{name: string, details?: string, amount: string}} Row
+ * @typedef {{lines: Row[], savings: Row[], taxes: Row[], saved?: string, total: string, change?: string, isPaid: boolean}} Bill
+ * @typedef {{shop: string, bill?: Bill}} Shown
+ */
+
+const t = texts("counter");
+
+/** @param {Till} till @returns {Bill | undefined} */
+function describeBill(till) {
+  const { cart, lastSale } = till;
+  const slip = cart.isEmpty ? lastSale?.slip : slipOf(cart.basket, cart.priced, [], till.places);
+  if (!slip) {
+    return undefined;
+  }
+  const savings = [
+    ...(slip.promotions ?? []),
+    ...slip.discounts.map(({ amount }) => ({ name: t("discount"), amount })),
+  ];
+  const saved = savings.reduce((sum, { amount }) => sum + Number(amount), 0);
+  return {
+    lines: [
+      ...slip.lines.map(({ name, quantity, unit, price, pricePer, total }) => ({
+        name,
+        details: `${quantityText(quantity, unit)} × ${priceText(price, unit, pricePer)}`,
+        amount: money(total),
+      })),
+      ...slip.cards.map(({ amount }) => ({ name: t("GIFT_CARD"), amount: money(amount) })),
+    ],
+    savings: savings.map(({ name, amount }) => ({ name, amount: money(`-${amount}`) })),
+    taxes: slip.taxes.map((tax) => ({ name: taxLabel(till, slip, tax), amount: money(tax.amount) })),
+    saved: saved > 0 ? money(saved) : undefined,
+    total: money(slip.total),
+    change: slip.change && money(slip.change),
+    isPaid: slip.payments.length > 0,
+  };
+}
+
+/** A till without a display does no work for it: it begins when a display asks. @param {Till} till */
+export function feedDisplay(till) {
+  const channel = new BroadcastChannel(`${ROOT}/display`);
+  /** @returns {Shown} */
+  const welcome = () => ({ shop: shop() ? (till.shop.name ?? "") : "" });
+  let sent = "";
+  let isDue = false;
+  // Only a change is sent, so that an idle tab does not cover the basket of another one.
+  function send() {
+    isDue = false;
+    const shown = { ...welcome(), bill: session() && shop() ? describeBill(till) : undefined };
+    if (JSON.stringify(shown) !== sent) {
+      sent = JSON.stringify(shown);
+      channel.postMessage(shown);
+    }
+  }
+  function sendSoon() {
+    if (!isDue) {
+      isDue = true;
+      setTimeout(send);
+    }
+  }
+  channel.onmessage = ({ data }) => {
+    if (data === "display opened") {
+      sent = JSON.stringify(welcome());
+      till.listeners.add(sendSoon);
+      send();
+    }
+  };
+  addEventListener("pagehide", () => sent.includes('"bill"') && channel.postMessage(welcome()));
+  channel.postMessage("till opened");
+}

@@ -1,0 +1,223 @@
+"""The till's printer, drawer, display and camera."""
+
+import base64
+import re
+from io import BytesIO
+
+import pytest
+from selenium.webdriver import Keys
+
+from store_manager.services.printers import escpos
+from tests.support.cameras import photograph
+from tests.support.clerks import booked, open_counter, pay, scan, total_is
+from tests.support.printers import PULSE, printer_of, text_of
+from tests.support.sites import unique_word
+from tests.support.tills import configured_shop
+
+SOLD = "Paid and handed over"
+PORTS = """
+window.jobs = [];
+const take = (bytes) => window.isUnplugged ? Promise.reject(new Error("unplugged")) : jobs.push([...bytes]);
+const output = { direction: "out", type: "bulk", endpointNumber: 1 };
+const nothing = async () => {};
+const device = {
+  vendorId: 1, productId: 2, open: nothing, close: nothing, claimInterface: nothing,
+  configuration: { interfaces: [{ interfaceNumber: 0, alternate: { interfaceClass: 7, endpoints: [output] } }] },
+  transferOut: async (_, bytes) => (await take(bytes), { status: "ok", bytesWritten: bytes.length }),
+};
+const port = { getInfo: () => ({}), close: nothing };
+port.open = async () => (port.writable = new WritableStream({ write: take }));
+const usb = { requestDevice: async () => device, getDevices: async () => [device] };
+const serial = { requestPort: async () => port, getPorts: async () => [port] };
+Object.defineProperties(navigator, { usb: { value: usb }, serial: { value: serial } });
+"""
+
+
+@pytest.fixture
+def till():
+    with configured_shop(name="Chez Zoé", language="en") as code:
+        yield code
+
+
+def go(page, route):
+    page.driver.execute_script("location.hash = arguments[0]", f"#/{route}")
+
+
+def openers(site, till):
+    listed = site.get("/changes?kind=TILL")["changes"]
+    return [one["by"] for one in listed if (one["action"], one["label"]) == ("DRAWER_OPENED", till)]
+
+
+def test_a_network_printer_prints_and_its_drawer_opens_only_when_cash_moves(page, site, till):
+    tea = site.product(name=f"Œuf à l\N{RIGHT SINGLE QUOTATION MARK}érable {unique_word()}", price="10.00")
+    with printer_of(site.app, till) as printer:
+
+        def paper(button):
+            """Jobs keep their order, so all earlier pulses have arrived with this paper."""
+            count = len(printer.papers)
+            page.click(button)
+            return page.wait(lambda: printer.papers[count:], "a paper")[0]
+
+        open_counter(page)
+        go(page, "equipment")
+        page.fill("Print by", "Network printer")
+        assert "é è ê ë î ô ù û œ" in paper("Print a test page")
+        page.check("equipment")
+
+        go(page, "sale")
+        page.see("Basket")
+        scan(page, tea["barcode"])
+        pay(page, "Cash", "20")
+        receipt, order = paper("Print the receipt"), booked(site, tea)
+        assert all(part in receipt for part in (tea["name"], "Total CAD 11.50", "Change 8.50", f"{{B{order['number']}"))
+        assert "11.50" not in paper("Gift receipt")
+        assert printer.pulses == 1
+
+        scan(page, tea["barcode"])
+        pay(page, "Card")
+        assert "Card 11.50" in paper("Print the receipt")
+        assert printer.pulses == 1
+
+        scan(page, order["number"])
+        page.click("Return items")
+        page.click("All")
+        page.click("Book the return")
+        assert "Refunded CAD 11.50" in paper("Print the receipt")
+        assert printer.pulses == 2
+
+        page.click("Shift")
+        for button in ("Put cash in", "Take cash out"):
+            page.click(button)
+            page.type("5", Keys.TAB, button, Keys.ENTER)
+            page.see(f"· {button}")
+        assert paper("Print receipt 1") == receipt
+        assert (printer.pulses, openers(site, till)) == (4, [])
+        page.click("Open the drawer")
+        go(page, "shift/1")
+        assert "Expected in the drawer $0.00" in paper("Print the report")
+        assert (printer.pulses, len(openers(site, till))) == (5, 1)
+
+        printer.switch_off()
+        go(page, "sale")
+        page.see("Basket")
+        scan(page, tea["barcode"])
+        pay(page, "Cash", "20")
+        page.see(SOLD, "The drawer may not have opened. The store can")
+
+
+@pytest.fixture
+def ports(page):
+    added = page.driver.execute_cdp_cmd("Page.addScriptToEvaluateOnNewDocument", {"source": PORTS})
+    yield lambda: [bytes(job) for job in page.driver.execute_script("return jobs")]
+    page.driver.execute_cdp_cmd("Page.removeScriptToEvaluateOnNewDocument", added)
+
+
+def choose_port(page, way):
+    open_counter(page)
+    go(page, "equipment")
+    page.fill("Print by", way)
+    page.click("Choose the printer")
+    page.see("Choose another printer")
+
+
+def test_a_usb_printer_works_offline_and_no_name_gives_it_a_command(page, site, till, ports):
+    tea = site.product(name="緑茶 \N{TEACUP WITHOUT HANDLE} Чай " * 4, price="10.00")
+    page.sign_in("clerk", "Ada")
+    choose_port(page, "USB")
+    page.fill("Paper of this device", "Roll, 58 mm")
+    page.click("Print a receipt after every sale")
+    # The API refuses such a name, but an old row may have one.
+    page.driver.execute_script("document.querySelector('.test-page .shop').append('\\x1bp\\x002ú \\x10\\x14\\x01')")
+    page.click("Print a test page")
+    assert text_of(page.wait(ports, "the test page")[0]).startswith("Chez Zoé p 2ú Test page")
+
+    site.line.is_cut = True
+    page.click("Open the drawer")
+    go(page, "sale")
+    page.see("Basket")
+    scan(page, tea["barcode"])
+    pay(page, "Cash", "20")
+    page.wait(lambda: len(ports()) == 4, "the slip")
+    site.line.mend()
+    page.click("Try now")
+    page.see(SOLD)
+    assert page.wait(lambda: openers(site, till), "the opening") == ["Ada"]
+
+    test_page, *pulses, slip = ports()
+    assert pulses == [PULSE, PULSE]
+    assert (escpos.check(test_page), escpos.check(slip), b"\x1dv0" in slip) == (False, False, True)
+    assert all(part in text_of(slip) for part in ("Total $11.50", "Provisional slip", booked(site, tea)["number"]))
+
+
+@pytest.mark.usefixtures("till")
+def test_a_gift_card_counts_as_printed_only_after_the_write_and_the_display_hides_its_code(page, ports):
+    choose_port(page, "Serial port")
+    counter = page.driver.current_window_handle
+    page.click("Open the display")
+    go(page, "sale")
+    page.click("Sell a gift card")
+    page.fill("Amount", "50")
+    page.click("Add")
+    page.driver.execute_script("window.isUnplugged = true")
+    pay(page, "Cash", "60")
+    page.see(SOLD)
+    code = page.text().partition("Gift card ")[2].split()[0]
+    page.click("Print the gift card")
+    page.see("Press again to retry", "Print the slip or write")
+    page.driver.execute_script("window.isUnplugged = false")
+    page.click("Print the gift card")
+    page.click("Try the printer again")
+    page.see_no("Print the slip or write")
+    assert [code in text_of(job) for job in ports()] == [True]
+
+    page.driver.switch_to.window(next(one for one in page.driver.window_handles if one != counter))
+    try:
+        page.see("Chez Zoé", "Gift card $50.00", "Total $50.00", "Change $10.00")
+        assert code not in page.text()
+        page.check("display")
+    finally:
+        page.driver.close()
+        page.driver.switch_to.window(counter)
+
+
+def test_the_camera_scans_without_the_browsers_detector(page, site):
+    tea, picture = site.product(), BytesIO()
+    photograph(tea["barcode"]).save(picture, "PNG")
+    open_counter(page)
+    page.driver.execute_script(
+        """
+        delete window.BarcodeDetector;
+        performance.now = () => 0;
+        navigator.mediaDevices.getUserMedia = async () => {
+          const image = Object.assign(new Image(), { src: `data:image/png;base64,${arguments[0]}` });
+          await image.decode();
+          const canvas = Object.assign(document.createElement("canvas"), { width: 640, height: 480 });
+          setInterval(() => canvas.getContext("2d").drawImage(image, 0, 0), 100);
+          canvas.getContext("2d");
+          return canvas.captureStream();
+        };
+        """,
+        base64.b64encode(picture.getvalue()).decode(),
+    )
+    page.click("Scan with the camera")
+    total_is(page, "$4.35")
+
+
+@pytest.mark.usefixtures("till")
+def test_the_dialog_prints_on_the_paper_of_the_device(page, site):
+    def sizes_in_mm():
+        pdf = base64.b64decode(page.driver.execute_cdp_cmd("Page.printToPDF", {"preferCSSPageSize": True})["data"])
+        return [round(float(points) * 25.4 / 72) for points in re.findall(rb"/MediaBox \[0 0 ([\d.]+)", pdf)]
+
+    tea = site.product()
+    open_counter(page)
+    page.driver.execute_script("window.print = () => {}; localStorage.setItem('store-manager.paper', '58mm')")
+    site.line.is_cut = True
+    scan(page, tea["barcode"])
+    pay(page)
+    page.click("Print the slip")
+    assert sizes_in_mm() == [58]
+    site.line.mend()
+    page.click("Try now")
+    page.driver.get(f"{site.address}/orders/{booked(site, tea)['order_id']}/receipt.html")
+    assert sizes_in_mm() == [80]
