@@ -378,10 +378,11 @@ def test_only_webhooks_have_a_client_for_addresses_that_callers_name() -> None:
         r"^\s*(?:from|import) (?:urllib\.request|http\.client|requests|httpx|aiohttp|socket)\b", re.MULTILINE
     )
     package = ROOT / "store_manager"
+    allowed = ("services/events/http_sender.py", "services/printers/connections.py")  # only a setting names a printer
     for layer in ("controllers", "http", "services", "dao", "models", "ring"):
         for path in (package / layer).rglob("*.py"):
             has_client = bool(clients.search(path.read_text(encoding="utf-8")))
-            assert has_client == (path == package / "services/events/http_sender.py"), path
+            assert has_client == (path.relative_to(package).as_posix() in allowed), path
 
 
 def test_no_traceback_shows_a_key(capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch) -> None:
