@@ -99,6 +99,7 @@ def test_a_network_printer_prints_and_its_drawer_opens_only_when_cash_moves(page
 
         printer.switch_off()
         go(page, "sale")
+        page.click("Next sale")
         page.see("Basket")
         scan(page, tea["barcode"])
         pay(page, "Cash", "20")
