@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
+import asyncio
 import socket
 import threading
 from contextlib import closing, contextmanager, suppress
-from typing import TYPE_CHECKING
+from ipaddress import IPv4Address, IPv4Network
+from typing import TYPE_CHECKING, Any
 
 import click
 import zeroconf
@@ -22,9 +24,6 @@ SERVICE = "_store-manager._tcp.local."
 ANSWER_TIMEOUT_MS = 2000
 CHECK_EVERY_S = 5.0
 """How often the machine's addresses are read: DHCP may change them, and a cable may be plugged in late."""
-
-_IP_MULTICAST_ALL = 49
-"""An option of Linux that Python does not name."""
 
 
 def require_free(settings: Settings) -> None:
@@ -117,10 +116,22 @@ def _list_networks(settings: Settings) -> list[tuple[str, ...]]:
     return [(socket.gethostbyname(settings.http_host),)]
 
 
+class _FromSubnet(asyncio.DatagramProtocol):
+    """Passes on only the packets of one network. Linux gives each socket the multicast of all networks."""
+
+    def __init__(self, protocol: Any, subnet: IPv4Network) -> None:
+        self._protocol, self._subnet = protocol, subnet
+
+    def datagram_received(self, data: bytes, addr: tuple[str, int]) -> None:
+        if IPv4Address(addr[0]) in self._subnet:
+            self._protocol.datagram_received(data, addr)
+
+
 def _open(network: tuple[str, ...]) -> zeroconf.Zeroconf:
+    subnet = networks.find_subnet(network[0])
     responder = zeroconf.Zeroconf(list(network), ip_version=zeroconf.IPVersion.V4Only)
-    for reader in responder.engine.readers:  # otherwise Linux also passes on the questions of the other networks
-        reader.sock.setsockopt(socket.IPPROTO_IP, _IP_MULTICAST_ALL, 0)
+    for reader in responder.engine.readers:
+        reader.transport.set_protocol(_FromSubnet(reader.transport.get_protocol(), subnet))
     return responder
 
 

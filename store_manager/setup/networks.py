@@ -27,3 +27,9 @@ def list_networks() -> list[tuple[str, ...]]:
 def list_addresses() -> list[str]:
     """Return the addresses of all networks, in the order of the interfaces."""
     return [address for network in list_networks() for address in network]
+
+
+def find_subnet(address: str) -> IPv4Network:
+    """Return the network in which this machine has an address."""
+    masks = {one.address: one.netmask for addresses in psutil.net_if_addrs().values() for one in addresses}
+    return IPv4Network(f"{address}/{masks.get(address) or 32}", strict=False)
