@@ -92,7 +92,8 @@ def _read_portion(scope: Scope, after: str | None) -> _Portion:
         return _Portion([(one.hex, found[one]) for one in rest if one in found], None)
     if after.startswith(_BY_PRODUCT) if after else _is_one_of_several(scope):
         return _read_by_product(scope, key)
-    heads = [(head.stock_id.hex, head) for head in stock_heads.list_after(key and StockId(key), HEADS_PER_READ)]
+    last = StockId(key) if key else None
+    heads = [(head.stock_id.hex, head) for head in stock_heads.list_after(last, HEADS_PER_READ)]
     return _Portion(heads, heads[-1][0] if len(heads) == HEADS_PER_READ else None)
 
 
