@@ -54,6 +54,8 @@ class Promotion(UserType):
     version = columns.Integer()
     request_digest = columns.Text()
     """Of the request that created it, if that had an idempotency key."""
+    exclusion_group = columns.Text()
+    """Of the promotions with the same one, a basket gets one."""
 
 
 class LoyaltyRule(UserType):

@@ -99,6 +99,9 @@ def _term_fields(part: Input | Representation, *, required: bool) -> Fields:
             max_items=MAX_LOCATIONS,
         ),
         "code": text("The code that a sale must name; null for none", "SUMMER10", 64, **options),
+        "exclusion_group": text(
+            "Of the promotions with the same one, only the best applies; null for none", "Tiers", 60, **options
+        ),
     }
 
 

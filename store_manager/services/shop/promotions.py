@@ -20,7 +20,7 @@ from store_manager.models.claims import ACTIVE
 from store_manager.models.locations import ALL
 from store_manager.models.shop import EACH, GROUP, SPEND, Promotion, PromotionPart
 from store_manager.services.access import callers
-from store_manager.services.common import texts, versions
+from store_manager.services.common import texts, upgrades, versions
 from store_manager.services.indexes import change_log
 from store_manager.services.shop import locations, shop
 
@@ -218,6 +218,8 @@ def _find_wrong_values(promotion: Promotion) -> Iterator[FieldError]:
 
 def _with_promotion(settings: Shop, former: Promotion | None, new: Promotion, position: int) -> Shop:
     _require_allowed(new)
+    if new.exclusion_group:  # servers of version 1.1.0 would give all promotions of the group
+        upgrades.TO_1_2.require_finished("A promotion that excludes others")
     known = set(_products_of(former).values()) if former else set()  # one that was retired since may stay
     added = {param: key for param, key in _products_of(new).items() if key not in known}
     on_sale = {key for key, one in products.find_many(set(added.values())).items() if one.state == ACTIVE}

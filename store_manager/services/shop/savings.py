@@ -1,10 +1,10 @@
 """What promotions take off a basket. These functions read and write nothing; the till has the same in `promotions.js`.
 
-Promotions apply in their order, those from a minimum spend last. A unit serves at most one `each` or `group`, and
-nothing searches for the best mix. A saving is rounded once and shared among the lines that earned it. So each return
-refunds its part of the price, and taxes need no rule of their own.
+Promotions apply in their order, those from a minimum spend last. A unit serves at most one `each` or `group`. Only
+codes and promotions that exclude each other are chosen by what they save. A saving is rounded once and shared among
+the lines that earned it. So each return refunds its part of the price, and taxes need no rule of their own.
 
-Invariant: the savings of a line add up to at most its total.
+Invariants: the savings of a line add up to at most its total, and a further code never lowers the sum of the savings.
 """
 
 from __future__ import annotations
@@ -68,6 +68,7 @@ class Offer:
     price: Decimal | None
     minimum: Decimal
     discounted: int
+    exclusion_group: str | None
 
 
 def offer_of(promotion: Promotion) -> Offer:
@@ -82,6 +83,7 @@ def offer_of(promotion: Promotion) -> Offer:
         promotion.price,
         promotion.minimum or ZERO,
         promotion.discounted or 0,
+        texts.identity_of_category(promotion.exclusion_group) if promotion.exclusion_group else None,
     )
 
 
@@ -112,7 +114,36 @@ _Found = tuple[Fraction, "Mapping[_Row, Decimal]"]
 
 
 def find_savings(lines: Mapping[int, Line], offers: Sequence[Offer], currency: str) -> list[Saving]:
-    """Return the savings on these lines by their number, for the offers that save something."""
+    """Return the savings on these lines by their number, for the offers that save something.
+
+    Each choice among the codes is tried, all of them first. So a code that would displace more than it saves rests.
+    """
+    keys = frozenset().union(*(line.keys for line in lines.values()))
+    offers = [one for one in offers if all(not part.keys or part.keys & keys for part in one.parts)]
+    choices = [offers]
+    for code in dict.fromkeys(one.promotion.code for one in offers if one.promotion.code):
+        choices += [[one for one in choice if one.promotion.code != code] for choice in choices]
+    return max((_apply_best_rivals(lines, choice, currency) for choice in choices), key=_sum_of)
+
+
+def _sum_of(savings: list[Saving]) -> Decimal:
+    return sum((amount for one in savings for amount in one.lines.values()), ZERO)
+
+
+def _apply_best_rivals(lines: Mapping[int, Line], offers: Sequence[Offer], currency: str) -> list[Saving]:
+    """Add, from one exclusion group after the other, the first offer with which the basket saves the most."""
+    chosen = {at for at, one in enumerate(offers) if one.exclusion_group is None}
+
+    def apply(places: set[int]) -> list[Saving]:
+        return _apply(lines, [offers[at] for at in sorted(places)], currency)
+
+    for group in dict.fromkeys(one.exclusion_group for one in offers if one.exclusion_group is not None):
+        rivals = [chosen | {at} for at, one in enumerate(offers) if one.exclusion_group == group]
+        chosen = max(rivals, key=lambda places: _sum_of(apply(places)))
+    return apply(chosen)
+
+
+def _apply(lines: Mapping[int, Line], offers: Sequence[Offer], currency: str) -> list[Saving]:
     rows, savings = [_row_of(number, line, currency) for number, line in sorted(lines.items())], []
     for offer in sorted(offers, key=lambda one: one.kind == SPEND):
         exact, weights = _RULES[offer.kind](offer, rows)
@@ -169,13 +200,36 @@ def _save_on_groups(offer: Offer, rows: list[_Row]) -> _Found:
 
 def _find_next_group(parts: Sequence[Part], queues: list[list[_Row]]) -> list[tuple[_Row, int]]:
     """Return the pieces of a group in their order, or none if it is incomplete. A queue has its dearest row last."""
-    pieces, taken = [], dict[_Row, int]()
-    for part, queue in zip(parts, queues, strict=True):
+    for queue in queues:
         while queue and not queue[-1].unused:
             queue.pop()
+    if not all(queues):
+        return []
+    return _fill(parts, queues, looks_ahead=False) or _fill(parts, queues, looks_ahead=True)
+
+
+def _list_spares(
+    parts: Sequence[Part], queues: list[list[_Row]], taken: Mapping[_Row, int]
+) -> list[tuple[frozenset[_Row], int]]:
+    """Return the rows that fit each choice of these parts, with the pieces that they have beyond its need."""
+    needs = {frozenset[_Row](): 0}
+    for part, queue in zip(parts, queues, strict=True):
+        for rows, need in list(needs.items()):
+            wider = rows.union(queue)
+            needs[wider] = max(needs.get(wider, 0), need + part.pieces)
+    return [(rows, sum(row.unused - taken.get(row, 0) for row in rows) - need) for rows, need in needs.items()]
+
+
+def _fill(parts: Sequence[Part], queues: list[list[_Row]], *, looks_ahead: bool) -> list[tuple[_Row, int]]:
+    """Give each part its dearest pieces. One that `looks_ahead` leaves what the later parts need (Hall's theorem)."""
+    pieces, taken = [], dict[_Row, int]()
+    for later, (part, queue) in enumerate(zip(parts, queues, strict=True), 1):
         missing = part.pieces
+        spares = _list_spares(parts[later:], queues[later:], taken) if looks_ahead else []
         for row in reversed(queue):
-            if units := min(missing, row.unused - taken.get(row, 0)):
+            units = min(missing, row.unused - taken.get(row, 0), *(spare for rows, spare in spares if row in rows))
+            if units > 0:
+                spares = [(rows, spare - units * (row in rows)) for rows, spare in spares]
                 pieces.append((row, units))
                 taken[row] = taken.get(row, 0) + units
                 missing -= units

@@ -22,6 +22,7 @@ def write_promotion(operation, shop):
     url = "/promotions" if operation == "create_promotion" else f"/promotions/{promote(shop)}"
     goods = {"categories": ["Tea"], "families": ["Cup"], "products": [shop.product()]}
     usual = {"name": "Other", "percent": 20, "code": "TEA", "locations": ["main"], "position": 0}
+    usual["exclusion_group"] = "Tiers"
     times = {"starts_at": f"{LONG_AGO}T00:00Z", "ends_at": f"{FAR_AHEAD}T00:00Z"}
     in_parts = {f"parts.{name}": value for name, value in {**goods, "count": 3}.items()}
     return [

@@ -143,6 +143,38 @@ EXAMPLES = {  # lines, promotions, the discount of each line, the total, and the
         "5.40",
         [],
     ),
+    "a code rests if it would displace a better promotion": (
+        [line(3, "10.00")],
+        [promotion("each", percent=10, code="A"), promotion("group", [3], percent=100, discounted=1)],
+        "10.00",
+        "20.00",
+        [],
+    ),
+    "a code rests if the basket would miss a minimum": (
+        [line(5, "10.00")],
+        [promotion("each", percent=10, code="A"), promotion("spend", minimum="50.00", amount="15.00")],
+        "15.00",
+        "35.00",
+        [],
+    ),
+    "a wide part leaves the only tea to the part that needs it": (
+        [line(1, "5.00", "mug"), line(1, "20.00", "tea")],
+        [promotion("group", [1], [1, "tea"], percent=50, discounted=1)],
+        "2.00 8.00",
+        "15.00",
+        [],
+    ),
+    "only the best tier applies": (
+        [line(1, "120.00")],
+        [
+            promotion("spend", minimum="50.00", amount="5.00", exclusion_group="Tiers"),
+            promotion("spend", minimum="100.00", amount="15.00", exclusion_group="tiers"),
+            promotion("spend", minimum="200.00", amount="40.00", exclusion_group="Tiers"),
+        ],
+        "15.00",
+        "105.00",
+        [],
+    ),
     "a billion pieces are not counted one by one": (
         [line(10**9, "3.00")],
         [promotion("group", [3], percent=100, discounted=1)],
@@ -188,6 +220,11 @@ def draw_amount(rng):
 
 
 def draw_promotion(rng):
+    limits = {"code": [None, None, None, "A", "B", "C"], "exclusion_group": [None, None, "Été", "ete", "Tiers"]}
+    return draw_deal(rng) | {name: rng.choice(among) for name, among in limits.items()}
+
+
+def draw_deal(rng):
     def goods():
         names = {"categories": CATEGORIES, "families": FAMILIES, "products": PRODUCTS}
         return {name: rng.sample(among, rng.choice([0, 0, 1, 2])) for name, among in names.items()}
@@ -237,6 +274,18 @@ def test_the_till_and_the_server_agree_on_10_000_random_baskets():
             assert at_till["total"] == str(priced.total), number
             assert all(0 <= one.discount <= one.total for one in priced.lines), number
     assert sum(bool(one["savings"]) for one in results) > 5000
+
+
+def test_entering_a_code_never_raises_the_price_of_the_goods():
+    rng = random.Random(3)
+    offers = [offer_of(number, draw_promotion(rng)) for number in range(300)]
+    for number in range(1000):
+        lines, chosen = [draw_line(rng) for _ in range(rng.randint(1, 4))], rng.sample(offers, 6)
+        codes, totals = [None, *rng.sample("ABC", 3)], []
+        for entered in range(1, 5):
+            saved = save_on_server(lines, [one for one in chosen if one.promotion.code in codes[:entered]])
+            totals.append(price_on_server(basket_of(lines, (), includes_tax=True), saved).total)
+        assert totals == sorted(totals, reverse=True), number
 
 
 @needs_node

@@ -45,6 +45,7 @@ function valuesOf(promotion, deal) {
     ...countsOf(deal?.parts ?? []),
     name: promotion?.name,
     code: promotion?.code,
+    exclusion_group: promotion?.exclusion_group,
     sort: deal?.sort ?? "each",
     by: deal?.amount ? "amount" : "percent",
     percent: decimalInput(deal?.percent),
@@ -96,6 +97,7 @@ function readLimits(values, before) {
     ends_at: momentOf("last_day", before?.ends_at, DAY_MS),
     locations: isAsBefore ? before.locations : locations.length < codes.length ? locations : [],
     code: /** @type {string | null} */ (values.code?.trim().toUpperCase() || null),
+    exclusion_group: /** @type {string | null} */ (values.exclusion_group?.trim() || null),
   };
 }
 
@@ -233,6 +235,7 @@ export function PromotionForm({ promotion }) {
           field("first_day", { kind: "date", hint: t("first_day_hint") }),
           field("last_day", { kind: "date", hint: t("last_day_hint") }),
           field("code", { maxLength: 32, autocapitalize: "characters", hint: t("code_hint") }),
+          field("exclusion_group", { maxLength: 60, hint: t("exclusion_group_hint") }),
         ),
         isChain() &&
           h(

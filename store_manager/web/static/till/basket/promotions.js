@@ -23,6 +23,7 @@ import { divide, HUNDRED_PERCENT, rateOf, share } from "./shares.js";
  * @property {string | null} ends_at
  * @property {string[]} locations
  * @property {string | null} code
+ * @property {string | null} [exclusion_group]
  * @typedef {Named & Terms} Promotion As `GET /promotions` has it.
  *
  * @typedef {object} Offer A promotion in the form for computing. Its `parts` have one entry unless it is a group.
@@ -31,6 +32,7 @@ import { divide, HUNDRED_PERCENT, rateOf, share } from "./shares.js";
  * @property {bigint | null} amount
  * @property {bigint | null} price
  * @property {bigint} minimum
+ * @property {string | null} exclusionGroup
  * @property {{count: bigint, keys: Set<string>}[]} parts
  *
  * @typedef {{promotionId: string, name: string, code: string | null, amount: bigint, lines: bigint[]}} Saving
@@ -67,6 +69,7 @@ function prepare(promotion, places) {
     amount: units(promotion.amount),
     price: units(promotion.price),
     minimum: units(promotion.minimum) ?? 0n,
+    exclusionGroup: promotion.exclusion_group ? identityOfCategory(promotion.exclusion_group) : null,
     parts: parts.map((part) => ({ count: BigInt(part.count), keys: new Set(keysOf(part)) })),
   };
   prepared.set(promotion, offer);
@@ -141,12 +144,40 @@ function saveOnEach({ parts, rate, amount }, rows) {
  * @param {{count: bigint, queue: Row[]}[]} parts Each queue has its dearest row last.
  */
 function nextGroup(parts) {
-  /** @type {{pieces: [Row, bigint][], taken: Map<Row, bigint>}} */
-  const group = { pieces: [], taken: new Map() };
-  for (const { count, queue } of parts) {
+  for (const { queue } of parts) {
     while (queue.at(-1)?.unused === 0n) {
       queue.pop();
     }
+  }
+  return parts.every(({ queue }) => queue.length > 0) ? (fill(parts, false) ?? fill(parts, true)) : null;
+}
+
+/**
+ * Return the rows that fit each choice of these parts, with the pieces that they have beyond its need.
+ * @param {{count: bigint, queue: Row[]}[]} parts
+ * @param {Map<Row, bigint>} taken
+ */
+function sparesOf(parts, taken) {
+  const needs = [{ rows: /** @type {Set<Row>} */ (new Set()), need: 0n }];
+  for (const { count, queue } of parts) {
+    needs.push(...needs.map(({ rows, need }) => ({ rows: new Set([...rows, ...queue]), need: need + count })));
+  }
+  return needs.map(({ rows, need }) => ({
+    rows,
+    spare: sum([...rows].map((row) => row.unused - (taken.get(row) ?? 0n))) - need,
+  }));
+}
+
+/**
+ * Give each part its dearest pieces. One that looks ahead leaves what the later parts need.
+ * @param {{count: bigint, queue: Row[]}[]} parts
+ * @param {boolean} looksAhead
+ */
+function fill(parts, looksAhead) {
+  /** @type {{pieces: [Row, bigint][], taken: Map<Row, bigint>}} */
+  const group = { pieces: [], taken: new Map() };
+  for (const [at, { count, queue }] of parts.entries()) {
+    const spares = looksAhead ? sparesOf(parts.slice(at + 1), group.taken) : [];
     let missing = count;
     for (let place = queue.length - 1; missing; place -= 1) {
       const row = queue[place];
@@ -154,8 +185,12 @@ function nextGroup(parts) {
         return null;
       }
       const taken = group.taken.get(row) ?? 0n;
-      const units = min(missing, row.unused - taken);
-      if (units) {
+      const limits = spares.filter(({ rows }) => rows.has(row));
+      const units = limits.reduce((least, { spare }) => min(least, spare), min(missing, row.unused - taken));
+      if (units > 0n) {
+        for (const limit of limits) {
+          limit.spare -= units;
+        }
         group.pieces.push([row, units]);
         group.taken.set(row, taken + units);
         missing -= units;
@@ -244,12 +279,56 @@ function rowsOf({ product, quantity, unitPrice, pricePer = 1 }, index) {
 }
 
 /**
- * Return what each offer takes off each line, for those that save something.
+ * Return the first of the choices that save the most.
+ * @template T
+ * @param {T[]} choices
+ * @param {(choice: T) => Saving[]} save
+ */
+const bestOf = (choices, save) =>
+  choices
+    .map((choice) => ({ choice, savings: save(choice) }))
+    .map((one) => ({ ...one, saved: sum(one.savings.map(({ amount }) => amount)) }))
+    .reduce((best, one) => (one.saved > best.saved ? one : best));
+
+/**
+ * Return what each offer takes off each line, for those that save something. Each choice among the codes is tried.
  * @param {import("./pricing.js").Line[]} lines
  * @param {Offer[]} offers
  */
 export function savingsOf(lines, offers) {
   const rows = offers.length > 0 ? lines.flatMap(rowsOf) : [];
+  const fitting = offers.filter(({ parts }) => parts.every((part) => matching(rows, part).length > 0));
+  const choices = [fitting];
+  for (const code of new Set(fitting.map((one) => one.promotion.code).filter(Boolean))) {
+    choices.push(...choices.map((choice) => choice.filter((one) => one.promotion.code !== code)));
+  }
+  return bestOf(choices, (choice) => applyBestRivals(lines, rows, choice)).savings;
+}
+
+/**
+ * Add, from one exclusion group after the other, the first offer with which the basket saves the most.
+ * @param {import("./pricing.js").Line[]} lines
+ * @param {Row[]} rows
+ * @param {Offer[]} offers
+ */
+function applyBestRivals(lines, rows, offers) {
+  const save = (/** @type {Offer[]} */ some) => apply(lines, rows, some);
+  let chosen = offers.filter((one) => one.exclusionGroup === null);
+  for (const group of new Set(offers.map((one) => one.exclusionGroup).filter((name) => name !== null))) {
+    const rivals = offers.filter((one) => one.exclusionGroup === group);
+    const choices = rivals.map((rival) => offers.filter((one) => one === rival || chosen.includes(one)));
+    chosen = bestOf(choices, save).choice;
+  }
+  return save(chosen);
+}
+
+/**
+ * @param {import("./pricing.js").Line[]} lines
+ * @param {Row[]} untouched
+ * @param {Offer[]} offers
+ */
+function apply(lines, untouched, offers) {
+  const rows = untouched.map((row) => ({ ...row }));
   const isLast = (/** @type {Offer} */ offer) => Number(offer.promotion.kind === "spend");
   /** @type {Saving[]} */
   const savings = [];
