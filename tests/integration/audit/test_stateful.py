@@ -3,6 +3,8 @@
 `make drill DRILLS=stateful` is the long form.
 """
 
+from collections import Counter
+
 import pytest
 
 from store_manager.app import create_app, roles_of
@@ -24,11 +26,20 @@ def test_a_clerk_who_uses_every_call_of_the_role_can_give_nothing_away(own, data
     assert roles_of(own)["clerk"] - reads - calls == clerk.MOVES_NOTHING
 
 
+def list_unseen(results):
+    """Return the actions that never succeeded, and the kinds of orders and crashes that never came up."""
+    wanted = {(method.__name__, None) for method, _ in machine.ACTIONS}
+    wanted |= {(f"crash in {name}", "CRASH") for name in ("complete_sale", "move_stock", "mark_settled")}
+    wanted |= {(name, "SEEN") for name in ("a promotion", "earned", "spent", "refunded", "taken_back")}
+    return wanted - results.keys()
+
+
 def test_the_store_agrees_with_the_model_and_the_audit_is_clean(own, database):
     with used(own):
-        results = machine.run(own, database, seed=3)  # with this seed, every action succeeds at least once
+        results = Counter()
+        for seed in range(3, 15):
+            results += machine.run(own, database, shops=2, seed=seed)
+            if not list_unseen(results):
+                break
         assert find_wrong() == []
-    assert {name for name, code in results if not code} == {method.__name__ for method, _ in machine.ACTIONS}
-    assert len({name for name, code in results if code == "CRASH"}) == 3
-    seen = {name for name, code in results if code == "SEEN"}
-    assert seen == {"a promotion", "earned", "spent", "refunded", "taken_back"}
+    assert not list_unseen(results)

@@ -31,17 +31,44 @@ class Lot:
 
 @dataclass
 class Stock(Lot):
-    cost: Fraction = Fraction(0)  # the product's, for one unit
+    """The model replays no past. Once a value depends on one, it is not predicted, and only `books` judges it."""
+
     was_counted: bool = False  # after its first count
     changes: list = field(default_factory=list)  # those that were not undone
+    missing: Lot = field(default_factory=Lot)  # written off, and may turn up
+    sold_ahead: int = 0
+    moves: int = 0
+    is_value_predicted: bool = True
+
+    def add(self, units, value):
+        super().add(units, value)
+        self.moves += 1
 
     def change(self, delta, value=None):
         """Add or remove units, and return the value that moved. Without a `value` they move at the average."""
         if delta < 0:
             return self.take(-delta, value)
         if value is None:
-            value = rounded(delta * (Fraction(self.value, self.units) if self.units else self.cost))
+            value = rounded(Fraction(delta * self.value, self.units or 1))
+            self.is_value_predicted &= bool(self.units or not delta)
         self.add(delta, value)
+        return value
+
+    def correct(self, delta):
+        """Write units off, or find some: missing ones first, at the value that left. Return the value that moved."""
+        if delta < 0:
+            self.missing.add(-delta, value := self.take(-delta))
+            return value
+        back = min(delta, self.missing.units)
+        return self.change(back, self.missing.take(back)) + self.change(delta - back)
+
+    def deliver(self, units, value):
+        """Add a delivery, less its units that were sold ahead."""
+        self.add(units, value)
+        if sold := min(self.sold_ahead, units):
+            self.sold_ahead -= sold
+            share = rounded(Fraction(value * sold, units))
+            self.take(sold, share if share <= self.value else None)
         return value
 
 
@@ -80,7 +107,7 @@ class Transfer(Document):
         for product_id, units in units_of(body["items"]).items():
             require(units <= self.lot("in_transit", product_id).units, TOO_MANY)
             value = self.lot("in_transit", product_id).take(units)
-            shop.stock(product_id, location).add(units, value)
+            shop.stock(product_id, location).deliver(units, value)
             for name in ("arrived", "recalled") if location == self.source else ("arrived",):
                 self.lot(name, product_id).add(units, value)
         if not any(self.lot("in_transit", product_id).units for product_id in self.ordered):
@@ -109,7 +136,7 @@ class Purchase(Document):
             arrived = self.lot("arrived", product_id)
             require(body.get("allow_more") or arrived.units + units <= self.ordered[product_id], TOO_MANY)
             arrived.add(units, value + freight)
-            shop.stock(product_id, self.location).add(units, value + freight)
+            shop.stock(product_id, self.location).deliver(units, value + freight)
         if all(self.lot("arrived", product_id).units >= units for product_id, units in self.ordered.items()):
             self.status = "CLOSED"
 

@@ -3,9 +3,12 @@
 from collections import Counter
 from contextlib import ExitStack
 from copy import deepcopy
+from dataclasses import astuple
 from datetime import timedelta
 from fractions import Fraction
+from importlib import import_module
 from operator import itemgetter
+from pathlib import Path
 from random import Random
 from unittest.mock import patch
 from uuid import uuid4
@@ -44,6 +47,8 @@ def run(settings, database, *, shops=6, steps=50, seed=1):
 
     A failure is not shrunk, which would take minutes. Hypothesis prints the requests that led to it.
     """
+    for path in sorted(Path(__file__).parent.glob("*_actions.py")):
+        import_module(f"{__package__}.{path.stem}")
     callers = sign_in(create_app(settings, database), "Ada", "Ben")
     results = Counter()
     options = hypothesis.settings(
@@ -62,6 +67,7 @@ def run(settings, database, *, shops=6, steps=50, seed=1):
 def action(weight=1, when=lambda _: True):
     """Declare an action, which is possible `when` the machine has something to apply it to.
 
+    It is a method of the machine, or a function that takes the machine in a file `*_actions.py` of this folder.
     Actions are not Hypothesis rules, because it switches rules off at random. A short run would then miss many.
     """
 
@@ -259,12 +265,19 @@ class StoreMachine(RuleBasedStateMachine):
     def compare_document(self, number, shown):
         document = self.model.documents[number]
         found = {
-            (name, line["product_id"]): Lot(line[name], cents(line[f"{name}_value"]))
+            (name, line["product_id"]): self.compared(line["product_id"], line[name], cents(line[f"{name}_value"]))
             for line in shown["items"]
             for name in document.SHOWN
         }
-        expected = {(name, key): document.lot(name, key) for key in document.ordered for name in document.SHOWN}
+        expected = {
+            (name, key): self.compared(key, *astuple(document.lot(name, key)))
+            for key in document.ordered
+            for name in document.SHOWN
+        }
         assert (shown["status"], found) == (document.status, expected)
+
+    def compared(self, product_id, units, value):
+        return Lot(units, value if self.model.products[product_id].is_value_predicted else None)
 
     def send_for_order(self, number, method, suffix, body, predict):
         path = f"/orders/{self.order_ids[number]}"
@@ -300,8 +313,11 @@ class StoreMachine(RuleBasedStateMachine):
         model = self.model
         for product_id, product in model.products.items():
             stocks = self.get(f"/stocks/{product_id}/locations")["stocks"]
-            assert {one["location"]: (one["quantity"], one["reserved"], cents(one["value"])) for one in stocks} == {
-                location: (stock.units, model.reserved(product_id, location), stock.value)
+            assert {
+                one["location"]: (one["reserved"], self.compared(product_id, one["quantity"], cents(one["value"])))
+                for one in stocks
+            } == {
+                location: (model.reserved(product_id, location), self.compared(product_id, stock.units, stock.value))
                 for location, stock in product.stocks.items()
             }
         for account, name in ((GIFT_CARD, {"code": self.card["code"]}), (CREDIT, {"user_id": self.user_id})):

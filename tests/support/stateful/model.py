@@ -28,6 +28,9 @@ class Change:
     outcome: str
     taken_back: str | None = None
     value: int = 0  # of the units that it moved
+    delta: int = 0
+    turned_up: int = 0
+    moves: int = 0  # of its stock, once it was made
 
 
 @dataclass
@@ -47,7 +50,11 @@ class Product:
         return rounded(Fraction(unit_cost) * 100 * units / self.price_per)
 
     def count_first(self, location, units, cost):
-        self.stocks[location] = Stock(units, self.value_at(cost, units), Fraction(cents(cost), self.price_per))
+        self.stocks[location] = Stock(units, self.value_at(cost, units))
+
+    @property
+    def is_value_predicted(self):
+        return all(stock.is_value_predicted for stock in self.stocks.values())
 
 
 @dataclass
@@ -176,10 +183,19 @@ class Shop:
         before, after = stock.units, line["quantity"] if kind == "counts" else stock.units + line["delta"]
         if after < self.reserved(product_id, location):
             return Change(kind, product_id, before, before, "refused")
-        paid = product.value_at(line["unit_cost"], after - before) if "unit_cost" in line else None
-        value, outcome = stock.change(after - before, paid), "unchanged" if before == after else "changed"
-        stock.was_counted |= kind == "counts"
-        stock.changes.append(Change(kind, product_id, before, after, outcome, value=value))
+        delta, missing = after - before, stock.missing.units
+        if "unit_cost" in line:
+            value = stock.deliver(delta, product.value_at(line["unit_cost"], delta))
+        else:
+            value = stock.correct(delta)
+        if kind == "counts":
+            if delta > 0:  # what was sold ahead had been missing
+                stock.missing.take(min(stock.sold_ahead, stock.missing.units))
+            stock.was_counted, stock.sold_ahead = True, 0
+        outcome, turned_up = "changed" if delta else "unchanged", max(missing - stock.missing.units, 0)
+        stock.changes.append(
+            Change(kind, product_id, before, stock.units, outcome, None, value, delta, turned_up, stock.moves)
+        )
         return stock.changes[-1]
 
     def change_stock(self, kind, line, location):
@@ -188,7 +204,7 @@ class Shop:
 
     def revalue(self, product_id, location, body):
         stock = self.stock(product_id, location)
-        stock.value = self.products[product_id].value_at(body["unit_cost"], stock.units)
+        stock.add(0, self.products[product_id].value_at(body["unit_cost"], stock.units) - stock.value)
 
     def set_sale_price(self, product_id, body):
         self.products[product_id].sale_price = body["sale_price"] and cents(body["sale_price"])
@@ -217,9 +233,13 @@ class Shop:
             product.price = change.before
         else:
             stock = product.stocks[MAIN]
-            later, added = stock.changes[stock.changes.index(change) + 1 :], change.after - change.before
+            later, added = stock.changes[stock.changes.index(change) + 1 :], change.delta
             if any(one.kind == "counts" for one in later) or added > self.available(change.product_id):
                 return "refused"
+            if added < 0:
+                stock.missing.take(min(-added, stock.missing.units), change.value)
+            elif change.turned_up or stock.moves > change.moves or change.after - change.before != added:
+                stock.is_value_predicted = False
             stock.change(-added, change.value)
             stock.changes.remove(change)
         return "changed"
@@ -385,7 +405,11 @@ class Shop:
         if "sold_at" in body:  # an offline sale finds the units that it lacks, or that a later count has taken off
             for product_id, sold in units_of(body["items"]).items():
                 stock = self.stock(product_id, order.location)
-                stock.change(sold if stock.was_counted else max(0, -self.available(product_id, order.location)))
+                if stock.was_counted:
+                    stock.correct(sold)
+                elif (lacking := -self.available(product_id, order.location)) > 0:
+                    stock.change(lacking)
+                    stock.sold_ahead += lacking
         self.require_stock()
         self.hand_over(order, {})
         self._print_receipt(body, money)
@@ -499,7 +523,9 @@ class Shop:
     def return_without_order(self, body):
         order = self.quote(body)
         for product_id, units in units_of(item for item in body["items"] if item["restock"]).items():
-            self.stock(product_id, order.location).change(units)
+            stock = self.stock(product_id, order.location)
+            stock.is_value_predicted &= len(body["items"]) == len(units_of(body["items"]))  # each line is rounded
+            stock.change(units)
         for line in order.lines:
             self._book_return(line, line.payable, line.taxes)
         order.payments.append(Payment("payments:CARD", order.total))  # stands for the sale that the store never saw
