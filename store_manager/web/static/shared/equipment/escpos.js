@@ -6,7 +6,7 @@
 export const PULSE = Uint8Array.of(0x1b, 0x70, 0, 50, 250);
 
 /** What Windows-1252 has, the code page with accents that nearly every printer knows. Other text becomes an image. */
-const IN_CODE_PAGE = /^[ -~¡-ÿ€‚ƒ„…†‡ˆ‰Š‹ŒŽ‘’“”•–—˜™š›œžŸ]*$/;
+const IN_CODE_PAGE = /^[ -~\u00a0-ÿ€‚ƒ„…†‡ˆ‰Š‹ŒŽ‘’“”•–—˜™š›œžŸ]*$/;
 /** What fits on 58 mm as Code 128. A brace would begin a command of the barcode. */
 const FITS_BARCODE = /^[ -z]{1,11}$/;
 const COLUMN_DOTS = 12;

@@ -16,6 +16,7 @@ const PARAGRAPHS = "p, h1, h2, h3, div:not(:has(p, div, dl))";
 
 /**
  * Return text without control characters, and with the plain spaces and hyphens that every printer has.
+ * A no-break space stays one, so that no line ends inside an amount.
  * @param {string | null | undefined} text
  */
 export const plain = (text) =>
@@ -23,7 +24,7 @@ export const plain = (text) =>
     .normalize("NFC")
     .replace(/[\u00ad\u061c\u200b\u200e\u200f\ufeff]/g, "")
     .replace(/[\u2010\u2011\u2212]/g, "-")
-    .replace(/[\s\p{Cc}]+/gu, " ")
+    .replace(/[\s\p{Cc}]+/gu, (gap) => (/^[\u00a0\u202f]$/.test(gap) ? "\u00a0" : " "))
     .trim();
 
 /** @param {Element} element @returns {Block[]} */
