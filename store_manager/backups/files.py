@@ -2,7 +2,8 @@
 
 The first line names the format, and the last line is the `Manifest`. Each other line is `[table, key, edition, rows]`.
 A partition that was read again has a higher edition, and only its last edition counts. A row is a `RowCopy`, with
-values as Cassandra's INSERT JSON takes them.
+values as Cassandra's INSERT JSON takes them. The second line of an encrypted backup may be `{"shop": …}`, which a
+restore of the rows passes over.
 """
 
 from __future__ import annotations
@@ -34,6 +35,7 @@ if TYPE_CHECKING:
 
 FORMAT = b'["store-manager backup",'
 FIRST_LINE = FORMAT + b"1]\n"
+SHOP = b'{"shop":'
 PARTIAL = ".partial"
 """The suffix of a file that is still being written."""
 
@@ -124,10 +126,12 @@ def _to_json_fields(fields: dict[str, Any]) -> object:
 
 
 @contextmanager
-def packing(file: IO[bytes], manifest: Manifest) -> Iterator[Writer]:
+def packing(file: IO[bytes], manifest: Manifest, shop: dict[str, str] | None = None) -> Iterator[Writer]:
     """Write a backup into an open file."""
     with io.BufferedWriter(gzip.GzipFile("", "wb", 3, file), 1 << 16) as stream:
         stream.write(FIRST_LINE)
+        if shop:
+            stream.write(orjson.dumps({"shop": shop}, option=_OPTIONS))
         yield Writer(stream, manifest)
         stream.write(orjson.dumps(manifest, option=_OPTIONS))
 
@@ -191,6 +195,12 @@ def read(path: Source, manifest: Manifest) -> Iterator[tuple[str, list[Any]]]:
             table, name, edition, rows = orjson.loads(line)
             if edition == manifest.editions.get(f"{table} {name}", 0):
                 yield table, rows
+
+
+def read_shop(path: Source) -> dict[str, str] | None:
+    """Return the shop's settings and root, if the backup carries them."""
+    line = next(_read_lines(path), b"")
+    return orjson.loads(line)["shop"] if line.startswith(SHOP) else None
 
 
 def _read_lines(path: Source) -> Iterator[bytes]:

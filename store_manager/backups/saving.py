@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from contextlib import contextmanager
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import TYPE_CHECKING
 
@@ -36,7 +36,8 @@ TIMEOUT_S = 10.0
 class Target:
     """Where a backup goes, and who can decrypt it. Without a `name`, it gets a dated one.
 
-    A backup that `is_recorded` counts as the store's last one, in `/health` and in the back office.
+    A backup that `is_recorded` counts as the store's last one, in `/health` and in the back office. `shop` has the
+    key of the shop's root, so only an encrypted backup gets it.
     """
 
     place: places.Place
@@ -44,6 +45,7 @@ class Target:
     recipients: Sequence[Recipient] = ()
     retention: generations.Retention | None = None
     is_recorded: bool = True
+    shop: dict[str, str] | None = field(default=None, repr=False)
 
     @classmethod
     def at(
@@ -161,7 +163,7 @@ def _writing(target: Target, name: str, manifest: files.Manifest) -> Iterator[fi
         writer.size_bytes = path.stat().st_size
         return
     with files.open_scratch() as plain, files.open_scratch() as encrypted:
-        with files.packing(plain, manifest) as writer:
+        with files.packing(plain, manifest, target.shop) as writer:
             yield writer
         files.verify(files.OpenBackup(name, plain))
         encryption.encrypt(plain, encrypted, target.recipients)

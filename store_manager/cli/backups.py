@@ -19,6 +19,7 @@ from store_manager.cli.progress import showing_rows
 from store_manager.database import connections
 from store_manager.errors import StoreError
 from store_manager.settings import load
+from store_manager.setup import shop_copies
 
 
 @click.command()
@@ -43,6 +44,7 @@ def backup(address: str | None, keep: int | None, every_hours: int | None, *, th
         raise click.BadParameter("must be an existing folder for --keep and --every-hours", param_hint="FILE")
     retention = Retention(keep, thin) if keep else None
     target = saving.Target.at(address or settings.backup_to, settings, retention, is_folder=not address)
+    target = shop_copies.attach(target, settings)
     if every_hours is None:
         with closing(connections.connect(settings)) as database, showing_rows() as report:
             saved = saving.save(database, target, on_progress=report)

@@ -33,7 +33,7 @@ out = Console(highlight=False)
 
 @contextmanager
 def _connected(settings: Settings) -> Iterator[None]:
-    logs.configure("WARNING", "console")
+    logs.configure("ERROR", "console")
     with closing(connections.connect(settings)):
         yield
 

@@ -20,6 +20,7 @@ from store_manager.errors import StoreError
 from store_manager.models import MODELS
 from store_manager.schema import comparisons, migrations, own_tables
 from store_manager.services.common import upgrades
+from store_manager.setup import shop_copies
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
@@ -41,7 +42,8 @@ def find_target(settings: Settings) -> saving.Target | None:
     """Return where the scheduled backups go, if anywhere. Raises `SettingError`."""
     if not settings.backup_to:
         return None
-    return saving.Target.at(settings.backup_to, settings, Retention(settings.backup_keep, thins=True), is_folder=True)
+    target = saving.Target.at(settings.backup_to, settings, Retention(settings.backup_keep, thins=True), is_folder=True)
+    return shop_copies.attach(target, settings)
 
 
 def save_before_upgrade(settings: Settings) -> None:

@@ -87,10 +87,11 @@ def restore(
 
 def fetch(address: str, settings: Settings, key: Path | None) -> AbstractContextManager[OpenBackup]:
     """Open the backup of an address. If it is encrypted and there is no key file, ask for the key."""
-    return fetching.fetch(address, settings, partial(_read_key, key))
+    return fetching.fetch(address, settings, partial(read_key, key))
 
 
-def _read_key(key: Path | None) -> bytes:
+def read_key(key: Path | None) -> bytes:
+    """Return the content of the key file, or else what is typed on the terminal."""
     if key is not None:
         with key.open("rb") as file:
             return file.read(MAX_KEY_BYTES)

@@ -30,7 +30,7 @@ from store_manager.services.shop import regions
 from store_manager.services.upkeep import currency_changes, finishing_upgrades
 from store_manager.settings import Settings, load
 from store_manager.settings.replication import replication_warnings
-from store_manager.setup import codes, owner_links, serving, units
+from store_manager.setup import codes, owner_links, serving, sheets, units
 
 if TYPE_CHECKING:
     from pathlib import Path
@@ -99,13 +99,13 @@ def run(
         elif own_nodes.are_used():
             _mention_other_shops(nodes)
         settings = stack.enter_context(own_nodes.running(settings, nodes))
+        if backup:
+            restore_shop(settings, nodes, backup, confirm, skip, keep_keys=keep_keys)
+            fetched.close()
         logs.configure("ERROR" if settings.log_level == "ERROR" else "WARNING", settings.log_format)
         if own_nodes.are_used() and nodes == 1:  # nobody chose that factor, and `_announce` says what it means
             logs.muted_warnings.update(replication_warnings(settings, nodes))
-        if backup:
-            _restore(settings, nodes, backup, confirm, skip, keep_keys=keep_keys)
-            fetched.close()
-        elif upgrade_backup:
+        if upgrade_backup and not backup:
             own_backups.save_before_upgrade(settings)
         _prepare(settings)
         if is_on_terminal:
@@ -133,7 +133,7 @@ def _mention_other_shops(nodes: int) -> None:
             )
 
 
-def _restore(
+def restore_shop(
     settings: Settings,
     nodes: int,
     backup: files.OpenBackup,
@@ -143,6 +143,7 @@ def _restore(
     keep_keys: bool,
 ) -> None:
     """Restore a backup, unless there is a shop already."""
+    logs.configure("ERROR", settings.log_format)  # the nodes would warn of each large batch
     settings = saving.with_long_timeouts(settings)
     with closing(connections.connect(settings)) as database:
         try:
@@ -212,6 +213,8 @@ def _announce(settings: Settings, link: str | None) -> None:
     console.print(f"The store is ready: [bold]{url}/[/bold]   (Ctrl-C stops it)", soft_wrap=True)
     if own_nodes.are_used() and not settings.backup_to:
         console.print("This machine has the only copy of the data.")
+    if sheets.PATH.exists():
+        console.print(f"{sheets.PATH} has the backup's secret key. Print it, then delete it.")
     if link:
         codes.show(settings, link)
     elif settings.store_address:

@@ -8,7 +8,7 @@ from pathlib import Path
 import click
 
 from store_manager import logs
-from store_manager.cli import own_nodes, signals, starts
+from store_manager.cli import own_nodes, restore, run, setup_backups, setup_restores, signals, starts
 from store_manager.lab import owners
 from store_manager.lab.nodes import MAX_NODES
 from store_manager.settings import Settings, format_value, load
@@ -26,6 +26,7 @@ from store_manager.setup import (
     owner_links,
     ports,
     serving,
+    sheets,
     units,
 )
 from store_manager.setup.questions import Questions
@@ -39,33 +40,104 @@ ENV = Path(".env")
 @click.option("--nodes", type=click.IntRange(1, MAX_NODES), help="Number of nodes; by default that of the shop here.")
 @click.option("--autostart/--no-autostart", default=True, help="Whether to start the store, now and at every boot.")
 @click.option("--yes", is_flag=True, help="Ask nothing, and keep the present settings.")
+@click.option("--backup-to", metavar="PLACE", help="A folder or s3://BUCKET/FOLDER for the backups.")
+@click.option("--restore", "source", metavar="PLACE", help="Bring a lost shop back from its backups, or from one file.")
+@restore.restore_options
 @signals.exiting()
-def setup(name: str | None, address: str | None, nodes: int | None, *, autostart: bool, yes: bool) -> None:
+def setup(
+    *,
+    name: str | None,
+    address: str | None,
+    nodes: int | None,
+    autostart: bool,
+    yes: bool,
+    backup_to: str | None,
+    source: str | None,
+    key: Path | None,
+    confirm: tuple[str, ...],
+    skip: tuple[str, ...],
+    keep_keys: bool,
+) -> None:
     """Make this machine a shop's server, and print the QR codes for its first tablet.
 
     It writes .env, makes the shop's certificate, and installs a systemd unit, for which it uses sudo. Run it again to
     change an answer or to get a new link: data, keys and other settings stay.
+
+    For a new place of the backups, it writes restore-sheet.txt. That sheet has all that --restore asks for.
     """
     own_nodes.require_linux()
     if os.geteuid() == 0 and os.environ.get("SUDO_USER", "root") != "root":
         raise click.UsageError("Run it without sudo, so that the shop's files are yours. It uses sudo by itself.")
+    if source is not None and not source.strip():
+        raise click.BadParameter("is empty", param_hint="--restore")
+    if not source and (key or confirm or skip or keep_keys):
+        raise click.UsageError("--key, --keep-keys, --confirm and --skip need --restore.")
     owners.hang_up_with_terminal()
     logs.configure("ERROR", "console")
     questions, nodes, before = Questions(is_asking=not yes), own_nodes.choose_nodes(nodes), load()
     serving.require_no_other_https(before)
     is_running = starts.Store(nodes).is_running()
-    if not before.store_address:
-        _confirm_move(questions, before, is_running=is_running)
-    values = _choose_network(before, is_running=is_running)
-    values["STORE_ADDRESS"] = _choose_address(questions, before, values, name, address)
-    values["PRINTERS"] = _ask_for_printers(questions, before)
-    settings = _save(before, values)
-    if autostart or starts.Store(nodes).is_up_to_date():
-        with starts.started(nodes) as store:
-            codes.show(settings, owner_links.create(store.settings))
+    if source:
+        with setup_restores.opening(questions, before, source.strip(), key) as found:
+            setup_restores.confirm_replacement(questions, nodes, is_running=is_running)
+            settings = _take_over(questions, before, found, nodes, name, address)
+            with own_nodes.running(settings, nodes) as own:
+                run.restore_shop(own, nodes, found.backup, confirm, skip, keep_keys=keep_keys)
+        has_backups = found.shop is not None and bool(settings.backup_to)
+        before, values, is_running = settings, {}, False
     else:
+        if not before.store_address:
+            _confirm_move(questions, before, is_running=is_running)
+        values = _choose_network(before, is_running=is_running)
+        values["STORE_ADDRESS"] = _choose_address(questions, before, values, name, address)
+        values["PRINTERS"] = _ask_for_printers(questions, before)
+        has_backups = False
+    choice = None
+    if backup_to or not has_backups:
+        choice = setup_backups.choose(questions, before, backup_to, needs_sheet=not before.store_address)
+    if choice:  # the sheet comes first, so that no backup is ever encrypted for a key that nobody has
+        values |= choice.values
+        sheets.write(env_edits.preview(before, values), choice.secret_key)
+    settings = _save(before, values) if values else before
+    if autostart or starts.Store(nodes).is_up_to_date():
+        _start(questions, settings, nodes, choice)
+    else:
+        setup_backups.hand_over_sheet(questions)
         verb = "Restart the store to use it" if is_running else "`make run` or `store-manager run` starts the store"
-        click.echo(f"The shop is set up. {verb}.")
+        click.echo(f"The shop is set up. {verb}{', which then makes a backup' if choice and choice.is_due else ''}.")
+
+
+def _start(questions: Questions, settings: Settings, nodes: int, choice: setup_backups.Choice | None) -> None:
+    with starts.started(nodes) as store:
+        if choice is None or setup_backups.try_backup(store.settings, choice):
+            setup_backups.hand_over_sheet(questions)
+        codes.show(settings, owner_links.create(store.settings), may_pause=questions.is_asking)
+
+
+def _take_over(
+    questions: Questions, before: Settings, found: setup_restores.Found, nodes: int, name: str | None, fixed: str | None
+) -> Settings:
+    """Give this machine the address, the port and the root of a backup's shop. Nothing is written before all checks."""
+    values = found.values | (found.shop.values if found.shop else {})
+    if found.shop:
+        address = values["STORE_ADDRESS"]
+        if name is not None or fixed is not None:
+            raise click.UsageError(f"The shop comes back as {address}, which its tills need. Give no name or address.")
+        if not names.is_announced(address):
+            names.read_fixed_address(address)
+        shop = env_edits.preview(before, values)
+        values |= _choose_network(shop, is_running=False) | _choose_certificates(before)
+        announcements.require_free(env_edits.preview(before, values))
+        certificates.save_root(env_edits.preview(before, values), found.shop.root)
+        click.echo("The shop has its name and its certificate back. Its devices need only the second code.")
+    else:
+        click.echo("This backup has no name or certificate. Tills bring their sales only to the address that they had.")
+        values |= _choose_network(before, is_running=False)
+        values["STORE_ADDRESS"] = _choose_address(questions, before, values, name, fixed)
+        if not before.backup_public_keys:  # the questions about backups follow the restore
+            values.pop("BACKUP_TO", None)
+    setup_restores.set_aside(nodes)
+    return _save(before, values)
 
 
 def _confirm_move(questions: Questions, before: Settings, *, is_running: bool) -> None:
@@ -87,9 +159,12 @@ def _choose_network(before: Settings, *, is_running: bool) -> dict[str, str]:
         "HTTP_HOST": host,
         "HTTP_PORT": str(before.http_port if is_running else ports.choose(before, host)),
     }
-    if not before.store_address and before.store_certificates == Settings().store_certificates:
-        values["STORE_CERTIFICATES"] = str(own_nodes.find_home() / "certificates")
-    return values
+    return values | _choose_certificates(before)
+
+
+def _choose_certificates(before: Settings) -> dict[str, str]:
+    is_open = not before.store_address and before.store_certificates == Settings().store_certificates
+    return {"STORE_CERTIFICATES": str(own_nodes.find_home() / "certificates")} if is_open else {}
 
 
 def _choose_address(

@@ -36,12 +36,19 @@ def create(shop: Host) -> Identity:
 def read(directory: Path) -> Identity:
     """Read `root.crt` and `root.key`; raises DeploymentInvalid."""
     try:
-        certificate = x509.load_pem_x509_certificate((directory / "root.crt").read_bytes())
-        key = load_pem_private_key((directory / "root.key").read_bytes(), None)
-    except (OSError, ValueError, TypeError) as error:
+        return parse((directory / "root.crt").read_bytes(), (directory / "root.key").read_bytes(), str(directory))
+    except OSError as error:
         raise DeploymentInvalid(f"{directory} must hold root.crt and root.key as readable PEM files.") from error
+
+
+def parse(certificate_pem: bytes, key_pem: bytes, source: str) -> Identity:
+    """Return the root of two PEM files, whose `source` is for messages; raises DeploymentInvalid."""
+    try:
+        certificate, key = x509.load_pem_x509_certificate(certificate_pem), load_pem_private_key(key_pem, None)
+    except (ValueError, TypeError) as error:
+        raise DeploymentInvalid(f"{source} must hold root.crt and root.key as readable PEM files.") from error
     if not isinstance(key, ec.EllipticCurvePrivateKey) or key.public_key() != certificate.public_key():
-        raise DeploymentInvalid(f"root.key in {directory} is not the elliptic-curve key of root.crt.")
+        raise DeploymentInvalid(f"root.key in {source} is not the elliptic-curve key of root.crt.")
     return Identity(certificate, key)
 
 

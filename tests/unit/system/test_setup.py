@@ -43,7 +43,7 @@ def folder(tmp_path, monkeypatch):
 
 
 def set_up(*arguments, typed=None):
-    return CliRunner().invoke(main, ["setup", *arguments], input=typed)
+    return CliRunner().invoke(main, ["setup", *map(str, arguments)], input=typed)
 
 
 def read_files(folder):

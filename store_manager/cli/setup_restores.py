@@ -1,0 +1,79 @@
+"""The part of `store-manager setup --restore` that opens a backup, and puts its data on this machine."""
+
+from __future__ import annotations
+
+from contextlib import contextmanager
+from dataclasses import dataclass
+from pathlib import Path
+from typing import TYPE_CHECKING
+
+import click
+
+from store_manager import clocks
+from store_manager.backups import encryption, fetching, files, places
+from store_manager.backups.errors import BackupInvalid
+from store_manager.cli import own_nodes, restore, setup_backups
+from store_manager.setup import env_edits, shop_copies, units
+
+if TYPE_CHECKING:
+    from collections.abc import Iterator
+
+    from store_manager.settings import Settings
+    from store_manager.setup.questions import Questions
+
+
+@dataclass(frozen=True)
+class Found:
+    """A verified backup, the shop that it carries, and the settings by which backups go on."""
+
+    backup: files.OpenBackup
+    shop: shop_copies.ShopCopy | None
+    values: dict[str, str]
+
+
+@contextmanager
+def opening(questions: Questions, before: Settings, address: str, key: Path | None) -> Iterator[Found]:
+    """Yield the backup at an address, or the newest one there. It changes nothing on this machine."""
+
+    def check(typed: str) -> str:
+        return str(encryption.parse_secret_keys("".join(typed.split()).encode())[0])
+
+    def read_key() -> bytes:
+        if key is not None:
+            return restore.read_key(key)
+        if not questions.is_asking:
+            raise BackupInvalid("The backup is encrypted. Name the sheet, or a file with its secret key: --key FILE")
+        return questions.text("The backup's secret key", parse=check, secret=True).encode()
+
+    values = setup_backups.ask_for_place(questions, before, address)
+    settings = env_edits.preview(before, values)
+    place, name = places.locate(settings.backup_to, settings)
+    with fetching.fetch(settings.backup_to, settings, read_key) as backup:
+        files.verify(backup)
+        shop = shop_copies.read(backup)
+        values["BACKUP_TO"] = str(place)
+        if name and not places.is_remote(address):  # a single file may be a copy, in any folder
+            del values["BACKUP_TO"]
+        yield Found(backup, shop, values)
+
+
+def confirm_replacement(questions: Questions, nodes: int, *, is_running: bool) -> None:
+    """Raise unless the shop here, if there is one, may make way. Its unit is then stopped."""
+    if is_running and not units.is_active_for(Path.cwd()):
+        raise click.ClickException("The store runs. Stop it with Ctrl-C in its terminal, then run the setup again.")
+    if not own_nodes.are_used():
+        return
+    cluster = own_nodes.find_cluster(nodes)
+    if cluster.directory.exists():
+        is_unsold = not own_nodes.may_have_sales(cluster)
+        click.echo(f"{cluster.directory} has a shop already, {'without' if is_unsold else 'which may have'} sales.")
+        if not questions.confirm("Set it aside, and restore the backup in its place?", default=is_unsold):
+            raise click.ClickException("Nothing was restored, because the shop here was not set aside.")
+    units.stop(Path.cwd())
+
+
+def set_aside(nodes: int) -> None:
+    """Rename the folder of the stopped shop here, if there is one."""
+    if own_nodes.are_used() and (folder := own_nodes.find_cluster(nodes).directory).exists():
+        kept = folder.rename(folder.with_name(f"{folder.name}.until-{clocks.system_time():%Y%m%dT%H%M%S.%f}"))
+        click.echo(f"The former shop's data are now in {kept}.")
