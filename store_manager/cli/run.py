@@ -213,7 +213,7 @@ def _announce(settings: Settings, link: str | None) -> None:
     console.print(f"The store is ready: [bold]{url}/[/bold]   (Ctrl-C stops it)", soft_wrap=True)
     if own_nodes.are_used() and not settings.backup_to:
         console.print("This machine has the only copy of the data.")
-    if sheets.PATH.exists():
+    if sheets.PATH.exists() and not os.environ.get(units.NO_LINK):  # else `setup` says so
         console.print(f"{sheets.PATH} has the backup's secret key. Print it, then delete it.")
     if link:
         codes.show(settings, link)

@@ -131,6 +131,6 @@ def test_run_knows_only_of_its_own_nodes_that_no_server_uses_them(monkeypatch, h
     for name in ("connections", "sync", "first_start", "currency_changes", "regions", "restoring", "restore"):
         monkeypatch.setattr(run, name, MagicMock())
     run._prepare(Settings())
-    run._restore(Settings(), 3, MagicMock(), (), (), keep_keys=False)
+    run.restore_shop(Settings(), 3, MagicMock(), (), (), keep_keys=False)
     assert run.sync.call_args.kwargs["options"].servers_stopped is stopped
     assert run.restoring.Restore.call_args.kwargs["servers_stopped"] is stopped
