@@ -16,6 +16,8 @@ job_drills() {
     make --no-print-directory docs
     say 'The drills'
     command -v firefox-esr >/dev/null || install_packages firefox-esr
+    { command -v avahi-daemon && command -v certutil && command -v ip && command -v age && grep mdns /etc/nsswitch.conf; } >/dev/null \
+        || install_packages avahi-daemon libnss-mdns libnss3-tools iproute2 age
     interruptible make --no-print-directory drill ARGS=--fail-on-skip
 }
 

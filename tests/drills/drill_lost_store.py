@@ -1,63 +1,95 @@
-"""A shop's only machine is lost, and no sale that was made at a till is. Two browsers, a real S3 server, real keys."""
+"""From a bare machine to two selling tablets, through a fire, and back by the printed sheet. No sale is lost.
 
+The tablets are Chromium. They find the shop's name by Avahi, and trust only the root that they have installed.
+"""
+
+import os
+import re
+import shlex
 import shutil
-from contextlib import ExitStack
+import socket
+import subprocess
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import ExitStack, closing, suppress
+from decimal import Decimal
+from operator import itemgetter
 from types import SimpleNamespace
 
 import pytest
 import requests
+from cryptography import x509
+from cryptography.hazmat.primitives import hashes
+from selenium.common import WebDriverException
 
-from store_manager.backups import encryption
-from tests.drills import drill_unattended
-from tests.support.browsers import HEADLESS_SHELL, start_chrome
-from tests.support.clerks import open_counter
-from tests.support.storages import s3_server
+from store_manager.backups import fetching, files
+from store_manager.cli.progress import console
+from store_manager.lab import jars
+from store_manager.settings import Settings
+from tests.support.browsers import start_chrome
+from tests.support.clerks import open_counter, pay, scan
+from tests.support.namespaces import HERE, Machine, shop_network
+from tests.support.operators import ROOT
+from tests.support.programs import find_program
+from tests.support.storages import ACCESS_KEY, SECRET, s3_server
 from tests.support.till_days import sell, sell_card, take_back
 from tests.support.visitors import Visitor
 from tests.support.waiting import until
 
-NETWORK = "127.0.66"
-NODE = {"CASSANDRA_HOSTS": f"{NETWORK}.1"}
-pytestmark = pytest.mark.timeout(1800)
+NAME = "chez-lea.local"
+URL, FIRST_PAGE = f"https://{NAME}:5000", f"http://{NAME}:5001/"
+NUMBER = itemgetter("number")
+pytestmark = [
+    pytest.mark.timeout(1800),
+    pytest.mark.skipif(os.geteuid() != 0, reason="namespaces need root"),
+    pytest.mark.skipif(
+        not (shutil.which("avahi-daemon") and shutil.which("certutil")),
+        reason="needs Debian's avahi-daemon, libnss-mdns and libnss3-tools",
+    ),
+]
 
 
-class Shop(drill_unattended.Shop):
-    def get(self, path):
-        """A restored store asks for a key, which also shows that it runs."""
-        response = super().get(path)
-        return response is not None and response.status_code in (200, 401)
+class Tablet(Visitor):
+    def __init__(self, profile):
+        super().__init__(start_chrome(profile), SimpleNamespace(address=URL))
+        self._profile = profile
+
+    def restart(self):
+        """Chromium does not notice a root that another program has installed."""
+        self.close()
+        self.driver = start_chrome(self._profile)
+
+    def close(self):
+        self.driver.quit()
 
 
 class Owner:
     """Calls the API with a new key."""
 
-    def __init__(self, shop, name):
-        status, printed = shop.type("keys", "create", name, "--role", "owner", **NODE)
-        assert status == 0, printed
+    def __init__(self, machine, name, root):
+        printed = machine.type("keys", "create", name, "--role", "owner")
+        assert "REPLICATION_FACTOR" not in printed
         secret = next(word for word in printed.split() if word.startswith("smk_"))
-        self.url, self.headers = shop.url, {"Authorization": f"Bearer {secret}"}
-        until(lambda: requests.get(f"{self.url}/shop", timeout=60).status_code == 401, "the server knows the keys")
+        self.options = {"headers": {"Authorization": f"Bearer {secret}"}, "verify": root, "timeout": 60}
+
+    def send(self, method, path, body=None):
+        def attempt():
+            response = requests.request(method, URL + path, json=body, **self.options)
+            return response.status_code not in (401, 503) and [response]
+
+        (response,) = until(attempt, f"{method} {path}")
+        assert response.ok, response.text
+        return response
 
     def call(self, method, path, body=None):
-        def send():
-            response = requests.request(method, self.url + path, json=body, headers=self.headers, timeout=60)
-            return response.status_code != 503 and [response]
-
-        (response,) = until(send, f"{method} {path}")
-        assert response.ok, response.text
-        return response.json()
+        return self.send(method, path, body).json()
 
     def sign_in(self, page, name, role):
-        link = self.call("POST", "/keys/links", {"name": name, "role": role})["url"]
-        page.open(f"/sign-in#{link.partition('#')[2]}")
-        page.click("Sign in")
+        follow(page, self.call("POST", "/keys/links", {"name": name, "role": role})["url"])
         page.see(f"You are signed in as {name}")
 
     def read_books(self, day, product, codes):
-        days = f"from={day}&to={day}"
         stock = self.call("GET", f"/stocks/{product['product_id']}")
-        paths = [f"/orders/reports/{name}?{days}" for name in ("taxes", "sales-by-day")]
-        paths += [f"/orders/reports/takings?day={day}"]
+        paths = [f"/orders/reports/takings?day={day}"]
         paths += [f"/tills/{till}/shifts{rest}" for till in ("front", "side") for rest in ("", "/1/receipts")]
         return {
             **{path: self.call("GET", path) for path in paths},
@@ -67,70 +99,194 @@ class Owner:
 
 
 def list_receipts(owner, till):
-    return sorted(owner.call("GET", f"/tills/{till}/shifts/1/receipts")["receipts"], key=lambda one: one["number"])
+    return sorted(owner.call("GET", f"/tills/{till}/shifts/1/receipts")["receipts"], key=NUMBER)
 
 
-def test_two_tills_fill_the_gap_between_the_backup_and_the_loss(tmp_path):  # noqa: PLR0915 - one story
-    secret, public = encryption.create_key()
-    (key := tmp_path / "shop.key").write_text(secret)
-    with ExitStack() as stack:
-        storage = stack.enter_context(s3_server(tmp_path / "s3"))
-        environment = storage.environment | {"BACKUP_TO": storage.address, "BACKUP_PUBLIC_KEYS": public}
-        environment["LAB_NETWORK"] = NETWORK
-        shop = Shop(tmp_path / "old shop", environment)
-        with shop.running():
-            site = SimpleNamespace(address=shop.url)
-            front, side = (Visitor(stack.enter_context(start_chrome(program=HEADLESS_SHELL)), site) for _ in range(2))
-            owner = Owner(shop, "Setup")
-            owner.call("PATCH", "/shop", {"preset": "quebec", "tills": [{"till": "front"}, {"till": "side"}]})
-            tea = {"sku": "TEA", "barcode": "4006381333931", "name": "Tea", "price": "10.00", "cost": "4.00"}
-            tea = owner.call("POST", "/products", tea)
-            owner.call("PUT", f"/stocks/{tea['product_id']}", {"quantity": 50})
-            for page, till in ((front, "front"), (side, "side")):
-                owner.sign_in(page, f"Manager {till}", "manager")
-                page.driver.execute_script("localStorage.setItem('/till/code', arguments[0])", till)
-            sell(front, tea, 2)
-            codes = [sell_card(side, "40")]
+def read_link(machine):
+    """Return the link of the second code, once the machine's name leads to it."""
+    link = re.search(rf"^{URL}/sign-in#\w+$", machine.read("For a new link"), re.MULTILINE)[0]
 
-            status, printed = shop.type("backup", **NODE)
-            assert status == 0, printed
+    def find():
+        with suppress(OSError):
+            return socket.gethostbyname(NAME) == machine.address
 
-            codes.append(sell_card(front, "50"))
-            sell(side, tea, 2, codes[1])
-            sell(front, tea, 1, codes[0])
-            sell(side, tea)
-            take_back(side, list_receipts(owner, "front")[0])
-            take_back(front, list_receipts(owner, "side")[2])
-            day = owner.call("GET", "/orders/reports/takings")["day"]
-            before = owner.read_books(day, tea, codes)
-            assert (before["stock"][0], before["cards"]) == (47, ["28.50", "27.00"])
-        shutil.rmtree(shop.folder)
+    until(find, "Avahi finds the machine")
+    return link
 
-        port = shop.options["env"]["HTTP_PORT"]
-        shop = Shop(tmp_path / "new shop", environment | {"HTTP_PORT": port})
-        shop.url = site.address
-        with shop.running("--restore", storage.address, "--key", key):
-            owner = Owner(shop, "Rescue")
-            assert owner.read_books(day, tea, codes[:1])["cards"] == ["40.00"]
-            assert [till["is_awaited"] for till in owner.call("GET", "/restore/report")["tills"]] == [True, True]
-            for page, name, role in ((side, "Ada", "clerk"), (front, "Marie", "owner")):
-                owner.sign_in(page, name, role)
-                open_counter(page)
-            until(lambda: all(till["uploaded_at"] for till in owner.call("GET", "/restore/report")["tills"]), "uploads")
-            front.open("/office")
-            front.see("the bookings of the tills are not back yet")
-            front.click("After a restore")
-            front.click("Apply the records")
-            front.see("No record is waiting", "Came back: 7. Already in the store: 3. Did not come back: 0.")
-            front.check("restore-report")
-            front.open("/office#/restore", language="fr", width=390)
-            front.see("Récupérés : 7.")
-            front.check("restore-report-390-fr")
 
-            assert owner.read_books(day, tea, codes) == before
-            sell(side, tea, 1, codes[1])
-            assert [one["number"] for one in list_receipts(owner, "side")] == [1, 2, 3, 4, 5]
-            status, printed = shop.type("audit", **NODE)
-            assert status == 0, printed
-            for page in (front, side):
-                assert page.leave() == []
+def install_root(machine, path, *tablets):
+    """Do as the first page says: download the root, compare its fingerprint, and let the browsers trust it."""
+    path.write_bytes(requests.get(f"{FIRST_PAGE}shop.crt", timeout=60).content)
+    fingerprint = x509.load_pem_x509_certificate(path.read_bytes()).fingerprint(hashes.SHA256()).hex(":").upper()
+    assert fingerprint in "".join(machine.read("fingerprint").split())
+    database = f"sql:{path.parent}/.pki/nssdb"
+    subprocess.run(["certutil", "-d", database, "-A", "-t", "C,,", "-n", path.stem, "-i", path], check=True)
+    for tablet in tablets:
+        tablet.restart()
+
+
+def follow(page, link):
+    def is_reached():  # the browser may still try the lost machine's address
+        with suppress(WebDriverException):
+            page.open(link.removeprefix(URL))
+            script = "fetch('/readyz', {signal: AbortSignal.timeout(5000)}).then(() => 1, () => 0).then(arguments[0])"
+            return page.driver.current_url.startswith(URL) and page.driver.execute_async_script(script)
+
+    until(is_reached, "the tablet reaches the store")
+    page.click("Sign in")
+
+
+def choose_pin(page, pin):
+    page.fill("Your PIN", pin)
+    page.fill("Repeat the PIN", pin)
+    for button in ("Continue", "I have written it down", "Continue"):
+        page.click(button)
+    page.see("This device as a till")
+
+
+def set_up(machine, storage):
+    """Answer the questions, and return the sheet."""
+    machine.answer("The shop's name", "Chez Léa")
+    machine.answer("Receipt printers", "")
+    machine.answer("Where do backups go?", storage.address)
+    for question, answer in (("URL", storage.endpoint), ("region", ""), ("access key", ACCESS_KEY), ("secret", SECRET)):
+        machine.answer(question, answer)
+    assert "A backup was made" in machine.read("Do you have your copy?")
+    assert len(storage.list_names()) == 1
+    sheet = (machine.folder / "restore-sheet.txt").read_text()
+    machine.answer("Do you have your copy?", "y")
+    machine.read("The sheet is deleted")
+    return sheet
+
+
+def require_secrets_kept(machine, owner, sheet, download):
+    key = re.search(r"AGE-SECRET-KEY-\w+", sheet)[0]
+    assert subprocess.run(["grep", "-rqF", key, machine.folder], check=False).returncode == 1
+    assert key not in machine.read("")
+    download.write_bytes(owner.send("GET", "/backup").content)
+    with fetching.fetch(str(download), Settings(), key.encode) as backup:
+        assert files.read_shop(backup) is None
+
+
+def require_one_more_sale(before, after, day):
+    """The books are those before the loss, and the only sale in cash, which was made without the machine."""
+    takings, receipts = f"/orders/reports/takings?day={day}", "/tills/front/shifts/1/receipts"
+    assert [one["total"] for one in after[takings]["methods"] if one["method"] == "CASH"] == ["11.50"]
+    assert [one for one in after[takings]["methods"] if one["method"] != "CASH"] == before[takings]["methods"]
+    assert sorted(after[receipts]["receipts"], key=NUMBER)[:-1] == sorted(before[receipts]["receipts"], key=NUMBER)
+    assert (after["stock"][0], Decimal(after["stock"][1])) == (before["stock"][0] - 1, Decimal(before["stock"][1]) - 4)
+    for same in ("cards", "/tills/side/shifts", "/tills/side/shifts/1/receipts"):
+        assert after[same] == before[same]
+
+
+@pytest.mark.parametrize("starts_empty", [False, True], ids=["at once", "after an empty store"])
+def test_a_lost_machine_comes_back_from_the_sheet(tmp_path, monkeypatch, starts_empty):
+    find_program("weed", "seaweedfs")  # the shop's network has no way out, so the downloads come first
+    jars.fetch(ROOT / ".lab" / "jars", jars.read_lock_file(), console)
+    for name in [name for name in os.environ if name.lower().endswith("_proxy")]:
+        monkeypatch.delenv(name)
+    monkeypatch.setenv("HOME", str(tmp_path))
+    (tmp_path / ".pki" / "nssdb").mkdir(parents=True)
+    subprocess.run(["certutil", "-d", f"sql:{tmp_path}/.pki/nssdb", "-N", "--empty-password"], check=True)
+
+    def play():
+        with shop_network(tmp_path), s3_server(tmp_path / "s3", HERE) as storage, ExitStack() as stack:
+            tablets = [stack.enter_context(closing(Tablet(tmp_path / name))) for name in ("front", "side")]
+            lose_and_restore(tmp_path, storage, *tablets, starts_empty=starts_empty)
+
+    with ThreadPoolExecutor(1) as thread:
+        thread.submit(play).result()
+
+
+def lose_and_restore(folder, storage, front, side, *, starts_empty):  # noqa: PLR0915 - one story
+    root = folder / "shop.crt"
+    with Machine(folder / "old", 20).terminal("setup") as machine:
+        sheet, link = set_up(machine, storage), read_link(machine)
+        front.driver.get(URL)
+        front.see("ERR_CERT_AUTHORITY_INVALID")
+        install_root(machine, root, front, side)
+        front.driver.get(f"{FIRST_PAGE}?lang=en")
+        front.see("This device trusts")
+        follow(front, link)
+        front.fill("Your name", "Léa")
+        choose_pin(front, "2580")
+        front.see("Ready to sell offline")
+
+        owner = Owner(machine, "Books", root)
+        owner.call("PATCH", "/shop", {"preset": "quebec", "tills": [{"till": "front"}, {"till": "side"}]})
+        tea = {"sku": "TEA", "barcode": "4006381333931", "name": "Tea", "price": "10.00", "cost": "4.00"}
+        tea = owner.call("POST", "/products", tea)
+        owner.call("PUT", f"/stocks/{tea['product_id']}", {"quantity": 50})
+        owner.sign_in(side, "Max", "manager")
+        for page, till in ((front, "front"), (side, "side")):
+            page.driver.execute_script("localStorage.setItem('/till/code', arguments[0])", till)
+        sell(front, tea, 2)
+        codes = [sell_card(side, "40")]
+        machine.type("backup")
+        require_secrets_kept(machine, owner, sheet, folder / "download")
+
+        codes.append(sell_card(front, "50"))
+        sell(side, tea, 2, codes[1])
+        sell(front, tea, 1, codes[0])
+        sell(side, tea)
+        take_back(side, list_receipts(owner, "front")[0])
+        take_back(front, list_receipts(owner, "side")[2])
+        day = owner.call("GET", "/orders/reports/takings")["day"]
+        before = owner.read_books(day, tea, codes)
+        assert (before["stock"][0], before["cards"]) == (47, ["28.50", "27.00"])
+        machine.burn()
+    shutil.rmtree(machine.folder)
+
+    open_counter(front)
+    scan(front, tea["barcode"])
+    pay(front, "Cash", "20")
+    front.see("Safe on this device", "1 sale waits")
+    front.driver.get("about:blank")
+
+    machine = Machine(folder / "new", 21)
+    if starts_empty:
+        with machine.terminal("setup", "--yes", "--name", "Chez Léa"):
+            link = read_link(machine)
+            install_root(machine, folder / "empty.crt", front)
+            follow(front, link)
+            front.fill("Your name", "Léa")
+            choose_pin(front, "2580")
+            open_counter(front)
+            front.see("Another store answers at this address", "1 sale waits")
+            front.driver.get("about:blank")
+
+    arguments = shlex.split(re.search("ARGS=(.*)", sheet)[1])[0]
+    with machine.terminal("setup", *shlex.split(arguments)):
+        for question, answer in re.findall(r"^   (.+):\n   (.+)$", sheet, re.MULTILINE):
+            machine.answer(question, answer)
+        if starts_empty:
+            machine.answer("Set it aside", "y")
+        link = read_link(machine)
+        assert not re.search("exceeding|REPLICATION_FACTOR", machine.read("Audit: 0 wrong"))
+        owner = Owner(machine, "Rescue", root)
+        assert owner.read_books(day, tea, codes[:1])["cards"] == ["40.00"]
+        assert [till["is_awaited"] for till in owner.call("GET", "/restore/report")["tills"]] == [True, True]
+        owner.sign_in(side, "Ada", "clerk")
+        open_counter(side)
+        follow(front, link)
+        choose_pin(front, "1397")
+        open_counter(front)
+        until(lambda: all(till["uploaded_at"] for till in owner.call("GET", "/restore/report")["tills"]), "uploads")
+        front.see_no("1 sale waits")
+        front.open("/office")
+        front.see("the bookings of the tills are not back yet")
+        front.click("After a restore")
+        front.click("Apply the records")
+        front.see("No record is waiting", "Came back: 7.", "Did not come back: 0.")
+        front.check("restore-report")
+        front.open("/office#/restore", language="fr", width=390)
+        front.see("Récupérés : 7.")
+        front.check("restore-report-390-fr")
+
+        require_one_more_sale(before, owner.read_books(day, tea, codes), day)
+        sell(side, tea, 1, codes[1])
+        assert [one["number"] for one in list_receipts(owner, "side")] == [1, 2, 3, 4, 5]
+        machine.type("audit")
+        assert "encrypted, verified" in machine.type("backup")
+        for page in (front, side):
+            assert page.leave() == []

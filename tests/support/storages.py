@@ -1,4 +1,4 @@
-"""A real S3 server for drills: SeaweedFS on loopback, without telemetry."""
+"""A real S3 server for drills: SeaweedFS on loopback or in a namespace, without telemetry."""
 
 import json
 import socket
@@ -42,7 +42,7 @@ class Storage:
 
 
 @contextmanager
-def s3_server(folder):
+def s3_server(folder, host="127.0.0.1"):
     """Yield a `Storage` with an empty bucket, whose data are in this new folder."""
     folder.mkdir(parents=True)
     with ExitStack() as stack:
@@ -54,15 +54,15 @@ def s3_server(folder):
             find_program("weed", "seaweedfs"),
             "server",
             "-dir=.",
-            "-ip=127.0.0.1",
-            "-ip.bind=127.0.0.1",
+            f"-ip={host}",
+            f"-ip.bind={host}",
             "-master.telemetry=false",
         ),
         *("-s3", "-s3.config=s3.json", "-s3.port.iceberg=0", "-s3.localSocket=s3.sock", "-filer.localSocket=f.sock"),
         *("-master.volumeSizeLimitMB=64", "-volume.max=30", "-master.electionTimeout=1s"),
         *(f"{option}={port}" for option, port in zip(PORTS, ports, strict=True)),
     ]
-    storage = Storage(f"http://127.0.0.1:{ports[PORTS.index('-s3.port')]}")
+    storage = Storage(f"http://{host}:{ports[PORTS.index('-s3.port')]}")
 
     def takes_files():
         assert server.poll() is None, (folder / "log").read_text()[-3000:]
