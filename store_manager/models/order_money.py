@@ -180,6 +180,11 @@ class Terms(JsonValue):
     imported_number: str | None = None
     location: str | None = None
 
+    @property
+    def saved_by_codes(self) -> Decimal:
+        """What the promotions with a code take off."""
+        return sum((one.amount for one in self.promotions if one.code), ZERO)
+
 
 @dataclass
 class LinePricing(JsonValue):

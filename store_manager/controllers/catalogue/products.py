@@ -179,6 +179,7 @@ class OneProduct(StoreResource):
         It is neither shown nor sold any more, and its SKU and barcode are free again. Existing orders can still be
         completed.
         """
+        locations.require_everywhere()
         products.retire(product_id, version)
         return nothing()
 
@@ -223,6 +224,7 @@ class Restoration(StoreResource):
 
         Its SKU and barcodes must still be free. `GET /changes` has the ids of retired products.
         """
+        locations.require_everywhere()
         return answer(PRODUCT, products.restore(product_id))
 
 

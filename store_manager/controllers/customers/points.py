@@ -17,7 +17,7 @@ from store_manager.models.orders import number_of
 from store_manager.services.access.roles import CLERK
 from store_manager.services.common.pages import Page
 from store_manager.services.customers import users
-from store_manager.services.money import points
+from store_manager.services.money import held_points, points
 
 if TYPE_CHECKING:
     from uuid import UUID
@@ -31,6 +31,7 @@ BALANCE = Representation(
     {
         "points": WholeField(description="What the customer can spend", required=True, example=150),
         "value": amount("What they pay. A point is worth one minor unit of the currency", example="1.50"),
+        "held": WholeField(description="Further points that wait for the review of a sale", example=0, required=True),
         "missing": WholeField(
             description="Spent points that a refund has taken back. The next points make up for them",
             required=True,
@@ -72,7 +73,7 @@ class Points(StoreResource):
 
         A sale that names the customer earns them, and its payment by STORE_POINTS spends them.
         """
-        balance = points.read_balance(user_id, store().currency)
+        balance = held_points.read_balance(user_id, store().currency)
         if not balance.points:  # points outlast the erasure of their customer, so that a manager can void them
             users.get(user_id)
         return answer(BALANCE, balance)

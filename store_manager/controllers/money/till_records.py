@@ -25,6 +25,7 @@ from store_manager.models.till_records import (
 )
 from store_manager.services.access.roles import CLERK
 from store_manager.services.common import restores
+from store_manager.services.shop import locations
 from store_manager.services.till_records import applying, lost_customers, uploads
 
 if TYPE_CHECKING:
@@ -192,6 +193,7 @@ class Waivers(StoreResource):
     )
     def post(self, body: dict[str, Any]) -> Response:
         """Stop waiting for the records of a till. If it uploads later, apply again."""
+        locations.require_everywhere()
         uploads.waive(_read_till(body["till"]))
         return answer(STATE, applying.report())
 
@@ -214,6 +216,7 @@ class Applications(StoreResource):
 
         A request works for a few seconds. Repeat it until `waiting` is 0.
         """
+        locations.require_everywhere()
         applying.apply()
         return answer(STATE, applying.report())
 

@@ -105,6 +105,11 @@ RETURN_NEW = Input(
     {
         "items": inputs.items_field(UNSOLD_ITEM, "What comes back"),
         "expected_total": inputs.PRICING["expected_total"],
+        "apply_promotions": FlagField(
+            description="Whether today's promotions lower the refund. By default they do, unless an item has a "
+            "`unit_price`, or `expected_total` is the total without them",
+            example=True,
+        ),
         "user_id": inputs.USER_ID,
         "note": NOTE,
         **inputs.PAYOUT,
@@ -272,5 +277,7 @@ class ReturnsWithoutOrder(StoreResource):
             raise field_error("method", "is required: there is no payment to go back to")
         basket = inputs.read_basket(body)
         locations.require_allowed(basket.location)
-        order = exchanges.return_without_order(basket, restock, refund_methods[0], body.get("till"), key)
+        order = exchanges.return_without_order(
+            basket, restock, refund_methods[0], body.get("till"), key, chooses_promotions="apply_promotions" not in body
+        )
         return answer(ORDER, order, status=201, location=f"/orders/{order.head.order_id}")

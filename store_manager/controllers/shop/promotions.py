@@ -114,7 +114,7 @@ def _of_promotion(fields: Fields) -> Fields:
     """Return fields that read the promotion of a `Listed`."""
     copies = {name: copy(field) for name, field in fields.items()}
     for name, field in copies.items():
-        field.attribute = f"promotion.{name}"
+        field.attribute = "shown_code" if name == "code" else f"promotion.{name}"
     return copies
 
 

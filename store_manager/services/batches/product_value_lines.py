@@ -12,6 +12,7 @@ from store_manager.models.products import Product
 from store_manager.services.batches import resources
 from store_manager.services.batches.kinds import Batch, Kind, find_products, refuse_repeated
 from store_manager.services.catalogue.products import PRODUCTS
+from store_manager.services.shop import locations
 
 if TYPE_CHECKING:
     from store_manager.services.batches.lines import Line
@@ -57,13 +58,14 @@ class PriceKind(ProductValuesKind):
     """New prices."""
 
     def compare(self, line: Line, product: Product) -> None:
-        """Note whether the price differs."""
-        resources.compare_values(PRODUCTS, line, product, ["price"])
+        """Note whether the prices differ. Raises `OperationNotAllowed`."""
+        locations.require_everywhere()
+        resources.compare_values(PRODUCTS, line, product, ["price", "prices"])
         end_open_price(line, product)
 
     def check(self, line: Line) -> None:
         """Refuse a price that is too high: a percentage can lead there."""
-        if line.given["price"] > MAX_PRICE:
+        if max([line.given["price"], *line.given.get("prices", {}).values()]) > MAX_PRICE:
             problem = FieldError("price", f"must be at most {MAX_PRICE}")
             line.note_error(RequestInvalid(f"A price can be at most {MAX_PRICE}.", [problem]))
 

@@ -13,6 +13,7 @@ from store_manager.services.batches.kinds import Kind, find_products
 from store_manager.services.batches.resources import refuse_changed_since_preview
 from store_manager.services.catalogue import products
 from store_manager.services.common import upgrades
+from store_manager.services.shop import locations
 
 if TYPE_CHECKING:
     from store_manager.services.batches.kinds import Batch
@@ -33,6 +34,7 @@ class RetirementKind(Kind):
         """Find the products to retire. Raises `UpgradeUnfinished`."""
         if not lines:
             return
+        locations.require_everywhere()
         upgrades.TO_1_1.require_finished("Retiring by a batch")  # a server of 1.0.0 could not resume or undo it
         for line, product in zip(lines, find_products(lines), strict=True):
             if not line.given[RETIRED_FIELD] or line.given.keys() != {"sku", RETIRED_FIELD}:
@@ -59,5 +61,6 @@ class RetirementKind(Kind):
         """Put a retired product on sale again."""
         if products.PRODUCTS.find(line.planned_id) is not None:
             return UNCHANGED
+        locations.require_everywhere()
         products.restore(line.planned_id)
         return CHANGED

@@ -69,6 +69,8 @@ from store_manager.services.shop import locations
 if TYPE_CHECKING:
     from decimal import Decimal
 
+    from store_manager.models.products import Product
+
 __all__ = ["Batch", "Line", "Problem", "find_page", "get", "is_readable", "key_of", "reprice", "run", "undo"]
 
 LEASE_S = 30.0
@@ -144,12 +146,16 @@ def reprice(
             return _carry_out(records.read(recorded), key)
         page = categories.find_page(category, limit=MAX_LINES, cursor=cursor)
         head.next_cursor = page.next
-        lines = [
-            {"product_id": product.product_id, "price": _add_percent(product.price, percent, product.currency)}
-            for product in page.items
-        ]
+        lines = [_reprice(product, percent) for product in page.items]
         batch = Batch(head, _lines_of(lines))
         return _preview(batch) if preview or not lines else _carry_out(batch, key)
+
+
+def _reprice(product: Product, percent: Decimal) -> dict[str, Any]:
+    """Return the line that changes the price of a product, and those that its locations have of their own."""
+    line = {"product_id": product.product_id, "price": _add_percent(product.price, percent, product.currency)}
+    own = {code: _add_percent(price, percent, product.currency) for code, price in (product.prices or {}).items()}
+    return line | {"prices": own} if own else line
 
 
 def _add_percent(price: Decimal, percent: Decimal, currency: str) -> Decimal:

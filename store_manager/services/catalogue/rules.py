@@ -19,6 +19,8 @@ if TYPE_CHECKING:
     from store_manager.models.products import Product
 
 _SALE = ("sale_price", "sale_from", "sale_until")
+_OF_THE_CHAIN = ("price", *_SALE, "open_price", "tax_class", "category", "family", "cost", "tracked")
+"""The values that decide, at every location, what a product sells for and what its stock is worth."""
 
 _CLEARED_WITH = {
     "sale_price": ("sale_from", "sale_until"),
@@ -41,16 +43,15 @@ def check(product: Product, before: Product | None = None) -> None:
     """Raise `RequestInvalid` if the values of a new or changed product contradict each other.
 
     Raises `UpgradeUnfinished` for a detail that servers of version 1.0.0 do not know, and `OperationNotAllowed`
-    for a price or a reorder level at a location where the caller may not work.
+    for a price or a reorder level at a location where the caller may not work, or for a change of the whole chain.
     """
     _check_later_details(product, before)
     for name in BY_LOCATION:
         own, former = getattr(product, name) or {}, getattr(before, name, None) or {}
         for location in {code for code, _ in own.items() ^ former.items()}:
             locations.require_allowed(location)
-    if before and any(getattr(product, name) != getattr(before, name) for name in _SALE):
-        for location in product.prices or ():  # a sale price also undercuts the own price of a location
-            locations.require_allowed(location)
+    if before and any(getattr(product, name) != getattr(before, name) for name in _OF_THE_CHAIN):
+        locations.require_everywhere()
     fixed = [name for name in FIXED if before and getattr(before, name) != getattr(product, name)]
     errors = [FieldError(name, "can't change: retire the product and create another") for name in fixed]
     if errors := errors or [*_find_wrong_prices(product, before), *_find_errors(product), *_find_wrong_levels(product)]:

@@ -228,8 +228,9 @@ def _changes_of(order: Order) -> list[Change]:
 
 
 def _sum_first_discounts(order: Order) -> Decimal | None:
-    """Return what the discounts take off that have the name of who placed the order."""
-    return sum(one.applied for one in order.terms.discounts if one.by == order.name_for(PENDING)) or None
+    """Return what the discounts take off that have the name of who placed the order, and the codes."""
+    given = sum(one.applied for one in order.terms.discounts if one.by == order.name_for(PENDING))
+    return given + order.terms.saved_by_codes or None
 
 
 def _money_changes_of(order: Order) -> Iterator[tuple[datetime, str | None, str]]:

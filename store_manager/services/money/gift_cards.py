@@ -198,10 +198,12 @@ def debit(card_id: UUID, operation: str, amount: Decimal, order_id: UUID) -> Non
         raise InsufficientBalance("This payment took too long and was undone. The card was not charged.")
 
 
-def debit_up_to(card_id: UUID, operation: str, amount: Decimal, order_id: UUID) -> Decimal:
-    """Take as much of an amount as the card has, once. Return what was taken; a repeat returns the same."""
+def debit_up_to(card_id: UUID, operation: str, amount: Decimal, order_id: UUID, kept: Decimal = ZERO) -> Decimal:
+    """Take as much of an amount as the card has beyond `kept`, once. Return what was taken, also in a repeat."""
     key = operation_key(order_id, operation)
-    done = apply_once(card_id, key, lambda card: CardOperation(amount=-min(amount, card.balance), order_id=order_id))
+    done = apply_once(
+        card_id, key, lambda card: CardOperation(amount=-min(amount, max(card.balance - kept, ZERO)), order_id=order_id)
+    )
     return ZERO if done.undone else -done.amount
 
 

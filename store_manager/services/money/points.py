@@ -39,6 +39,7 @@ class Balance(NamedTuple):
     points: int
     value: Decimal
     missing: int
+    held: int = 0
 
 
 class PastChange(NamedTuple):

@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
+from contextlib import suppress
 from dataclasses import replace
 from typing import TYPE_CHECKING, NamedTuple
 from uuid import uuid5
 
-from store_manager.errors import ReferenceInvalid, RequestInvalid, StockShort, StoreError, field_error
+from store_manager.errors import ReferenceInvalid, RequestInvalid, StockShort, StoreError, TotalChanged, field_error
 from store_manager.models.handovers import RETURNED, Handover, HandoverItem
 from store_manager.models.order_money import REFUND, sum_taxes
 from store_manager.models.orders import FULFILLED, PENDING, Order
@@ -21,6 +22,7 @@ from store_manager.services.orders import (
     payment_entries,
     pending,
     placing,
+    promotion_lines,
     refunds,
     return_costs,
     sales,
@@ -149,16 +151,30 @@ def _check_sale(
 
 
 def return_without_order(
-    basket: Basket, restock: Sequence[bool], way: Tender, till: str | None = None, key: IdempotencyKey | None = None
+    basket: Basket,
+    restock: Sequence[bool],
+    way: Tender,
+    till: str | None = None,
+    key: IdempotencyKey | None = None,
+    *,
+    chooses_promotions: bool = False,
 ) -> Order:
     """Take back goods whose sale is not in the store, and refund what the basket would cost today.
 
     The result is an order that has sold nothing and has one return, so reports count it like any other. Its first
     write decides it. `restock` has a value for each item. Raises `ReferenceInvalid`, and as `placing.submit`.
+    With `chooses_promotions`, they apply unless the caller names a price, or expects the total without them.
     """
 
+    def price(order_id: UUID, at: datetime) -> Draft:
+        if chooses_promotions and all(item.price is None for item in basket.items):
+            with suppress(TotalChanged):  # a till of version 1.1.0 has shown the total without promotions
+                promoted = replace(basket, promotions=promotion_lines.Asked())
+                return baskets.draft(promoted, order_id, at, allows_retired=True)
+        return baskets.draft(basket, order_id, at, allows_retired=True)
+
     def make_draft(order_id: UUID, at: datetime) -> Draft:
-        priced, found = baskets.draft(basket, order_id, at, allows_retired=True)
+        priced, found = price(order_id, at)
         priced = return_costs.at_average(priced)
         stamp = payment_entries.make_stamp(at, till)
         items = tuple(
@@ -175,8 +191,8 @@ def return_without_order(
         handover = Handover(1, RETURNED, baskets.FIRST_VERSION, at, stamp.by, items, location=priced.location)
         refund = pricing.Refund(handover.refund, handover.taxes)
         paid_back = payment_entries.plan_refunds(priced.replace(version=0), refund, [way], stamp, handover.number)
-        empty = [row.replace(quantity=0) for row in priced.lines]
-        order = baskets.price(empty, replace(priced.terms, is_sale=True), basket.currency).replace(
+        empty, terms = promotion_lines.remove([row.replace(quantity=0) for row in priced.lines], priced.terms)
+        order = baskets.price(empty, replace(terms, is_sale=True), basket.currency).replace(
             status=FULFILLED,
             reached={PENDING: at, FULFILLED: at},
             reached_by=dict.fromkeys((PENDING, FULFILLED), stamp.by) if stamp.by else {},

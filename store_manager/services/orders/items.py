@@ -87,6 +87,9 @@ def change(
         changed = _change_lines(order, list(planned.lines), items)
         if changed is not None:
             given = changed.discount if discounts else sum((one.applied for one in extended), ZERO)
+            by_codes = changed.terms.saved_by_codes
+            if not discounts and by_codes > order.terms.saved_by_codes:
+                given += by_codes
             change_log.add_items_of_order(changed, given, at=changed.head.updated_at, made_by=callers.caller_name())
         return changed
 

@@ -25,7 +25,7 @@ from store_manager.services.catalogue.products import is_on_sale
 from store_manager.services.common.texts import identity_of
 from store_manager.services.consignments import finding
 from store_manager.services.indexes import order_listings, sales_sums
-from store_manager.services.money import gift_cards, methods, shifts
+from store_manager.services.money import gift_cards, held_points, methods, shifts
 from store_manager.services.orders import baskets, payment_entries, promotion_lines, store_credit, unpaid_loads
 from store_manager.services.shop import locations, shop
 from store_manager.services.stock import balances, reservations
@@ -261,8 +261,9 @@ def _plan_payments(order: Order, sale: OfflineSale, stamp: payment_entries.Stamp
     for number, tender in enumerate(tenders, 1):
         is_last = number == len(tenders)
         collected = amount = max(charged - covered, ZERO) if tender.amount is None else tender.amount
-        if tender.amount is None and not is_last and (tender.gift_card or tender.store_credit):
-            collected = amount = _find_share_of_card(tender, amount, payments, tenders[number:])
+        has_balance = tender.gift_card or tender.store_credit or tender.method == methods.POINTS
+        if tender.amount is None and not is_last and has_balance:
+            collected = amount = _find_share_of_card(order, tender, amount, payments, tenders[number:])
             if not amount:
                 tender = replace(tender, gift_card=None, store_credit=None)  # noqa: PLW2901 - an empty card is flagged
         if tender.tendered is not None:
@@ -308,9 +309,15 @@ def _may_spend(order: Order, payments: Sequence[Entry], owner_id: UUID, sale: Of
 
 
 def _find_share_of_card(
-    card: payment_entries.Tender, due: Decimal, earlier: Sequence[Entry], later: Sequence[payment_entries.Tender]
+    order: Order,
+    card: payment_entries.Tender,
+    due: Decimal,
+    earlier: Sequence[Entry],
+    later: Sequence[payment_entries.Tender],
 ) -> Decimal:
     """Return what a card without an amount has paid: its balance, as online, unless the later payments tell more."""
+    if card.method == methods.POINTS:
+        return _find_share(payment_entries.find_usable_points(order, earlier), due, later)
     try:
         found = (
             gift_cards.get_credit(card.store_credit)
@@ -320,6 +327,10 @@ def _find_share_of_card(
         balance = found.balance - sum(one.collected for one in earlier if one.card_id == found.card_id)
     except GiftCardNotFound:
         balance = ZERO
+    return _find_share(balance, due, later)
+
+
+def _find_share(balance: Decimal, due: Decimal, later: Sequence[payment_entries.Tender]) -> Decimal:
     amount = max(min(balance, due - sum(one.amount or ZERO for one in later)), ZERO)
     least = due - sum(one.amount if one.amount is not None else one.tendered or due for one in later)
     return least if least - amount >= (shop.current().cash_step or ZERO) else amount
@@ -370,7 +381,8 @@ def _debit_card(order: Order, payment: Entry, flags: list[Flag]) -> list[Entry]:
     """
     if not (payment.card_id and payment.operation):
         return [payment]
-    taken = gift_cards.debit_up_to(payment.card_id, payment.operation, payment.collected, order.head.order_id)
+    held = held_points.read_held_value(order.head.user_id) if payment.method == methods.POINTS else ZERO
+    taken = gift_cards.debit_up_to(payment.card_id, payment.operation, payment.collected, order.head.order_id, held)
     if taken == payment.collected:
         return [payment]
     flags.append(Flag(Difference.CARD, actual=str(payment.collected - taken)))

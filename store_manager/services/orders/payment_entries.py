@@ -16,7 +16,7 @@ from store_manager.models.order_money import PAYMENT, REFUND, Entry, sum_taxes
 from store_manager.money import ZERO, share
 from store_manager.services.access import callers
 from store_manager.services.common import upgrades
-from store_manager.services.money import gift_cards, loyalty, methods, points, pricing, shifts
+from store_manager.services.money import gift_cards, held_points, loyalty, methods, points, pricing, shifts
 from store_manager.services.orders import money_taken, store_credit
 from store_manager.services.shop import shop
 
@@ -141,11 +141,19 @@ def _pay_in_points(order: Order, earlier: Sequence[Entry], entry: Entry, tender:
     if not most or (tender.amount or ZERO) > most:
         raise field_error(f"{place}amount", f"must be at most {most}: points pay for goods, and not for gift cards")
     entry = _with_card(replace(entry, amount=min(entry.amount, most)), points.card_id_of(order.head.user_id))
-    return _limit_to(max(points.read_value(order.head.user_id), ZERO), entry, earlier, tender)
+    return _limit_to(held_points.read_free_value(order.head.user_id), entry, earlier, tender)
 
 
 def _find_payable_in_points(order: Order, earlier: Sequence[Entry]) -> Decimal:
     return loyalty.price_of_goods(order) - loyalty.sum_in_points((*order.entries, *earlier), PAYMENT)
+
+
+def find_usable_points(order: Order, earlier: Sequence[Entry]) -> Decimal:
+    """Return how much of an order its customer's points can pay after these planned payments."""
+    if order.head.user_id is None:
+        return ZERO
+    left = held_points.read_free_value(order.head.user_id) - loyalty.sum_in_points(earlier, PAYMENT)
+    return max(min(left, _find_payable_in_points(order, earlier)), ZERO)
 
 
 def with_points(order: Order, earlier: Sequence[Entry], payment: Entry) -> Entry:

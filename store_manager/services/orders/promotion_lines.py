@@ -79,7 +79,7 @@ def apply(
     `head` has the order's time and currency, and `found` its products.
     """
     if asked is None:
-        return _with_savings(lines, {}), replace(terms, promotions=(), promotions_version=None)
+        return remove(lines, terms)
     offers = promotions.find_offers(settings, head.created_at, terms.location or MAIN, asked.codes)
     # A valid code is named even if it saves nothing: it still counts when the items change.
     named = {offer.promotion.promotion_id: _name(offer.promotion) for offer in offers if offer.promotion.code}
@@ -93,6 +93,11 @@ def apply(
     applied = {one.promotion_id: one for one in known}
     listed = (*known, *(one for key, one in named.items() if key not in applied))
     return _with_savings(lines, by_line), replace(terms, promotions=listed, promotions_version=settings.version)
+
+
+def remove(lines: Sequence[OrderRow], terms: Terms) -> tuple[list[OrderRow], Terms]:
+    """Return the lines and terms of an order without any promotion."""
+    return _with_savings(lines, {}), replace(terms, promotions=(), promotions_version=None)
 
 
 def _name(promotion: Promotion) -> AppliedPromotion:

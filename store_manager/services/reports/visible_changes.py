@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
+import re
 from functools import cache
 from typing import TYPE_CHECKING
 
 from store_manager.dao import orders
-from store_manager.models.changes import ORDER, STOCK, TILL
+from store_manager.models.changes import ORDER, PROMOTION, STOCK, TILL
 from store_manager.models.locations import ALL
 from store_manager.services.money import shifts
 from store_manager.services.shop import locations
@@ -30,4 +31,11 @@ def select(changes: list[Change]) -> list[Change]:
             return locations.is_allowed(balances.location_of(change))
         return change.kind != TILL or locations.is_allowed(location_of_till(change.label) or ALL)
 
-    return list(filter(is_own, changes))
+    return [_without_code(change) for change in changes if is_own(change)]
+
+
+def _without_code(change: Change) -> Change:
+    """Return a change that only says that a promotion's code was set: it may be another shop's."""
+    if change.kind != PROMOTION or not change.details:
+        return change
+    return change.replace(details=re.sub(r"(^|; )code: [^;]*", r"\1code", change.details))

@@ -67,6 +67,12 @@ def require_allowed(*locations: str) -> None:
         )
 
 
+def require_everywhere() -> None:
+    """Raise `OperationNotAllowed` unless the present caller may work at every location that the store has."""
+    if not is_allowed(ALL) and not all(is_allowed(one.location) for one in shop.current().all_locations):
+        require_allowed(ALL)
+
+
 def resolve_allowed(text: str | None, param: str = "location", *, allows_closed: bool = False) -> str:
     """Return the location as `resolve` does, and raise as `require_allowed`."""
     location = resolve(text, param, allows_closed=allows_closed)

@@ -37,6 +37,9 @@ MAX_BYTES = 100_000
 
 STATUSES = SCHEDULED, RUNNING, ENDED = "SCHEDULED", "RUNNING", "ENDED"
 
+HIDDEN_CODE = "***"
+"""Null would tell a till that the promotion needs no code."""
+
 _CODE = re.compile(r"[A-Z0-9-]{1,32}")
 _GOODS = ("categories", "families", "products")
 _TERMS = ("percent", "amount", "price", "minimum", "discounted", "parts", *_GOODS)
@@ -53,6 +56,12 @@ class Listed(NamedTuple):
 
     promotion: Promotion
     position: int
+
+    @property
+    def shown_code(self) -> str | None:
+        """The code, unless it is only for locations at which the caller does not work."""
+        is_own = any(map(locations.is_allowed, self.promotion.locations)) or not self.promotion.locations
+        return HIDDEN_CODE if self.promotion.code and not is_own else self.promotion.code
 
     @property
     def status(self) -> str:

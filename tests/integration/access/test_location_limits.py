@@ -1,8 +1,11 @@
 """Staff and keys that are limited to locations."""
 
+from uuid import uuid4
+
 import pytest
 
 from tests.support.locations import NORTH, SOUTH
+from tests.support.promotions import remove_promotions
 from tests.support.staff import PIN, Team, reopen
 
 
@@ -75,3 +78,50 @@ def test_a_limited_owner_can_not_reach_the_data_and_settings_of_other_locations(
         assert refused.status_code == 403
     own = {name: values | {NORTH: 3} for name, values in levels.items()}
     assert north.patch(url, json=own).json["reorder_points"] == {SOUTH: 2, NORTH: 3}
+
+
+@pytest.mark.usefixtures("chain")
+def test_a_branch_does_not_change_the_whole_chain(team):
+    ada = team.add("Ada", "owner")
+    team.owner.patch(f"/staff/{ada}", json={"locations": [NORTH]})
+    north, product_id = team.till_of(ada), team.product()
+    url = f"/products/{product_id}"
+    for refused in (
+        *(north.patch(url, json=one) for one in ({"sale_price": "0.50"}, {"price": "0.50"}, {"tracked": False})),
+        north.delete(url),
+        north.post("/batches/prices", json={"lines": [{"product_id": product_id, "price": "0.50"}]}),
+        north.post("/restore/waivers", json={"till": "front"}),
+        north.post("/restore/applications"),
+    ):
+        assert refused.status_code == 403
+    assert north.patch(url, json={"prices": {NORTH: "0.50"}}).status_code == 200
+
+
+@pytest.mark.usefixtures("chain")
+def test_a_percentage_changes_the_prices_of_the_branches_too(team):
+    category = uuid4().hex
+    url = f"/products/{team.product(price='10.00', prices={NORTH: '12.00'}, category=category)}"
+    batch = team.owner.post("/batches/prices", json={"category": category, "percent": -50})
+    assert batch.json["lines"][0]["to"] == {"price": "5.00", "prices": {NORTH: "6.00"}}
+    assert team.owner.get(url).json["prices"] == {NORTH: "6.00"}
+    undone = team.owner.delete(f"/batches/{batch.json['batch_id']}")
+    assert undone.json["lines"][0]["taken_back"] == "changed"
+    assert team.owner.get(url).json["prices"] == {NORTH: "12.00"}
+
+
+@pytest.mark.usefixtures("chain")
+def test_a_branch_reads_only_its_own_codes_and_each_use_is_listed(team, request):
+    request.addfinalizer(remove_promotions)
+    ada = team.add("Ada", "manager")
+    team.owner.patch(f"/staff/{ada}", json={"locations": [NORTH]})
+    for code, places in (("OURS", [NORTH]), ("THEIRS", [SOUTH]), ("ALL", [])):
+        tenth = {"name": "Tenth", "kind": "each", "percent": 10}
+        team.owner.post("/promotions", json=tenth | {"code": code, "locations": places})
+    north = team.till_of(ada)
+    assert [one["code"] for one in north.get("/promotions").json["promotions"]] == ["OURS", "***", "ALL"]
+    assert "THEIRS" not in north.get("/changes").text
+    items = [{"product_id": team.product(price="10.00"), "quantity": 1}]
+    team.owner.put(f"/stocks/{items[0]['product_id']}?location={NORTH}", json={"quantity": 1})
+    sale = {"items": items, "payments": [{"method": "CARD"}], "location": NORTH, "promotion_codes": ["ours"]}
+    assert north.post("/sales", json=sale).status_code == 201
+    assert north.get("/changes?only=discounts").json["changes"][0]["discount"] == "1.00"

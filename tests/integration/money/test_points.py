@@ -9,7 +9,7 @@ import pytest
 from store_manager import clocks
 from store_manager.models.shop import LoyaltyRule
 from store_manager.services.money import gift_cards, journal, points
-from store_manager.services.orders import lifecycle, settling
+from store_manager.services.orders import corrections, lifecycle, settling
 from tests.support import shops
 from tests.support.cards import Books, audit
 from tests.support.crashes import CrashError
@@ -217,3 +217,20 @@ def test_points_wait_for_the_end_of_an_upgrade(regular):
     with unfinished_upgrade():
         assert regular.buy(1, POINTS, CARD, status=409)["code"] == "UPGRADE_UNFINISHED"
         assert regular.buy(1, {"method": "Loyalty points"})["points"]["spent"] == 0
+
+
+def test_points_without_an_amount_pay_offline_as_online(regular):
+    regular.buy()
+    sale = regular.buy(1, POINTS, CARD, sold_at=f"{clocks.now().isoformat()}Z")
+    assert [pick(one, "method amount") for one in sale["entries"]] == [["STORE_POINTS", "1.00"], ["CARD", "10.50"]]
+    assert not sale["flags"]
+
+
+def test_points_from_a_made_up_price_wait_for_the_review(regular):
+    items, now = [regular.items(1)[0] | {"unit_price": "1000.00"}], f"{clocks.now().isoformat()}Z"
+    sale = regular.buy(items=items, sold_at=now)
+    assert pick(regular.get(regular.path), "points held") == [0, 10_000]
+    regular.buy(1, POINTS, status=409)
+    assert regular.buy(1, POINTS, sold_at=now)["entries"][0]["method"] == "UNVERIFIED_STORE_POINTS"
+    corrections.clear_flags(UUID(sale["order_id"]))
+    assert regular.buy(1, POINTS)["points"]["spent"] == 1150

@@ -67,7 +67,7 @@ def test_a_sale_price_can_not_undercut_the_own_price_of_another_location(api, la
     limit_caller(monkeypatch, NORTH)
     api.call("PATCH", url, sale_price="0.01", status=403)
     api.call("PATCH", url, name="Lantern")
-    api.call("PATCH", other, sale_price="0.01")
+    api.call("PATCH", other, sale_price="0.01", status=403)
 
 
 def test_the_flag_of_an_offline_sale_tells_that_its_seller_works_elsewhere(api, lamp, monkeypatch):

@@ -293,3 +293,20 @@ def test_what_an_old_server_would_drop_waits_for_the_upgrade(api, request):
     api.call("PUT", "/shop/favourites", favourites=[item["product_id"]], status=409)
     api.call("PATCH", "/shop", name="Mine", loyalty=None, favourites=[], saved_discounts=[])
     assert api.sell(item, apply_promotions=True)["total"] == "11.50"
+
+
+def test_a_return_without_a_receipt_refunds_what_the_goods_cost_today(api):
+    body = {"items": [{"product_id": str(shops.new_product(5).product_id), "quantity": 1}]}
+    plain = api.call("POST", "/orders/quote", **body)["total"]
+    promote(api, percent=50)
+    reduced = api.call("POST", "/orders/quote", **body, apply_promotions=True)["total"]
+    for more, refund in (
+        ({}, reduced),
+        ({"apply_promotions": True}, reduced),
+        ({"expected_total": reduced}, reduced),
+        ({"apply_promotions": False}, plain),
+        ({"expected_total": plain}, plain),
+    ):
+        returned = api.call("POST", "/returns", **body, method="CARD", **more)
+        assert returned["entries"][0]["amount"] == refund
+        assert not list(find_wrong_money(lifecycle.get(UUID(returned["order_id"]))))

@@ -41,6 +41,13 @@ def ask_for_promotions(operation, shop):
     return Call(url, body, {"apply_promotions": True, "promotion_codes": ["tea"]}, ignore=("apply_promotions",))
 
 
+@case("return_without_order")
+def refund_with_promotions(shop):
+    promote(shop)
+    url, body = plain_call("return_without_order", shop, shop.product(tracked=False))
+    return Call(url, body, {"apply_promotions": False})
+
+
 @case("make_sale")
 def give_savings_offline(shop):
     deleted = "0f8fad5b-d9cb-469f-a165-70867728950e"

@@ -31,7 +31,8 @@ export async function preview(category, percent, title) {
       timeoutMs,
     });
     const rows = [];
-    for (const line of batch.lines.filter((one) => one.outcome === "changed")) {
+    // The page changes one location at a time, so it leaves out the `prices` of the others.
+    for (const line of batch.lines.filter((one) => one.outcome === "changed" && one.to?.price !== undefined)) {
       const product_id = String(line.product_id);
       const product =
         products.get(product_id) ?? (await call("GET", "/products/{product_id}", { path: { product_id } }));

@@ -26,7 +26,7 @@ export class Cart {
   scans = new ScanQueue((entry) => this.#onSettled(entry));
   /** While the customer pays, the prices stay as they are shown. */
   isPaying = false;
-  /** Goods that come back without an order get no promotion. */
+  /** Goods that come back without an order take no code. */
   isReturn = false;
   /** What the customer has put down so far. @type {import("./tenders.js").Tender[]} */
   tenders = [];
@@ -61,11 +61,7 @@ export class Cart {
   }
 
   get priced() {
-    this.#priced ??= priceBasket(
-      this.basket,
-      { ...this.#till.shop, ...(this.isReturn && { campaign: undefined }) },
-      now(),
-    );
+    this.#priced ??= priceBasket(this.basket, this.#till.shop, now());
     return this.#priced;
   }
 

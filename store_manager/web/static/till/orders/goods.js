@@ -261,9 +261,10 @@ export function UnlistedReturn({ till }) {
   /** @param {Values} values */
   async function onSubmit({ restock, method, note }) {
     requireGoods(cart);
-    const { items, expected_total } = cart.request();
+    const { items, expected_total, apply_promotions = false } = cart.request();
     const body = {
       items: items.map((item) => ({ ...item, restock })),
+      apply_promotions,
       expected_total,
       method,
       note,

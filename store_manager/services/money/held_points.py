@@ -1,0 +1,58 @@
+"""The points of offline sales whose prices the seller has made up. They pay only once a manager has reviewed the sale.
+
+They are on the customer's card and in the books from the start. The hold follows from the sale's flags, so a review
+writes nothing else, and a server that dies leaves nothing to finish.
+"""
+
+from __future__ import annotations
+
+from decimal import Decimal
+from typing import TYPE_CHECKING
+
+from store_manager.dao import listings
+from store_manager.dao import orders as order_rows
+from store_manager.models.orders import FLAGGED
+from store_manager.money import ZERO
+from store_manager.services.money import gift_cards, loyalty, points
+
+if TYPE_CHECKING:
+    from uuid import UUID
+
+    from store_manager.models.order_money import Flag
+
+
+def read_held_value(user_id: UUID) -> Decimal:
+    """Return the value of the points that a customer's sales have earned and that wait for a review."""
+    if not (flagged := _list_flagged()):
+        return ZERO
+    own = {one.order_id for one in gift_cards.history(points.card_id_of(user_id))} & flagged
+    held = [one for one in order_rows.find_many(own).values() if any(map(_is_made_up, one.terms.flags))]
+    return sum((one.amount for order in held if not order.terms.review for one in loyalty.list_changes(order)), ZERO)
+
+
+def read_free_value(user_id: UUID) -> Decimal:
+    """Return what a customer's points can pay."""
+    return max(points.read_value(user_id) - read_held_value(user_id), ZERO)
+
+
+def read_balance(user_id: UUID, currency: str) -> points.Balance:
+    """Return a customer's points, with those that are held apart."""
+    whole = points.read_balance(user_id, currency)
+    value = min(read_held_value(user_id), whole.value)
+    held = loyalty.count(value, currency)
+    return whole._replace(points=whole.points - held, value=whole.value - value, held=held)
+
+
+def _is_made_up(flag: Flag) -> bool:
+    is_raised = flag.kind == "PRICE" and Decimal(flag.actual or 0) > Decimal(flag.expected or 0)
+    return is_raised or flag.kind == "PRODUCT"
+
+
+def _list_flagged() -> set[UUID]:
+    keys: set[UUID] = set()
+    after: str | None = listings.BEFORE_ALL
+    while after is not None:
+        found = listings.walk(listings.OPEN_ORDERS, FLAGGED, after=after, limit=1000, oldest_first=True)
+        keys.update(entry.key for entry in found.entries)
+        after = found.next
+    return keys
