@@ -201,7 +201,9 @@ def build_order(
     )
     terms.discounts = tuple(basket.discounts)
     if basket.promotions:
-        lines, terms = promotion_lines.apply(basket.promotions, shop.current(), lines[0], lines, terms, found=found)
+        lines, terms = promotion_lines.apply(
+            basket.promotions, shop.current(), lines[0], lines, terms, found=found, price=price
+        )
     return price(lines, terms, basket.currency)
 
 

@@ -190,14 +190,19 @@ def _plan(
     if len(lines) > MAX_ROWS:
         message = "The items of this order were changed too often. Cancel it, and place another one."
         raise OrderStateConflict(message, order_status=head.status)
+    if discounts is None:
+        given = tuple(one for one in order.terms.discounts if one.line is None or lines[one.line].quantity)
+    else:
+        given = tuple(_on_line(one, number, items, lines) for number, one in enumerate(discounts))
+    terms = replace(terms, discounts=given)
     if asked or order.terms.promotions_version is not None:
         sold = products.find_many({line.product_id for line in lines if line.quantity}) if asked else {}
-        lines, terms = promotion_lines.apply(asked, promotion_lines.settings_of(order), head, lines, terms, found=sold)
+        lines, terms = promotion_lines.apply(
+            asked, promotion_lines.settings_of(order), head, lines, terms, found=sold, price=baskets.price
+        )
+    planned = baskets.price(lines, terms, head.currency)
     if discounts is None:
-        kept = tuple(one for one in order.terms.discounts if one.line is None or lines[one.line].quantity)
-        return baskets.price(lines, replace(terms, discounts=kept), head.currency)
-    given = tuple(_on_line(one, number, items, lines) for number, one in enumerate(discounts))
-    planned = baskets.price(lines, replace(terms, discounts=given), head.currency)
+        return planned
     baskets.check_discounts(planned)
     return planned
 

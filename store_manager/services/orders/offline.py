@@ -138,7 +138,8 @@ def draft(sale: OfflineSale, order_id: UUID, now: datetime) -> baskets.Draft:
         if row.product_id == CARD_NOT_LOADED
     ]
     flags += _compare_discounts(order, sale)
-    flags += promotion_lines.list_flags(order, found, basket.promotions, stamp.at if sale.may_discount else now)
+    trusted_at = stamp.at if sale.may_discount else now
+    flags += promotion_lines.list_flags(order, found, basket.promotions, trusted_at, baskets.price)
     payments = _plan_payments(order, sale, stamp, flags)
     if basket.gift_cards and not sale.may_pay_out:
         flags += [

@@ -19,7 +19,7 @@ from store_manager.money import ZERO, round_amount
 from store_manager.services.shop import promotions, savings, shop
 
 if TYPE_CHECKING:
-    from collections.abc import Iterator, Mapping, Sequence
+    from collections.abc import Callable, Iterator, Mapping, Sequence
     from datetime import datetime
     from decimal import Decimal
 
@@ -29,6 +29,8 @@ if TYPE_CHECKING:
     from store_manager.models.shop import Promotion
     from store_manager.services.shop.savings import Offer
     from store_manager.services.shop.shop import Shop
+
+    _Price = Callable[[Sequence[OrderRow], Terms, str], Order]
 
 PROMOTION, PROMOTION_CODE = "PROMOTION", "PROMOTION_CODE"
 """The kinds of flags."""
@@ -73,10 +75,11 @@ def apply(
     terms: Terms,
     *,
     found: Mapping[UUID, Product],
+    price: _Price,
 ) -> tuple[list[OrderRow], Terms]:
     """Return the lines and terms of an order with the savings that are asked for, in place of any others.
 
-    `head` has the order's time and currency, and `found` its products.
+    `head` has the order's time and currency, and `found` its products. `price` is `baskets.price`.
     """
     if asked is None:
         return remove(lines, terms)
@@ -84,7 +87,7 @@ def apply(
     # A valid code is named even if it saves nothing: it still counts when the items change.
     named = {offer.promotion.promotion_id: _name(offer.promotion) for offer in offers if offer.promotion.code}
     if asked.given is None:
-        by_line = _compute(lines, found, offers, head.currency)
+        by_line = _compute(lines, terms, found, offers, head.currency, price=price)
     else:
         by_line = _add_up(asked.given, lines, head.currency)
         named |= {one.promotion_id: AppliedPromotion(one.promotion_id, one.name) for one in asked.given if one.amount}
@@ -105,15 +108,30 @@ def _name(promotion: Promotion) -> AppliedPromotion:
 
 
 def _compute(
-    lines: Sequence[OrderRow], found: Mapping[UUID, Product], offers: Sequence[Offer], currency: str
+    lines: Sequence[OrderRow],
+    terms: Terms,
+    found: Mapping[UUID, Product],
+    offers: Sequence[Offer],
+    currency: str,
+    *,
+    price: _Price,
 ) -> _ByLine:
-    goods, by_line = {}, _ByLine()
+    def total_with(saved: list[savings.Saving]) -> Decimal:
+        total: Decimal = price(_with_savings(lines, _by_line(saved)), terms, currency).head.order_total
+        return total
+
+    goods = {}
     for row in lines if offers else ():
         if row.quantity and (product := found.get(row.product_id)):  # a gift card has no product
             keys = savings.keys_of([product.category], [product.family], [row.product_id])
             sold_as = read_pricing(row.pricing)
             goods[row.line] = savings.Line(keys, row.quantity, row.unit_price, sold_as.price_per, bool(sold_as.unit))
-    for offer, amounts in savings.find_savings(goods, offers, currency):
+    return _by_line(savings.find_savings(goods, offers, currency, total_with))
+
+
+def _by_line(saved: list[savings.Saving]) -> _ByLine:
+    by_line = _ByLine()
+    for offer, amounts in saved:
         for line, amount in amounts.items():
             by_line.setdefault(line, {})[str(offer.promotion.promotion_id)] = amount
     return by_line
@@ -174,7 +192,7 @@ def _list_reduced(order: Order) -> set[tuple[str, UUID]]:
 
 
 def list_flags(
-    order: Order, found: Mapping[UUID, Product], asked: Asked | None, trusted_at: datetime
+    order: Order, found: Mapping[UUID, Product], asked: Asked | None, trusted_at: datetime, price: _Price
 ) -> Iterator[Flag]:
     """Yield a flag for each line of an offline sale whose savings are not the store's, and for each invalid code.
 
@@ -191,7 +209,7 @@ def list_flags(
     }
     offers = promotions.find_offers(settings, at, location, asked.codes)
     offers = [one for one in offers if one.promotion.promotion_id in trusted]
-    expected = _compute(order.lines, found, offers, order.head.currency)
+    expected = _compute(order.lines, order.terms, found, offers, order.head.currency, price=price)
     for row in order.lines:
         own, booked = expected.get(row.line, {}), read_pricing(row.pricing).savings
         if own != booked:

@@ -4,7 +4,7 @@ Promotions apply in their order, those from a minimum spend last. A unit serves 
 codes and promotions that exclude each other are chosen by what they save. A saving is rounded once and shared among
 the lines that earned it. So each return refunds its part of the price, and taxes need no rule of their own.
 
-Invariants: the savings of a line add up to at most its total, and a further code never lowers the sum of the savings.
+Invariants: the savings of a line add up to at most its total, and a further code never raises what the customer pays.
 """
 
 from __future__ import annotations
@@ -19,7 +19,7 @@ from store_manager.money import ZERO, round_amount, share
 from store_manager.services.common import texts
 
 if TYPE_CHECKING:
-    from collections.abc import Iterable, Mapping, Sequence
+    from collections.abc import Callable, Iterable, Mapping, Sequence
     from decimal import Decimal
     from uuid import UUID
 
@@ -113,17 +113,21 @@ _Found = tuple[Fraction, "Mapping[_Row, Decimal]"]
 """An exact saving, and the weights by which it is shared."""
 
 
-def find_savings(lines: Mapping[int, Line], offers: Sequence[Offer], currency: str) -> list[Saving]:
+def find_savings(
+    lines: Mapping[int, Line], offers: Sequence[Offer], currency: str, total_with: Callable[[list[Saving]], Decimal]
+) -> list[Saving]:
     """Return the savings on these lines by their number, for the offers that save something.
 
-    Each choice among the codes is tried, all of them first. So a code that would displace more than it saves rests.
+    Each choice among the codes is tried, all of them first. So a code that would raise the total rests.
+    `total_with` returns what the customer pays with some savings, after discounts and taxes.
     """
     keys = frozenset().union(*(line.keys for line in lines.values()))
     offers = [one for one in offers if all(not part.keys or part.keys & keys for part in one.parts)]
     choices = [offers]
     for code in dict.fromkeys(one.promotion.code for one in offers if one.promotion.code):
         choices += [[one for one in choice if one.promotion.code != code] for choice in choices]
-    return max((_apply_best_rivals(lines, choice, currency) for choice in choices), key=_sum_of)
+    found = [_apply_best_rivals(lines, choice, currency) for choice in choices]
+    return min(found, key=total_with) if len(found) > 1 else found[0]
 
 
 def _sum_of(savings: list[Saving]) -> Decimal:

@@ -310,3 +310,20 @@ def test_a_return_without_a_receipt_refunds_what_the_goods_cost_today(api):
         returned = api.call("POST", "/returns", **body, method="CARD", **more)
         assert returned["entries"][0]["amount"] == refund
         assert not list(find_wrong_money(lifecycle.get(UUID(returned["order_id"]))))
+
+
+def test_a_code_that_would_raise_the_total_rests_and_only_the_best_tier_applies(api):
+    item = new_item(quantity=3)
+    promote(api, code="TEN")
+    promote(api, THREE_FOR_TWO, parts=[{"count": 3}])
+    for amount, minimum in (("1.00", "10.00"), ("3.00", "20.00")):
+        promote(api, {"name": amount, "kind": "spend"}, amount=amount, minimum=minimum, exclusion_group="Tiers")
+    body = {"items": [item], "promotion_codes": ["ten"], "payments": [{"method": "CARD"}]}
+    online, offline = api.call("POST", "/sales", **body), api.call("POST", "/sales", **body, sold_at=in_hours(0))
+    assert saved_by(online) == saved_by(offline) == [("Tenth", "0.00"), ("Three for two", "10.00"), ("3.00", "3.00")]
+    assert not offline["flags"]
+
+
+@pytest.mark.usefixtures("during_upgrade_to_1_2")
+def test_an_exclusion_waits_for_the_end_of_the_upgrade(api):
+    assert promote(api, exclusion_group="Tiers", status=409)["code"] == "UPGRADE_UNFINISHED"

@@ -132,7 +132,7 @@ class Clerk:
     def add_customer(self):
         user_id = self.as_owner("POST", "/users", {"name": "Zoé", "email": f"{uuid4().hex}@example.ca"})["user_id"]
         credit = {"user_id": user_id, "items": self.items(self.dear, 200), "method": "STORE_CREDIT"}
-        self.as_owner("POST", "/returns", credit)
+        self.as_owner("POST", "/returns", credit | {"apply_promotions": False})
         return user_id
 
     def balance(self, **name):

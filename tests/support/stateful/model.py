@@ -521,7 +521,7 @@ class Shop:
         self._pay_back(order, self._return_units(order, *body["items"], location, chosen), body)
 
     def return_without_order(self, body):
-        order = self.quote(body)
+        order = self.quote({"apply_promotions": True} | body)
         for product_id, units in units_of(item for item in body["items"] if item["restock"]).items():
             stock = self.stock(product_id, order.location)
             stock.is_value_predicted &= len(body["items"]) == len(units_of(body["items"]))  # each line is rounded

@@ -40,7 +40,7 @@ def offer_of(number, shown):
     return savings.offer_of(Promotion(**shown | {"name": str(number), "parts": parts}))
 
 
-def save_on_server(lines, offers):
+def save_on_server(basket, offers):
     goods = {
         number: savings.Line(
             savings.keys_of([product["category"]], [product.get("family")], [UUID(product["product_id"])]),
@@ -49,10 +49,13 @@ def save_on_server(lines, offers):
             one["pricePer"],
             bool(product.get("unit")),
         )
-        for number, one in enumerate(lines)
+        for number, one in enumerate(basket["lines"])
         if (product := one.get("product"))
     }
-    found = savings.find_savings(goods, offers, "CAD")
+    return listed(savings.find_savings(goods, offers, "CAD", lambda one: price_on_server(basket, listed(one)).total))
+
+
+def listed(found):
     return [[one.offer.promotion.name, number, str(part)] for one in found for number, part in one.lines.items()]
 
 
@@ -188,7 +191,7 @@ EXAMPLES = {  # lines, promotions, the discount of each line, the total, and the
 @pytest.mark.parametrize("name", EXAMPLES)
 def test_a_worked_example_is_right_to_the_cent(name):
     lines, promotions, discounts, total, refunds = EXAMPLES[name]
-    saved = save_on_server(lines, [offer_of(*one) for one in enumerate(promotions)])
+    saved = save_on_server(basket_of(lines, (), includes_tax=True), [offer_of(*one) for one in enumerate(promotions)])
     priced = price_on_server(basket_of(lines, (), includes_tax=True), saved)
     assert (" ".join(str(one.discount) for one in priced.lines), str(priced.total)) == (discounts, total)
     for place, (number, amount) in enumerate(refunds):
@@ -267,7 +270,7 @@ def test_the_till_and_the_server_agree_on_10_000_random_baskets():
     ]
     results = ask_till(promotions, baskets)["results"]
     for number, (basket, at_till) in enumerate(zip(baskets, results, strict=True)):
-        saved = save_on_server(basket["lines"], [offers[index] for index in basket["chosen"]])
+        saved = save_on_server(basket, [offers[index] for index in basket["chosen"]])
         assert at_till["savings"] == saved, number
         if number % 10 == 0:  # the arithmetic after the savings has a comparison of its own
             priced = price_on_server(basket, saved)
@@ -276,15 +279,16 @@ def test_the_till_and_the_server_agree_on_10_000_random_baskets():
     assert sum(bool(one["savings"]) for one in results) > 5000
 
 
-def test_entering_a_code_never_raises_the_price_of_the_goods():
+def test_entering_a_code_never_raises_the_total():
     rng = random.Random(3)
     offers = [offer_of(number, draw_promotion(rng)) for number in range(300)]
     for number in range(1000):
         lines, chosen = [draw_line(rng) for _ in range(rng.randint(1, 4))], rng.sample(offers, 6)
         codes, totals = [None, *rng.sample("ABC", 3)], []
+        basket = basket_of(lines, (), [{"percent": "12.5"}] * rng.randint(0, 1), includes_tax=rng.random() < 0.5)
         for entered in range(1, 5):
-            saved = save_on_server(lines, [one for one in chosen if one.promotion.code in codes[:entered]])
-            totals.append(price_on_server(basket_of(lines, (), includes_tax=True), saved).total)
+            saved = save_on_server(basket, [one for one in chosen if one.promotion.code in codes[:entered]])
+            totals.append(price_on_server(basket, saved).total)
         assert totals == sorted(totals, reverse=True), number
 
 

@@ -48,8 +48,19 @@ function shareTax(code, rows, isIncluded) {
  * @param {{pricesIncludeTax: boolean, exemptFrom: string[], offers?: import("./promotions.js").Offer[]}} terms
  * @returns {Priced}
  */
-export function price(lines, discounts, { pricesIncludeTax, exemptFrom, offers = [] }) {
-  const savings = savingsOf(lines, offers);
+export function price(lines, discounts, terms) {
+  const savings = savingsOf(lines, terms.offers ?? [], (tried) => priceWith(tried, lines, discounts, terms).total);
+  return priceWith(savings, lines, discounts, terms);
+}
+
+/**
+ * @param {import("./promotions.js").Saving[]} savings
+ * @param {Line[]} lines
+ * @param {Discount[]} discounts
+ * @param {{pricesIncludeTax: boolean, exemptFrom: string[]}} terms
+ * @returns {Priced}
+ */
+function priceWith(savings, lines, discounts, { pricesIncludeTax, exemptFrom }) {
   const rows = lines.map((line, index) => {
     const total = divide(line.unitPrice * BigInt(line.quantity), BigInt(line.pricePer ?? 1));
     const amount = total - sum(savings.map((saving) => saving.lines[index] ?? 0n));

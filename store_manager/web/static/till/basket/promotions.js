@@ -279,30 +279,31 @@ function rowsOf({ product, quantity, unitPrice, pricePer = 1 }, index) {
 }
 
 /**
- * Return the first of the choices that save the most.
+ * Return the first of the choices that cost the least.
  * @template T
  * @param {T[]} choices
- * @param {(choice: T) => Saving[]} save
+ * @param {(choice: T) => bigint} costOf
  */
-const bestOf = (choices, save) =>
+const cheapestOf = (choices, costOf) =>
   choices
-    .map((choice) => ({ choice, savings: save(choice) }))
-    .map((one) => ({ ...one, saved: sum(one.savings.map(({ amount }) => amount)) }))
-    .reduce((best, one) => (one.saved > best.saved ? one : best));
+    .map((choice) => ({ choice, cost: choices.length > 1 ? costOf(choice) : 0n }))
+    .reduce((best, one) => (one.cost < best.cost ? one : best)).choice;
 
 /**
  * Return what each offer takes off each line, for those that save something. Each choice among the codes is tried.
  * @param {import("./pricing.js").Line[]} lines
  * @param {Offer[]} offers
+ * @param {(savings: Saving[]) => bigint} totalWith What the customer pays with some savings.
  */
-export function savingsOf(lines, offers) {
+export function savingsOf(lines, offers, totalWith) {
   const rows = offers.length > 0 ? lines.flatMap(rowsOf) : [];
   const fitting = offers.filter(({ parts }) => parts.every((part) => matching(rows, part).length > 0));
   const choices = [fitting];
   for (const code of new Set(fitting.map((one) => one.promotion.code).filter(Boolean))) {
     choices.push(...choices.map((choice) => choice.filter((one) => one.promotion.code !== code)));
   }
-  return bestOf(choices, (choice) => applyBestRivals(lines, rows, choice)).savings;
+  const found = choices.map((choice) => applyBestRivals(lines, rows, choice));
+  return cheapestOf(found, totalWith);
 }
 
 /**
@@ -317,7 +318,7 @@ function applyBestRivals(lines, rows, offers) {
   for (const group of new Set(offers.map((one) => one.exclusionGroup).filter((name) => name !== null))) {
     const rivals = offers.filter((one) => one.exclusionGroup === group);
     const choices = rivals.map((rival) => offers.filter((one) => one === rival || chosen.includes(one)));
-    chosen = bestOf(choices, save).choice;
+    chosen = cheapestOf(choices, (choice) => -sum(save(choice).map(({ amount }) => amount)));
   }
   return save(chosen);
 }
