@@ -115,7 +115,7 @@ def test_an_imported_card_with_a_short_code_pays_once_a_manager_has_replaced_it(
         page.fill("PIN of Ada", PIN + Keys.ENTER)
         page.see("This device as a till")
         page.click("Close")
-        page.see("Basket")
+        page.see_no("This device as a till")
         scan(page, tea["barcode"])
         page.click("Pay")
         page.click("Gift card or credit note")

@@ -15,7 +15,13 @@ export function Dialog({ title, onClose, children }) {
   useLayoutEffect(() => {
     const dialog = ref.current;
     dialog?.showModal();
-    return () => dialog?.close();
+    return () => {
+      dialog?.close();
+      // Chromium gives the focus back to a field without its caret, and the field would drop a whole scan.
+      const field = /** @type {HTMLElement | null} */ (document.querySelector("input:focus, textarea:focus"));
+      field?.blur();
+      field?.focus({ preventScroll: true });
+    };
   }, []);
   /** @param {Event} event */
   function onCancel(event) {
