@@ -9,7 +9,7 @@ from uuid import UUID
 from store_manager import clocks
 from store_manager.audit.findings import Check, Code, Finding, inspect_unchanged
 from store_manager.dao import chunks, consignments, scans, stocks
-from store_manager.models.consignments import ARRIVAL, CLOSED, CONSIGNING, PURCHASE_ORDER, ConsignmentRow
+from store_manager.models.consignments import ARRIVAL, CLOSED, CONSIGNING, FREIGHT, PURCHASE_ORDER, ConsignmentRow
 from store_manager.models.stocks import stock_id_of
 from store_manager.money import ZERO
 from store_manager.services.consignments import purchases, settling
@@ -71,21 +71,25 @@ def _find_fault(consignment: Consignment, line: Line) -> str | None:
         arrived, returned = line.arrived.units, line.returned.units
         return f"{returned} units went back, but {arrived} have arrived" if returned > arrived else None
     units, value = line.outstanding.units, line.outstanding.value or ZERO
-    if units < 0 or value < 0 or (value and not units) or (units and consignment.head.status == CLOSED):
+    if (
+        min(units, line.lost.units) < 0
+        or value < 0
+        or (value and not units)
+        or (units and consignment.head.status == CLOSED)
+    ):
         return f"It is {consignment.head.status}, and sent less arrived and lost is {units} units worth {value}"
     return f"{line.sent.units} units were sent of {line.row.quantity}" if line.sent.units > line.row.quantity else None
 
 
 def _has_its_cost(order: Consignment, step: Step) -> bool:
-    lines = [
-        order.lines[one.product_id].row.replace(quantity=one.quantity, unit_cost=one.unit_cost) for one in step.items
-    ]
+    lines = [one.replace(price_per=order.lines[one.product_id].row.price_per) for one in step.items]
     expected = purchases.value_arrival(lines, step.row.freight or ZERO, order.head.currency)
     return [one.value for one in expected] == [one.value for one in step.items]
 
 
 def _judge_movements(step: Step, where: str) -> Iterator[Finding]:
-    for item in step.items:
+    for item in step.moving:
+        delta = 0 if step.row.action == FREIGHT else -item.quantity if step.is_outflow else item.quantity
         stock_id, place = (
             stock_id_of(item.product_id, step.row.location),
             f"{where}, step {item.step}, line {item.line}",
@@ -97,8 +101,8 @@ def _judge_movements(step: Step, where: str) -> Iterator[Finding]:
             yield Finding(
                 Code.CONSIGNMENT_UNMOVED, f"{said}, but stock {stock_id} has no such movement", place, repair=repair
             )
-        elif movement.delta != (-item.quantity if step.is_outflow else item.quantity) or (
-            item.value is not None and item.value != movement.moved_value
+        elif movement.delta != delta or (
+            item.value not in (None, movement.moved_value) and (movement.moved_value is not None or delta > 0)
         ):
             text = f"{said}, but stock {stock_id} has changed by {movement.delta} units worth {movement.moved_value}"
             yield Finding(Code.CONSIGNMENT_MOVEMENT_WRONG, text, place)

@@ -37,7 +37,7 @@ class CopiedConsignments:
         if not any(map(self._is_recent, rows)):
             return
         for step in Consignment(tuple(row.read_as(ConsignmentRow) for row in rows)).steps:
-            for item in step.items if step.row.location else ():
+            for item in step.moving:
                 self._copied_operations.add(settling.operation_id_of(step, item))
                 if step.is_outflow and item.stock_version:
                     stock_id = stock_id_of(item.product_id, step.row.location)

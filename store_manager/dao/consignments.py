@@ -95,6 +95,15 @@ def change_draft(draft: Consignment, changed: Consignment) -> Consignment | None
     return stored and Consignment((stored, *lines))
 
 
+def change_day(consignment: Consignment, head: ConsignmentRow) -> Consignment | None:
+    """Give a consignment the `expected_on` of `head`; return it, or None if it has changed since it was read.
+
+    Consistency: LWT on `version`. Safe to send again. Partition: (consignment_id).
+    """
+    stored = _ROWS.apply(_CHANGE_DRAFT, head, {})
+    return stored and consignment.with_rows([stored])
+
+
 def add_step(consignment: Consignment, step: Step, values: dict[str, Any]) -> Consignment | None:
     """Add a step, set static columns, and leave the consignment unsettled; return None if it has changed.
 

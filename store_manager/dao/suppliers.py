@@ -8,7 +8,9 @@ from store_manager.dao.versioned import VersionedRows
 from store_manager.database.queries import param, prepare
 from store_manager.models.suppliers import Supplier, SupplierListing
 
-ROWS = VersionedRows(Supplier, also_changes=("updated_at", "updated_by", "retired_at", "request_id", "request_digest"))
+ROWS = VersionedRows(
+    Supplier, also_changes=("updated_at", "updated_by", "retired_at", "former_names", "request_id", "request_digest")
+)
 LISTING = IndexTable(SupplierListing)
 
 insert, find, find_many, change = ROWS.insert, ROWS.find, ROWS.find_many, ROWS.change

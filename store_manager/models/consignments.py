@@ -37,10 +37,15 @@ VOID = "VOID"
 DISPATCH, ARRIVAL, RECALL, RETURN, CLOSING = "DISPATCH", "ARRIVAL", "RECALL", "RETURN", "CLOSING"
 """The actions of steps. A recall is an arrival at the source, and a return goes to the supplier."""
 
-OUTFLOWS = (DISPATCH, RETURN)
+CORRECTION, FREIGHT = "CORRECTION", "FREIGHT"
+"""A correction takes back units that were booked but never came. Freight that is billed later adds only value."""
+
+OUTFLOWS = (DISPATCH, RETURN, CORRECTION)
 
 UNDONE, WITHDRAWN = "undone", "withdrawn"
 """How the key of a step ends that undoes an import: it takes back units, or the whole order."""
+
+_TURNED_UP, _REPLACED = "turned up", "replaced"
 
 CONSIGNING = "consigning"
 """The scope of the intents of consignments."""
@@ -84,17 +89,23 @@ class ConsignmentRow(StoreModel):
     settled = shown(columns.Boolean(static=True), "False for a moment, until the stock has followed the last step")
 
     # A step
-    action = shown(columns.Text(), "DISPATCH, ARRIVAL, RECALL, RETURN or CLOSING", example=ARRIVAL)
+    action = shown(columns.Text(), "DISPATCH, ARRIVAL, RECALL, RETURN, CORRECTION, FREIGHT or CLOSING", example=ARRIVAL)
     location = shown(columns.Text(), "The location whose stock it changed; null if none", example="main")
     made_at = shown(columns.DateTime(), "When it was made, UTC")
     made_by = staff_name(columns.Text(), "Who made it; null if unknown")
     note = shown(columns.Text(), "Any text", example="Delivery note 4471")
     step_key = hidden(columns.Text())
+    expects_more = hidden(columns.Boolean())
+    """Whether the supplier replaces the goods of a return."""
+    ended_at = hidden(columns.DateTime())
+    """When the order had closed, if this step opens it again."""
 
     # An item
     product_id = shown(columns.UUID(), "The product")
     quantity = shown(columns.BigInt(), "Units", example=24)
     requested = shown(columns.BigInt(), "Units that were to leave the stock; more than `quantity` if it was short")
+    free = shown(columns.BigInt(), "How many of the units cost nothing; null if none", example=2)
+    damaged = shown(columns.BigInt(), "Further units that came damaged, and are in no stock; null if none", example=1)
     unit_cost = hidden(UnitCost())
     freight = shown(Cost(), "Its share of the freight", example="1.20")
     value = shown(Cost(), "What the units are worth, with freight; null if unknown", example="50.04")
@@ -161,10 +172,15 @@ class Step(NamedTuple):
         """Whether its items leave a stock."""
         return self.row.action in OUTFLOWS
 
+    @property
+    def moving(self) -> tuple[ConsignmentRow, ...]:
+        """The items that change a stock."""
+        return tuple(one for one in self.items if one.quantity or one.requested) if self.row.location else ()
+
 
 @dataclass(frozen=True)
 class Line:
-    """A line with what has become of its units. `arrived` includes `recalled`."""
+    """A line with what has become of its units. `arrived` includes `recalled` and `free`, less corrections."""
 
     row: ConsignmentRow
     sent: Goods
@@ -174,6 +190,8 @@ class Line:
     returned: Goods
     outstanding: Goods
     """What is still to arrive. Of a purchase order, the value is unknown until then."""
+    free: int = 0
+    damaged: int = 0
 
     @property
     def packs(self) -> int | None:
@@ -205,8 +223,8 @@ class Consignment:
 
     @property
     def product_ids(self) -> list[UUID]:
-        """The products of its lines."""
-        return [row.product_id for row in self.rows if row.step == 0 and row.line]
+        """The products of its lines, also those that arrived without being ordered."""
+        return [row.product_id for row in self.rows if row.sku]
 
     @cached_property
     def steps(self) -> list[Step]:
@@ -223,11 +241,20 @@ class Consignment:
     def lines(self) -> dict[UUID, Line]:
         """The lines by product, in their order."""
         items: dict[tuple[UUID, str], list[ConsignmentRow]] = {}
+        is_lost = False
         for step in self.steps:
             action = UNDONE if (step.row.step_key or "").endswith((UNDONE, WITHDRAWN)) else step.row.action
-            for item in step.items:
-                items.setdefault((item.product_id, action), []).append(item)
-        return {row.product_id: self._sum_line(row, items) for row in self.rows if row.step == 0 and row.line}
+            for name in filter(None, (action, is_lost and _TURNED_UP, step.row.expects_more and _REPLACED)):
+                for item in step.items:
+                    items.setdefault((item.product_id, name), []).append(item)
+            is_lost |= action == CLOSING
+        rows = (row.replace(quantity=0, value=ZERO) if row.step else row for row in self.rows if row.sku)
+        return {row.product_id: self._sum_line(row, items) for row in rows}
+
+    @property
+    def reopenings(self) -> list[ConsignmentRow]:
+        """The steps that have opened it again after its last unit had arrived."""
+        return [step.row for step in self.steps if step.row.ended_at]
 
     @property
     def line_list(self) -> list[Line]:
@@ -248,10 +275,16 @@ class Consignment:
         def total(*actions: str) -> Goods:
             return sum_goods(item for action in actions for item in items.get((row.product_id, action), ()))
 
+        def count(column: str, action: str) -> int:
+            return sum(getattr(item, column) or 0 for item in items.get((row.product_id, action), ()))
+
         sent, arrived, lost = total(DISPATCH), total(ARRIVAL, RECALL), total(CLOSING)
+        free, damaged = count("free", ARRIVAL) - count("free", CORRECTION), count("damaged", ARRIVAL)
         if self.head.source:
+            lost = lost.less(total(_TURNED_UP))
             outstanding = sent.less(arrived).less(lost)
         else:
-            missing = row.quantity - arrived.units + total(UNDONE).units
+            arrived = arrived.less(total(CORRECTION)).less(Goods(0, ZERO - (total(FREIGHT).value or ZERO)))
+            missing = row.quantity - arrived.units + free + total(UNDONE, _REPLACED).units
             outstanding = Goods(max(missing, 0) if self.head.status == SENT else 0, None)
-        return Line(row, sent, arrived, total(RECALL), lost, total(RETURN, UNDONE), outstanding)
+        return Line(row, sent, arrived, total(RECALL), lost, total(RETURN, UNDONE), outstanding, free, damaged)

@@ -15,8 +15,8 @@ _DAYS: dict[str, Any] = {"minimum": 0, "maximum": 365}
 class Supplier(StoreModel):
     """A supplier. Serves: read by id. Owned by LWT on `version`.
 
-    The id derives from the name, so a name exists once, and a product's `supplier` text leads to this row. A retired
-    supplier keeps its row, because purchase orders name it.
+    The id derives from the first name, so a name exists once, and a product's `supplier` text leads to this row. A
+    later name has a row that only points here. A retired supplier keeps its row, because purchase orders name it.
 
     Partition size: 1 row.
     """
@@ -27,7 +27,7 @@ class Supplier(StoreModel):
     supplier_id = shown(columns.UUID(partition_key=True), "The supplier's id")
     name = writable(
         columns.Text(required=True),
-        "The name, which its products have as `supplier`. Only its capitals, accents and spaces can change",
+        "The name, which its products have as `supplier`",
         example="Acme",
         minLength=1,
         maxLength=200,
@@ -51,6 +51,11 @@ class Supplier(StoreModel):
     updated_at = shown(columns.DateTime(), "When it was last changed, UTC")
     updated_by = staff_name(columns.Text(), "Who changed it last; null if unknown")
     retired_at = shown(columns.DateTime(), "When it was retired, UTC; null while the shop buys from it")
+    former_names = shown(
+        columns.List(columns.Text), "Its earlier names. Products that have one of them are still its own"
+    )
+    alias_of = hidden(columns.UUID())
+    """Set in a row that only keeps a later name for this supplier."""
     version = hidden(columns.BigInt())
     change_id = hidden(columns.UUID())
     request_id = hidden(columns.UUID())

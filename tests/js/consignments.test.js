@@ -7,7 +7,7 @@ import { Refused, Unanswered } from "../../store_manager/web/static/ui/api.js";
 const tea = { product_id: "t", supplier: "Thés  du monde", pack_size: 12, purchase_cost: "2.035", cost: "2.50" };
 
 test("a product's pack size and purchase cost hold only for its own supplier", () => {
-  const terms = ["THES DU MONDE", "Acme"].map((name) => withTerms({ product: tea, quantity: "24" }, name));
+  const terms = ["THES DU MONDE", "Acme"].map((name) => withTerms({ product: tea, quantity: "24" }, [name]));
   assert.deepEqual(
     terms.map(({ packs, packSize, cost }) => [packs, packSize, cost]),
     [

@@ -125,14 +125,15 @@ class OneSupplier(StoreResource):
             body=SUPPLIER_CHANGE,
             if_match=True,
             needs=MANAGER,
-            refuses=(SupplierNotFound,),
+            refuses=(SupplierNotFound, SupplierExists, UpgradeUnfinished),
             writes=True,
         ),
     )
     def patch(self, supplier_id: UUID, body: dict[str, Any], version: int | None) -> Response:
         """Change a supplier.
 
-        Fields that are left out do not change; null clears an optional field.
+        Fields that are left out do not change; null clears an optional field. After a new `name`, the former one
+        still leads to this supplier, so its products need no change.
         """
         return answer(SUPPLIER, suppliers.change(supplier_id, body, version))
 

@@ -23,7 +23,15 @@ if TYPE_CHECKING:
     from store_manager.services.common.pages import Page
 
 UNITS = {"minimum": 1, "maximum": MAX_QUANTITY}
-PRODUCT_ID = {"product_id": IdField(description="The product", required=True)}
+THOUSANDS = {"kg": "g", "l": "ml", "m": "mm"}
+PRODUCT = {
+    "product_id": IdField(description="The product", required=True),
+    "unit": TextField(
+        description="What the item's numbers count, if not pieces; by default the product's `unit`. It must fit that",
+        limits={"enum": [*THOUSANDS.values(), *THOUSANDS]},
+        example="kg",
+    ),
+}
 NOTE = {"note": TextField(description="Any text", limits={"maxLength": 500}, nullable=True, example="Back door")}
 DRAFT_FIELDS = {**NOTE, "expected_on": DayField(description="The day on which the goods should arrive", nullable=True)}
 CLOSING = Input("ConsignmentClosing", NOTE)
@@ -47,7 +55,16 @@ def items_field(item: Input, description: str, *, required: bool = True) -> Fiel
 
 def read_items(body: dict[str, Any]) -> list[Item]:
     """Take the items out of a body."""
-    return [Item(**item) for item in body.pop("items", ())]
+    return [Item(**_in_base_unit(item)) for item in body.pop("items", ())]
+
+
+def _in_base_unit(item: dict[str, Any]) -> dict[str, Any]:
+    if item.get("unit") not in THOUSANDS:
+        return item
+    counts = {name: item[name] * 1000 for name in item.keys() & {"quantity", "pack_size", "free", "damaged"}}
+    if counts.get("pack_size", 0) > MAX_QUANTITY:
+        raise field_error("items", f"must have packs of at most {MAX_QUANTITY} units")
+    return item | counts | {"unit": THOUSANDS[item["unit"]]}
 
 
 def goods_fields(name: str, description: str, *, source: str | None = None) -> Fields:

@@ -55,7 +55,9 @@ PURCHASE_ORDER = shared.represent(
         "packs": WholeField(description="`quantity` in packs; null unless they are whole", example=2, **_OR_NULL),
         "unit_cost": UnitCostField(description=_COST, attribute="row.unit_cost", **_OR_NULL),
         "value": CostField(description="What the ordered units cost", attribute="row.value", **_OR_NULL),
-        **goods_fields("arrived", "Units that have arrived"),
+        **goods_fields("arrived", "Units that have reached the stock, less corrections"),
+        "free": WholeField(description="How many of them cost nothing", required=True, example=2),
+        "damaged": WholeField(description="Units that came damaged, and reached no stock", required=True, example=1),
         **goods_fields("returned", "Units that went back to the supplier"),
         "outstanding": WholeField(
             description="Units that are still expected", attribute="outstanding.units", required=True, example=20
@@ -64,13 +66,13 @@ PURCHASE_ORDER = shared.represent(
     step={"freight": CostField(description="The freight of an arrival", attribute="row.freight", **_OR_NULL)},
     item={
         "unit_cost": UnitCostField(description=f"{_COST}; null in a return", **_OR_NULL),
-        **shown_fields(ConsignmentRow, only=("freight",)),
+        **shown_fields(ConsignmentRow, only=("freight", "free", "damaged")),
     },
 )
 PAGE = page_of("PurchaseOrderPage", "purchase_orders", PURCHASE_ORDER, lines="items")
 
 _UNITS = {
-    **shared.PRODUCT_ID,
+    **shared.PRODUCT,
     "quantity": WholeField(description="Units; give this or `packs`", limits=shared.UNITS, example=24),
     "packs": WholeField(description="Packs of `pack_size` units", limits=shared.UNITS, example=2),
 }
@@ -88,7 +90,16 @@ _LINE = Input(
 )
 _ARRIVED = Input(
     "PurchaseArrivalItem",
-    {**_UNITS, "unit_cost": UnitCostField(description=f"{_COST}, if not as ordered")},
+    {
+        **_UNITS,
+        "unit_cost": UnitCostField(description=f"{_COST}, if not as ordered"),
+        "free": WholeField(description="Further units that cost nothing", limits=shared.UNITS, example=2),
+        "damaged": WholeField(
+            description="Further units that came damaged. They reach no stock, and stay outstanding",
+            limits=shared.UNITS,
+            example=1,
+        ),
+    },
     example=_EXAMPLE,
 )
 NEW = Input(
@@ -110,13 +121,23 @@ ARRIVAL = Input(
     {
         **items_field(_ARRIVED, "What has arrived"),
         "freight": CostField(description="Freight and duties, which the items share by value", limits={"minimum": 0}),
-        "allow_more": FlagField(description="True to accept more units than were ordered", example=False),
+        "allow_more": FlagField(description="True to accept more or other goods than were ordered", example=False),
         **shared.NOTE,
     },
 )
+_LEAVING = Input("PurchaseReturnItem", _UNITS, example=_EXAMPLE)
 RETURN = Input(
     "PurchaseReturn",
-    {**items_field(Input("PurchaseReturnItem", _UNITS, example=_EXAMPLE), "What goes back"), **shared.NOTE},
+    {
+        **items_field(_LEAVING, "What goes back"),
+        "replace": FlagField(description="True to expect as many units again", example=False),
+        **shared.NOTE,
+    },
+)
+CORRECTION = Input("PurchaseCorrection", {**items_field(_LEAVING, "What was booked, but never came"), **shared.NOTE})
+FREIGHT = Input(
+    "PurchaseFreight",
+    {"freight": CostField(description="Freight and duties", limits={"minimum": 0}, required=True), **shared.NOTE},
 )
 QUERY = page_query(
     "PurchaseOrderQuery", {**shared.FILTERS, "supplier_id": IdField(description="Only those of this supplier")}
@@ -127,6 +148,7 @@ _ID = path_id("purchase_order_id", "The purchase order's id")
 _CHANGED = {200: Answer("The changed purchase order", PURCHASE_ORDER)}
 _EXTENDED = {201: Answer("The purchase order with this step", PURCHASE_ORDER, located=True)}
 _REFUSES = (PurchaseOrderNotFound, ConsignmentStateConflict, ReferenceInvalid)
+_STEP_REFUSES = (*_REFUSES, TooManyUnits, UpgradeUnfinished)
 _READING: dict[str, Any] = {"refuses": (PurchaseOrderNotFound,), "reads": READS_OTHER}
 
 
@@ -172,7 +194,7 @@ class OnePurchaseOrder(StoreResource):
 
     @operation(ns, step_contract("change_purchase_order", _CHANGED, body=CHANGE, keyed=False, refuses=_REFUSES))
     def patch(self, purchase_order_id: UUID, body: dict[str, Any], version: int | None) -> Response:
-        """Change the draft of a purchase order."""
+        """Change the draft of a purchase order, or the `expected_on` of one that was sent."""
         items = shared.read_items(body)
         return answer(PURCHASE_ORDER, purchases.change(purchase_order_id, version, items, **body))
 
@@ -220,19 +242,17 @@ class PurchaseArrivals(StoreResource):
 
     @operation(
         ns,
-        step_contract(
-            "receive_purchase_order", _EXTENDED, body=ARRIVAL, needs=CLERK, refuses=(*_REFUSES, TooManyUnits)
-        ),
+        step_contract("receive_purchase_order", _EXTENDED, body=ARRIVAL, needs=CLERK, refuses=_STEP_REFUSES),
     )
     def post(
         self, purchase_order_id: UUID, body: dict[str, Any], version: int | None, key: IdempotencyKey | None
     ) -> Response:
         """Add goods to the stock at their cost. The last ordered unit closes the order.
 
-        `freight`, `unit_cost` and `allow_more` change what the shop pays, so they need `change_purchase_order`.
+        `freight`, `unit_cost`, `free` and `allow_more` change what goods cost, so they need `change_purchase_order`.
         """
         items = shared.read_items(body)
-        if body.get("freight") or body.get("allow_more") or any(item.unit_cost is not None for item in items):
+        if body.get("freight") or body.get("allow_more") or any(one.free or one.unit_cost is not None for one in items):
             require_operation("change_purchase_order")
         order = purchases.receive(purchase_order_id, items, version, key, **body)
         return answer(PURCHASE_ORDER, order, status=201, location=PURCHASE_ORDERS.url_of(order))
@@ -243,15 +263,42 @@ class PurchaseArrivals(StoreResource):
 class PurchaseReturns(StoreResource):
     """The returns to the supplier."""
 
-    @operation(
-        ns, step_contract("return_to_supplier", _EXTENDED, body=RETURN, refuses=(*_REFUSES, TooManyUnits, StockShort))
-    )
+    @operation(ns, step_contract("return_to_supplier", _EXTENDED, body=RETURN, refuses=(*_STEP_REFUSES, StockShort)))
     def post(
         self, purchase_order_id: UUID, body: dict[str, Any], version: int | None, key: IdempotencyKey | None
     ) -> Response:
-        """Send goods that have arrived back to the supplier. They leave the stock at its average cost."""
+        """Send goods that have arrived back to the supplier. They leave the stock at what they cost in this order."""
         items = shared.read_items(body)
         order = purchases.return_items(purchase_order_id, items, version, key, **body)
+        return answer(PURCHASE_ORDER, order, status=201, location=PURCHASE_ORDERS.url_of(order))
+
+
+@ns.route("/<purchase_order_id>/corrections")
+@ns.doc(params=_ID)
+class PurchaseCorrections(StoreResource):
+    """The corrections of arrivals."""
+
+    @operation(ns, step_contract("correct_arrival", _EXTENDED, body=CORRECTION, refuses=(*_STEP_REFUSES, StockShort)))
+    def post(
+        self, purchase_order_id: UUID, body: dict[str, Any], version: int | None, key: IdempotencyKey | None
+    ) -> Response:
+        """Take back units that were booked but never came, the latest first. They are expected again."""
+        items = shared.read_items(body)
+        order = purchases.correct(purchase_order_id, items, version, key, **body)
+        return answer(PURCHASE_ORDER, order, status=201, location=PURCHASE_ORDERS.url_of(order))
+
+
+@ns.route("/<purchase_order_id>/freight")
+@ns.doc(params=_ID)
+class PurchaseFreight(StoreResource):
+    """Freight that is billed after the goods."""
+
+    @operation(ns, step_contract("add_freight", _EXTENDED, body=FREIGHT, refuses=(*_REFUSES, UpgradeUnfinished)))
+    def post(
+        self, purchase_order_id: UUID, body: dict[str, Any], version: int | None, key: IdempotencyKey | None
+    ) -> Response:
+        """Add freight to the value of the goods that have arrived."""
+        order = purchases.add_freight(purchase_order_id, version=version, key=key, **body)
         return answer(PURCHASE_ORDER, order, status=201, location=PURCHASE_ORDERS.url_of(order))
 
 

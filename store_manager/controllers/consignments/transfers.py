@@ -20,7 +20,7 @@ from store_manager.errors import (
 )
 from store_manager.http.access import require_operation
 from store_manager.http.contexts import store
-from store_manager.http.fields import WholeField
+from store_manager.http.fields import IdField, WholeField
 from store_manager.http.operations import READS_OTHER, Answer, Contract, StoreResource, answer, operation, path_id
 from store_manager.http.pagination import page_of, page_query
 from store_manager.http.representations import Input
@@ -49,7 +49,7 @@ TRANSFER = shared.represent(
         **goods_fields("sent", "Units that have left; fewer than `quantity` if a sale took some at the same moment"),
         **goods_fields("arrived", "Units that have reached a stock, including those recalled"),
         **goods_fields("recalled", "Units that have come back to the source"),
-        **goods_fields("lost", "Units that the closing declared lost"),
+        **goods_fields("lost", "Units that the closing declared lost, and that have not turned up"),
         **goods_fields("in_transit", "`sent` less `arrived` and `lost`", source="outstanding"),
     },
     step={},
@@ -59,7 +59,8 @@ PAGE = page_of("TransferPage", "transfers", TRANSFER, lines="items")
 
 _ITEM = Input(
     "TransferItem",
-    {**shared.PRODUCT_ID, "quantity": WholeField(description="Units", limits=shared.UNITS, required=True, example=4)},
+    {**shared.PRODUCT, "quantity": WholeField(description="Units", limits=shared.UNITS, required=True, example=4)},
+    example={"product_id": IdField.__schema_example__, "quantity": 4},
 )
 NEW = Input(
     "TransferNew",
@@ -142,7 +143,7 @@ class OneTransfer(StoreResource):
         ns, step_contract("change_transfer", _CHANGED, body=CHANGE, keyed=False, refuses=(*_REFUSES, ReferenceInvalid))
     )
     def patch(self, transfer_id: UUID, body: dict[str, Any], version: int | None) -> Response:
-        """Change the draft of a transfer."""
+        """Change the draft of a transfer, or the `expected_on` of one that was sent."""
         items = shared.read_items(body)
         return answer(TRANSFER, transfers.change(transfer_id, version, items, **body))
 
@@ -173,7 +174,7 @@ class TransferArrivals(StoreResource):
             {201: Answer("The transfer with the arrival", TRANSFER, located=True)},
             body=ARRIVAL,
             needs=CLERK,
-            refuses=(*_REFUSES, ReferenceInvalid, TooManyUnits),
+            refuses=(*_REFUSES, ReferenceInvalid, TooManyUnits, UpgradeUnfinished),
         ),
     )
     def post(

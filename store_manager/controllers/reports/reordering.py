@@ -62,6 +62,7 @@ SUGGESTION = Representation(
         "point": _whole("`available` and `incoming` add up to at most this", attribute="levels.point"),
         "target": _whole("The order fills them up to this", attribute="levels.target"),
         "sold": _of_sales("Units sold, less returns"),
+        "sent": _of_sales("Units sent to other locations, which count like those sold"),
         "days": _of_sales("In how many days"),
         "lead_days": _of_sales("Days until an order arrives"),
         "safety_days": _of_sales("Days of reserve"),

@@ -140,6 +140,12 @@ WRITE_OFF = Representation(
         **_valued("lost_in_transit", "lost_in_transit_value", "lost_in_transit", "Units that a transfer has lost"),
         "estimated": FlagField(attribute="total.is_estimated", description=_ESTIMATED, required=True),
         **_valued("corrected", "corrected_value", "corrected", "Units that were removed as a CORRECTION"),
+        **_valued(
+            "lost_incoming",
+            "lost_incoming_value",
+            "lost_incoming",
+            "Units lost on their way to the report's one location. They count at their source, and not in `quantity`",
+        ),
     },
 )
 WRITE_OFFS = Representation(

@@ -18,7 +18,6 @@ from typing import TYPE_CHECKING, Any
 from uuid import UUID, uuid4, uuid5
 
 from store_manager.dao import conditional, consignments
-from store_manager.dao import suppliers as supplier_rows
 from store_manager.errors import (
     Conflict,
     ConsignmentStateConflict,
@@ -131,11 +130,11 @@ class PurchaseKind(_OrderKind):
         upgrades.TO_1_1.require_finished("A purchase order")
         _find_products(lines)
         stored = _find_imported(line.given["number"] for line in lines)
-        known = supplier_rows.find_many({suppliers.id_of(line.given["supplier"]) for line in lines})
+        known = suppliers.find_named(line.given["supplier"] for line in lines)
         for line in lines:
             name = line.given["supplier"]
             order_id, order = stored[line.given["number"]]
-            supplier = known.get(suppliers.id_of(name))
+            supplier = known.get(name)
             if line.problem is None and order is None and (supplier is None or supplier.retired_at):
                 problem = FieldError("supplier", "names no supplier, or a retired one")
                 advice = "Give the supplier's name, not its number. If it is new, add or import it first."
@@ -165,8 +164,9 @@ class PurchaseKind(_OrderKind):
                 return purchases.close(line.planned_id, version, key)
             return None
 
+        supplier = suppliers.find_named([given["supplier"]]).get(given["supplier"])
         order = purchases.create(
-            suppliers.id_of(given["supplier"]),
+            supplier.supplier_id if supplier else suppliers.id_of(given["supplier"]),
             line.location,
             _list_ordered(given["items"]),
             batch.currency,

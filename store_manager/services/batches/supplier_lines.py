@@ -57,7 +57,10 @@ class OfferKind(ProductValuesKind):
 
     def compare(self, line: Line, product: Product) -> None:
         """Note what differs. What a line leaves out ends with the former supplier."""
-        if product.supplier and suppliers.id_of(product.supplier) != suppliers.id_of(line.given["supplier"]):
+        name = line.given["supplier"]
+        is_same = not product.supplier or suppliers.id_of(product.supplier) == suppliers.id_of(name)
+        supplier = None if is_same else suppliers.find_named([name]).get(name)
+        if not (is_same or (supplier and suppliers.has_name(supplier, product.supplier))):
             line.given = dict.fromkeys(OFFER) | line.given
         compare_values(PRODUCTS, line, product, ("supplier", *OFFER))
 
@@ -68,9 +71,9 @@ class SupplierKind(Kind):
     def plan(self, lines: list[Line]) -> None:
         """Compare each line with its supplier."""
         upgrades.TO_1_1.require_finished("A supplier")
-        found = supplier_rows.find_many({suppliers.id_of(line.given["supplier"]) for line in lines})
+        found = suppliers.find_named(line.given["supplier"] for line in lines)
         for line in lines:
-            _plan_supplier(line, found.get(suppliers.id_of(line.given["supplier"])))
+            _plan_supplier(line, found.get(line.given["supplier"]))
         refuse_changed_since_preview(lines)
         refuse_repeated(lines, lambda line: [line.planned_id])
 
@@ -111,7 +114,7 @@ def _plan_supplier(line: Line, supplier: Supplier | None) -> None:
     else:
         values = {field: value for field, value in values.items() if getattr(supplier, field) != value}
         line.before = {field: getattr(supplier, field) for field in values}
-    line.after = {"supplier_id": str(suppliers.id_of(name)), **values}
+    line.after = {"supplier_id": str(supplier.supplier_id if supplier else suppliers.id_of(name)), **values}
 
 
 def _new_values(line: Line) -> dict[str, Any]:

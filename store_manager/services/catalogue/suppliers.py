@@ -1,6 +1,7 @@
 """Suppliers: create, read, change, retire.
 
-Invariant: a supplier's id is `id_of` its name. So one conditional write keeps names unique, and products need no id.
+Invariant: the row with the id `id_of` a name is its supplier, or points to it. So one conditional write keeps names
+unique, and products need no id. A new name gets its row first; after a crash it is merely reserved for the supplier.
 """
 
 from __future__ import annotations
@@ -29,6 +30,8 @@ from store_manager.services.common.versions import check_version
 from store_manager.services.indexes.indexed_resources import IndexedResource
 
 if TYPE_CHECKING:
+    from collections.abc import Iterable
+
     from store_manager.services.common.idempotency_keys import IdempotencyKey
 
 _NAMESPACE = UUID("0b6f5c1e-3a52-4d0e-8f47-6c2d9e1b7a35")
@@ -43,11 +46,26 @@ def identity_of(name: str) -> str:
 
 
 def id_of(name: str) -> UUID:
-    """Return the id that the supplier with this name has, or would have."""
+    """Return the id of the row that keeps this name. A new supplier gets it."""
     return uuid5(_NAMESPACE, identity_of(name))
 
 
-INDEXED = IndexedResource("suppliers", Supplier, suppliers.find, suppliers.find_many)
+def has_name(supplier: Supplier, name: str) -> bool:
+    """Tell whether this is the supplier's name, or was."""
+    return identity_of(name) in map(identity_of, (supplier.name, *(supplier.former_names or ())))
+
+
+def find_named(names: Iterable[str]) -> dict[str, Supplier]:
+    """Return by name the suppliers, also retired ones, that have or had these names."""
+    ids = {name: id_of(name) for name in names}
+    rows = suppliers.find_many(set(ids.values()))
+    rows |= suppliers.find_many({one.alias_of for one in rows.values() if one.alias_of})
+    return {name: rows[rows[key].alias_of or key] for name, key in ids.items() if key in rows}
+
+
+INDEXED = IndexedResource(
+    "suppliers", Supplier, suppliers.find, suppliers.find_many, is_listed=lambda one: one.alias_of is None
+)
 INDEXED.index(
     suppliers.LISTING, lambda one: [IndexRow(suppliers.LISTING, (listings.ALL, identity_of(one.name), one.supplier_id))]
 )
@@ -64,6 +82,8 @@ def create(values: dict[str, Any], key: IdempotencyKey | None = None) -> Supplie
     new = new.replace(updated_by=callers.caller_name(), version=1, change_id=uuid4())
     for _ in conditional.attempts():
         found = suppliers.find(new.supplier_id, serial=True)
+        if found and found.alias_of:
+            found = suppliers.find(found.alias_of, serial=True)
         if found and key and found.request_id == key.resource_id:
             key.require_same_request(found.request_digest)
             key.mark_replayed()
@@ -123,19 +143,13 @@ def _has_words(name: str, typed: list[str]) -> bool:
 def change(supplier_id: UUID, changes: dict[str, Any], version: int | None) -> Supplier:
     """Change an active supplier if it still has this version; None accepts any.
 
-    Raises `SupplierNotFound`, `VersionStale`, and `RequestInvalid` for another name.
+    Raises `SupplierNotFound`, `VersionStale`, and for another name `SupplierExists` or `UpgradeUnfinished`.
     """
     for _ in conditional.attempts():
         supplier = _require(suppliers.find(supplier_id, serial=True), supplier_id)
         if supplier.retired_at is not None:
             raise SupplierNotFound(f"The supplier {supplier.name} is retired; create it again to buy from it.")
         check_version(supplier.version, version)
-        if id_of(changes.get("name", supplier.name)) != supplier_id:
-            raise field_error(
-                "name",
-                "can change only in capitals, accents and spaces, because products name their supplier: create another "
-                "supplier, and give its name to the products",
-            )
         if changed := _update(supplier, changes):
             return changed
     raise _contended_error()
@@ -152,12 +166,29 @@ def retire(supplier_id: UUID, version: int | None) -> None:
 def _update(supplier: Supplier, values: dict[str, Any]) -> Supplier | None:
     """Write the next version of a supplier and return it; return None if the supplier has changed since it was read."""
     values = values | {"updated_at": clocks.now(), "updated_by": callers.caller_name()}
+    if identity_of(name := values.get("name", supplier.name)) != identity_of(supplier.name):
+        upgrades.TO_1_2.require_finished("Another name for a supplier")
+        _claim(name, supplier)
+        names = (*(supplier.former_names or ()), supplier.name)
+        values["former_names"] = [one for one in names if identity_of(one) != identity_of(name)]
+    changed = supplier.replace(**values, version=supplier.version + 1)
     with outcomes.unknown_at(f"/suppliers/{supplier.supplier_id}", may_have_written=False):
-        return supplier.replace(**values, version=supplier.version + 1) if suppliers.change(supplier, values) else None
+        return changed if INDEXED.change(supplier, changed, lambda: suppliers.change(supplier, values)) else None
+
+
+def _claim(name: str, supplier: Supplier) -> None:
+    """Let a name lead to a supplier. Raises `SupplierExists` if it leads to another one."""
+    now = clocks.now()
+    alias = Supplier(supplier_id=id_of(name), name=name, alias_of=supplier.supplier_id, created_at=now, updated_at=now)
+    with outcomes.unknown_as_unavailable():
+        suppliers.insert(alias.replace(retired_at=now, version=1, change_id=uuid4()))
+    row = suppliers.find(alias.supplier_id, serial=True) or alias
+    if (owner := row.alias_of or row.supplier_id) != supplier.supplier_id:
+        raise SupplierExists(f"Another supplier has or had the name {row.name}.", supplier_id=str(owner))
 
 
 def _require(supplier: Supplier | None, supplier_id: UUID) -> Supplier:
-    if supplier is None:
+    if supplier is None or supplier.alias_of:
         raise SupplierNotFound(f"There is no supplier {supplier_id}.")
     return supplier
 

@@ -3,11 +3,12 @@
 from __future__ import annotations
 
 from functools import partial
+from itertools import dropwhile, islice
 from typing import TYPE_CHECKING
 
 from store_manager.dao import consignments, indexes, listings
 from store_manager.dao.consignments import LISTING
-from store_manager.models.consignments import CLOSED, DRAFT, SENT, TRANSFER, VOID, Consignment, ConsignmentRow
+from store_manager.models.consignments import CLOSED, CLOSING, DRAFT, SENT, TRANSFER, VOID, Consignment, ConsignmentRow
 from store_manager.services.common import pages
 from store_manager.services.indexes.indexed_resources import IndexedResource
 from store_manager.services.shop import locations
@@ -28,10 +29,11 @@ def _rows_of(consignment: Consignment) -> Iterator[IndexRow]:
     scopes = [head.kind, f"number {consignment.number}", *(f"{head.kind} at {one}" for one in consignment.locations)]
     scopes += [f"supplier {head.supplier_id}"] if head.supplier_id else []
     yield from (LISTING.row(scope, head.consignment_id, head.created_at) for scope in scopes)
+    yield from (LISTING.row(f"{head.kind} {CLOSED}", head.consignment_id, at) for at in _list_earlier_ends(consignment))
     if head.status == CLOSED:
         yield LISTING.row(f"{head.kind} {CLOSED}", head.consignment_id, _ended_at(consignment))
     else:
-        yield _open_row(head)
+        yield _open_row(consignment)
 
 
 def _ended_at(consignment: Consignment) -> datetime:
@@ -41,8 +43,18 @@ def _ended_at(consignment: Consignment) -> datetime:
     return ended_at
 
 
-def _open_row(head: ConsignmentRow) -> IndexRow:
-    return LISTING.row(f"{head.kind} {OPEN}", head.consignment_id, head.created_at)
+def _list_earlier_ends(consignment: Consignment) -> Iterator[datetime]:
+    """Yield when an order had ended before it was opened again, or a transfer before more of its goods turned up."""
+    yield from (row.ended_at for row in consignment.reopenings)
+    if consignment.head.kind == TRANSFER:
+        for step in dropwhile(lambda one: one.row.action != CLOSING, consignment.steps[:-1]):
+            yield max([consignment.head.closed_at, *(item.moved_at for item in step.items if item.moved_at)])
+
+
+def _open_row(consignment: Consignment) -> IndexRow:
+    """Return its row among the open ones. A removed row can't come back, so each reopening has a new one."""
+    head, again = consignment.head, consignment.reopenings
+    return LISTING.row(f"{head.kind} {OPEN}", head.consignment_id, again[-1].made_at if again else head.created_at)
 
 
 INDEXED = IndexedResource[Consignment](
@@ -59,10 +71,10 @@ INDEXED.index(LISTING, _rows_of)
 
 def update_lists(consignment: Consignment) -> None:
     """List a new draft, or move a closed consignment from the open ones to the closed ones. Idempotent."""
-    if consignment.head.status != SENT:
+    if consignment.head.status != SENT or consignment.reopenings:
         INDEXED.add(consignment)
     if consignment.head.status == CLOSED:
-        indexes.remove([_open_row(consignment.head)], for_good=True)
+        indexes.remove([_open_row(consignment)], for_good=True)
 
 
 def find_page(
@@ -98,6 +110,11 @@ def find_page(
         scope = f"{kind} at {location}" if location else kind
     walk = partial(listings.walk, LISTING, scope)
     return pages.read_page(walk, consignments.find_many, cursor=cursor, limit=limit, keep=keep)
+
+
+def list_latest_orders(supplier_id: UUID, limit: int) -> list[Consignment]:
+    """Return the newest purchase orders from a supplier, of all locations."""
+    return list(islice(_walk(f"supplier {supplier_id}", listings.BEFORE_ALL, listings.AFTER_ALL), limit))
 
 
 def list_open(kind: str) -> Iterator[Consignment]:

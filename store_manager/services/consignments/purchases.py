@@ -2,34 +2,43 @@
 
 from __future__ import annotations
 
+import dataclasses
+from collections import Counter, defaultdict
 from fractions import Fraction
 from typing import TYPE_CHECKING, Any
+from uuid import UUID
 
 from store_manager import money
-from store_manager.errors import PurchaseOrderNotFound, TooManyUnits, field_error
+from store_manager.errors import ConsignmentStateConflict, PurchaseOrderNotFound, TooManyUnits, field_error
 from store_manager.models.consignments import (
     ARRIVAL,
     CLOSED,
     CLOSING,
+    CORRECTION,
     DISPATCH,
     DRAFT,
+    FREIGHT,
+    MAX_LINES,
     PURCHASE_ORDER,
     RETURN,
     SENT,
+    Consignment,
     ConsignmentRow,
 )
 from store_manager.services.catalogue import suppliers
+from store_manager.services.common import upgrades
 from store_manager.services.consignments import steps
+from store_manager.services.consignments.costs import UsualCosts
 from store_manager.services.consignments.steps import ConsignmentKind, Item, Plan
 from store_manager.services.shop import locations
+from store_manager.services.stock.values import Lot
 
 if TYPE_CHECKING:
     from collections.abc import Mapping, Sequence
     from datetime import date
     from decimal import Decimal
-    from uuid import UUID
 
-    from store_manager.models.consignments import Consignment
+    from store_manager.models.consignments import Line
     from store_manager.models.products import Product
     from store_manager.services.common.idempotency_keys import IdempotencyKey
 
@@ -72,25 +81,37 @@ def change(order_id: UUID, version: int | None = None, items: Sequence[Item] = (
 def _plan_lines(
     head: ConsignmentRow, items: Sequence[Item], old: Mapping[UUID, ConsignmentRow]
 ) -> list[ConsignmentRow]:
-    usual = {key: old.get(key) or _build_usual_line(head, one) for key, one in steps.find_products(items).items()}
-    sizes, costs = _choose(items, "pack_size", usual), _choose(items, "unit_cost", usual)
-    for number, item in enumerate(items):
-        if costs[item.product_id] is None:
-            raise field_error(f"items[{number}].unit_cost", "is required, because the product has no cost")
+    usual = _find_lines(head, items, old, steps.find_products(items))
+    sizes, costs = _choose(items, "pack_size", usual), _choose_costs(items, usual)
     lines = [
         usual[key].replace(quantity=units, pack_size=sizes[key], unit_cost=costs[key])
-        for key, units in steps.count_units(items, sizes).items()
+        for key, units in steps.count_units(items, usual).items()
     ]
     return [line.replace(value=_value_of(line, head.currency)) for line in lines]
 
 
-def _build_usual_line(head: ConsignmentRow, product: Product) -> ConsignmentRow:
-    """Return a line without units. A product's code, pack size and purchase cost hold only for its own supplier."""
-    line = steps.build_line(product, 0).replace(unit_cost=product.cost)
-    if product.supplier and suppliers.id_of(product.supplier) != head.supplier_id:
-        return line
-    cost = product.cost if product.purchase_cost is None else product.purchase_cost
-    return line.replace(unit_cost=cost, pack_size=product.pack_size, supplier_sku=product.supplier_sku)
+def _find_lines(
+    head: ConsignmentRow, items: Sequence[Item], old: Mapping[UUID, ConsignmentRow], found: Mapping[UUID, Product]
+) -> dict[UUID, ConsignmentRow]:
+    """Return the line of each product: its old one, or a new one without units and with the usual terms."""
+    lines, costs = dict(old), UsualCosts(suppliers.get(head.supplier_id), head.destination)
+    for item in items:
+        if item.product_id not in lines:
+            product = found[item.product_id]
+            line = steps.build_line(product, 0)
+            if costs.is_own(product):
+                line = line.replace(pack_size=product.pack_size, supplier_sku=product.supplier_sku)
+            cost = costs.find(product) if item.unit_cost is None else item.unit_cost
+            lines[item.product_id] = line.replace(unit_cost=cost)
+    return lines
+
+
+def _choose_costs(items: Sequence[Item], lines: Mapping[UUID, ConsignmentRow]) -> dict[UUID, Any]:
+    costs = _choose(items, "unit_cost", lines)
+    for number, item in enumerate(items):
+        if costs[item.product_id] is None and (item.quantity or item.packs):
+            raise field_error(f"items[{number}].unit_cost", "is required, because the product has no cost")
+    return costs
 
 
 def _choose(items: Sequence[Item], name: str, lines: Mapping[UUID, ConsignmentRow]) -> dict[UUID, Any]:
@@ -104,7 +125,8 @@ def _choose(items: Sequence[Item], name: str, lines: Mapping[UUID, ConsignmentRo
 
 
 def _value_of(line: ConsignmentRow, currency: str) -> Decimal:
-    return money.round_amount(Fraction(line.unit_cost) * line.quantity / line.price_per, currency)
+    paid = line.quantity - (line.free or 0)
+    return money.round_amount(Fraction(line.unit_cost or 0) * paid / line.price_per, currency)
 
 
 def dispatch(order_id: UUID, version: int | None = None, key: IdempotencyKey | None = None) -> Consignment:
@@ -131,20 +153,41 @@ def receive(
 ) -> Consignment:
     """Add goods to the stock at their cost, which an item may correct. The last ordered unit closes the order.
 
-    With `allow_more`, more than was ordered may arrive, until somebody closes the order.
+    With `allow_more`, more or other goods than were ordered may arrive, until somebody closes the order.
+    Free units are not among the ordered ones. Damaged units reach no stock, and stay outstanding.
     Raises `TooManyUnits`, `RequestInvalid`, `ReferenceInvalid`, and as `ConsignmentKind.advance`.
     """
 
     def plan(order: Consignment) -> Plan:
         if order.head.status == DRAFT or order.was_closed_by_hand:
             PURCHASE_ORDERS.require_status(order, "received", SENT)
-        location, units = locations.resolve(order.head.destination), steps.count_line_units(order, items)
+        location, named = locations.resolve(order.head.destination), [item.product_id for item in items]
+        lines = {one: line.row for one, line in order.lines.items()}
+        if allow_more and set(named) - set(lines):
+            lines = _find_lines(order.head, items, lines, steps.find_products(items, lines))
+            if len(lines) > MAX_LINES:
+                raise field_error("items", f"must leave the order with at most {MAX_LINES} products")
+        units = steps.count_units(items, lines)
+        free, damaged = Counter[UUID](), Counter[UUID]()
+        for item in items:
+            free[item.product_id] += item.free
+            damaged[item.product_id] += item.damaged
+        if free.total() or damaged.total() or len(lines) > len(order.lines):
+            upgrades.TO_1_2.require_finished("An arrival of free, damaged or unordered goods")
         if not allow_more:
             message = "More units would arrive than were ordered. To accept them, send `allow_more`."
-            steps.require_outstanding(order, items, message)
-        costs = _choose(items, "unit_cost", {one: line.row for one, line in order.lines.items()})
-        lines = [order.lines[one].row.replace(quantity=units[one], unit_cost=costs[one]) for one in units]
-        arrived = value_arrival(lines, freight or money.ZERO, order.head.currency)
+            limits = {one: line.outstanding.units for one, line in order.lines.items()}
+            steps.require_at_most(named, units, limits, TooManyUnits, message)
+        if freight and not units.total() + free.total():
+            raise field_error("freight", "needs goods that reach the stock")
+        costs = _choose_costs(items, lines)
+        counted = [
+            (ConsignmentRow(product_id=one, price_per=lines[one].price_per) if one in order.lines else lines[one])
+            .replace(quantity=units[one] + free[one], unit_cost=costs[one])
+            .replace(free=free[one] or None, damaged=damaged[one] or None)
+            for one in units
+        ]
+        arrived = value_arrival(counted, freight or money.ZERO, order.head.currency)
         return Plan(ARRIVAL, CLOSED if steps.completes(order, units) else SENT, location, arrived, note, freight)
 
     return PURCHASE_ORDERS.advance(order_id, version, key, plan)
@@ -154,15 +197,9 @@ def value_arrival(lines: Sequence[ConsignmentRow], freight: Decimal, currency: s
     """Return the items of an arrival. They share the freight by value, or by quantity if all goods are free."""
     values = [_value_of(line, currency) for line in lines]
     weights = values if any(values) else [Fraction(line.quantity, line.price_per) for line in lines]
+    parts = money.share(freight, weights if any(weights) else [Fraction(1)] * len(lines), currency)
     return [
-        ConsignmentRow(
-            product_id=line.product_id,
-            quantity=line.quantity,
-            unit_cost=line.unit_cost,
-            freight=part,
-            value=value + part,
-        )
-        for line, value, part in zip(lines, values, money.share(freight, weights, currency), strict=True)
+        line.replace(freight=part, value=value + part) for line, value, part in zip(lines, values, parts, strict=True)
     ]
 
 
@@ -173,22 +210,129 @@ def return_items(
     key: IdempotencyKey | None = None,
     *,
     note: str | None = None,
+    replace: bool = False,
     values: Mapping[UUID, Decimal] | None = None,
 ) -> Consignment:
-    """Send goods that have arrived back to the supplier. They leave at the average cost, unless an undo gives `values`.
+    """Send goods that have arrived back to the supplier. They leave at what they cost, unless an undo gives `values`.
 
+    With `replace`, as many units are expected again.
     Raises `TooManyUnits`, `StockShort`, `RequestInvalid`, `ReferenceInvalid`, and as `ConsignmentKind.advance`.
     """
 
     def plan(order: Consignment) -> Plan:
         PURCHASE_ORDERS.require_status(order, "returned", SENT, CLOSED)
-        location, units = locations.resolve(order.head.destination), steps.count_line_units(order, items)
-        named = [item.product_id for item in items]
-        kept = {one: line.arrived.units - line.returned.units for one, line in order.lines.items()}
-        steps.require_at_most(named, units, kept, TooManyUnits, "More units would go back than have arrived.")
-        leaving = steps.plan_outflow(location, units, named)
-        leaving = [one.replace(value=values[one.product_id]) for one in leaving] if values else leaving
-        return Plan(RETURN, order.head.status, location, leaving, note)
+        location, leaving = _plan_leaving(order, items, "More units would go back than have arrived.")
+        if replace:
+            upgrades.TO_1_2.require_finished("A replacement")
+            if order.was_closed_by_hand:
+                PURCHASE_ORDERS.require_status(order, "replaced", SENT)
+        worth = values or {one.product_id: _cost_of(order.lines[one.product_id], one.requested) for one in leaving}
+        leaving = [one.replace(value=worth[one.product_id]) for one in leaving]
+        planned = Plan(RETURN, order.head.status, location, leaving, note, expects_more=replace)
+        return _reopening(order, planned) if replace else planned
+
+    return PURCHASE_ORDERS.advance(order_id, version, key, plan)
+
+
+def _plan_leaving(order: Consignment, items: Sequence[Item], message: str) -> tuple[str, list[ConsignmentRow]]:
+    location, units = locations.resolve(order.head.destination), steps.count_line_units(order, items)
+    named = [item.product_id for item in items]
+    kept = {one: line.arrived.units - line.returned.units for one, line in order.lines.items()}
+    steps.require_at_most(named, units, kept, TooManyUnits, message)
+    return location, steps.plan_outflow(location, units, named)
+
+
+def _cost_of(line: Line, units: int) -> Decimal | None:
+    """Return the share of these units in what the shop has kept. A return by 1.1.0 may have taken more than all."""
+    kept = line.arrived.less(line.returned)
+    return Lot(*(line.arrived if kept.value is None or kept.value < 0 else kept)).part(units).value
+
+
+def _reopening(order: Consignment, plan: Plan) -> Plan:
+    """Return the plan of an outflow with the status SENT, if the order expects goods after it."""
+    row = ConsignmentRow(step=len(order.steps) + 1, action=plan.action, expects_more=plan.expects_more)
+    items = (one.replace(step=row.step, quantity=one.requested) for one in plan.items)
+    after = Consignment((order.head.replace(status=SENT), *order.rows[1:], row, *items))
+    is_open = not order.was_closed_by_hand and any(line.outstanding.units for line in after.lines.values())
+    return dataclasses.replace(plan, status=SENT) if is_open else plan
+
+
+def correct(
+    order_id: UUID,
+    items: Sequence[Item],
+    version: int | None = None,
+    key: IdempotencyKey | None = None,
+    *,
+    note: str | None = None,
+) -> Consignment:
+    """Take back units that were booked but never came, the latest first. They are expected again.
+
+    Raises `UpgradeUnfinished`, and as `return_items`.
+    """
+
+    def plan(order: Consignment) -> Plan:
+        upgrades.TO_1_2.require_finished("The correction of an arrival")
+        PURCHASE_ORDERS.require_status(order, "corrected", SENT, CLOSED)
+        location, leaving = _plan_leaving(order, items, "More units would be taken back than have arrived.")
+        return _reopening(order, Plan(CORRECTION, order.head.status, location, _value_latest(order, leaving), note))
+
+    return PURCHASE_ORDERS.advance(order_id, version, key, plan)
+
+
+def _value_latest(order: Consignment, leaving: Sequence[ConsignmentRow]) -> list[ConsignmentRow]:
+    """Return the items with the value that the latest units came with, and with how many of them were free."""
+    lots: dict[UUID, list[tuple[Lot, bool]]] = defaultdict(list)
+
+    def take(item: ConsignmentRow, units: int) -> ConsignmentRow:
+        value, free, own = money.ZERO, 0, lots[item.product_id]
+        while units:
+            lot, is_free = own.pop()
+            part = lot.part(min(units, lot.units))
+            own += [(lot.plus(part.negated()), is_free)] if part.units < lot.units else []
+            units, value, free = units - part.units, value + (part.value or 0), free + part.units * is_free
+        return item.replace(value=value, free=free or None)
+
+    for step in order.steps:
+        for item in step.items:
+            if step.row.action == CORRECTION:
+                take(item, item.quantity)
+            elif step.row.action == ARRIVAL:
+                paid = Lot(item.quantity - (item.free or 0), item.value)
+                free = Lot(item.free or 0, money.ZERO if paid.units else item.value)
+                lots[item.product_id] += [(lot, lot is free) for lot in (free, paid) if lot.units]
+    return [take(item, item.requested) for item in leaving]
+
+
+def add_freight(
+    order_id: UUID,
+    freight: Decimal,
+    version: int | None = None,
+    key: IdempotencyKey | None = None,
+    *,
+    note: str | None = None,
+) -> Consignment:
+    """Add freight that was billed later to the goods that the shop has kept. They share it as in an arrival.
+
+    Raises `UpgradeUnfinished`, `RequestInvalid`, `ReferenceInvalid`, and as `ConsignmentKind.advance`.
+    """
+
+    def plan(order: Consignment) -> Plan:
+        upgrades.TO_1_2.require_finished("Freight after an arrival")
+        if not freight:
+            raise field_error("freight", "must be more than 0")
+        kept = {one: line.arrived.less(line.returned) for one, line in order.lines.items()}
+        kept = {one: goods for one, goods in kept.items() if goods.units}
+        if not kept:
+            raise ConsignmentStateConflict("No goods of this purchase order have arrived and stayed.")
+        weights = [Fraction(_cost_of(order.lines[one], goods.units) or 0) for one, goods in kept.items()]
+        if not any(weights):
+            weights = [Fraction(goods.units, order.lines[one].row.price_per) for one, goods in kept.items()]
+        shares = [
+            ConsignmentRow(product_id=one, quantity=kept[one].units, freight=part, value=part)
+            for one, part in zip(kept, money.share(freight, weights, order.head.currency), strict=True)
+            if part
+        ]
+        return Plan(FREIGHT, order.head.status, locations.resolve(order.head.destination), shares, note, freight)
 
     return PURCHASE_ORDERS.advance(order_id, version, key, plan)
 

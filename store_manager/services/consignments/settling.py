@@ -11,11 +11,22 @@ from uuid import uuid4
 from store_manager import clocks
 from store_manager.dao import conditional, consignments
 from store_manager.errors import OutcomeUnknown
-from store_manager.models.consignments import UNDONE, VOID, WITHDRAWN, Consignment, ConsignmentRow
+from store_manager.models.consignments import (
+    CORRECTION,
+    DISPATCH,
+    FREIGHT,
+    UNDONE,
+    VOID,
+    WITHDRAWN,
+    Consignment,
+    ConsignmentRow,
+)
 from store_manager.services.consignments import finding
 from store_manager.services.stock import consignment_moves
+from store_manager.services.stock.rules import Action
 
 if TYPE_CHECKING:
+    from decimal import Decimal
     from uuid import UUID
 
     from store_manager.models.consignments import Step
@@ -40,27 +51,35 @@ def settle(consignment: Consignment) -> Consignment:
 
 def move_stock(step: Step) -> list[ConsignmentRow]:
     """Apply a step to the stock, and return its items with what their movements say. Idempotent."""
-    row, items = step
-    if row.location is None:
+    row, items = step.row, step.moving
+    if not items:
         return []
     if step.is_outflow:
         wanted = {item.product_id: item.requested for item in items}
         values = {item.product_id: item.value for item in items}
-        is_undo = (row.step_key or "").endswith((UNDONE, WITHDRAWN))
+        is_undo = row.action == CORRECTION or (row.step_key or "").endswith((UNDONE, WITHDRAWN))
         moved = (consignment_moves.take_back if is_undo else consignment_moves.send)(
             row.consignment_id, row.step, wanted, row.location, values=values, made_by=row.made_by, since=row.made_at
         )
         items = tuple(
-            one.replace(quantity=moved[one.product_id].units, value=moved[one.product_id].value) for one in items
+            one.replace(quantity=moved[one.product_id].units, value=_value_moved(row, one, moved[one.product_id]))
+            for one in items
         )
     else:
         come = {item.product_id: (item.quantity, item.value) for item in items}
+        action = Action.ADD_FREIGHT if row.action == FREIGHT else Action.RECEIVE
         moved = consignment_moves.receive(
-            row.consignment_id, row.step, come, row.location, made_by=row.made_by, since=row.made_at
+            row.consignment_id, row.step, come, row.location, action=action, made_by=row.made_by, since=row.made_at
         )
     return [
         one.replace(stock_version=moved[one.product_id].version, moved_at=moved[one.product_id].at) for one in items
     ]
+
+
+def _value_moved(row: ConsignmentRow, item: ConsignmentRow, moved: consignment_moves.Moved) -> Decimal | None:
+    """Return what has left. Goods that go back to their supplier keep their cost, also from a stock without a value."""
+    is_whole = row.action != DISPATCH and moved.units == item.requested
+    return item.value if is_whole and moved.value is None else moved.value
 
 
 def operation_id_of(step: Step, item: ConsignmentRow) -> UUID:

@@ -19,7 +19,6 @@ from store_manager.errors import (
     FieldError,
     ReferenceInvalid,
     StockShort,
-    TooManyUnits,
     field_error,
 )
 from store_manager.models.base import MAX_QUANTITY
@@ -30,6 +29,7 @@ from store_manager.models.consignments import (
     DRAFT,
     MAX_ROWS,
     MAX_STEPS,
+    SENT,
     VOID,
     Consignment,
     ConsignmentRow,
@@ -46,7 +46,7 @@ from store_manager.services.documents.kinds import DocumentKind, is_repeated, st
 from store_manager.services.shop import currencies, locations
 
 if TYPE_CHECKING:
-    from collections.abc import Callable, Iterable, Mapping, Sequence
+    from collections.abc import Callable, Container, Iterable, Mapping, Sequence
     from contextlib import AbstractContextManager
     from decimal import Decimal
 
@@ -63,6 +63,9 @@ class Item(NamedTuple):
     packs: int | None = None
     pack_size: int | None = None
     unit_cost: Decimal | None = None
+    unit: str | None = None
+    free: int = 0
+    damaged: int = 0
 
 
 @dataclass(frozen=True)
@@ -75,6 +78,7 @@ class Plan:
     items: Sequence[ConsignmentRow] = ()
     note: str | None = None
     freight: Decimal | None = None
+    expects_more: bool = False
 
 
 @dataclass(frozen=True)
@@ -142,9 +146,12 @@ class ConsignmentKind:
         values: Mapping[str, Any],
         plan_lines: Callable[[Consignment], Sequence[ConsignmentRow]] | None = None,
     ) -> Consignment:
-        """Give a draft another `note`, `expected_on` or lines. Raises as `advance`."""
+        """Give a draft another `note`, `expected_on` or lines, or a sent one another day. Raises as `advance`."""
 
         def step(draft: Consignment) -> Consignment | None:
+            if draft.head.status == SENT and set(values) == {"expected_on"} and not plan_lines:
+                with self._changing(draft):
+                    return consignments.change_day(draft, draft.head.replace(**values, updated_at=clocks.now()))
             self.require_status(draft, "changed", DRAFT)
             lines = plan_lines(draft) if plan_lines else draft.rows[1:]
             rows = _number(consignment_id, 0, [draft.head.replace(**values, updated_at=clocks.now()), *lines])
@@ -176,9 +183,11 @@ class ConsignmentKind:
         if plan.action != CLOSING and (number >= MAX_STEPS or len(consignment.rows) + len(plan.items) >= MAX_ROWS):
             raise ConsignmentStateConflict(f"This {self.noun} has too many steps; it can only be closed.")
         row = ConsignmentRow(action=plan.action, location=plan.location, note=plan.note, freight=plan.freight)
+        ended_at = None if plan.status == CLOSED else head.closed_at
+        row = row.replace(expects_more=plan.expects_more or None, ended_at=ended_at)
         row, *items = _number(head.consignment_id, number, [row.replace(made_at=at, **_signature(key)), *plan.items])
         values = {"status": plan.status, "updated_at": at}
-        values["closed_at"] = head.closed_at or (at if plan.status == CLOSED else None)
+        values["closed_at"] = (head.closed_at or at) if plan.status == CLOSED else None
         with self._changing(consignment):
             changed = consignments.add_step(consignment, Step(row, tuple(items)), values)
             return changed and settling.settle(changed)
@@ -206,12 +215,17 @@ def _number(consignment_id: UUID, step: int, rows: Iterable[ConsignmentRow]) -> 
     return tuple(row.replace(consignment_id=consignment_id, step=step, line=line) for line, row in enumerate(rows))
 
 
-def find_products(items: Sequence[Item]) -> dict[UUID, Product]:
-    """Return the products of a draft. Raises `ReferenceInvalid` unless each is on sale and has a stock."""
+def find_products(
+    items: Sequence[Item], known: Container[UUID] = (), *, takes_retired: bool = False
+) -> dict[UUID, Product]:
+    """Return the items' products. Raises `ReferenceInvalid` unless each is `known`, or on sale with a stock."""
     found, errors = products.find_many(item.product_id for item in items), []
     for number, item in enumerate(items):
         param = f"items[{number}].product_id"
-        if not is_on_sale(found.get(item.product_id)):
+        if item.product_id in known:
+            continue
+        product = found.get(item.product_id)
+        if not (is_on_sale(product) or (takes_retired and product and product.retired_at)):
             errors.append(FieldError(param, f"no such product, or it is retired: {item.product_id}"))
         elif not found[item.product_id].tracked:
             errors.append(FieldError(param, "has no stock, because its `tracked` is false"))
@@ -226,33 +240,36 @@ def build_line(product: Product, quantity: int) -> ConsignmentRow:
     return ConsignmentRow(quantity=quantity, **kept)
 
 
-def count_units(items: Sequence[Item], pack_sizes: Mapping[UUID, int | None]) -> Counter[UUID]:
+def count_units(items: Sequence[Item], lines: Mapping[UUID, ConsignmentRow]) -> Counter[UUID]:
     """Return the units by product; the items of one product add up.
 
-    Raises `RequestInvalid`, and `ReferenceInvalid` for a product that is not in `pack_sizes`.
+    Raises `RequestInvalid`, and `ReferenceInvalid` for a product that is not in `lines`.
     """
     if unknown := [
         FieldError(f"items[{number}].product_id", f"is not on this document: {item.product_id}")
         for number, item in enumerate(items)
-        if item.product_id not in pack_sizes
+        if item.product_id not in lines
     ]:
         raise ReferenceInvalid("Some of these products are not on this document.", unknown)
     units = Counter[UUID]()
     for number, item in enumerate(items):
-        pack_size = item.pack_size or pack_sizes[item.product_id]
-        if (item.quantity is None) == (item.packs is None):
+        pack_size, unit = item.pack_size or lines[item.product_id].pack_size, lines[item.product_id].unit
+        if item.unit not in (None, unit):
+            raise field_error(f"items[{number}].unit", f"does not fit: this product is counted in {unit or 'pieces'}")
+        given = (item.quantity is not None) + (item.packs is not None)
+        if given > 1 or not (given or item.free or item.damaged):
             raise field_error(f"items[{number}]", "must have either `quantity` or `packs`")
         if item.packs and not pack_size:
             raise field_error(f"items[{number}].packs", "needs a `pack_size`, on the line or on its product")
         units[item.product_id] += item.quantity or (item.packs or 0) * (pack_size or 0)
-        if units[item.product_id] > MAX_QUANTITY:
+        if units[item.product_id] + item.free > MAX_QUANTITY:
             raise field_error(f"items[{number}]", f"must make at most {MAX_QUANTITY} units of its product")
     return units
 
 
 def count_line_units(consignment: Consignment, items: Sequence[Item]) -> Counter[UUID]:
     """Return the units that the items of a step name. Raises as `count_units`."""
-    return count_units(items, {key: line.row.pack_size for key, line in consignment.lines.items()})
+    return count_units(items, {key: line.row for key, line in consignment.lines.items()})
 
 
 def require_at_most(
@@ -265,14 +282,6 @@ def require_at_most(
         if units[key] > limits[key]
     ]:
         raise error(message, lines=lines)
-
-
-def require_outstanding(consignment: Consignment, items: Sequence[Item], message: str) -> None:
-    """Raise `TooManyUnits` if the items have more units than are still to arrive."""
-    limits = {key: line.outstanding.units for key, line in consignment.lines.items()}
-    require_at_most(
-        (one.product_id for one in items), count_line_units(consignment, items), limits, TooManyUnits, message
-    )
 
 
 def completes(consignment: Consignment, units: Mapping[UUID, int]) -> bool:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Any
 
-from store_manager.errors import TransferNotFound, field_error
+from store_manager.errors import TooManyUnits, TransferNotFound, field_error
 from store_manager.models.consignments import (
     ARRIVAL,
     CLOSED,
@@ -16,6 +16,7 @@ from store_manager.models.consignments import (
     TRANSFER,
     ConsignmentRow,
 )
+from store_manager.services.common import upgrades
 from store_manager.services.consignments import steps
 from store_manager.services.consignments.steps import ConsignmentKind, Item, Plan
 from store_manager.services.shop import locations
@@ -64,10 +65,8 @@ def change(transfer_id: UUID, version: int | None = None, items: Sequence[Item] 
 
 
 def _plan_lines(items: Sequence[Item]) -> list[ConsignmentRow]:
-    found = steps.find_products(items)
-    return [
-        steps.build_line(found[key], units) for key, units in steps.count_units(items, dict.fromkeys(found)).items()
-    ]
+    lines = {key: steps.build_line(one, 0) for key, one in steps.find_products(items, takes_retired=True).items()}
+    return [lines[key].replace(quantity=units) for key, units in steps.count_units(items, lines).items()]
 
 
 def dispatch(transfer_id: UUID, version: int | None = None, key: IdempotencyKey | None = None) -> Consignment:
@@ -95,22 +94,30 @@ def receive(
 ) -> Consignment:
     """Add goods in transit to the destination's stock, or to the source's if `location` names it.
 
-    The last unit closes the transfer. `require_recall` raises if the caller may not call goods back.
+    The last unit closes the transfer. Goods that were declared lost may still turn up.
+    `require_recall` raises if the caller may not call goods back.
     Raises `TooManyUnits`, `RequestInvalid`, `ReferenceInvalid`, and as `ConsignmentKind.advance`.
     """
 
     def plan(transfer: Consignment) -> Plan:
         head = transfer.head
-        TRANSFERS.require_status(transfer, "received", SENT)
+        is_late = any(line.lost.units for line in transfer.lines.values())
+        if is_late:
+            upgrades.TO_1_2.require_finished("An arrival after the closing")
+        else:
+            TRANSFERS.require_status(transfer, "received", SENT)
         place = locations.resolve(location or head.destination)
         if place not in transfer.locations:
             raise field_error("location", f"must be {head.destination}, or {head.source} to call the goods back")
         locations.require_allowed(place)
         if place == head.source:
             require_recall()
-        steps.require_outstanding(transfer, items, "More units would arrive than are in transit; nothing has arrived.")
         units = steps.count_line_units(transfer, items)
-        values = {one: share_value(transfer.lines[one].outstanding, units[one]) for one in units}
+        left = {one: line.lost if is_late else line.outstanding for one, line in transfer.lines.items()}
+        message = f"More units would arrive than {'were lost' if is_late else 'are in transit'}; nothing has arrived."
+        limits = {one: goods.units for one, goods in left.items()}
+        steps.require_at_most((one.product_id for one in items), units, limits, TooManyUnits, message)
+        values = {one: share_value(left[one], units[one]) for one in units}
         arrived = [ConsignmentRow(product_id=one, quantity=units[one], value=values[one]) for one in units]
         status = CLOSED if steps.completes(transfer, units) else SENT
         return Plan(RECALL if place == head.source else ARRIVAL, status, place, arrived, note)

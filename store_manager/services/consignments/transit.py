@@ -3,12 +3,13 @@
 from __future__ import annotations
 
 from collections import Counter, defaultdict
-from itertools import chain
+from itertools import chain, dropwhile
 from typing import TYPE_CHECKING, NamedTuple
 from uuid import UUID
 
 from store_manager import clocks
 from store_manager.models.consignments import CLOSING, PURCHASE_ORDER, TRANSFER, sum_goods
+from store_manager.money import ZERO
 from store_manager.services.consignments import finding
 
 if TYPE_CHECKING:
@@ -26,6 +27,7 @@ class TransferredGoods(NamedTuple):
     product_id: UUID
     quantity: int
     value: Decimal | None
+    at: datetime | None = None
 
 
 def count_incoming(location: str) -> Counter[UUID]:
@@ -35,6 +37,16 @@ def count_incoming(location: str) -> Counter[UUID]:
         if one.head.destination == location:
             incoming += Counter({key: line.outstanding.units for key, line in one.lines.items()})
     return incoming
+
+
+def count_sent(location: str, since: datetime) -> Counter[UUID]:
+    """Return by product the units that a location has sent to others from a time on (naive UTC), and not recalled."""
+    sent = Counter[UUID]()
+    found = chain(finding.list_open(TRANSFER), finding.list_closed(TRANSFER, since))
+    for transfer in {one.head.consignment_id: one for one in found}.values():
+        if transfer.head.source == location and transfer.steps and transfer.steps[0].row.made_at >= since:
+            sent += Counter({key: line.sent.units - line.recalled.units for key, line in transfer.lines.items()})
+    return sent
 
 
 def in_transit_at(moment: datetime) -> Iterator[TransferredGoods]:
@@ -48,6 +60,8 @@ def in_transit_at(moment: datetime) -> Iterator[TransferredGoods]:
                 at = step.row.made_at if step.row.action == CLOSING else item.moved_at
                 if at is not None and at <= moment:
                     items[item.product_id, step.is_outflow].append(item)
+            if step.row.action == CLOSING:  # what turns up later was no longer in transit
+                break
         for product_id in transfer.product_ids:
             left = sum_goods(items[product_id, True]).less(sum_goods(items[product_id, False]))
             if left.units:
@@ -55,8 +69,11 @@ def in_transit_at(moment: datetime) -> Iterator[TransferredGoods]:
 
 
 def list_losses(since: datetime, before: datetime) -> Iterator[TransferredGoods]:
-    """Yield what was declared lost from one time on and before another (naive UTC), at each transfer's `closed_at`."""
-    for transfer in finding.list_closed(TRANSFER, since, before):
-        yield from (
-            TransferredGoods(transfer, key, *line.lost) for key, line in transfer.lines.items() if line.lost.units
-        )
+    """Yield what was declared lost from one time on and before another (naive UTC). What turned up is negative."""
+    for transfer in {one.head.consignment_id: one for one in finding.list_closed(TRANSFER, since, before)}.values():
+        for step in dropwhile(lambda one: one.row.action != CLOSING, transfer.steps):
+            for item in step.items:
+                sign, at = (1, step.row.made_at) if step.row.action == CLOSING else (-1, item.moved_at)
+                if at and since <= at < before:
+                    value = None if item.value is None else ZERO + sign * item.value
+                    yield TransferredGoods(transfer, item.product_id, sign * item.quantity, value, at)

@@ -2,12 +2,11 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
-from functools import cached_property, partial
-from typing import TYPE_CHECKING
+from dataclasses import dataclass, replace
+from functools import cache, cached_property, partial
+from typing import TYPE_CHECKING, Any
 
 from store_manager.dao import consignments, listings, products
-from store_manager.dao import suppliers as supplier_rows
 from store_manager.errors import Conflict, field_error
 from store_manager.models.consignments import MAX_LINES
 from store_manager.models.suppliers import Supplier
@@ -15,6 +14,7 @@ from store_manager.services.catalogue import suppliers
 from store_manager.services.catalogue.products import is_on_sale
 from store_manager.services.common import pages
 from store_manager.services.consignments import purchases, transit
+from store_manager.services.consignments.costs import UsualCosts
 from store_manager.services.consignments.steps import Item
 from store_manager.services.indexes.tallies import Dimension
 from store_manager.services.reports import sales
@@ -49,7 +49,9 @@ class Suggestion:
     available: int
     incoming: int
     levels: Levels
+    unit_cost: Decimal | None = None
     sold: int | None = None
+    sent: int | None = None
     days: int | None = None
     lead_days: int | None = None
     safety_days: int | None = None
@@ -65,18 +67,13 @@ class Suggestion:
         """The units in the packs."""
         return self.packs * int(self.product.pack_size or 1)
 
-    @property
-    def unit_cost(self) -> Decimal | None:
-        """What a purchase order would pay for `price_per` units."""
-        cost: Decimal | None = self.product.cost if self.product.purchase_cost is None else self.product.purchase_cost
-        return cost
-
 
 class _Planner:
     """Makes the suggestions for the location of `recent`. It reads the sales and the incoming units at most once."""
 
     def __init__(self, recent: DayRange, supplier_id: UUID | None) -> None:
         self._recent, self._supplier_id = recent, supplier_id
+        self._costs_of = cache(lambda key: UsualCosts(key and suppliers.get(key), recent.location))
         if supplier_id:
             suppliers.require_active(supplier_id)
 
@@ -88,6 +85,10 @@ class _Planner:
     def _sold(self) -> dict[object, int]:
         return {key: sold.units for key, sold in sales.sum_sales(Dimension.PRODUCT, self._recent).items()}
 
+    @cached_property
+    def _sent(self) -> Counter[UUID]:
+        return transit.count_sent(self._recent.location, self._recent.bounds[0])
+
     def find_page(self, *, limit: int, cursor: str | None) -> pages.Page[Suggestion]:
         walk = partial(listings.walk, listings.PRODUCTS, listings.ALL)
         return pages.read_page(walk, self.suggest, cursor=cursor, limit=limit, keep=lambda _: True)
@@ -95,24 +96,28 @@ class _Planner:
     def suggest(self, product_ids: Collection[UUID]) -> dict[UUID, Suggestion]:
         """Return a suggestion for each of these products that needs one."""
         found = [one for one in products.find_many(product_ids).values() if is_on_sale(one) and one.tracked]
-        ids = {one.product_id: suppliers.id_of(one.supplier) for one in found if one.supplier}
-        found = [one for one in found if self._supplier_id in (None, ids.get(one.product_id))]
+        named = suppliers.find_named(one.supplier for one in found if one.supplier)
+        active = {name: one for name, one in named.items() if one.retired_at is None}
+        ids = {name: one.supplier_id for name, one in active.items()}
+        found = [one for one in found if self._supplier_id in (None, ids.get(one.supplier))]
         if not found:
             return {}
-        named = supplier_rows.find_many({ids[one.product_id] for one in found if one.supplier})
-        active = {key: one for key, one in named.items() if one.retired_at is None}
         # Read before the stocks: goods that arrive meanwhile then count twice, and are not ordered again.
         incoming = self._incoming
         stocks = balances.find_many([one.product_id for one in found], self._recent.location)
         made = {}
         for product in found:
             key = product.product_id
-            supplier = active.get(ids[key]) if key in ids else None
+            supplier = active.get(product.supplier)
             made[key] = self._decide(product, supplier, stocks[key].available if key in stocks else 0, incoming[key])
-        return {key: one for key, one in made.items() if one.packs}
+        return {
+            key: replace(one, unit_cost=self._costs_of(one.supplier_id).find(one.product))
+            for key, one in made.items()
+            if one.packs
+        }
 
     def _decide(self, product: Product, supplier: Supplier | None, available: int, incoming: int) -> Suggestion:
-        location, basis = self._recent.location, dict[str, int]()
+        location, basis = self._recent.location, dict[str, Any]()
         if location in (product.reorder_points or ()):
             levels = Levels(product.reorder_points[location], product.reorder_targets[location])
         else:
@@ -120,7 +125,9 @@ class _Planner:
             basis = {name: getattr(terms, name) for name in ("lead_days", "safety_days", "cover_days")}
             basis["sold"] = self._sold.get(product.product_id.hex, 0)
             basis["days"] = (self._recent.end - self._recent.start).days + 1
-            levels = levels_from_sales(**basis)
+            sent = self._sent[product.product_id]
+            levels = levels_from_sales(**basis | {"sold": basis["sold"] + sent})
+            basis["sent"] = sent
         packs = count_packs(levels, available, incoming, product.pack_size or 1)
         return Suggestion(product, supplier and supplier.supplier_id, packs, available, incoming, levels, **basis)
 

@@ -8,17 +8,20 @@ from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
 from store_manager import clocks
+from store_manager.dao import products
 from store_manager.models.stocks import StockPlace
 from store_manager.services.common import pages
 from store_manager.services.common.pages import Page
 from store_manager.services.consignments import transit
 from store_manager.services.reports import stock_scans
 from store_manager.services.reports.estimates import Estimator, Valued, sum_valued
-from store_manager.services.stock import flows
+from store_manager.services.stock import balances, flows
 from store_manager.services.stock.flows import Flow
 from store_manager.services.stock.values import Lot
 
 if TYPE_CHECKING:
+    from uuid import UUID
+
     from store_manager.models.products import Product
     from store_manager.models.stocks import Stock
     from store_manager.services.reports.sales import DayRange
@@ -31,7 +34,7 @@ _CURSOR = re.compile(stock_scans.POSITION)
 class WriteOff:
     """What one stock has lost, less what has turned up or was undone. A transfer's loss counts at its source.
 
-    `missing` is what counts did not find.
+    `missing` is what counts did not find. `lost_incoming` was on its way here, and is no part of the `total`.
     """
 
     product: Product
@@ -42,6 +45,7 @@ class WriteOff:
     missing: Valued
     corrected: Valued
     lost_in_transit: Valued
+    lost_incoming: Valued
 
 
 def find_page(scope: Scope, days: DayRange, *, limit: int, cursor: str | None) -> Page[WriteOff]:
@@ -49,28 +53,36 @@ def find_page(scope: Scope, days: DayRange, *, limit: int, cursor: str | None) -
     position = pages.decode_cursor(cursor, _CURSOR)
     since, before = clocks.bounds_of_day(days.start, days.timezone)[0], clocks.bounds_of_day(days.end, days.timezone)[1]
     lost_in_transit: dict[StockPlace, list[transit.TransferredGoods]] = defaultdict(list)
+    lost_incoming: dict[UUID, list[transit.TransferredGoods]] = defaultdict(list)
     for one in transit.list_losses(since, before):
+        if one.transfer.head.destination == scope.location and scope.product_id in (None, one.product_id):
+            lost_incoming[one.product_id].append(one)
         lost_in_transit[StockPlace(one.product_id, one.transfer.head.source)].append(one)
 
-    def describe(stock: Stock, product: Product) -> WriteOff | None:
+    def describe(stock: Stock | None, product: Product) -> WriteOff | None:
+        place = stock.place if stock else StockPlace(product.product_id, scope.location)
         estimator, found = Estimator(product), {flow: list[Valued]() for flow in flows.LOSSES}
-        movements = stock_scans.walk_back(stock) if stock.updated_at >= since else ()
+        movements = stock_scans.walk_back(stock) if stock and stock.updated_at >= since else ()
         for movement, parts in flows.split_since(movements, since):
             for flow in found.keys() & parts.keys() if movement.created_at < before else ():
                 found[flow].append(estimator.value(parts[flow].negated(), movement.created_at))
         sums = {flow: sum_valued(some) for flow, some in found.items()}
-        in_transit = sum_valued(
-            estimator.value((one.quantity, one.value), one.transfer.head.closed_at)
-            for one in lost_in_transit.get(stock.place, ())
+        in_transit, incoming = (
+            sum_valued(estimator.value((one.quantity, one.value), one.at or since) for one in lost)
+            for lost in (lost_in_transit.get(place, ()), lost_incoming.get(place.product_id, ()))
         )
         total = sum_valued([*sums.values(), in_transit])
         _set_against_losses(sums)
-        if not any(one.units or one.value for one in (*sums.values(), in_transit)):
+        if not any(one.units or one.value for one in (*sums.values(), in_transit, incoming)):
             return None
         by_cause = {flow.value: one for flow, one in sums.items()}
-        return WriteOff(product, stock.place.location, total, lost_in_transit=in_transit, **by_cause)
+        return WriteOff(product, place.location, total, lost_in_transit=in_transit, lost_incoming=incoming, **by_cause)
 
     lines, last = stock_scans.read_lines(scope, describe, after=position, limit=limit)
+    if lost_incoming and not last:  # a location has no stock of a product that never reached it
+        heads = balances.find_many(lost_incoming, scope.location)
+        unstocked = products.find_many(key for key in lost_incoming if key not in heads or not heads[key].version)
+        lines += filter(None, (describe(None, product) for product in unstocked.values()))
     return Page(lines, pages.encode_cursor(last) if last else None)
 
 

@@ -96,16 +96,18 @@ def receive(
     items: Mapping[UUID, tuple[int, Decimal | None]],
     location: str,
     *,
+    action: Action = Action.RECEIVE,
     made_by: str | None = None,
     since: datetime | None = None,
 ) -> dict[UUID, Moved]:
     """Add the units of an arrival with their value, also those of a retired product. Never refused.
 
     Units of unknown value come at the product's cost, as they were reported in transit, or else at the average.
+    `Action.ADD_FREIGHT` adds only the value, for units that have arrived before.
     """
     operations = {
         product_id: Operation(
-            Action.RECEIVE,
+            action,
             arrival_id_of(consignment_id, product_id, number),
             quantity,
             made_by=made_by,

@@ -45,6 +45,8 @@ class Action(StrEnum):
     REVALUE = "REVALUED"
     SEND = "SENT"
     RECEIVE = "ARRIVED"
+    ADD_FREIGHT = "FREIGHT"
+    """Adds `value` for `quantity` units that came earlier, as far as that many are still on hand."""
 
 
 BY_HAND = (Action.COUNT, Action.ADJUST, Action.REVALUE)
@@ -284,7 +286,7 @@ def _decide_units(balance: Balance, operation: Operation, reservation: Reservati
             units = min(operation.quantity, balance.available)
             sending = operation if units == operation.quantity else replace(operation, value=None)  # that of all units
             decision = _accept(balance, sending, delta=-units, state=DONE, held=units)
-        case Action.REVALUE:
+        case Action.REVALUE | Action.ADD_FREIGHT:
             decision = _accept(balance, operation, state=DONE if operation.is_remembered else None)
         case Action.COUNT:
             decision = _count(balance, operation)
@@ -299,6 +301,9 @@ def _with_value(before: Balance, decision: Decision) -> Decision:
     parts: Parts | None = None
     if operation.undo is not None:
         valued, parts = _value_undo(before, decision, operation.undo), operation.undo.parts
+    elif operation.action is Action.ADD_FREIGHT:
+        valued = values.add_freight(before.value, before.on_hand, Lot(operation.quantity, operation.value))
+        parts = {Flow.PURCHASES: Lot(0, operation.value)}
     elif before.missing.units and _finds_units(decision):
         valued, parts = _value_found(before, decision)
     else:

@@ -93,3 +93,10 @@ def add(value: Decimal | None, on_hand: int, units: int, brought: Decimal | None
     if opening is None:
         opening = share_of(brought, on_hand, units)
     return Valuation(brought, opening + brought, opening)
+
+
+def add_freight(value: Decimal | None, on_hand: int, freight: Lot) -> Valuation:
+    """Value freight for units that came earlier. The stock keeps the share of as many as are still on hand."""
+    if value is None:
+        return Valuation()
+    return Valuation(freight.value, value + (freight.part(min(on_hand, freight.units)).value or ZERO))

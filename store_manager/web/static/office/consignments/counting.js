@@ -1,4 +1,4 @@
-// Counts the goods of one step against its document: an arrival, a recall, or a return to the supplier.
+// Counts the goods of one step against its document: an arrival, its correction, a recall, or a return to the supplier.
 
 import { beep } from "../../shared/beep.js";
 import { Mistake } from "../../ui/errors.js";
@@ -19,13 +19,13 @@ import { input, isOvertaken, nameProducts, overtakenNotice, requireOpen } from "
 
 /** @import { Consignment, Item } from "./lines.js" */
 /** @import { Area } from "./parts.js" */
-/** @typedef {{ product_id: string, quantity: number, unit_cost?: string }} Counted */
-/** @typedef {{ body: { items: Counted[], note?: string, freight?: string, allow_more?: boolean }, version: number, summary: string[] }} Request */
+/** @typedef {{ product_id: string, quantity?: number, unit_cost?: string, free?: number, damaged?: number }} Counted */
+/** @typedef {{ body: { items: Counted[], note?: string, freight?: string, allow_more?: boolean, replace?: boolean }, version: number, summary: string[] }} Request */
 /**
  * @template {Consignment} C
  * @typedef {object} Props
  * @property {Area} area
- * @property {"receive" | "recall" | "return"} step It begins the names of its texts.
+ * @property {"receive" | "recall" | "return" | "correct"} step It begins the names of its texts.
  * @property {C} consignment
  * @property {string} place The location whose stock changes.
  * @property {(line: C["items"][number]) => number} limitOf How many units the step can take.
@@ -45,6 +45,8 @@ export function useCounting({ area, step, consignment, place, limitOf, send, rel
   const [isBooking, setBooking] = useState(false);
   const [wasOvertaken, setOvertaken] = useState(false);
   const [allowsMore, setAllowsMore] = useState(false);
+  const [stranger, setStranger] = useState(/** @type {{ product: Item, units: number | null } | null} */ (null));
+  const [asksApart, setAsksApart] = useState(false);
   useEffect(focusPicker, []);
   const { lines, reference, extras, pending } = tally.draft;
   const disabled = Boolean(pending);
@@ -52,21 +54,48 @@ export function useCounting({ area, step, consignment, place, limitOf, send, rel
   const setsCosts = isPurchaseArrival && may("change_purchase_order") && may("report_margins");
 
   const typedById = new Map(lines.map((line) => [line.product.product_id, line.typed]));
-  const rows = consignment.items.map((line) => {
-    const product = itemOf(line);
+  const known = consignment.items.map((line) => ({
+    product: itemOf(line),
+    limit: limitOf(line),
+    ordered: "unit_cost" in line ? decimalInput(line.unit_cost) : "",
+    packSize: "pack_size" in line ? Number(line.pack_size) : 0,
+    isExtra: false,
+  }));
+  const unordered = lines
+    .filter((line) => isPurchaseArrival && !known.some((one) => one.product.product_id === line.product.product_id))
+    .map((line) => ({
+      product: /** @type {Item} */ (line.product),
+      limit: 0,
+      ordered: "",
+      packSize: 0,
+      isExtra: true,
+    }));
+  /** @type {("damaged" | "free")[]} What is counted apart from the quantity. */
+  const kinds = !isPurchaseArrival ? [] : may("change_purchase_order") ? ["damaged", "free"] : ["damaged"];
+  const rows = [...known, ...unordered].map((row) => {
+    const { product } = row;
     const typed = typedById.get(product.product_id) ?? "";
-    const ordered = "unit_cost" in line ? decimalInput(line.unit_cost) : "";
-    const cost = (setsCosts ? extras[product.product_id] : null) ?? ordered;
-    const packSize = "pack_size" in line ? Number(line.pack_size) : 0;
-    const units = parseUnits(typed.trim() || "0", product);
-    return { product, typed, units, limit: limitOf(line), ordered, cost, packSize };
+    const cost = (setsCosts ? extras[product.product_id] : null) ?? row.ordered;
+    const apart = kinds.map((kind) => {
+      const name = `${kind}.${product.product_id}`;
+      return { kind, name, units: parseUnits(extras[name]?.trim() || "0", product) };
+    });
+    return { ...row, typed, units: parseUnits(typed.trim() || "0", product), cost, apart };
   });
+  const hasApart = (/** @type {Row} */ row) => row.apart.some((one) => one.units !== 0);
+  const showsApart = asksApart || rows.some(hasApart);
+  const mayReplace = step === "return" && !consignment.steps.some((one) => one.action === "CLOSING");
   /** @typedef {(typeof rows)[number]} Row */
-  const excess = rows.filter((row) => Number(row.units) > row.limit);
+  const excess = rows.filter((row) => !row.isExtra && Number(row.units) > row.limit);
 
   /** @param {Item} product @param {number | null} units */
   function onPick(product, units) {
     const row = rows.find((one) => one.product.product_id === product.product_id);
+    setStranger(null);
+    if (!row && isPurchaseArrival && !tally.draft.pending) {
+      beep("ask");
+      return setStranger({ product, units });
+    }
     if (!row || tally.draft.pending) {
       throw new Mistake(row ? goods("locked") : texts(area)("not_on_it", { name: nameOf(product) }));
     }
@@ -77,34 +106,48 @@ export function useCounting({ area, step, consignment, place, limitOf, send, rel
     }
   }
 
+  /** @param {{ product: Item, units: number | null }} picked */
+  function receiveToo({ product, units }) {
+    tally.add({ options: null, ...product }, units);
+    setScanned((before) => [product.product_id, ...before]);
+    setStranger(null);
+    focusPicker();
+  }
+
   /** Return the item of a counted row. Throws if it can't be booked. @param {Row} row @returns {Counted} */
-  function toItem({ product, units, limit, cost, ordered }) {
+  function toItem({ product, units, limit, cost, ordered, isExtra, apart }) {
     const { product_id, name } = product;
-    if (units === null) {
+    if (units === null || apart.some((one) => one.units === null)) {
       throw new Mistake(goods("needs_quantity", { name }));
     }
-    if (units > limit && !(isPurchaseArrival && allowsMore)) {
+    if (units > limit && !isExtra && !(isPurchaseArrival && allowsMore)) {
       throw new Mistake(
         t(isPurchaseArrival ? "needs_consent" : "at_most", { name, quantity: showUnits(limit, product) }),
       );
     }
     const unit_cost = parseCost(cost);
-    if (cost !== ordered && unit_cost === null) {
+    if ((cost !== ordered || (isExtra && setsCosts && units > 0)) && unit_cost === null) {
       throw new Mistake(goods("needs_cost", { name }));
     }
-    return { product_id, quantity: units, ...(unit_cost && unit_cost !== parseCost(ordered) && { unit_cost }) };
+    const more = Object.fromEntries(apart.filter((one) => one.units).map((one) => [one.kind, one.units]));
+    return {
+      product_id,
+      quantity: units || undefined,
+      ...more,
+      ...(unit_cost && unit_cost !== parseCost(ordered) && { unit_cost }),
+    };
   }
 
   /** Return what to send, or null if the person has doubts. @returns {Promise<Request | null>} */
   async function prepare() {
     requireOpen(place);
-    const counted = rows.filter((row) => row.units !== 0);
+    const counted = rows.filter((row) => row.units !== 0 || hasApart(row));
     const items = counted.map(toItem);
     const freight = setsCosts && extras.freight?.trim() ? parseMoney(extras.freight) : undefined;
     if (items.length === 0 || freight === null || Number(freight) < 0) {
       throw new Mistake(t(items.length ? "needs_freight" : "nothing_counted"));
     }
-    for (const { units, product } of excess) {
+    for (const { units, product } of [...excess, ...counted.filter((row) => row.isExtra)]) {
       if (!(await isMeant(Number(units), product))) {
         return null;
       }
@@ -119,7 +162,9 @@ export function useCounting({ area, step, consignment, place, limitOf, send, rel
         of: showUnits(limit, product),
       }),
     );
-    const body = { items, note: reference.trim() || undefined, freight, allow_more: excess.length > 0 || undefined };
+    const allow_more = excess.length > 0 || counted.some((row) => row.isExtra) || undefined;
+    const replace = (mayReplace && Boolean(extras.replace)) || undefined;
+    const body = { items, note: reference.trim() || undefined, freight, allow_more, replace };
     return { body, version: Number(consignment.version), summary };
   }
 
@@ -156,7 +201,7 @@ export function useCounting({ area, step, consignment, place, limitOf, send, rel
   const setExtra = (name) => (value) => tally.typeExtra(name, value);
 
   /** @param {Row} row */
-  function drawRow({ product, typed, units, limit, cost, packSize }) {
+  function drawRow({ product, typed, units, limit, cost, packSize, isExtra, apart }) {
     const left = limit - Number(units);
     const quantity = showUnits(Math.abs(left), product);
     const [colour, text] = left < 0 ? ["bad", "too_many"] : left > 0 ? ["warn", "left"] : ["good", "complete"];
@@ -170,9 +215,12 @@ export function useCounting({ area, step, consignment, place, limitOf, send, rel
         h(
           "div",
           { class: "marks small" },
-          t(`${step}_limit`, { quantity: showUnits(limit, product) }),
+          isExtra
+            ? h("span", { class: "mark warn" }, t("not_ordered"))
+            : t(`${step}_limit`, { quantity: showUnits(limit, product) }),
           packSize > 1 && h("span", { class: "soft" }, t("in_packs", { size: showUnits(packSize, product) })),
           !disabled &&
+            !isExtra &&
             Boolean(units) &&
             (step === "receive" || left < 0) &&
             h("span", { class: `mark ${colour}` }, t(text, { quantity })),
@@ -185,6 +233,13 @@ export function useCounting({ area, step, consignment, place, limitOf, send, rel
           disabled,
           "aria-invalid": units === null,
         }),
+        showsApart &&
+          apart.map((one) =>
+            numberInput(withUnit(t(one.kind), product), product, extras[one.name] ?? "", setExtra(one.name), {
+              disabled,
+              "aria-invalid": one.units === null,
+            }),
+          ),
         setsCosts &&
           numberInput(costLabel(product), product, cost, setExtra(product.product_id), {
             disabled,
@@ -202,14 +257,33 @@ export function useCounting({ area, step, consignment, place, limitOf, send, rel
     checked: allowsMore,
     onChange: (event) => setAllowsMore(event.currentTarget.checked),
   });
+  const replacement = h("input", {
+    type: "checkbox",
+    disabled,
+    checked: Boolean(extras.replace),
+    onChange: (event) => tally.typeExtra("replace", event.currentTarget.checked ? "yes" : ""),
+  });
   return [
     h("p", { class: "soft" }, t(`${step}_explanation`)),
     h(Picker, { onPick, onBusy: setScanning }),
+    stranger &&
+      h(
+        Notice,
+        { kind: "warn" },
+        h("p", null, texts(area)("not_on_it", { name: nameOf(stranger.product) })),
+        may("change_purchase_order")
+          ? h("button", { type: "button", onClick: () => receiveToo(stranger) }, t("receive_too"))
+          : h("p", null, t("needs_manager")),
+      ),
+    showsApart && h("p", { class: "soft" }, t("damaged_hint")),
     h("ul", { class: "goods-lines" }, [...rows].sort((a, b) => rankOf(a) - rankOf(b)).map(drawRow)),
     h(
       "div",
       { class: "buttons" },
       h("button", { type: "button", class: "quiet", disabled, onClick: fill }, t("fill")),
+      isPurchaseArrival &&
+        !showsApart &&
+        h("button", { type: "button", class: "quiet", disabled, onClick: () => setAsksApart(true) }, t("show_damaged")),
       lines.length > 0 &&
         h("button", { type: "button", class: "quiet", disabled, onClick: () => discardList(tally) }, goods("discard")),
     ),
@@ -223,6 +297,7 @@ export function useCounting({ area, step, consignment, place, limitOf, send, rel
       setsCosts && input(t("freight"), extras.freight ?? "", setExtra("freight"), { disabled, inputMode: "decimal" }),
     ),
     isPurchaseArrival && excess.length > 0 && !disabled && h("label", { class: "check" }, consent, t("allow_more")),
+    mayReplace && h("label", { class: "check" }, replacement, t("replace")),
     wasOvertaken && overtakenNotice(area, consignment),
     pending && !isBooking && h(Notice, { kind: "warn" }, goods("pending", { button: t(`${step}_book`) })),
     h("div", { class: "buttons" }, h(Action, { run: book, disabled: isScanning }, t(`${step}_book`))),

@@ -34,7 +34,7 @@ export function stageOf({ status, steps, items }) {
   if (!has("DISPATCH")) {
     return "given_up";
   }
-  if (items.some((line) => ("lost" in line ? line.lost > 0 : line.arrived < Number(line.quantity)))) {
+  if (items.some((line) => ("lost" in line ? line.lost > 0 : line.arrived - line.free < Number(line.quantity)))) {
     return "short";
   }
   return has("ARRIVAL") ? "arrived" : "recalled";
@@ -45,21 +45,39 @@ const plain = (name) => name.trim().replace(/\s+/g, " ");
 
 /**
  * Return a line with its pack size, packs and cost. A product's pack size and purchase cost hold only for its own supplier.
- * @param {DraftLine} line @param {string} supplierName @returns {Required<DraftLine>}
+ * @param {DraftLine} line @param {string[]} supplierNames Also its former ones.
+ * @param {string} [lastPaid] @returns {Required<DraftLine>}
  */
-export function withTerms(line, supplierName) {
+export function withTerms(line, supplierNames, lastPaid) {
   const { product } = line;
   const isOwn =
     !product.supplier ||
-    plain(product.supplier).localeCompare(plain(supplierName), "en", { sensitivity: "base" }) === 0;
+    supplierNames.some(
+      (name) => plain(String(product.supplier)).localeCompare(plain(name), "en", { sensitivity: "base" }) === 0,
+    );
   const packSize = line.packSize ?? unitsInput(isOwn ? product.pack_size : null, product);
   const packs = Number(parseQuantity(line.quantity, product)) / Number(parseQuantity(packSize, product));
   return {
     ...line,
     packSize,
     packs: line.packs ?? (Number.isInteger(packs) && packs > 0 ? String(packs) : ""),
-    cost: line.cost ?? decimalInput((isOwn ? product.purchase_cost : null) ?? product.cost),
+    cost: line.cost ?? decimalInput((isOwn ? product.purchase_cost : null) ?? lastPaid ?? product.cost),
   };
+}
+
+/** Return by product the last price paid in these orders. @param {Schema<"PurchaseOrder">[]} orders */
+export function lastPrices(orders) {
+  const paid = orders.flatMap(({ steps, items }) => {
+    const kept = new Set(items.filter((line) => line.arrived > line.returned).map((line) => line.product_id));
+    return steps.flatMap((step) =>
+      step.items
+        .filter(
+          (item) => kept.has(item.product_id) && Number(item.unit_cost) && Number(item.quantity) > Number(item.free),
+        )
+        .map((item) => ({ ...item, at: String(step.made_at) })),
+    );
+  });
+  return new Map(paid.sort((a, b) => a.at.localeCompare(b.at)).map((one) => [one.product_id, String(one.unit_cost)]));
 }
 
 /** Return the quantity of typed packs, as the content of its field. @param {string} packs @param {Required<DraftLine>} line */

@@ -8,6 +8,8 @@ import { date, dateTime, money, today } from "../../ui/formats.js";
 import { allLocations, locationName } from "../../ui/locations.js";
 import { Notice } from "../../ui/notice.js";
 import { h, useState } from "../../ui/preact.js";
+import { href } from "../../ui/routes.js";
+import { may } from "../../ui/session.js";
 import { signedBy } from "../../ui/shop-names.js";
 import { texts } from "../../ui/texts.js";
 import { showUnits } from "../goods/units.js";
@@ -123,14 +125,18 @@ const signatureOf = ({ made_at, made_by }) => [dateTime(String(made_at)), signed
 /** @param {Consignment["steps"][number]} step @param {Consignment} consignment */
 function itemsOf(step, consignment) {
   const products = new Map(consignment.items.map((line) => [line.product_id, itemOf(line)]));
-  const shown = step.items.flatMap(({ product_id, quantity, requested }) => {
+  const shown = step.items.flatMap(({ product_id, quantity, requested, ...item }) => {
     const product = products.get(product_id);
     if (!product) {
       return [];
     }
     const values = { name: product.name, quantity: showUnits(Number(quantity), product) };
     const isShort = Number(requested) > Number(quantity);
-    return h("div", null, t(isShort ? "item_short" : "item", { ...values, of: showUnits(Number(requested), product) }));
+    const apart = Object.entries("free" in item ? { free: item.free, damaged: item.damaged } : {})
+      .filter(([, units]) => units)
+      .map(([kind, units]) => t(`with_${kind}`, { quantity: showUnits(Number(units), product) }));
+    const text = t(isShort ? "item_short" : "item", { ...values, of: showUnits(Number(requested), product) });
+    return h("div", null, [text, ...apart].join(", "));
   });
   return shown.length > MAX_SHOWN_ITEMS
     ? h("details", null, h("summary", null, t("products", { count: shown.length })), shown)
@@ -139,6 +145,7 @@ function itemsOf(step, consignment) {
 
 /** What was done after the draft, newest first. @param {Area} area @param {Consignment} consignment */
 export function history(area, consignment) {
+  const id = "transfer_id" in consignment ? consignment.transfer_id : consignment.purchase_order_id;
   const entries = consignment.steps.map((step) =>
     h(Entry, {
       name: texts(area)(`step_${step.action}`),
@@ -146,6 +153,10 @@ export function history(area, consignment) {
         h("div", null, [signatureOf(step), step.note].filter(Boolean).join(" · ")),
         itemsOf(step, consignment),
         "freight" in step && step.freight && h("div", null, t("with_freight", { amount: money(step.freight) })),
+        step.action === "ARRIVAL" &&
+          may("draw_barcode") &&
+          step.items.some((item) => item.quantity) &&
+          h("a", { href: `${href("labels")}?${area}=${id}&step=${step.step}` }, t("print_labels")),
       ],
     }),
   );
@@ -173,6 +184,40 @@ export function ClosingDialog({ title, action, close, onClose, children }) {
     ),
   );
 }
+
+/**
+ * A button that asks for one value. `field` describes its input.
+ * @param {{ title: string, field: { name: string, label: string, kind: "date" | "money", required?: boolean }, value?: string | null, save: (value: any) => Promise<unknown>, children?: ComponentChildren }} props
+ */
+export function AskOne(props) {
+  const [isOpen, setOpen] = useState(false);
+  return [
+    h("button", { type: "button", class: "quiet", onClick: () => setOpen(true) }, props.title),
+    isOpen && h(OneValue, { ...props, onClose: () => setOpen(false) }),
+  ];
+}
+
+/** @param {Parameters<typeof AskOne>[0] & { onClose: () => void }} props */
+function OneValue({ title, field, value, save, children, onClose }) {
+  const form = useForm({ [field.name]: value ?? "" });
+  /** @param {Record<string, any>} values */
+  const onSubmit = (values) => save(values[field.name]).then(onClose);
+  const submit = texts("ui")("save");
+  return h(
+    Dialog,
+    { title, onClose },
+    h(Form, { form, submit, onSubmit, onCancel: onClose }, children, h(Field, field)),
+  );
+}
+
+/** @param {Consignment} consignment @param {(expected_on: string | null) => Promise<unknown>} save */
+export const changeDay = ({ expected_on }, save) =>
+  h(AskOne, {
+    title: t("change_day"),
+    field: { name: "expected_on", label: t("expected_on_optional"), kind: "date" },
+    value: expected_on,
+    save,
+  });
 
 /** A link that looks like a button. @param {string} address @param {string} text */
 export const linkButton = (address, text, isMain = false) =>

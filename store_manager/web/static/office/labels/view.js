@@ -1,7 +1,7 @@
 // Labels with a name, a price and a barcode, for a label printer or for sheets.
 
 import { pricedAt } from "../../shared/at-location.js";
-import { call, url } from "../../ui/api.js";
+import { call, Refused, url } from "../../ui/api.js";
 import { Mistake } from "../../ui/errors.js";
 import { parseWhole } from "../../ui/formats.js";
 import { Heading } from "../../ui/heading.js";
@@ -28,18 +28,41 @@ const PAPER_KEY = "store-manager.label-paper";
 /** How many labels each paper has on a page. Their sizes are in labels.css. @type {Record<string, number>} */
 const PAPERS = { letter: 30, a4: 24, roll: 1 };
 
-/** @param {import("../../ui/routes.js").Route} route The route may name the first product. */
-export function View({ parts: [product_id] }) {
-  const first = useLoad(
-    async () => (product_id ? [await call("GET", "/products/{product_id}", { path: { product_id } })] : []),
-    [product_id],
-  );
-  return loaded(first, (products) => h(Labels, { products }));
+/** @param {import("../../ui/routes.js").Route} route The route may name the first product, or an arrival. */
+export function View({ parts: [product_id], query }) {
+  const first = useLoad(async () => {
+    const items = product_id ? [{ product_id, quantity: 1 }] : await readArrival(query);
+    const read = items.map(async ({ product_id, quantity }) => {
+      const product = await call("GET", "/products/{product_id}", { path: { product_id } });
+      return { product, typed: String(product.unit ? 1 : quantity) };
+    });
+    // A product may have been retired since it arrived.
+    return (await Promise.all(product_id ? read : read.map((one) => one.catch(unlessGone)))).flat();
+  }, [product_id, String(query)]);
+  return loaded(first, (lines) => h(Labels, { key: String(query), first: lines }));
 }
 
-/** @param {{ products: Product[] }} props */
-function Labels({ products }) {
-  const [lines, setLines] = useState(products.map((product) => ({ product, typed: "1" })));
+/** @param {unknown} error @returns {Line[]} */
+function unlessGone(error) {
+  if (error instanceof Refused && error.status === 404) {
+    return [];
+  }
+  throw error;
+}
+
+/** Return what has come with a step of a purchase order or a transfer. @param {URLSearchParams} query */
+async function readArrival(query) {
+  const [purchase_order_id, transfer_id] = [query.get("purchases"), query.get("transfers")];
+  const found = purchase_order_id
+    ? await call("GET", "/purchase-orders/{purchase_order_id}", { path: { purchase_order_id } })
+    : transfer_id && (await call("GET", "/transfers/{transfer_id}", { path: { transfer_id } }));
+  const items = (found ? found.steps[Number(query.get("step")) - 1]?.items : null) ?? [];
+  return items.flatMap(({ product_id, quantity }) => (quantity ? [{ product_id: String(product_id), quantity }] : []));
+}
+
+/** @param {{ first: Line[] }} props */
+function Labels({ first }) {
+  const [lines, setLines] = useState(first);
   const [category, setCategory] = useState("");
   const [paper, setPaper] = useState(localStorage.getItem(PAPER_KEY) ?? "letter");
   const location = useLocation();

@@ -11,7 +11,7 @@ import { Select } from "../../ui/select.js";
 import { may, shop } from "../../ui/session.js";
 import { texts } from "../../ui/texts.js";
 import { DraftEditor, numberInput, quantityInput, withUnit } from "../consignments/draft.js";
-import { amountOf, itemOf, parseQuantity, quantityOfPacks, withTerms } from "../consignments/lines.js";
+import { amountOf, itemOf, lastPrices, parseQuantity, quantityOfPacks, withTerms } from "../consignments/lines.js";
 import { nameOf } from "../goods/catalogue.js";
 import { costLabel, parseCost, unitsInput } from "../goods/units.js";
 import { opener } from "../section.js";
@@ -35,6 +35,18 @@ function toDraftLine(line) {
   return { product, quantity: unitsInput(line.quantity, product), cost: decimalInput(line.unit_cost) };
 }
 
+/** Return a supplier's names, and the last prices paid to it. @param {string | null | undefined} supplier_id */
+async function readTerms(supplier_id) {
+  if (!supplier_id) {
+    return null;
+  }
+  const [{ name, former_names }, { purchase_orders }] = await Promise.all([
+    call("GET", "/suppliers/{supplier_id}", { path: { supplier_id } }),
+    call("GET", "/purchase-orders", { query: { supplier_id, limit: 50 } }),
+  ]);
+  return { supplier_id, names: [name, ...(former_names ?? [])], paid: lastPrices(purchase_orders) };
+}
+
 /** @param {{ draft?: Schema<"PurchaseOrder">, known?: Schema<"Supplier">[], supplierId?: string | null }} props */
 export function OrderDraft({ draft, known = [], supplierId }) {
   const [suppliers, setSuppliers] = useState(known);
@@ -43,7 +55,12 @@ export function OrderDraft({ draft, known = [], supplierId }) {
   const [location, setLocation] = useState(currentLocation);
   const [lines, setLines] = useState(draft?.items.map(toDraftLine) ?? []);
   const supplier = suppliers.find((one) => one.supplier_id === chosenId);
-  const complete = (/** @type {DraftLine} */ line) => withTerms(line, draft?.supplier_name ?? supplier?.name ?? "");
+  const supplier_id = draft?.supplier_id ?? supplier?.supplier_id;
+  const terms = useLoad(() => readTerms(supplier_id), [supplier_id]).data;
+  const isRead = terms?.supplier_id === supplier_id;
+  const names = (isRead && terms?.names) || [draft?.supplier_name ?? supplier?.name ?? ""];
+  /** @param {DraftLine} line */
+  const complete = (line) => withTerms(line, names, isRead ? terms?.paid.get(line.product.product_id) : undefined);
   const places = shop()?.decimal_places ?? 2;
   const seesCosts = may("report_margins");
 

@@ -15,7 +15,16 @@ import { table } from "../../ui/table.js";
 import { language, texts } from "../../ui/texts.js";
 import { useCounting } from "../consignments/counting.js";
 import { itemOf, sumOf } from "../consignments/lines.js";
-import { ClosingDialog, facts, history, linkButton, requireOpen, useSteps } from "../consignments/parts.js";
+import {
+  AskOne,
+  ClosingDialog,
+  changeDay,
+  facts,
+  history,
+  linkButton,
+  requireOpen,
+  useSteps,
+} from "../consignments/parts.js";
 import { nameCell } from "../goods/catalogue.js";
 import { priceUnitOf, showUnits } from "../goods/units.js";
 import { partiesOf } from "./list.js";
@@ -70,15 +79,16 @@ export function OneOrder({ order, reload }) {
   const close = (note) =>
     make(() => callOnce("POST", "/purchase-orders/{purchase_order_id}/closing", { path, version, body: { note } }));
 
-  /** @param {"arrived" | "returned" | "outstanding"} name */
+  /** @param {"arrived" | "returned" | "outstanding" | "free" | "damaged"} name */
   const column = (name) => ({
-    title: t(name),
+    title: name === "free" || name === "damaged" ? shared(name) : t(name),
     isNumber: true,
-    isWide: name === "returned" && status === "SENT",
+    isWide: name === "free" || (name === "returned" && status === "SENT"),
     cell: (/** @type {Line} */ line) => showUnits(line[name], itemOf(line)),
   });
   const arrivedValue = has("ARRIVAL") && sumOf(items.map((line) => line.arrived_value));
   const returnedValue = has("RETURN") && sumOf(items.map((line) => line.returned_value));
+  const hasGoods = items.some((line) => line.arrived > line.returned);
   const closing = isDraft ? shared("give_up") : t("close");
   const takesGoods = has("DISPATCH") && !has("CLOSING") && may("receive_purchase_order");
   const supplier = may("create_supplier")
@@ -110,9 +120,31 @@ export function OneOrder({ order, reload }) {
         seesCosts &&
           may("print_purchase_order") &&
           h(Action, { class: "quiet", run: () => printPurchaseOrder(id, language) }, t("print")),
-        may("return_to_supplier") &&
-          items.some((line) => line.arrived > line.returned) &&
-          linkButton(href("purchases", id, "return"), shared("return_title")),
+        may("return_to_supplier") && hasGoods && linkButton(href("purchases", id, "return"), shared("return_title")),
+        may("correct_arrival") && hasGoods && linkButton(href("purchases", id, "correct"), shared("correct_title")),
+        may("add_freight") &&
+          hasGoods &&
+          h(
+            AskOne,
+            {
+              title: t("add_freight"),
+              field: { name: "freight", label: t("freight"), kind: "money", required: true },
+              save: (freight) =>
+                make(() =>
+                  callOnce("POST", "/purchase-orders/{purchase_order_id}/freight", {
+                    path,
+                    version,
+                    body: { freight },
+                  }),
+                ),
+            },
+            h("p", null, t("freight_text")),
+          ),
+        status === "SENT" &&
+          may("change_purchase_order") &&
+          changeDay(order, (expected_on) =>
+            make(() => call("PATCH", "/purchase-orders/{purchase_order_id}", { path, version, body: { expected_on } })),
+          ),
         status !== "CLOSED" &&
           may("close_purchase_order") &&
           h("button", { type: "button", class: "danger", onClick: () => setClosing(true) }, closing),
@@ -136,6 +168,8 @@ export function OneOrder({ order, reload }) {
           cell: (line) => packsCell(Number(line.quantity), line.packs, { ...itemOf(line), pack_size: line.pack_size }),
         },
         has("ARRIVAL") && column("arrived"),
+        items.some((line) => line.free) && column("free"),
+        items.some((line) => line.damaged) && column("damaged"),
         has("RETURN") && column("returned"),
         has("ARRIVAL") && status === "SENT" && column("outstanding"),
         seesCosts && {
@@ -167,7 +201,7 @@ export function OneOrder({ order, reload }) {
   ];
 }
 
-/** Goods arrive, or go back to the supplier. @param {{ order: Order, step: "receive" | "return", reload: () => Promise<void> }} props */
+/** Goods arrive, never came, or go back to the supplier. @param {{ order: Order, step: "receive" | "return" | "correct", reload: () => Promise<void> }} props */
 export function Counting({ order, step, reload }) {
   const path = { purchase_order_id: order.purchase_order_id };
   const counting = useCounting({
@@ -180,7 +214,9 @@ export function Counting({ order, step, reload }) {
     send: (options) =>
       step === "receive"
         ? call("POST", "/purchase-orders/{purchase_order_id}/arrivals", { ...options, path })
-        : call("POST", "/purchase-orders/{purchase_order_id}/returns", { ...options, path }),
+        : step === "return"
+          ? call("POST", "/purchase-orders/{purchase_order_id}/returns", { ...options, path })
+          : call("POST", "/purchase-orders/{purchase_order_id}/corrections", { ...options, path }),
   });
   return [h("p", null, h("strong", null, step === "receive" ? partiesOf(order) : order.supplier_name)), counting];
 }

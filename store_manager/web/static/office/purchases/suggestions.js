@@ -101,6 +101,7 @@ function explainWhy(one) {
       ...values,
       wait: Number(lead_days) + Number(safety_days),
     }),
+    ...(one.sent ? [t("why_sent", { sent: units(one.sent) })] : []),
   ].join(" ");
 }
 

@@ -46,7 +46,7 @@ function Page({ id, step }) {
   const path = { purchase_order_id: id };
   const load = useLoad(() => call("GET", "/purchase-orders/{purchase_order_id}", { path }), []);
   const name = load.data ? t("one", { number: load.data.number }) : t("title");
-  const isStep = step === "edit" || step === "receive" || step === "return";
+  const isStep = step === "edit" || step === "receive" || step === "return" || step === "correct";
   const heading = isStep
     ? { title: texts("consignments")(`${step}_title`), back: [href("purchases", id), name] }
     : { title: name, back: [href("purchases"), t("title")] };
@@ -57,7 +57,7 @@ function Page({ id, step }) {
         return h(OrderDraft, { draft: order });
       }
       const props = { order, reload: load.reload };
-      return step === "receive" || step === "return" ? h(Counting, { ...props, step }) : h(OneOrder, props);
+      return isStep ? h(Counting, { ...props, step }) : h(OneOrder, props);
     }),
   ];
 }

@@ -22,7 +22,7 @@ const t = texts("reports");
 export const MAX_ROWS = 400;
 export const PAGE_SIZE = 100;
 export const TIMEOUT_MS = 60000;
-const CAUSES = /** @type {const} */ (["damaged", "lost", "missing", "corrected", "lost_in_transit"]);
+const CAUSES = /** @type {const} */ (["damaged", "lost", "missing", "corrected", "lost_in_transit", "lost_incoming"]);
 
 /**
  * Read all pages of a report, and return its lines with the highest value first.

@@ -51,13 +51,10 @@ export function SupplierForm({ supplier, name = "", onSaved, onClose }) {
       await onSaved(saved);
       onClose();
     } catch (error) {
-      const isOfName =
-        error instanceof Refused &&
-        (error.code === "SUPPLIER_EXISTS" || (supplier && error.problem.errors?.[0]?.param === "name"));
-      if (!isOfName) {
+      if (!(error instanceof Refused && error.code === "SUPPLIER_EXISTS")) {
         throw error;
       }
-      form.fail("name", t(supplier ? "name_is_fixed" : "exists"));
+      form.fail("name", t("exists"));
     }
   }
 

@@ -12,7 +12,7 @@ import { table } from "../../ui/table.js";
 import { texts } from "../../ui/texts.js";
 import { useCounting } from "../consignments/counting.js";
 import { itemOf, sumOf } from "../consignments/lines.js";
-import { ClosingDialog, facts, history, linkButton, requireOpen, useSteps } from "../consignments/parts.js";
+import { ClosingDialog, changeDay, facts, history, linkButton, requireOpen, useSteps } from "../consignments/parts.js";
 import { nameCell } from "../goods/catalogue.js";
 import { showUnits } from "../goods/units.js";
 
@@ -79,6 +79,14 @@ export function OneTransfer({ transfer, reload }) {
       notice,
       wasSent && items.some((line) => line.sent < Number(line.quantity)) && h(Notice, { kind: "warn" }, t("sent_less")),
       isDraft && h("p", { class: "soft" }, t(maySend ? "draft_text" : "draft_waits", names)),
+      hasLosses &&
+        may("receive_transfer") &&
+        h(
+          "div",
+          { class: "buttons" },
+          worksAt(to) && linkButton(href("transfers", transfer_id, "receive"), t("turned_up")),
+          maySend && linkButton(href("transfers", transfer_id, "recall"), shared("recall_title")),
+        ),
       status !== "CLOSED" &&
         h(
           "div",
@@ -90,6 +98,11 @@ export function OneTransfer({ transfer, reload }) {
             worksAt(to) &&
             linkButton(href("transfers", transfer_id, "receive"), shared("receive_title"), true),
           !isDraft && maySend && linkButton(href("transfers", transfer_id, "recall"), shared("recall_title")),
+          !isDraft &&
+            may("change_transfer") &&
+            changeDay(transfer, (expected_on) =>
+              make(() => call("PATCH", "/transfers/{transfer_id}", { path, version, body: { expected_on } })),
+            ),
           may("close_transfer") &&
             h("button", { type: "button", class: "danger", onClick: () => setClosing(true) }, closing),
         ),
@@ -143,9 +156,17 @@ export function Arrival({ transfer, step, reload }) {
     consignment: transfer,
     place,
     reload,
-    limitOf: (line) => line.in_transit,
+    limitOf: (line) => line.in_transit + line.lost,
     send: ({ body, ...options }) =>
-      call("POST", "/transfers/{transfer_id}/arrivals", { ...options, path, body: { ...body, location: place } }),
+      call("POST", "/transfers/{transfer_id}/arrivals", {
+        ...options,
+        path,
+        body: {
+          ...body,
+          items: body.items.map(({ product_id, quantity = 0 }) => ({ product_id, quantity })),
+          location: place,
+        },
+      }),
   });
   return [h("p", null, h("strong", null, t("goes_to", { name: locationName(place) }))), counting];
 }
