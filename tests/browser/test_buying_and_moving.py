@@ -213,6 +213,36 @@ def test_more_than_was_ordered_arrives_with_freight_and_some_goes_back(page, sit
     assert held(site, tea) == (3, "9.00")
 
 
+def test_a_delivery_with_surprises_is_booked_corrected_and_labelled(page, site):
+    tea, eraser = site.product(quantity=None), site.product(quantity=None)
+    supplier_id = site.post("/suppliers", {"name": unique_word()})["supplier_id"]
+    key = dispatched(site, "/purchase-orders", supplier_id=supplier_id, items=[item(tea, 10, unit_cost="2")])
+    page.open(f"/office#/purchases/{key}/receive", width=390)
+    scan(page, eraser)
+    page.click("Receive it too")
+    page.fill(f"Unit cost of {eraser['name']}", "0,5")
+    page.click("Damaged or free goods")
+    for name, units in (("Quantity", "9"), ("Damaged", "1"), ("Free", "2")):
+        page.fill(f"{name} of {tea['name']}", units)
+    page.check("receiving-surprises")
+    page.click("Book the arrival")
+    page.see("of which free: 2, damaged: 1")
+    assert (held(site, tea), held(site, eraser)) == ((11, "18.00"), (1, "0.50"))
+    page.click("Correct an arrival")
+    page.fill(f"Quantity of {tea['name']}", "3")
+    page.click("Book the correction")
+    page.click("Add freight")
+    page.fill("Freight and duties", "2,50")
+    page.click("Save")
+    page.see("Freight billed later")
+    assert held(site, tea) == (8, "14.40")
+    page.click("Change the expected day")
+    page.click("Cancel")
+    page.check("purchase-order-corrected")
+    page.click("Print labels for this arrival")
+    page.see("12 labels", eraser["name"])
+
+
 @pytest.mark.usefixtures("chain")
 def test_a_products_levels_lead_to_a_suggestion_and_in_one_step_to_a_draft(page, site):
     name = unique_word()

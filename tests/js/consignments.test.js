@@ -30,7 +30,11 @@ test("a scan adds to its line, but leaves a mistyped quantity to be corrected", 
 
 test("a closed document says how it ended", () => {
   const closed = (line, ...actions) =>
-    stageOf({ status: "CLOSED", items: [{ quantity: 2, ...line }], steps: actions.map((action) => ({ action })) });
+    stageOf({
+      status: "CLOSED",
+      items: [{ quantity: 2, free: 0, ...line }],
+      steps: actions.map((action) => ({ action })),
+    });
   assert.equal(closed({ arrived: 0 }, "CLOSING"), "given_up");
   assert.equal(closed({ arrived: 1 }, "DISPATCH", "ARRIVAL", "CLOSING"), "short");
   assert.equal(closed({ arrived: 1, lost: 0 }, "DISPATCH", "ARRIVAL"), "arrived");

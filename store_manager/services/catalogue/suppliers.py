@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, Any
 from uuid import UUID, uuid4, uuid5
 
 from store_manager import clocks
-from store_manager.dao import chunks, conditional, listings, suppliers
+from store_manager.dao import conditional, listings, suppliers
 from store_manager.dao.indexes import IndexRow
 from store_manager.errors import (
     Contended,
@@ -125,11 +125,13 @@ def find_page(*, limit: int, cursor: str | None, search: str | None = None, reti
         raise field_error("cursor", "is not a valid cursor; use the `next` value of the previous page")
     entries = suppliers.list_after(identity_of(last.name) if last else "")
     typed = None if search is None else words.words_of(search)
-    keys = [entry.key for entry in entries if typed is None or _has_words(entry.position, typed)]
+    wanted = [entry for entry in entries if typed is None or _has_words(entry.position, typed)]
     items: list[Supplier] = []
-    for some in chunks.split(keys, min(limit + 1, MAX_PORTION)):
-        found = suppliers.find_many(some)
-        items += [found[key] for key in some if key in found and bool(found[key].retired_at) == retired]
+    size = min(limit + 1, MAX_PORTION)
+    for some in (wanted[start : start + size] for start in range(0, len(wanted), size)):
+        found = suppliers.find_many({entry.key for entry in some})
+        named = {(identity_of(one.name), key): one for key, one in found.items() if bool(one.retired_at) == retired}
+        items += filter(None, (named.get((entry.position, entry.key)) for entry in some))  # not under a former name
         if len(items) > limit:
             return Page(items[:limit], encode_cursor(items[limit - 1].supplier_id.hex))
     return Page(items, None)

@@ -211,7 +211,7 @@ def return_items(
     *,
     note: str | None = None,
     replace: bool = False,
-    values: Mapping[UUID, Decimal] | None = None,
+    values: Mapping[UUID, Decimal | None] | None = None,
 ) -> Consignment:
     """Send goods that have arrived back to the supplier. They leave at what they cost, unless an undo gives `values`.
 

@@ -35,6 +35,7 @@ from store_manager.models.consignments import (
     ConsignmentRow,
     Step,
 )
+from store_manager.models.products import RETIRED
 from store_manager.models.stocks import stock_id_of
 from store_manager.services.access import callers
 from store_manager.services.catalogue.products import is_on_sale
@@ -225,7 +226,7 @@ def find_products(
         if item.product_id in known:
             continue
         product = found.get(item.product_id)
-        if not (is_on_sale(product) or (takes_retired and product and product.retired_at)):
+        if not (is_on_sale(product) or (takes_retired and product and product.state == RETIRED)):
             errors.append(FieldError(param, f"no such product, or it is retired: {item.product_id}"))
         elif not found[item.product_id].tracked:
             errors.append(FieldError(param, "has no stock, because its `tracked` is false"))

@@ -27,7 +27,6 @@ class TransferredGoods(NamedTuple):
     product_id: UUID
     quantity: int
     value: Decimal | None
-    at: datetime | None = None
 
 
 def count_incoming(location: str) -> Counter[UUID]:
@@ -68,12 +67,22 @@ def in_transit_at(moment: datetime) -> Iterator[TransferredGoods]:
                 yield TransferredGoods(transfer, product_id, *left)
 
 
-def list_losses(since: datetime, before: datetime) -> Iterator[TransferredGoods]:
-    """Yield what was declared lost from one time on and before another (naive UTC). What turned up is negative."""
+class Loss(NamedTuple):
+    """Units that a transfer has lost, and when (naive UTC). What turned up is negative."""
+
+    transfer: Consignment
+    product_id: UUID
+    quantity: int
+    value: Decimal | None
+    at: datetime
+
+
+def list_losses(since: datetime, before: datetime) -> Iterator[Loss]:
+    """Yield what was declared lost, or turned up, from one time on and before another (naive UTC)."""
     for transfer in {one.head.consignment_id: one for one in finding.list_closed(TRANSFER, since, before)}.values():
         for step in dropwhile(lambda one: one.row.action != CLOSING, transfer.steps):
             for item in step.items:
                 sign, at = (1, step.row.made_at) if step.row.action == CLOSING else (-1, item.moved_at)
                 if at and since <= at < before:
                     value = None if item.value is None else ZERO + sign * item.value
-                    yield TransferredGoods(transfer, item.product_id, sign * item.quantity, value, at)
+                    yield Loss(transfer, item.product_id, sign * item.quantity, value, at)

@@ -52,8 +52,8 @@ def find_page(scope: Scope, days: DayRange, *, limit: int, cursor: str | None) -
     """Return a page of the stocks that lost units on these days."""
     position = pages.decode_cursor(cursor, _CURSOR)
     since, before = clocks.bounds_of_day(days.start, days.timezone)[0], clocks.bounds_of_day(days.end, days.timezone)[1]
-    lost_in_transit: dict[StockPlace, list[transit.TransferredGoods]] = defaultdict(list)
-    lost_incoming: dict[UUID, list[transit.TransferredGoods]] = defaultdict(list)
+    lost_in_transit: dict[StockPlace, list[transit.Loss]] = defaultdict(list)
+    lost_incoming: dict[UUID, list[transit.Loss]] = defaultdict(list)
     for one in transit.list_losses(since, before):
         if one.transfer.head.destination == scope.location and scope.product_id in (None, one.product_id):
             lost_incoming[one.product_id].append(one)
@@ -68,7 +68,7 @@ def find_page(scope: Scope, days: DayRange, *, limit: int, cursor: str | None) -
                 found[flow].append(estimator.value(parts[flow].negated(), movement.created_at))
         sums = {flow: sum_valued(some) for flow, some in found.items()}
         in_transit, incoming = (
-            sum_valued(estimator.value((one.quantity, one.value), one.at or since) for one in lost)
+            sum_valued(estimator.value((one.quantity, one.value), one.at) for one in lost)
             for lost in (lost_in_transit.get(place, ()), lost_incoming.get(place.product_id, ()))
         )
         total = sum_valued([*sums.values(), in_transit])

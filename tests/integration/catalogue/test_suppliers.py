@@ -26,7 +26,7 @@ def names(client, **query):
     )
 
 
-def test_a_name_exists_once_and_only_its_spelling_changes(client, word):
+def test_a_name_exists_once_in_any_spelling(client, word):
     created = client.post("/suppliers", json={"name": f" Riviere {word} ", "email": "Jo <jo@example.ca>"})
     url, supplier = created.headers["Location"], created.json
     assert (created.status_code, supplier["name"], supplier["email"]) == (201, f"Riviere {word}", "jo@example.ca")
@@ -39,7 +39,7 @@ def test_a_name_exists_once_and_only_its_spelling_changes(client, word):
     assert (changed.json["name"], changed.json["email"], changed.json["lead_days"]) == (f"Rivière {word}", None, 0)
     assert client.patch(url, json={"note": "x"}, headers={"If-Match": created.headers["ETag"]}).status_code == 412
     assert client.patch(url, json={"note": "x"}, headers={"If-Match": changed.headers["ETag"]}).status_code == 200
-    for wrong in ({"name": f"Other {word}"}, {"lead_days": None}, {"cover_days": -1}):
+    for wrong in ({"lead_days": None}, {"cover_days": -1}):
         assert [error["param"] for error in client.patch(url, json=wrong).json["errors"]] == list(wrong)
     assert client.get(f"/suppliers/{uuid4()}").json["code"] == "SUPPLIER_NOT_FOUND"
 

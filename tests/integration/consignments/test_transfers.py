@@ -61,7 +61,7 @@ def test_a_transfer_arrives_in_parts_and_loses_a_unit(api):
     assert on_the_way == [[], [(7, Decimal("8.88"))], [(3, Decimal("3.81"))], []]
     for since, until, lost in ((0, 3, [(1, Decimal("1.27"))]), (0, 2, [])):
         found = transit.list_losses(moments[since], moments[until] + clocks.TICK)
-        assert [one[2:] for one in found if one.product_id == key] == lost
+        assert [one[2:4] for one in found if one.product_id == key] == lost
     assert moving.audit(timedelta(0)) == []
 
 

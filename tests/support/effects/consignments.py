@@ -27,7 +27,8 @@ def start(shop, path, *steps):
 
 
 def other_items(product_id):
-    return {"items": items(product_id)["items"], "items.product_id": product_id, "items.quantity": 2}
+    other = {"items": items(product_id)["items"], "items.product_id": product_id, "items.quantity": 2}
+    return other | {"items.unit": Refused("kg", "REQUEST_INVALID")}
 
 
 def in_packs(url, product_id, body=None, read=None, **vary):
@@ -109,13 +110,31 @@ def receive_purchase_order(shop):
     url, first, second = start(shop, "/purchase-orders", "dispatch")
     surplus = items(first, quantity=5) | {"allow_more": True}
     vary = NOTE | other_items(second) | {"freight": 1, "allow_more": Refused(False, "TOO_MANY_UNITS")}  # noqa: FBT003
-    return [Call(f"{url}/arrivals", surplus, vary), in_packs(f"{url}/arrivals", first, unit_cost="2")]
+    return [
+        Call(f"{url}/arrivals", surplus, vary),
+        in_packs(f"{url}/arrivals", first, unit_cost="2", free=1, damaged=1),
+    ]
 
 
 @case("return_to_supplier")
 def return_to_supplier(shop):
     url, first, second = start(shop, "/purchase-orders", "dispatch", "arrivals")
-    return [Call(f"{url}/returns", items(first), NOTE | other_items(second)), in_packs(f"{url}/returns", first)]
+    return [
+        Call(f"{url}/returns", items(first), NOTE | other_items(second) | {"replace": True}),
+        in_packs(f"{url}/returns", first),
+    ]
+
+
+@case("correct_arrival")
+def correct_arrival(shop):
+    url, first, second = start(shop, "/purchase-orders", "dispatch", "arrivals")
+    return [Call(f"{url}/corrections", items(first), NOTE | other_items(second)), in_packs(f"{url}/corrections", first)]
+
+
+@case("add_freight")
+def add_freight(shop):
+    url, *_ = start(shop, "/purchase-orders", "dispatch", "arrivals")
+    return Call(f"{url}/freight", {"freight": 1}, NOTE | {"freight": 2})
 
 
 @case("close_purchase_order")

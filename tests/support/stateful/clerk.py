@@ -550,6 +550,7 @@ class Clerk:
         for body in (
             {"items": [one | {"unit_cost": "0.00"}]},
             {"items": [one], "freight": "90.00"},
+            {"items": [one | {"free": 5}]},
             {"items": self.items(goods, 9), "allow_more": True},
             *[{"items": self.items(goods, 3)}] * 2,
         ):

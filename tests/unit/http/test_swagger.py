@@ -28,7 +28,11 @@ NOT_JSON = {
 }
 TRANSFER, PURCHASE = "/transfers/{transfer_id}", "/purchase-orders/{purchase_order_id}"
 CONSIGNMENT_STEPS = (
-    *(f"PATCH {TRANSFER}", f"PATCH {PURCHASE}", f"POST {PURCHASE}/returns"),
+    *(
+        f"PATCH {TRANSFER}",
+        f"PATCH {PURCHASE}",
+        *(f"POST {PURCHASE}/{step}" for step in ("returns", "corrections", "freight")),
+    ),
     *(f"POST {url}/{step}" for url in (TRANSFER, PURCHASE) for step in ("dispatch", "arrivals", "closing")),
 )
 SHIFT = "/tills/{till}/shifts/{shift}"

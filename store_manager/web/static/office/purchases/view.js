@@ -57,7 +57,9 @@ function Page({ id, step }) {
         return h(OrderDraft, { draft: order });
       }
       const props = { order, reload: load.reload };
-      return isStep ? h(Counting, { ...props, step }) : h(OneOrder, props);
+      return step === "receive" || step === "return" || step === "correct"
+        ? h(Counting, { ...props, step })
+        : h(OneOrder, props);
     }),
   ];
 }
