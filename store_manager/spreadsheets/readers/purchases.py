@@ -138,6 +138,8 @@ class PurchaseReader(_OrderReader):
             row.require("order")
         row.require("quantity")
         item, units = self.read_item(row), self.count(row, "quantity")
+        if not units and self.layout.program is OWN_ORDERS:  # it arrived without being ordered
+            units = self.count(row, "received")
         if item and not units and not row.line.refused:
             raise Skip("no_value")
         received = self._read_received(row, status, units)

@@ -187,3 +187,6 @@ def test_exported_purchase_orders_come_in_with_their_quantities_but_never_twice(
     assert held(client, mug) == (3, "7.50")
     command("import", "--yes", content=content.replace(order["number"], word))  # as from another store
     assert held(client, mug) == (6, "15.00")
+    assert content.count(",4,") == 1
+    command("import", "--yes", content=content.replace(order["number"], f"{word}2").replace(",4,", ",0,"))  # unordered
+    assert held(client, mug) == (9, "22.50")

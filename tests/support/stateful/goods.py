@@ -1,7 +1,7 @@
 """Stocks with their value, transfers and purchase orders in memory, for `model`. It imports nothing from the store."""
 
 from collections import Counter
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from fractions import Fraction
 
 from tests.support.stateful.amounts import cents, require, rounded, spread
@@ -102,11 +102,12 @@ class Transfer(Document):
                 self.lot(name, product_id).add(units, value)
 
     def receive(self, shop, body):
-        require(self.status == "SENT", STATE_CONFLICT)
+        left = "lost" if any(self.lot("lost", product_id).units for product_id in self.ordered) else "in_transit"
+        require(self.status == "SENT" or left == "lost", STATE_CONFLICT)
         location = body.get("location", self.location)
         for product_id, units in units_of(body["items"]).items():
-            require(units <= self.lot("in_transit", product_id).units, TOO_MANY)
-            value = self.lot("in_transit", product_id).take(units)
+            require(units <= self.lot(left, product_id).units, TOO_MANY)
+            value = self.lot(left, product_id).take(units)
             shop.stock(product_id, location).deliver(units, value)
             for name in ("arrived", "recalled") if location == self.source else ("arrived",):
                 self.lot(name, product_id).add(units, value)
@@ -124,6 +125,7 @@ class Transfer(Document):
 class Purchase(Document):
     unit_cost: str
     was_closed: bool = False  # by a person, not by its last unit
+    came: dict = field(default_factory=dict)  # by product, the lots of its arrivals that were not corrected
     SHOWN = ("arrived", "returned")
 
     def receive(self, shop, body):
@@ -134,19 +136,65 @@ class Purchase(Document):
         freights = spread(cents(body.get("freight", 0)), weights)
         for (product_id, units), value, freight in zip(come.items(), values, freights, strict=True):
             arrived = self.lot("arrived", product_id)
-            require(body.get("allow_more") or arrived.units + units <= self.ordered[product_id], TOO_MANY)
+            require(body.get("allow_more") or units <= self.outstanding(product_id), TOO_MANY)
             arrived.add(units, value + freight)
+            self.came.setdefault(product_id, []).append(Lot(units, value + freight))
             shop.stock(product_id, self.location).deliver(units, value + freight)
-        if all(self.lot("arrived", product_id).units >= units for product_id, units in self.ordered.items()):
+        if not any(map(self.outstanding, self.ordered)):
             self.status = "CLOSED"
 
-    def send_back(self, shop, body):
+    def outstanding(self, key):
+        return max(self.ordered[key] + self.lot("replaced", key).units - self.lot("arrived", key).units, 0)
+
+    def kept(self, key):
+        arrived, returned = self.lot("arrived", key), self.lot("returned", key)
+        return Lot(arrived.units - returned.units, arrived.value - returned.value)
+
+    def cost_of(self, key, units):
+        return (self.kept(key) if self.kept(key).value >= 0 else replace(self.lot("arrived", key))).take(units)
+
+    def leaving(self, shop, body):
         require(self.status != "DRAFT", STATE_CONFLICT)
         back = units_of(body["items"]).items()
+        require(all(units <= self.kept(key).units for key, units in back), TOO_MANY)
+        require(all(units <= shop.available(key, self.location) for key, units in back), "STOCK_SHORT")
+        return back
+
+    def reopen(self):
+        if not self.was_closed and any(map(self.outstanding, self.ordered)):
+            self.status = "SENT"
+
+    def send_back(self, shop, body):
+        back = self.leaving(shop, body)
+        require(not (body.get("replace") and self.was_closed), STATE_CONFLICT)
         for key, units in back:
-            require(self.lot("returned", key).units + units <= self.lot("arrived", key).units, TOO_MANY)
-        for key, units in back:
-            self.lot("returned", key).add(units, shop.send_away(key, self.location, units))
+            stock, value = shop.stock(key, self.location), self.cost_of(key, units)
+            stock.take(units, value if value <= stock.value else None)
+            self.lot("returned", key).add(units, value)
+            self.lot("replaced", key).add(units if body.get("replace") else 0, 0)
+        self.reopen()
+
+    def correct(self, shop, body):
+        for key, units in self.leaving(shop, body):
+            left = units
+            for lot in reversed(self.came[key]):
+                taken = min(left, lot.units)
+                self.lot("arrived", key).add(-taken, -lot.take(taken))
+                left -= taken
+            shop.send_away(key, self.location, units)
+            shop.stock(key, self.location).is_value_predicted = False
+        self.reopen()
+
+    def add_freight(self, shop, body):
+        kept = {key: self.kept(key).units for key in self.ordered if self.kept(key).units}
+        require(kept, STATE_CONFLICT)
+        costs = [self.cost_of(key, units) for key, units in kept.items()]
+        weights = costs if any(costs) else [Fraction(kept[key], shop.products[key].price_per) for key in kept]
+        for key, share in zip(kept, spread(cents(body["freight"]), weights), strict=True):
+            if share:
+                stock = shop.stock(key, self.location)
+                self.lot("arrived", key).add(0, share)
+                stock.add(0, Lot(kept[key], share).take(min(stock.units, kept[key])))
 
     def close(self, _shop, _body):
         self.status, self.was_closed = "CLOSED", True
