@@ -43,8 +43,11 @@ def test_an_owner_creates_three_for_two_reads_what_it_cost_and_ends_it(page, sit
     page.see("Must be fewer than the items taken")
     page.fill("Items paid", "2")
     page.see(f"3 for the price of 2 on {family}.")
+    page.fill("Exclusion group", "Teas")
+    page.check("promotion-exclusion")
     page.click("Create the promotion")
     assert "Running" in page.row("Tea time")
+    assert site.get("/promotions")["promotions"][0]["exclusion_group"] == "Teas"
     page.click("Tea time")
     page.click("Off each item")
     assert "100% off" not in page.text()

@@ -30,6 +30,7 @@ from store_manager.http.representations import (
 from store_manager.models import Supplier
 from store_manager.services.access.roles import CLERK, MANAGER
 from store_manager.services.catalogue import suppliers
+from store_manager.services.shop import locations
 
 if TYPE_CHECKING:
     from uuid import UUID
@@ -153,5 +154,6 @@ class OneSupplier(StoreResource):
 
         It gets no new purchase order. Its products and open purchase orders stay.
         """
+        locations.require_everywhere()
         suppliers.retire(supplier_id, version)
         return nothing()

@@ -191,10 +191,15 @@ def credit(card_id: UUID, operation: str, amount: Decimal, order_id: UUID, held:
     apply_once(card_id, operation_key(order_id, operation), lambda _: new)
 
 
-def debit(card_id: UUID, operation: str, amount: Decimal, order_id: UUID) -> None:
-    """Take from the balance, once. Raises `InsufficientBalance`, also if the debit was undone."""
-    key = operation_key(order_id, operation)
-    if apply_once(card_id, key, lambda _: CardOperation(amount=-amount, order_id=order_id)).undone:
+def debit(card_id: UUID, operation: str, amount: Decimal, order_id: UUID, kept: Decimal = ZERO) -> None:
+    """Take from the balance beyond `kept`, once. Raises `InsufficientBalance`, also if the debit was undone."""
+
+    def build(card: GiftCard) -> CardOperation:
+        if kept and (free := max(card.balance - kept, ZERO)) < amount:
+            raise InsufficientBalance(f"The balance is {free}; nothing was paid.", balance=str(free))
+        return CardOperation(amount=-amount, order_id=order_id)
+
+    if apply_once(card_id, operation_key(order_id, operation), build).undone:
         raise InsufficientBalance("This payment took too long and was undone. The card was not charged.")
 
 

@@ -311,4 +311,5 @@ def debit(order: Order, payment: Entry) -> None:
     Raises `InsufficientBalance`.
     """
     if payment.card_id and payment.operation:
-        gift_cards.debit(payment.card_id, payment.operation, payment.collected, order.head.order_id)
+        held = held_points.read_held_value(order.head.user_id) if loyalty.is_in_points(payment) else ZERO
+        gift_cards.debit(payment.card_id, payment.operation, payment.collected, order.head.order_id, held)

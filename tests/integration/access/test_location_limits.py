@@ -89,6 +89,7 @@ def test_a_branch_does_not_change_the_whole_chain(team):
     for refused in (
         *(north.patch(url, json=one) for one in ({"sale_price": "0.50"}, {"price": "0.50"}, {"tracked": False})),
         north.delete(url),
+        north.delete(team.owner.post("/suppliers", json={"name": uuid4().hex}).location),
         north.post("/batches/prices", json={"lines": [{"product_id": product_id, "price": "0.50"}]}),
         north.post("/restore/waivers", json={"till": "front"}),
         north.post("/restore/applications"),

@@ -8,7 +8,7 @@ import pytest
 
 from store_manager import clocks
 from store_manager.models.shop import LoyaltyRule
-from store_manager.services.money import gift_cards, journal, points
+from store_manager.services.money import gift_cards, held_points, journal, points
 from store_manager.services.orders import corrections, lifecycle, settling
 from tests.support import shops
 from tests.support.cards import Books, audit
@@ -234,3 +234,9 @@ def test_points_from_a_made_up_price_wait_for_the_review(regular):
     assert regular.buy(1, POINTS, sold_at=now)["entries"][0]["method"] == "UNVERIFIED_STORE_POINTS"
     corrections.clear_flags(UUID(sale["order_id"]))
     assert regular.buy(1, POINTS)["points"]["spent"] == 1150
+
+
+def test_two_payments_that_were_planned_at_once_leave_the_held_points(regular, monkeypatch):
+    regular.buy(items=[regular.items(1)[0] | {"unit_price": "1000.00"}], sold_at=f"{clocks.now().isoformat()}Z")
+    monkeypatch.setattr(held_points, "read_free_value", lambda _: Decimal(50))  # the other one has spent these since
+    regular.buy(1, POINTS, status=409)
