@@ -193,6 +193,7 @@ class LinePricing(JsonValue):
     A line with a `card_id` sells no product: it loads that gift card. A line that is not `tracked` has no stock.
     `unit`, `price_per`, `open_price` and `cost` are the product's at the time of the order.
     `savings` has the part of `discount` that each promotion gave, by its id.
+    A line with a `pack_id` sells packs of `price_per` units. `base_label` has the SKU and the name of those units.
     """
 
     discount: Decimal = ZERO
@@ -205,6 +206,13 @@ class LinePricing(JsonValue):
     price_per: int = 1
     open_price: bool = False
     cost: Decimal | None = None
+    pack_id: UUID | None = None
+    base_label: tuple[str, ...] = ()
+
+    @property
+    def units_per_item(self) -> int:
+        """The units of stock in each item that the customer counts: more than 1 only for a pack."""
+        return self.price_per if self.pack_id else 1
 
     @property
     def shown_cost(self) -> Decimal | None:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from decimal import Decimal
 from functools import cached_property
 from typing import TYPE_CHECKING, Any, NamedTuple
@@ -12,7 +12,7 @@ from cassandra.cqlengine import columns
 
 from store_manager.models.base import TABLE_OPTIONS, StoreModel
 from store_manager.models.exposure import hidden, shown, writable
-from store_manager.models.handovers import GIVEN_UP, HANDED_OVER, NOTHING, RETURNED, Handover, sum_by_line
+from store_manager.models.handovers import GIVEN_UP, HANDED_OVER, NOTHING, RETURNED, Handover, HandoverItem, sum_by_line
 from store_manager.models.listings import Listing, ListingDirectory
 from store_manager.models.locations import MAIN
 from store_manager.models.order_money import (
@@ -28,6 +28,7 @@ from store_manager.models.order_money import (
 )
 
 if TYPE_CHECKING:
+    from collections.abc import Iterable
     from datetime import datetime
 
 PENDING, CONFIRMED, PAID, FULFILLED = "PENDING", "CONFIRMED", "PAID", "FULFILLED"
@@ -149,6 +150,19 @@ class OrderRow(StoreModel):
     stock_version = hidden(columns.BigInt())
     """The version that the line's stock had before the sale was written. Null if the order reserves its units."""
 
+    @property
+    def as_sold(self) -> OrderRow:
+        """The line as requests name it and the customer sees it. The result must not be stored.
+
+        Packs are stored as units of their base product. Here they have the id of the pack, and count packs.
+        """
+        pricing = read_pricing(self.pricing)
+        if pricing.pack_id is None:
+            return self
+        of_pieces = replace(pricing, price_per=1, pack_id=None, base_label=())
+        packs = self.quantity // pricing.price_per
+        return self.replace(product_id=pricing.pack_id, quantity=packs, pricing=of_pieces.encode())
+
 
 MAX_ROWS = 3_000
 """How many lines an order can have, those included that were taken off."""
@@ -172,6 +186,15 @@ class OrderLine(NamedTuple):
     refunded: Decimal
     given_up: int
     pricing: LinePricing
+
+    @property
+    def as_sold(self) -> OrderLine:
+        """The line with all its quantities as the customer counts them: see `OrderRow.as_sold`."""
+        if self.pricing.pack_id is None:
+            return self
+        row, size = self.row.as_sold, self.pricing.price_per
+        handed_over, returned, given_up = self.handed_over // size, self.returned // size, self.given_up // size
+        return OrderLine(row, handed_over, returned, self.refunded, given_up, read_pricing(row.pricing))
 
     @property
     def payable(self) -> Decimal:
@@ -280,6 +303,21 @@ class Order:
                 handed_over = row.quantity - given_up if is_done else in_parts
                 lines.append(OrderLine(row, handed_over, returned, refund + more, given_up, read_pricing(row.pricing)))
         return lines
+
+    @property
+    def lines_as_sold(self) -> list[OrderLine]:
+        """The `present_lines` as the customer sees them."""
+        return [line.as_sold for line in self.present_lines]
+
+    def show_as_sold(self, handovers: Iterable[Handover]) -> list[Handover]:
+        """Return handovers of this order with their items as the customer counts them."""
+
+        def show(item: HandoverItem) -> HandoverItem:
+            pricing = read_pricing(self.lines[item.line].pricing)
+            quantity = item.quantity // pricing.units_per_item
+            return replace(item, product_id=pricing.pack_id, quantity=quantity) if pricing.pack_id else item
+
+        return [replace(one, items=tuple(map(show, one.items))) for one in handovers]
 
     @property
     def terms(self) -> Terms:

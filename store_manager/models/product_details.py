@@ -40,7 +40,7 @@ class ProductDetails(JsonValue):
 
 DEFAULTS = vars(ProductDetails())
 SETTABLE = tuple(name for name in DEFAULTS if name not in ("photo_id", "requested_claims"))
-FIXED = ("unit", "price_per")
+FIXED = ("unit", "price_per", "pack_of", "pack_units")
 """These never change, because stocks and orders count in them."""
 
 

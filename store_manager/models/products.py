@@ -26,7 +26,7 @@ _NAME: dict[str, Any] = {"minLength": 1, "maxLength": 200, "format": "code"}
 
 BY_LOCATION = ("reorder_points", "reorder_targets", "prices")
 """The maps whose keys are the codes of locations."""
-LATER_DETAILS = ("supplier_sku", "pack_size", "purchase_cost", *BY_LOCATION)
+LATER_DETAILS = ("supplier_sku", "pack_size", "purchase_cost", *BY_LOCATION, "pack_of", "pack_units")
 """The details that servers of version 1.0.0 do not know. They can be set once the upgrade is finished."""
 
 _read_details = itemgetter(*SETTABLE, "photo_id", *LATER_DETAILS)
@@ -181,6 +181,10 @@ class Product(StoreModel):
         "The prices that replace `price` at other locations than `main`, by location",
         example={"north": "31.99"},
         **RARELY_SET,
+    )
+    pack_of = on_create(columns.UUID(), "For a pack: the base product, whose stock it takes", **RARELY_SET)
+    pack_units = on_create(
+        columns.Integer(), "For a pack: its units of `pack_of`", example=6, minimum=2, maximum=10_000, **RARELY_SET
     )
     option_names = hidden(columns.List(columns.Text, default=None))
     """The order in which the options were given, because Cassandra sorts a map."""

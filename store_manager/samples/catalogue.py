@@ -114,6 +114,15 @@ _FAMILIES: tuple[tuple[str, str, str, str, str, str, list[dict[str, str]]], ...]
     ),
 )
 
+PACK_BASE = "WATER"
+PACK: dict[str, Any] = {
+    "sku": "WATER-6",
+    "name": "Sparkling water, pack of 6",
+    "price": Decimal("11.50"),
+    "category": "Snacks",
+    "pack_units": 6,
+}
+
 CUSTOMERS: tuple[dict[str, Any], ...] = (
     {"name": "Amélie Tremblay", "email": "amelie@example.ca", "phone": "514-555-0101"},
     {"name": "Karim Haddad", "email": "karim@example.ca", "phone": "514-555-0102"},

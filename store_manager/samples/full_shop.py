@@ -20,7 +20,7 @@ from store_manager.models.locations import MAIN
 from store_manager.models.orders import FULFILLED
 from store_manager.money import round_amount
 from store_manager.samples import first_start, offers, supply
-from store_manager.samples.catalogue import CUSTOMERS, Article, list_articles
+from store_manager.samples.catalogue import CUSTOMERS, PACK, PACK_BASE, Article, list_articles
 from store_manager.services.access import callers
 from store_manager.services.catalogue import products
 from store_manager.services.catalogue.sample_products import PRODUCTS, is_untouched
@@ -98,6 +98,9 @@ def load(currency: str, timezone: tzinfo, *, is_chain: bool = False) -> Iterator
     for start in range(0, len(articles), AT_ONCE):
         loads = (partial(_load_article, one, sold, currency) for one in articles[start : start + AT_ONCE])
         found |= {product.sku: product for product in parallel.run(*loads, pool="sample")}
+    if upgrades.TO_1_2.is_finished():
+        pack = Article(PACK | {"pack_of": found[PACK_BASE].product_id}, None)
+        found[PACK["sku"]] = _load_article(pack, sold, currency)
     yield f"catalogue of {len(found) + len(PRODUCTS)} products"
     customers = [first_start.load_user(values)[0].user_id for values in CUSTOMERS]
     yield f"{len(customers) + 1} customers"

@@ -35,6 +35,7 @@ if TYPE_CHECKING:
     from collections.abc import Mapping
     from decimal import Decimal
 
+    from store_manager.models.handovers import Handover
     from store_manager.models.orders import Order, OrderLine
 
 NUMBER = "1Y7T-TPYS"
@@ -64,8 +65,12 @@ def _list_of(item: Representation, description: str, attribute: Any = None) -> r
 def _list_lines(order: Order) -> list[OrderLine]:
     """Return the lines of an order. Staff who work elsewhere see them without their costs."""
     if locations.is_allowed(order.location):
-        return order.present_lines
-    return [line._replace(pricing=replace(line.pricing, cost=None)) for line in order.present_lines]
+        return order.lines_as_sold
+    return [line._replace(pricing=replace(line.pricing, cost=None)) for line in order.lines_as_sold]
+
+
+def _list_returns(order: Order) -> list[Handover]:
+    return order.show_as_sold(order.returns)
 
 
 MEASURE = shown_details("unit", "price_per", under="pricing.measure")
@@ -115,12 +120,15 @@ ORDER_SUMMARY = Representation(
         "refunded": MoneyField(description="The sum of the refunds in `returns`", required=True, example="0.00"),
         "lines": restx.List(
             restx.Nested(LINE_SUMMARY.model),
-            attribute="present_lines",
+            attribute="lines_as_sold",
             required=True,
             description="The ordered products",
         ),
         "returns": restx.List(
-            restx.Nested(RETURN_SUMMARY.model), required=True, description="The returns, oldest first"
+            restx.Nested(RETURN_SUMMARY.model),
+            attribute=_list_returns,
+            required=True,
+            description="The returns, oldest first",
         ),
         "history": restx.List(
             restx.Nested(STATUS_CHANGE.model), required=True, description="Each status so far, oldest first"
@@ -197,7 +205,7 @@ QUOTE = Representation(
         **shown_fields(OrderRow, only=("order_total", "currency"), under="head"),
         "location": LocationField("The location whose prices and taxes apply", required=True),
         **PRICES,
-        "lines": _list_of(QUOTE_LINE, "A line for each item, then one for each gift card", "present_lines"),
+        "lines": _list_of(QUOTE_LINE, "A line for each item, then one for each gift card", "lines_as_sold"),
     },
 )
 
@@ -303,7 +311,7 @@ ORDER = Representation(
     {
         **ORDER_SUMMARY.model,
         "lines": _list_of(ORDER_LINE, "The ordered products", _list_lines),
-        "returns": _list_of(ORDER_RETURN, "The returns and cancelled units, oldest first"),
+        "returns": _list_of(ORDER_RETURN, "The returns and cancelled units, oldest first", _list_returns),
         **PRICES,
         "paid": MoneyField(description="The sum of the payments", required=True),
         "due": MoneyField(description="What is still to be paid", required=True, example="0.00"),

@@ -77,13 +77,29 @@ def find_page(*, limit: int, cursor: str | None, since: datetime | None) -> Cata
 
 
 def find_availability(product_ids: list[UUID], location: str = MAIN) -> Availability:
-    """Return these products with their available units at a location. One that was never counted has none."""
+    """Return these products with their available units at a location. One that was never counted has none.
+
+    A pack has the whole packs that the stock of its base product fills. The result includes that product.
+    """
     stock_ids = {key: stock_id_of(key, location) for key in product_ids}
     (on_sale, retired), heads = parallel.run(partial(_read, product_ids), partial(stocks.find_many, stock_ids.values()))
     found = {key: heads[stock_id] for key, stock_id in stock_ids.items() if stock_id in heads}
     tracked = [product.product_id for product in on_sale if product.tracked]
     available = [Available(key, found[key].available if key in found else 0, key in found) for key in tracked]
-    return Availability(on_sale, retired, available)
+    result = Availability(on_sale, retired, available)
+    return _with_packs(result, location) if any(product.pack_of for product in on_sale) else result
+
+
+def _with_packs(own: Availability, location: str) -> Availability:
+    asked = [product for product in own.products if product.pack_of]
+    bases = find_availability([pack.pack_of for pack in asked], location)
+    stopped = [pack.product_id for pack in asked if pack.pack_of in bases.retired]
+    on_sale = {one.product_id: one for one in (*own.products, *bases.products) if one.product_id not in stopped}
+    found = {one.product_id: one for one in (*own.stocks, *bases.stocks)}
+    for pack in asked:
+        if base := found.get(pack.pack_of):
+            found[pack.product_id] = Available(pack.product_id, base.available // pack.pack_units, base.counted)
+    return Availability(list(on_sale.values()), own.retired + stopped, list(found.values()))
 
 
 def _read(product_ids: Iterable[UUID]) -> tuple[list[Product], list[UUID]]:

@@ -9,6 +9,7 @@ from store_manager.models.locations import MAIN
 from store_manager.models.product_details import FIXED
 from store_manager.models.products import BY_LOCATION, LATER_DETAILS, USUAL_PRICE_PER
 from store_manager.money import round_amount
+from store_manager.services.catalogue import packs
 from store_manager.services.common import texts, upgrades, words
 from store_manager.services.shop import locations
 
@@ -33,6 +34,8 @@ _CLEARED_WITH = {
 def complete(values: dict[str, Any], *, is_new: bool) -> dict[str, Any]:
     """Return the given values with those that follow from them."""
     implied: dict[str, Any] = {"price_per": USUAL_PRICE_PER} if is_new and values.get("unit") else {}
+    if is_new and values.get("pack_of"):
+        implied["tracked"] = False
     for name, dependents in _CLEARED_WITH.items():
         if name in values and values[name] is None:
             implied |= dict.fromkeys(dependents)
@@ -54,6 +57,7 @@ def check(product: Product, before: Product | None = None) -> None:
         locations.require_everywhere()
     fixed = [name for name in FIXED if before and getattr(before, name) != getattr(product, name)]
     errors = [FieldError(name, "can't change: retire the product and create another") for name in fixed]
+    errors = errors or list(packs.find_errors(product, before))
     if errors := errors or [*_find_wrong_prices(product, before), *_find_errors(product), *_find_wrong_levels(product)]:
         raise RequestInvalid(f"`{errors[0].param}` {errors[0].message}.", errors)
 

@@ -38,6 +38,7 @@ from store_manager.models.consignments import (
 from store_manager.models.products import RETIRED
 from store_manager.models.stocks import stock_id_of
 from store_manager.services.access import callers
+from store_manager.services.catalogue import packs
 from store_manager.services.catalogue.products import is_on_sale
 from store_manager.services.common import outcomes, upgrades
 from store_manager.services.common.idempotency_keys import key_spent_error
@@ -229,7 +230,7 @@ def find_products(
         if not (is_on_sale(product) or (takes_retired and product and product.state == RETIRED)):
             errors.append(FieldError(param, f"no such product, or it is retired: {item.product_id}"))
         elif not found[item.product_id].tracked:
-            errors.append(FieldError(param, "has no stock, because its `tracked` is false"))
+            errors.append(FieldError(param, packs.explain_missing_stock(found[item.product_id])))
     if errors:
         raise ReferenceInvalid("Some of these products do not exist, or have no stock.", errors)
     return found

@@ -15,6 +15,7 @@ import orjson
 
 from store_manager.models.handovers import RETURNED
 from store_manager.models.order_values import value_goods
+from store_manager.models.order_money import read_pricing
 from store_manager.models.orders import PENDING
 from store_manager.money import round_amount
 from store_manager.services.common import actor_names, texts
@@ -24,7 +25,7 @@ if TYPE_CHECKING:
     from collections.abc import Iterable
 
     from store_manager.models.order_money import LinePricing
-    from store_manager.models.orders import Order, OrderLine
+    from store_manager.models.orders import Order, OrderLine, OrderRow
 
 EPOCH = datetime(1970, 1, 1)  # noqa: DTZ001 - naive UTC
 
@@ -135,7 +136,7 @@ def tally_order(order: Order, placed_at: datetime) -> dict[Dimension, Tally]:
         taxes = sum(line.pricing.taxes.values()) - taxes_refunded[row.line]
         units, amount = row.quantity - line.returned - line.given_up, _to_number(line.payable - line.refunded - taxes)
         unit = line.pricing.unit
-        label = [row.sku, row.name, unit] if unit else [row.sku, row.name]
+        label = [row.sku, row.name, unit] if unit else _label_of(row)
         sold = Sold(int(row.quantity > 0 and bool(units or amount)), units, amount, label)
         _note_costs(sold, line.pricing, written_off[row.line])
         if units or amount or sold.cost or sold.written_off:
@@ -146,7 +147,7 @@ def tally_order(order: Order, placed_at: datetime) -> dict[Dimension, Tally]:
     for product_id, goods in value_goods(order).items():
         if goods.value is not None and (product_id.hex in products or goods.written_off):
             row = next(line for line in order.lines if line.product_id == product_id)
-            sold = products.setdefault(product_id.hex, Sold(0, 0, 0, [row.sku, row.name]))
+            sold = products.setdefault(product_id.hex, Sold(0, 0, 0, _label_of(row)))
             sold.costed_revenue, sold.cost = sold.revenue, _to_number(goods.value)
             sold.written_off = _to_number(goods.written_off) or None
     if not products:
@@ -164,6 +165,11 @@ def tally_order(order: Order, placed_at: datetime) -> dict[Dimension, Tally]:
         Dimension.PROMOTION: promotions,
         Dimension.CLERK: _tally_clerk(order, sale),
     }
+
+
+def _label_of(row: OrderRow) -> list[str]:
+    """Return the SKU and the name of a line's product. Packs count under their base product."""
+    return list(read_pricing(row.pricing).base_label or (row.sku, row.name))
 
 
 def _tally_clerk(order: Order, sale: Sold) -> Tally:

@@ -211,7 +211,9 @@ def _find_points(order: Order, booking: bookings.Booking) -> ReceiptPoints:
 def _build_line(order: Order, kind: str, item: bookings.Item) -> ReceiptLine:
     tax_on_top = ZERO if order.terms.prices_include_tax else sum(item.taxes.values())
     amount = item.amount - tax_on_top if kind == REFUND else item.row.total
-    return ReceiptLine(item.row, item.quantity, amount, list(item.taxes), read_pricing(item.row.pricing).measure)
+    pricing = read_pricing(item.row.pricing)
+    quantity = item.quantity // pricing.units_per_item
+    return ReceiptLine(item.row.as_sold, quantity, amount, list(item.taxes), pricing.measure)
 
 
 def _list_taxes(order: Order, settings: shop.Shop, items: tuple[bookings.Item, ...]) -> list[ReceiptTax]:

@@ -25,6 +25,7 @@ from store_manager.models.orders import CARD_NOT_LOADED, PENDING, Order, OrderRo
 from store_manager.models.products import RETIRED
 from store_manager.money import ZERO, line_total
 from store_manager.services.access import callers
+from store_manager.services.catalogue import packs
 from store_manager.services.catalogue.products import is_on_sale
 from store_manager.services.common import parallel, texts
 from store_manager.services.money import gift_cards, pricing
@@ -137,6 +138,8 @@ def check_items(numbered: Iterable[tuple[int, Item]], found: Mapping[UUID, Produ
     for number, item in numbered:
         product = found[item.product_id]
         check_unit(number, item, product.unit)
+        if product.pack_of and item.quantity > (most := MAX_QUANTITY // product.pack_units):
+            raise field_error(f"items[{number}].quantity", f"must be at most {most}")
         if product.open_price and item.price is None:
             raise field_error(f"items[{number}].unit_price", f"is required: {product.sku} has an open price")
 
@@ -158,7 +161,7 @@ def read_references(basket: Basket) -> tuple[dict[UUID, Product], User | None]:
     """Return those products of a basket that exist, with its location's prices, and its customer if that is active."""
 
     def find_products() -> dict[UUID, Product]:
-        found = products.find_many([item.product_id for item in basket.items])
+        found = packs.find_for_sale([item.product_id for item in basket.items])
         return {key: product.at(basket.location) for key, product in found.items()}
 
     if basket.user_id is None:
@@ -179,7 +182,7 @@ def build_order(
     """Return a PENDING order, priced with the tax rates of `at` (naive UTC). `found` has all its products."""
     rates, terms = find_terms(found.values(), user, at, basket.timezone, basket.location)
     lines = [
-        build_line(order_id, number, found[item.product_id], item, rates[item.product_id], at=at)
+        build_line(order_id, number, found[item.product_id], item, rates[item.product_id], at=at, found=found)
         for number, item in enumerate(basket.items)
     ]
     for load in basket.gift_cards:
@@ -228,27 +231,37 @@ def find_terms(
 
 
 def build_line(
-    order_id: UUID, number: int, product: Product, item: Item, taxes: Iterable[str], *, at: datetime
+    order_id: UUID,
+    number: int,
+    product: Product,
+    item: Item,
+    taxes: Iterable[str],
+    *,
+    at: datetime,
+    found: Mapping[UUID, Product],
 ) -> OrderRow:
     """Return the line for an item. This is the only place that copies from a product; `price` adds the amounts.
 
     A product without a state is one that the store does not know, in an offline sale. It has no stock.
+    A pack becomes units of its base product, which is in `found`.
     """
     return OrderRow(
         order_id=order_id,
         line=number,
-        product_id=product.product_id,
+        product_id=product.pack_of or product.product_id,
         sku=product.sku,
         name=name_with_options(product),
-        quantity=item.quantity,
+        quantity=item.quantity * (product.pack_units or 1),
         unit_price=product.price_at(at) if item.price is None else item.price,
         pricing=LinePricing(
             taxes=dict.fromkeys(taxes, ZERO),
             tracked=product.state is not None and product.tracked,
             unit=product.unit,
-            price_per=product.price_per,
+            price_per=product.pack_units or product.price_per,
             open_price=product.open_price,
             cost=product.cost,
+            pack_id=product.pack_of and product.product_id,
+            base_label=packs.label_of_base(product, found),
         ).encode(),
     )
 

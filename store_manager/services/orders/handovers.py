@@ -106,8 +106,11 @@ def give_up(
             _require_status(order, PAID)
         else:
             lifecycle.check_allowed(order, CANCELLED)
-        units = {line.row.product_id: line.pricing.unit for line in reversed(order.present_lines)}
-        wanted = items or [ReturnedItem(key, left, unit=units[key]) for key, left in order.remaining.items() if left]
+        wanted = items or [
+            ReturnedItem(line.row.product_id, left, unit=line.pricing.unit)
+            for line in order.lines_as_sold
+            if (left := line.row.quantity - line.handed_over - line.given_up)
+        ]
         chosen = refunds.choose(order, [replace(item, restock=False) for item in wanted], GIVEN_UP)
         is_last = _leaves_nothing(order, chosen)
         if is_last and not is_begun:

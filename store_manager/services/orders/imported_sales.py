@@ -21,7 +21,7 @@ from store_manager.models.order_money import LinePricing, Terms
 from store_manager.models.orders import FULFILLED, VOID, Order, OrderRow
 from store_manager.models.products import Product
 from store_manager.money import ZERO, round_amount
-from store_manager.services.catalogue import products
+from store_manager.services.catalogue import packs, products
 from store_manager.services.common import texts
 from store_manager.services.common.idempotency_keys import IdempotencyKey, derive_id
 from store_manager.services.indexes import order_listings, sales_sums
@@ -99,7 +99,9 @@ def add(order_id: UUID, sale: PastSale, currency: str) -> bool:
     """
     found = find_products([sale])
     check(sale, found)
-    rows = [_build_line(order_id, n, found[item["sku"]], item, currency) for n, item in enumerate(sale.items)]
+    pack_ids = [product.product_id for product in found.values() if product.pack_of]
+    bases = packs.find_for_sale(pack_ids) if pack_ids else {}
+    rows = [_build_line(order_id, n, found[item["sku"]], item, currency, bases) for n, item in enumerate(sale.items)]
     branch = None if sale.location == MAIN else sale.location
     order = Order(tuple(rows)).replace(
         status=FULFILLED,
@@ -118,18 +120,27 @@ def add(order_id: UUID, sale: PastSale, currency: str) -> bool:
     return not key.replayed
 
 
-def _build_line(order_id: UUID, number: int, product: Product, item: dict[str, Any], currency: str) -> OrderRow:
+def _build_line(
+    order_id: UUID, number: int, product: Product, item: dict[str, Any], currency: str, bases: dict[UUID, Product]
+) -> OrderRow:
+    price_per = product.pack_units or product.price_per
     total = item["price"] * abs(item["quantity"]) if item.get("total") is None else item["total"]
     return OrderRow(
         order_id=order_id,
         line=number,
-        product_id=product.product_id,
+        product_id=product.pack_of or product.product_id,
         sku=product.sku,
         name=item.get("name") or product.name,
-        quantity=int(item["quantity"] * product.price_per),
+        quantity=int(item["quantity"] * price_per),
         unit_price=item["price"],
         total=round_amount(total if item["quantity"] > 0 else -total, currency),
-        pricing=LinePricing(tracked=False, unit=product.unit, price_per=product.price_per).encode(),
+        pricing=LinePricing(
+            tracked=False,
+            unit=product.unit,
+            price_per=price_per,
+            pack_id=product.pack_of and product.product_id,
+            base_label=packs.label_of_base(product, bases),
+        ).encode(),
     )
 
 

@@ -31,6 +31,7 @@ from store_manager.models.order_money import read_pricing
 from store_manager.models.orders import CONFIRMED, MAX_ROWS, Order, OrderRow
 from store_manager.money import ZERO, round_amount
 from store_manager.services.access import callers
+from store_manager.services.catalogue import packs
 from store_manager.services.catalogue.products import is_on_sale
 from store_manager.services.common import outcomes, parallel
 from store_manager.services.indexes import change_log, sales_sums
@@ -119,7 +120,7 @@ def _change_lines(order: Order, lines: list[OrderRow], items: list[Item]) -> Ord
             if short := reservations.change(begun, more, made_by, order.location):
                 if settling.apply_effects(begun, more):
                     parallel.run_in_background(intent.withdraw)
-                raise _stock_short_error(short, items, before)
+                raise _stock_short_error(short, items, lines, before)
             order = begun
         # 4. Change the lines. From here on the order has the new items.
         changed = order_rows.change_lines(order, lines, at=at)
@@ -168,6 +169,7 @@ def _plan(
     """Return the order with the wanted units, promotions and discounts, priced again."""
     head, terms = order.head, order.terms
     sold_as = {line.product_id: read_pricing(line.pricing) for line in order.lines}
+    sold_as |= {pricing.pack_id: pricing for line in order.lines if (pricing := read_pricing(line.pricing)).pack_id}
     for number, item in enumerate(items):
         if item.product_id in sold_as:
             baskets.check_unit(number, item, sold_as[item.product_id].unit)
@@ -182,9 +184,10 @@ def _plan(
         for item in additions.values():
             key = item.product_id
             # An order reserves all its units of a product or none, even if `tracked` has changed since.
-            product = found[key].replace(tracked=sold_as[key].tracked) if key in sold_as else found[key]
+            former = sold_as.get(found[key].pack_of or key)
+            product = found[key].replace(tracked=former.tracked) if former else found[key]
             new = baskets.build_line(
-                head.order_id, len(lines), product.at(order.location), item, rates[key], at=clocks.now()
+                head.order_id, len(lines), product.at(order.location), item, rates[key], at=clocks.now(), found=found
             )
             _add(lines, new, head.currency)
     if len(lines) > MAX_ROWS:
@@ -196,7 +199,7 @@ def _plan(
         given = tuple(_on_line(one, number, items, lines) for number, one in enumerate(discounts))
     terms = replace(terms, discounts=given)
     if asked or order.terms.promotions_version is not None:
-        sold = products.find_many({line.product_id for line in lines if line.quantity}) if asked else {}
+        sold = products.find_many({line.as_sold.product_id for line in lines if line.quantity}) if asked else {}
         lines, terms = promotion_lines.apply(
             asked, promotion_lines.settings_of(order), head, lines, terms, found=sold, price=baskets.price
         )
@@ -214,7 +217,7 @@ def _keep_units(order: Order, items: list[Item]) -> tuple[list[OrderRow], dict[i
     """
     kept, additions = [0] * len(order.lines), []
     by_product: dict[UUID, list[OrderRow]] = {}
-    for line in order.lines:
+    for line in (row.as_sold for row in order.lines):
         by_product.setdefault(line.product_id, []).append(line)
     for number, item in sorted(enumerate(items), key=lambda pair: pair[1].price is None):
         missing = item.quantity
@@ -225,13 +228,14 @@ def _keep_units(order: Order, items: list[Item]) -> tuple[list[OrderRow], dict[i
                 missing -= units
         if missing:
             additions.append((number, replace(item, quantity=missing)))
-    return [line.replace(quantity=kept[line.line]) for line in order.lines], dict(sorted(additions))
+    lines = [row.replace(quantity=kept[row.line] * read_pricing(row.pricing).units_per_item) for row in order.lines]
+    return lines, dict(sorted(additions))
 
 
 def _find_products(order: Order, items: list[Item], additions: list[Item]) -> dict[UUID, Product]:
     """Return the products to add. Raises `ReferenceInvalid` if the order would get more of one that is not on sale."""
-    found = products.find_many(item.product_id for item in additions)
-    spare, invalid = Counter(order.demand), []
+    found = packs.find_for_sale(item.product_id for item in additions)
+    spare, invalid = Counter(Order(tuple(row.as_sold for row in order.lines)).demand), []
     for number, item in enumerate(items):
         spare[item.product_id] -= item.quantity
         if spare[item.product_id] < 0 and not is_on_sale(found.get(item.product_id)):
@@ -253,7 +257,7 @@ def _merge_terms(terms: Terms, present: Terms) -> Terms:
 
 def _add(lines: list[OrderRow], new: OrderRow, currency: str) -> None:
     """Add the units of a new line to one with the same product, price and taxes, or to an empty one, or as they are."""
-    of_product = [line for line in lines if line.product_id == new.product_id]
+    of_product = [line for line in lines if line.as_sold.product_id == new.as_sold.product_id]
     if same := next((line for line in of_product if line.quantity and _charges_of(line) == _charges_of(new)), None):
         lines[same.line] = _join(same, new, currency)
     elif empty := next((line for line in of_product if not line.quantity), None):
@@ -286,7 +290,7 @@ def _on_line(discount: Discount, number: int, items: list[Item], lines: list[Ord
     item = items[discount.line]
     fitting = [
         line
-        for line in lines
+        for line in (row.as_sold for row in lines)
         if (line.product_id, line.quantity) == (item.product_id, item.quantity)
         and item.price in (None, line.unit_price)
     ]
@@ -302,17 +306,20 @@ def _without_units(line: OrderRow) -> OrderRow:
     return line.replace(quantity=0, total=0 * line.total, pricing=pricing.encode())
 
 
-def _stock_short_error(short: list[reservations.ShortProduct], items: list[Item], held: dict[UUID, int]) -> StockShort:
+def _stock_short_error(
+    short: list[reservations.ShortProduct], items: list[Item], rows: list[OrderRow], held: dict[UUID, int]
+) -> StockShort:
     """Return the error that names each short item. What the order has reserved already is available to it."""
     by_product = {one.product_id: one for one in short}
+    stocked_as = {row.as_sold.product_id: row.product_id for row in rows}
     lines = [
         {
             "line": number,
-            "product_id": str(item.product_id),
-            "requested": by_product[item.product_id].requested,
-            "available": by_product[item.product_id].available + held.get(item.product_id, 0),
+            "product_id": str(key),
+            "requested": by_product[key].requested,
+            "available": by_product[key].available + held.get(key, 0),
         }
         for number, item in enumerate(items)
-        if item.product_id in by_product
+        if (key := stocked_as[item.product_id]) in by_product
     ]
     return StockShort("There is not enough stock for this change; the order stays as it was.", lines=lines)

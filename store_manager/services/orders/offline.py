@@ -154,7 +154,7 @@ def draft(sale: OfflineSale, order_id: UUID, now: datetime) -> baskets.Draft:
 def _is_beyond_locked_till(sale: OfflineSale, found: dict[UUID, Product]) -> bool:
     """Tell whether a sale has something that a locked till does not offer, so that its sender's word is in doubt."""
     basket = sale.basket
-    has_open_price = any(product.open_price for product in found.values())
+    has_open_price = any(found[item.product_id].open_price for item in basket.items if item.product_id in found)
     is_cash_or_card = all(methods.key(tender.method) in (methods.CASH, "CARD") for tender in sale.tenders)
     reductions = basket.discounts or (basket.promotions and basket.promotions.codes)
     return bool(reductions or basket.gift_cards or basket.user_id or has_open_price or not is_cash_or_card)
@@ -404,7 +404,7 @@ def has_same_content(sale: OfflineSale, order: Order) -> bool:
         and len(basket.items) + len(basket.gift_cards) == len(order.lines)
         and all(
             (item.product_id, item.quantity) == (row.product_id, row.quantity) and item.price in (None, row.unit_price)
-            for item, row in zip(basket.items, order.lines, strict=False)
+            for item, row in zip(basket.items, (line.as_sold for line in order.lines), strict=False)
         )
         and all(
             not tender.method or methods.key(tender.method) == methods.key(entry.method)

@@ -50,7 +50,7 @@ def repeat(order_id: UUID, currency: str, key: IdempotencyKey | None = None, tim
     """
     former = lifecycle.get(order_id)
     of_cards = (baskets.NO_PRODUCT, CARD_NOT_LOADED)
-    lines = [one for one in former.present_lines if one.row.quantity > 0 and one.row.product_id not in of_cards]
+    lines = [one for one in former.lines_as_sold if one.row.quantity > 0 and one.row.product_id not in of_cards]
     if not lines:
         raise ReferenceInvalid("The order has sold no products.", [])
     found = products.find_many(line.row.product_id for line in lines)

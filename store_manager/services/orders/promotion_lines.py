@@ -121,7 +121,7 @@ def _compute(
         return total
 
     goods = {}
-    for row in lines if offers else ():
+    for row in (line.as_sold for line in lines) if offers else ():
         if row.quantity and (product := found.get(row.product_id)):  # a gift card has no product
             keys = savings.keys_of([product.category], [product.family], [row.product_id])
             sold_as = read_pricing(row.pricing)
@@ -188,7 +188,7 @@ def extends_ended_promotion(before: Order, after: Order) -> bool:
 
 def _list_reduced(order: Order) -> set[tuple[str, UUID]]:
     """Return the id of each promotion with each product on which it saves."""
-    return {(key, row.product_id) for row in order.lines for key in read_pricing(row.pricing).savings}
+    return {(key, row.as_sold.product_id) for row in order.lines for key in read_pricing(row.pricing).savings}
 
 
 def list_flags(

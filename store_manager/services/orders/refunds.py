@@ -42,7 +42,7 @@ class ReturnedItem:
 
 
 class Units(NamedTuple):
-    """The units that one line gives to an item."""
+    """The units that one line gives to an item. The item counts packs, while `quantity` counts their units."""
 
     item: ReturnedItem
     line: OrderLine
@@ -56,7 +56,8 @@ def choose(order: Order, items: Sequence[ReturnedItem], kind: str, *, skip_cheap
     Raises `ReferenceInvalid` for items that are not in the order, `OrderStateConflict` if there are too few units,
     and `RequestInvalid` for a wrong unit.
     """
-    lines = [line for line in order.present_lines if line.row.quantity and not line.pricing.card_id]
+    stored = {line.row.line: line for line in order.present_lines}
+    lines = [line.as_sold for line in stored.values() if line.row.quantity and not line.pricing.card_id]
     if skip_cheapest is not None:
         lines.sort(key=lambda line: line.payable / line.row.quantity)
     free = {
@@ -78,7 +79,8 @@ def choose(order: Order, items: Sequence[ReturnedItem], kind: str, *, skip_cheap
             skipped = min(to_skip, free[line.row.line])
             to_skip -= skipped
             if units := min(missing, free[line.row.line] - skipped):
-                chosen.append(Units(item, line, units))
+                own = stored[line.row.line]
+                chosen.append(Units(item, own, units * own.pricing.units_per_item))
                 free[line.row.line] -= units
                 missing -= units
     return chosen

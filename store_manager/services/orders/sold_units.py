@@ -15,6 +15,7 @@ from typing import TYPE_CHECKING, NamedTuple
 
 from store_manager.dao import conditional
 from store_manager.errors import Contended, DatabaseUnavailable
+from store_manager.models.order_money import read_pricing
 from store_manager.models.orders import PENDING, REJECTED, Order
 from store_manager.models.stocks import FULFILLED as TAKEN
 from store_manager.models.stocks import stock_id_of
@@ -43,7 +44,11 @@ class Taken(NamedTuple):
 
 def read_stocks(basket: Basket) -> dict[UUID, Stock]:
     """Read the stocks of a sale that is not written yet, by product. Their writers start from these balances."""
-    stock_ids = {item.product_id: stock_id_of(item.product_id, basket.location) for item in basket.items}
+    return _read_stocks((item.product_id for item in basket.items), basket.location)
+
+
+def _read_stocks(product_ids: Iterable[UUID], location: str) -> dict[UUID, Stock]:
+    stock_ids = {product_id: stock_id_of(product_id, location) for product_id in product_ids}
     found = balances.WRITERS.prefetch_heads(stock_ids.values(), skips_busy=False)
     return {product_id: found[key] for product_id, key in stock_ids.items() if key in found}
 
@@ -53,6 +58,8 @@ def note_stocks(order: Order, heads: Mapping[UUID, Stock]) -> tuple[Order, set[U
 
     The stocks may change before the units are taken, so no sale is refused because of that read.
     """
+    if bases := {row.product_id for row in order.lines if read_pricing(row.pricing).pack_id} - heads.keys():
+        heads = {**heads, **_read_stocks(bases, order.location)}  # the basket has named only their packs
     scarce = {key for key, units in order.stock_demand.items() if key not in heads or heads[key].available < units}
     if not upgrades.TO_1_1.is_finished():
         return order, scarce

@@ -42,6 +42,7 @@ from store_manager.models.stocks import (
     stock_id_of,
 )
 from store_manager.services.access import callers
+from store_manager.services.catalogue import packs
 from store_manager.services.catalogue.products import PRODUCTS, is_on_sale
 from store_manager.services.common import outcomes, upgrades
 from store_manager.services.common.versions import version_stale_error
@@ -377,7 +378,7 @@ def read_back(stock: Stock | None, *, since: datetime | None) -> Iterator[StockM
 def require_tracked(product: Product) -> None:
     """Raise `ReferenceInvalid` for a product that has no stock to count or adjust."""
     if not product.tracked:
-        problem = FieldError("product_id", "has no stock, because its `tracked` is false")
+        problem = FieldError("product_id", packs.explain_missing_stock(product))
         raise ReferenceInvalid(f"The stock of {product.sku} is not tracked.", [problem])
 
 

@@ -33,6 +33,21 @@ def create_product(shop):
     return Call("/products", base(shop) | {"sku": shop.word, "unit": "g"}, details(shop) | MEASURE)
 
 
+def pack(shop):
+    return {"sku": shop.word, "name": "Six-pack", "price": 10, "pack_of": shop.product(), "pack_units": 6}
+
+
+@case("create_product")
+def create_pack(shop):
+    return Call("/products", pack(shop), {"pack_of": shop.product(), "pack_units": 4})
+
+
+@case("batch_products")
+def batch_of_packs(shop):
+    vary = in_lines({"pack_of": shop.product(), "pack_units": 4})
+    return Call("/batches/products", {"lines": [pack(shop)]}, vary, read=f"/products?sku={shop.word}")
+
+
 @case("change_product")
 def change_product(shop):
     url = f"/products/{shop.product(unit='g')}"

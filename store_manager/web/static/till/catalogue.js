@@ -23,6 +23,8 @@ import { quantityFor, readGs1Quantity, readScaleLabel } from "./scan/scale-label
  * @property {Record<string, string>} [options]
  * @property {"g" | "ml" | "mm"} [unit]
  * @property {number} [price_per]
+ * @property {string} [pack_of] The base product of a pack. The pack has its `tax_class`.
+ * @property {number} [pack_units]
  * @property {boolean} [tracked]
  * @property {boolean} [open_price]
  * @property {string} [scale_code]
@@ -37,7 +39,7 @@ import { quantityFor, readGs1Quantity, readScaleLabel } from "./scan/scale-label
 const KEPT = new Set([
   ...["product_id", "sku", "name", "price", "barcode", "barcodes", "category", "tax_class", "family", "options"],
   ...["unit", "price_per", "tracked", "open_price", "scale_code", "sale_price", "sale_from", "sale_until", "prices"],
-  "photo_id",
+  ...["photo_id", "pack_of", "pack_units"],
 ]);
 
 /**
@@ -48,6 +50,22 @@ export const compact = (product) =>
   /** @type {Product} */ (
     Object.fromEntries(Object.entries(product).filter(([name, value]) => KEPT.has(name) && value !== null))
   );
+
+/** Return the id of the product whose stock a product takes. @param {Product} product */
+export const stockIdOf = (product) => product.pack_of ?? product.product_id;
+
+/**
+ * Return the units that lines take from each stock.
+ * @param {{product: Product, quantity: number}[]} lines
+ */
+export function unitsByStock(lines) {
+  /** @type {Map<string, number>} */
+  const units = new Map();
+  for (const { product, quantity } of lines.filter((line) => line.product.pack_of || line.product.tracked !== false)) {
+    units.set(stockIdOf(product), (units.get(stockIdOf(product)) ?? 0) + quantity * (product.pack_units ?? 1));
+  }
+  return units;
+}
 
 /**
  * Return what a product costs at a time: its sale price while the sale lasts, unless it is higher.
@@ -87,6 +105,8 @@ export class Catalogue {
   #byId = new Map();
   /** @type {Map<string, Product>} */
   #byCode = new Map();
+  /** @type {Map<string, Product>} */
+  #packs = new Map();
   /** @type {WeakMap<Product, {name: string, all: string}>} */
   #words = new WeakMap();
   /** Counts the changes, so that what is derived from the products is computed only after one. */
@@ -141,16 +161,31 @@ export class Catalogue {
     for (const id of retired) {
       this.#remove(id);
     }
-    for (const product of products.map((one) => pricedAt(one, this.#location))) {
-      const before = this.#byId.get(product.product_id);
-      if (!before || JSON.stringify(before) !== JSON.stringify(product)) {
-        this.#remove(product.product_id);
-        this.#byId.set(product.product_id, product);
-        for (const key of keysOf(product)) {
-          this.#byCode.set(key, product);
-        }
-        this.revision += 1;
+    for (const product of products) {
+      this.#put(pricedAt(product, this.#location));
+    }
+    // A pack may arrive before its base product, or stay as it is while that changes.
+    for (const pack of [...this.#packs.values()]) {
+      this.#put(pack);
+    }
+  }
+
+  /** @param {Product} given */
+  #put(given) {
+    const base = this.#byId.get(given.pack_of ?? "");
+    const { tax_class: _, ...own } = given;
+    const product = base ? { ...own, ...(base.tax_class && { tax_class: base.tax_class }) } : given;
+    const before = this.#byId.get(product.product_id);
+    if (!before || JSON.stringify(before) !== JSON.stringify(product)) {
+      this.#remove(product.product_id);
+      this.#byId.set(product.product_id, product);
+      if (product.pack_of) {
+        this.#packs.set(product.product_id, product);
       }
+      for (const key of keysOf(product)) {
+        this.#byCode.set(key, product);
+      }
+      this.revision += 1;
     }
   }
 
@@ -159,6 +194,7 @@ export class Catalogue {
     const product = this.#byId.get(id);
     if (product) {
       this.#byId.delete(id);
+      this.#packs.delete(id);
       // Another product may have taken a code over.
       for (const key of keysOf(product).filter((one) => this.#byCode.get(one) === product)) {
         this.#byCode.delete(key);

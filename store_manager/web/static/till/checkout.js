@@ -91,7 +91,8 @@ export async function prepare(till, { needsOwnStock = true } = {}) {
 async function bookAsFound(till, shortages) {
   const short = [...new Map(shortages.map((one) => [one.product_id, one])).values()];
   const sentences = short.map(({ product_id, requested, available }) => {
-    const product = till.cart.basket.lines.find((line) => line.product.product_id === product_id)?.product;
+    const inBasket = till.cart.basket.lines.find((line) => line.product.product_id === product_id)?.product;
+    const product = inBasket ?? till.copy.catalogue.get(product_id);
     const counts = { requested: quantity(requested, product?.unit), available: quantity(available, product?.unit) };
     return t("short_line", { name: product && nameOf(product), ...counts });
   });

@@ -8,7 +8,7 @@ import { openLocations } from "../ui/locations.js";
 import { h } from "../ui/preact.js";
 import { table } from "../ui/table.js";
 import { texts } from "../ui/texts.js";
-import { nameOf } from "./catalogue.js";
+import { nameOf, unitsByStock } from "./catalogue.js";
 import { basketAt } from "./checkout.js";
 
 /** @import {Till} from "./till.js" */
@@ -46,15 +46,15 @@ export function StockElsewhere({ till, product: { product_id, unit } }) {
 
 /** Lets the clerk choose a location that has the whole basket. @param {{till: Till, onChoose: (location: string) => void, onClose: () => void}} props */
 export function OtherShopsDialog({ till, onChoose, onClose }) {
-  const lines = till.cart.basket.lines.filter((line) => line.product.tracked !== false);
-  const products = [...new Map(lines.map(({ product }) => [product.product_id, product])).values()];
+  const needed = unitsByStock(till.cart.basket.lines);
+  const products = [...needed.keys()].flatMap((id) => till.copy.catalogue.get(id) ?? []);
   const load = useLoad(
     () =>
       Promise.all(products.map(async (product) => ({ product, available: await readAvailable(product.product_id) }))),
     [products.map((product) => product.product_id).join()],
   );
   /** @param {string} id */
-  const wanted = (id) => lines.reduce((sum, line) => sum + (line.product.product_id === id ? line.quantity : 0), 0);
+  const wanted = (id) => needed.get(id) ?? 0;
   const list = loaded(load, (stocks) =>
     otherLocations(till).map(({ location, name, address, phone }) => {
       const counts = stocks.map(({ product, available }) => ({ product, units: available.get(location) ?? 0 }));

@@ -20,9 +20,10 @@ const MAX_MATCHES = 12;
 /**
  * `onPick` gets the product and the units that the scan stands for, null if they have to be typed. It may throw a
  * Mistake. `onBusy` tells whether scans are waiting.
- * @param {{ onPick: (product: Product, units: number | null) => void, onBusy?: (isBusy: boolean) => void }} props
+ * A pack stands for the units of its base product, unless the caller `takesPacks`.
+ * @param {{ takesPacks?: boolean, onPick: (product: Product, units: number | null) => void, onBusy?: (isBusy: boolean) => void }} props
  */
-export function Picker({ onPick, onBusy }) {
+export function Picker({ onPick, onBusy, takesPacks }) {
   const id = useId();
   const field = useRef(/** @type {HTMLInputElement | null} */ (null));
   const queue = useRef({ last: Promise.resolve(), waiting: 0, keys: new Keystrokes() }).current;
@@ -37,12 +38,22 @@ export function Picker({ onPick, onBusy }) {
     beep(lookup.failure ? "bad" : "ask");
   }
 
+  /** @param {Product} product @param {number | null} units */
+  async function pick(product, units) {
+    if (product.pack_of && !takesPacks) {
+      const base = await call("GET", "/products/{product_id}", { path: { product_id: product.pack_of } });
+      latest.current.onPick(base, (units ?? 1) * Number(product.pack_units));
+    } else {
+      latest.current.onPick(product, units);
+    }
+  }
+
   /** @param {string} text */
   async function lookUp(text) {
     try {
       const scan = await call("GET", "/products/scan", { query: { code: text } }).catch(ignoreUnknown);
       if (scan) {
-        latest.current.onPick(scan.product, scan.quantity);
+        await pick(scan.product, scan.quantity);
         return;
       }
       const { products, next } = await call("GET", "/products", { query: { search: text, limit: MAX_MATCHES } });
@@ -110,11 +121,11 @@ export function Picker({ onPick, onBusy }) {
   });
 
   /** @param {Lookup} lookup @param {Product} [product] */
-  function close(lookup, product) {
+  async function close(lookup, product) {
     setOpen((all) => all.filter((one) => one !== lookup));
     field.current?.focus();
     try {
-      product && onPick(product, product.unit ? null : 1);
+      product && (await pick(product, product.unit ? null : 1));
     } catch (error) {
       show({ text: lookup.text, failure: explain(error) });
     }

@@ -150,7 +150,7 @@ function Labels({ first }) {
       { class: "stack unprinted" },
       h(Heading, { title: t("title") }),
       h(LocationSelect, null),
-      h(Picker, { onPick: add }),
+      h(Picker, { onPick: add, takesPacks: true }),
       h(
         "div",
         { class: "toolbar" },

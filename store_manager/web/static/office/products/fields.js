@@ -48,11 +48,12 @@ export function ProductFields({ values, measured, isNew }) {
     h(Field, { name: `${map}.${location}`, ...unitsField(isChain() ? `${t(map)}, ${name}` : t(map), measured) });
   const quantityLabel = isChain() ? `${t("quantity")}, ${locationName(currentLocation())}` : t("quantity");
   const units = ["piece", "g", "ml", "mm"].map((unit) => [unit === "piece" ? "" : unit, t(`unit_${unit}`)]);
+  const isPack = Boolean(values.pack_of);
   return [
     field("name", { required: true, maxLength: 200 }),
     columns(
       amount("price", { required: true }),
-      may("report_margins") && amount("cost", { hint: t("cost_hint") }),
+      !isPack && may("report_margins") && amount("cost", { hint: t("cost_hint") }),
       field("category", { maxLength: 64, list: categoriesId }),
     ),
     h(
@@ -63,7 +64,7 @@ export function ProductFields({ values, measured, isNew }) {
     columns(
       field("barcode", { maxLength: 200, onKeyDown: ignoreEnter }),
       isNew && field("sku", { maxLength: 64, hint: t("sku_hint"), onKeyDown: ignoreEnter }),
-      taxClasses.length > 0 && field("tax_class", { kind: "select", options: taxClassOptions() }),
+      !isPack && taxClasses.length > 0 && field("tax_class", { kind: "select", options: taxClassOptions() }),
     ),
     columns(
       isNew && field("unit", { kind: "select", options: units }),
@@ -85,7 +86,7 @@ export function ProductFields({ values, measured, isNew }) {
           ),
         ),
       ),
-    may("report_margins") &&
+    !isPack && may("report_margins") &&
       section(
         "buying",
         ["supplier", "supplier_sku", "pack_size", "purchase_cost"],
@@ -131,8 +132,8 @@ export function ProductFields({ values, measured, isNew }) {
     section(
       "more",
       ["description", "barcodes", "scale_code", "open_price"],
-      !isNew && field("tracked", { kind: "checkbox", hint: t("tracked_hint") }),
-      field("open_price", { kind: "checkbox" }),
+      !isNew && !isPack && field("tracked", { kind: "checkbox", hint: t("tracked_hint") }),
+      !isPack && field("open_price", { kind: "checkbox" }),
       columns(
         field("barcodes", { kind: "textarea", rows: 2, hint: t("barcodes_hint") }),
         field("scale_code", { hint: t("scale_code_hint"), onKeyDown: ignoreEnter }),

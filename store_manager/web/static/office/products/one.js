@@ -14,6 +14,7 @@ import { readStock, Units } from "../stock/one.js";
 import { familyUrl } from "./combinations.js";
 import { EditForm } from "./edit.js";
 import { priceCell } from "./list-table.js";
+import { mayHavePacks, PackContent } from "./pack.js";
 import { Photo } from "./photo.js";
 import { byOptions } from "./rows.js";
 
@@ -50,8 +51,9 @@ export function OneProduct({ productId, isUncounted }) {
       h("a", { class: "button quiet", href: href("labels", productId) }, t("print_label")),
       product.family
         ? may("batch_products") && h("a", { class: "button quiet", href: familyUrl(product.family) }, t("add_variant"))
-        : may("create_product") &&
+        : may("create_product") && !product.pack_of &&
             h("a", { class: "button quiet", href: `${href("products", "new")}?like=${productId}` }, t("copy")),
+      may("create_product") && mayHavePacks(product) && h("a", { class: "button quiet", href: `${href("products", "pack")}?of=${productId}` }, t("add_pack")),
       may("retire_product") && h(Action, { run: retire, class: "danger" }, t("retire")),
     );
 
@@ -76,6 +78,7 @@ export function OneProduct({ productId, isUncounted }) {
           "div",
           { class: "stack" },
           product.tracked !== false && h(Stock, { product }),
+          product.pack_of && h(PackContent, { pack: product }),
           h(Photo, { product, onChange: load.reload }),
           product.family && h(Variants, { product }),
           actions(product),

@@ -39,6 +39,7 @@ export const toForm = (product) => ({
     ),
   ]),
   tracked: product.tracked !== false,
+  pack_of: product.pack_of ?? "",
   open_price: Boolean(product.open_price),
   barcodes: (product.barcodes ?? []).join("\n"),
   options: Object.entries(product.options ?? {})

@@ -6,6 +6,7 @@ import { Family } from "./family.js";
 import { List } from "./list.js";
 import { NewProduct } from "./new.js";
 import { OneProduct } from "./one.js";
+import { NewPack } from "./pack.js";
 import { Retired } from "./retired.js";
 
 /** @param {import("../../ui/routes.js").Route} route */
@@ -15,6 +16,9 @@ export function View({ parts: [part], query }) {
   }
   if (part === "family") {
     return h(Family, { key: String(query), name: query.get("name") });
+  }
+  if (part === "pack") {
+    return h(NewPack, { key: String(query), baseId: query.get("of") ?? "" });
   }
   if (part === "edits") {
     return h(Edits, null);

@@ -84,7 +84,7 @@ export function GoodsDialog({ goods, onChange, onClose }) {
           h("div", { class: "choices category-choices" }, categories.data.map(drawCategory)),
         ),
       Boolean(categories.error) && h(Notice, { kind: "bad" }, explain(categories.error)),
-      h(Picker, { onPick }),
+      h(Picker, { onPick, takesPacks: true }),
       variant &&
         h(
           "button",

@@ -6,7 +6,7 @@ import { decimalInput, money, parseDecimal, parseMoney, quantity as quantityText
 import { Keypad } from "../../ui/keypad.js";
 import { h, useId, useLayoutEffect, useMemo, useRef, useState } from "../../ui/preact.js";
 import { texts } from "../../ui/texts.js";
-import { nameOf } from "../catalogue.js";
+import { nameOf, stockIdOf } from "../catalogue.js";
 import { icon, iconButton } from "../icons.js";
 import { focusField } from "../input-guards.js";
 import { now } from "../offline/connection.js";
@@ -62,7 +62,7 @@ export function CartLines({ till, cart, onDiscount }) {
         line,
         onDiscount,
         total: toDecimal(priced.lines[index].total, till.places),
-        available: available.get(line.product.product_id),
+        available: available.get(stockIdOf(line.product)),
         isNewest: line.id === cart.newestLineId,
         isRetired: !line.orderTaxes && till.copy.retired.has(line.product.product_id),
         isOpen: line.id === openId,
@@ -91,7 +91,7 @@ function CartLine({ till, cart, line, total, available, isNewest, isRetired, isO
   const notes = [
     line.priceBefore && t("price_changed", { before: money(line.priceBefore) }),
     isRetired && t("retired"),
-    available !== undefined && t("only_in_stock", { quantity: quantityText(available, product.unit) }),
+    available !== undefined && t("only_in_stock", { quantity: quantityText(Math.floor(available / (product.pack_units ?? 1)), product.unit) }),
   ];
   return h(
     "li",

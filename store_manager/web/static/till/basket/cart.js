@@ -4,7 +4,7 @@ import { toDecimal } from "../../shared/amounts.js";
 import { newKey } from "../../ui/api.js";
 import { quantity as quantityText } from "../../ui/formats.js";
 import { texts } from "../../ui/texts.js";
-import { nameOf } from "../catalogue.js";
+import { nameOf, stockIdOf, unitsByStock } from "../catalogue.js";
 import { now } from "../offline/connection.js";
 import { interpret, meaningOfPick, ScanQueue } from "../scan/scans.js";
 import { add, EMPTY, isEmpty, priceBasket, reprice, requestOf } from "./basket.js";
@@ -71,13 +71,7 @@ export class Cart {
 
   /** The products of which the basket has more than the stock, as far as that is known. */
   get shortages() {
-    /** @type {Map<string, number>} */
-    const wanted = new Map();
-    for (const { product, quantity } of this.basket.order ? [] : this.basket.lines) {
-      if (product.tracked !== false) {
-        wanted.set(product.product_id, (wanted.get(product.product_id) ?? 0) + quantity);
-      }
-    }
+    const wanted = unitsByStock(this.basket.order ? [] : this.basket.lines);
     return [...wanted].flatMap(([product_id, requested]) => {
       const available = this.#till.isOnline ? this.#till.copy.available.get(product_id) : undefined;
       return available !== undefined && available < requested ? [{ product_id, requested, available }] : [];
@@ -201,7 +195,7 @@ export class Cart {
     const { product } = pick;
     const before = new Set(this.basket.lines);
     if (!this.basket.lines.some((line) => line.product.product_id === product.product_id)) {
-      this.#till.copy.available.delete(product.product_id);
+      this.#till.copy.available.delete(stockIdOf(product));
     }
     this.set(add(this.basket, pick, now()));
     const line = this.basket.lines.filter((one) => !before.has(one)).at(-1);

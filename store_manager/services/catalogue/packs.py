@@ -1,0 +1,78 @@
+"""Packs: products that are sold at their own price, and take several units from the stock of a base product.
+
+Invariant: no stock knows a pack. An order stores a pack as a line of the base product, whose price is for
+`pack_units` units. Callers name the pack and count packs; `OrderRow.as_sold` translates back.
+"""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from store_manager.dao import products
+from store_manager.errors import FieldError
+from store_manager.models.claims import ACTIVE
+from store_manager.models.products import RETIRED, Product
+from store_manager.services.common import upgrades
+
+if TYPE_CHECKING:
+    from collections.abc import Iterable, Iterator, Mapping
+    from uuid import UUID
+
+_OF_THE_BASE = ("tax_class", "cost", "purchase_cost", "low_stock_at", "reorder_points")
+
+
+def find_errors(product: Product, before: Product | None) -> Iterator[FieldError]:
+    """Yield what is wrong with a new or changed pack. Raises `UpgradeUnfinished` for a new one."""
+    if (product.pack_of is None) != (product.pack_units is None):
+        yield FieldError("pack_units", "and `pack_of` must be given together")
+    if product.pack_of is None:
+        return
+    for name in ("tracked", "open_price", "unit"):
+        if getattr(product, name):
+            yield FieldError(name, "can't be set for a pack")
+    for name in _OF_THE_BASE:
+        if getattr(product, name) is not None:
+            yield FieldError(name, "can't be set for a pack: that of its base product applies")
+    if before is None:
+        upgrades.TO_1_2.require_finished("A pack")  # a server of 1.1.0 would sell it without taking stock
+        base = products.find(product.pack_of)
+        if base is None or base.state != ACTIVE:
+            yield FieldError("pack_of", f"no such product, or it is retired: {product.pack_of}")
+        elif base.pack_of or base.unit or base.open_price:
+            yield FieldError("pack_of", "must be sold by the piece at a fixed price, and must not be a pack")
+
+
+def find_for_sale(product_ids: Iterable[UUID]) -> dict[UUID, Product]:
+    """Return these products and the bases of the packs among them. The results must not be stored.
+
+    A pack has the tax class, the cost and the `tracked` of its base, and counts as retired with it.
+    """
+    found: dict[UUID, Product] = products.find_many(product_ids)
+    packs = [product for product in found.values() if product.pack_of]
+    if missing := {pack.pack_of for pack in packs} - found.keys():
+        found |= products.find_many(missing)
+    return found | {pack.product_id: _with_base(pack, found.get(pack.pack_of)) for pack in packs}
+
+
+def _with_base(pack: Product, base: Product | None) -> Product:
+    if base is None:
+        return pack.replace(state=RETIRED)
+    return pack.replace(
+        tax_class=base.tax_class,
+        cost=base.cost and base.cost * pack.pack_units,
+        tracked=base.tracked,
+        state=pack.state if base.state == ACTIVE else RETIRED,
+    )
+
+
+def label_of_base(product: Product, found: Mapping[UUID, Product]) -> tuple[str, ...]:
+    """Return the SKU and the name under which reports count a pack; nothing for another product."""
+    base = found.get(product.pack_of, product)
+    return (base.sku, base.name) if product.pack_of else ()
+
+
+def explain_missing_stock(product: Product) -> str:
+    """Return why an untracked product has no stock, as the message of a field."""
+    if product.pack_of:
+        return f"is a pack: name its base product {product.pack_of}, with {product.pack_units} units for each pack"
+    return "has no stock, because its `tracked` is false"
