@@ -28,7 +28,7 @@ from store_manager.models.locations import MAIN
 from store_manager.money import decimal_places
 from store_manager.services.batches import runs
 from store_manager.services.batches.previews import COMPARED_KINDS, EXPECTED
-from store_manager.services.catalogue import products
+from store_manager.services.catalogue import packs, products
 from store_manager.services.common import texts
 from store_manager.services.customers import users
 from store_manager.services.indexes import legacy_search
@@ -464,7 +464,10 @@ def _read_all(find_page: Callable[..., Page[Any]]) -> Iterator[Any]:
 
 def _read_products() -> Iterator[list[Value]]:
     for one in _read_all(products.find_page):
-        yield [writing.cell_of(getattr(one, name)) for name in own_exports.COLUMNS["products"]]
+        values = {name: getattr(one, name) for name in own_exports.COLUMNS["products"]}
+        if one.pack_of:  # another store knows the base product only by its SKU
+            values["pack_of"] = packs.label_of_base(one, packs.find_for_sale([one.pack_of]))[0]
+        yield [writing.cell_of(value) for value in values.values()]
 
 
 def _read_stock() -> Iterator[list[Value]]:

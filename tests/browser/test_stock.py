@@ -24,6 +24,16 @@ def test_what_is_low_is_listed_with_the_most_urgent_first(page, site):
     assert f"{text.count('Sold out') + text.count(' Low ')} products are running low" in text
 
 
+def test_a_scanned_pack_adds_the_units_of_its_base_product(page, site):
+    can = site.product(10)
+    pack = site.product(pack_of=can["product_id"], pack_units=6)
+    page.open("/office#/delivery")
+    scan(page, pack["barcode"], pack["barcode"], can["barcode"])
+    page.wait(lambda: page.field(f"Quantity of {can['name']}").get_attribute("value") == "13", "13 units")
+    page.click("Book the delivery")
+    page.wait(lambda: site.get(f"/stocks/{can['product_id']}")["quantity"] == 23, "the new stock")
+
+
 def test_a_clerk_books_a_delivery_once_although_the_response_is_lost(page, site):
     tea, new, cheese = site.product(), site.product(quantity=None), site.product(quantity=500, unit="g")
     unknown = unique_barcode()

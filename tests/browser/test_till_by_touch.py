@@ -4,7 +4,7 @@ from decimal import Decimal
 
 import pytest
 
-from tests.support.clerks import booked, items, open_counter, open_line, orders_of, scan, total_is
+from tests.support.clerks import booked, items, open_counter, open_line, orders_of, scan, stock_of, total_is
 from tests.support.fingers import Finger
 from tests.support.sites import unique_word
 from tests.support.staff import PIN, Team, reopen
@@ -214,6 +214,30 @@ def keep_and_hand_over_by_double_taps(page, finger, tea):
     finger.tap("Hand over")
     finger.tap("One less")
     finger.double_tap("Confirm the hand-over", "Handed over: 1")
+
+
+@pytest.mark.usefixtures("seller")
+def test_a_pack_is_created_in_one_form_and_sold_by_touch(page, site, finger):
+    can = site.product(13, price="2.00", tax_class="zero")
+    page.open(f"/office#/products/{can['product_id']}")
+    page.click("Add a pack")
+    page.fill("Units in the pack", "6")
+    page.fill("Price of the pack", "9,99")
+    page.check("pack-new")
+    page.click("Create")
+    page.see(f"6 \N{MULTIPLICATION SIGN} {can['name']}")
+    page.check("pack")
+    pack = site.get("/products?limit=1")["products"][0]
+    site.put("/shop/favourites", {"favourites": [pack["product_id"]]})
+    open_counter(page)
+    finger.tap(pack["name"])
+    total_is(page, "$9.99")
+    finger.tap("Pay")
+    finger.tap("Card")
+    page.see(SOLD)
+    assert booked(site, pack)["lines"][0]["quantity"] == 1
+    assert stock_of(site, can) == (7, 0)
+    site.patch(f"/products/{can['product_id']}", {"tax_class": None})
 
 
 def test_each_button_that_books_money_survives_a_double_tap(page, site, seller, finger):

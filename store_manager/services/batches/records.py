@@ -8,7 +8,7 @@ from dataclasses import replace
 from datetime import datetime, timedelta
 from decimal import Decimal
 from typing import Any
-from uuid import uuid4
+from uuid import UUID, uuid4
 
 from store_manager import clocks
 from store_manager.dao import batches, changes
@@ -136,6 +136,7 @@ def _read_values(text: str | None) -> dict[str, Any] | None:
     readers: dict[str, Any] = {
         "price": Decimal,
         "purchase_cost": Decimal,
+        "pack_of": UUID,
         "prices": read_amounts,
         **ProductDetails.readers,
     }

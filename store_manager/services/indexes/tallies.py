@@ -14,8 +14,8 @@ from typing import TYPE_CHECKING, Any, TypeAlias
 import orjson
 
 from store_manager.models.handovers import RETURNED
-from store_manager.models.order_values import value_goods
 from store_manager.models.order_money import read_pricing
+from store_manager.models.order_values import value_goods
 from store_manager.models.orders import PENDING
 from store_manager.money import round_amount
 from store_manager.services.common import actor_names, texts

@@ -308,6 +308,9 @@ class Layout:
         for column in self._unread() if "low_stock_at" in self.header.names else ():
             if self.header.names[column] in kinds.BUYING_FIELDS:
                 self.fields[self.header.names[column]] = [column]
+        for column in self._unread() if set(kinds.PACK_FIELDS) <= set(self.header.names) else ():
+            if self.header.names[column] in kinds.PACK_FIELDS:
+                self.fields[self.header.names[column]] = [column]
 
     def _find_purchase_order(self, hints: Hints) -> None:
         """Book a delivery against the order that the user names, or that all its rows name and the store has."""

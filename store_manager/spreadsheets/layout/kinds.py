@@ -18,6 +18,7 @@ SUPPLIERS, PURCHASES = "suppliers", "purchases"
 FROM_SUPPLIERS = (COSTS, DELIVERY, SUPPLIERS, PURCHASES)
 """The kinds of files whose price is what the shop pays."""
 
+PACK_FIELDS = ("pack_of", "pack_units")
 BUYING_FIELDS = ("supplier_sku", "pack_size", "purchase_cost", "prices", "reorder_points", "reorder_targets")
 """The fields of a product that only the store's own export gives."""
 
@@ -46,7 +47,7 @@ _PRODUCT_FIELDS = (
     *("price", "currency", "cost", "sale_price", "sale_from", "sale_until", "open_price", "tax_class", "taxable"),
     *("on_hand", "counted_at", "location", "low_stock_at", "tracked", "by_weight", "unit", "price_per"),
     *("goods_type", "active", "archived", "family", "options", "scale_code", "surcharge", "on_sale"),
-    *("new_count", "for_sale", "has_tax", *BUYING_FIELDS),
+    *("new_count", "for_sale", "has_tax", *BUYING_FIELDS, *PACK_FIELDS),
 )
 _COUNT_FIELDS = (*_CODES, "option", "on_hand", "new_count", "unit", "case_size", "location", "counted_at")
 _SUPPLIER_FIELDS = (*_CODES, "option", "cost", "case_cost", "currency", "unit", "case_size")

@@ -196,7 +196,7 @@ NAMES = {
     "family": "family",
     "options": "options",
     "scale_code": "scale code, code balance",
-    **dict.fromkeys(PURCHASING_FIELDS, ""),
+    **dict.fromkeys((*PURCHASING_FIELDS, "pack_of", "pack_units"), ""),
 }
 """By field: the names of its column, without accents and signs. An earlier name wins over a later one."""
 

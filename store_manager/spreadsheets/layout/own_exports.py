@@ -4,7 +4,7 @@ import re
 from collections.abc import Sequence
 
 from store_manager.spreadsheets.layout.headers import original_headers
-from store_manager.spreadsheets.layout.kinds import BUYING_FIELDS
+from store_manager.spreadsheets.layout.kinds import BUYING_FIELDS, PACK_FIELDS
 
 COLUMNS: dict[str, tuple[str, ...]] = {
     "products": (
@@ -21,7 +21,7 @@ COLUMNS: dict[str, tuple[str, ...]] = {
             "supplier",
         ),
         *("sale_price", "sale_from", "sale_until", "family", "options", "unit", "price_per", "tracked", "open_price"),
-        *("barcodes", "scale_code", *BUYING_FIELDS),
+        *("barcodes", "scale_code", *BUYING_FIELDS, *PACK_FIELDS),
     ),
     "stock": ("sku", "barcode", "name", "stock"),
     "prices": ("sku", "barcode", "price"),

@@ -13,7 +13,7 @@ from store_manager.services.batches.purchase_lines import COST_STEP
 from store_manager.services.common.texts import identity_of
 from store_manager.spreadsheets.faults import Fault
 from store_manager.spreadsheets.layout.questions import names_pieces
-from store_manager.spreadsheets.readers import units
+from store_manager.spreadsheets.readers import packs, units
 from store_manager.spreadsheets.readers.lines import GoodsReader, make_sku
 from store_manager.spreadsheets.readers.rows import Row, Skip
 
@@ -163,17 +163,22 @@ class DeliveryReader(SupplierReader):
         row.put("reason", "CORRECTION" if row.values.get("delta", 0) < 0 else "RECEIVED")
         if (location := self.places.locate(row)) != MAIN:
             row.put("location", location)
-        if row.filled.keys() & {"cost", "case_cost"}:
-            for product in self.find_products(row)[:1]:
-                self._read_unit_cost(row, product)
+        for named in self.find_products(row)[:1]:
+            product, size = packs.unpack(row, named, self.target)
+            if size > 1 and "delta" in row.values:
+                row.values.pop("barcode", None)
+                row.values |= {"sku": product.sku, "delta": row.values["delta"] * size}
+            if row.filled.keys() & {"cost", "case_cost"}:
+                self._read_unit_cost(row, product, size)
 
-    def _read_unit_cost(self, row: Row, product: Product) -> None:
+    def _read_unit_cost(self, row: Row, product: Product, size: int) -> None:
         """Give the line its cost. A wrong one does not keep the goods out of the stock."""
         aside = row.copy_aside()
         cost = self.read_cost(aside, product)
         if cost is None or aside.line.wrong or Decimal(cost) < 0:
             row.notes.append(Fault("at_average_cost"))
             return
+        cost = self.round(Decimal(cost) / size) if size > 1 else cost
         if not self.target.shows_costs:
             row.notes.append(Fault("cost_needs_role"))
         elif not self.target.is_upgraded:

@@ -20,7 +20,7 @@ from store_manager.spreadsheets.formats.cells import MAX_WORD, read_number
 from store_manager.spreadsheets.layout.guesses import NO_STOCK
 from store_manager.spreadsheets.layout.names import fold_name
 from store_manager.spreadsheets.measures import MEASURES, OTHER_MEASURES
-from store_manager.spreadsheets.readers import units
+from store_manager.spreadsheets.readers import packs, units
 from store_manager.spreadsheets.readers.places import Places
 from store_manager.spreadsheets.readers.rows import Row, Skip
 
@@ -307,6 +307,14 @@ class CountReader(GoodsReader):
         super().__init__(layout, hints, target)
         self._stocks: list[dict[str, Any]] = []
         """The units and locations of the last row."""
+        self._codes: dict[int, dict[str, str]] = {}
+        """By row: what names its product."""
+
+    def survey(self, row: Row) -> None:
+        """Note the code of a row, which may be that of a pack."""
+        super().survey(row)
+        if key := next((key for key in ("sku", "barcode") if row.get(key)), None):
+            self._codes[row.number] = {key: row.get(key)}
 
     def _stock_key_of(self, row: Row) -> str:
         if not self.places.is_chain:
@@ -329,8 +337,13 @@ class CountReader(GoodsReader):
                 row.report(key, Fault("repeated", text=row.values[key], row=first))
                 break
 
-    def combine(self, rows: Iterator[Row], _sheet: Sheet, /) -> Iterator[Line]:
-        """Yield a line for each location of a row."""
+    def combine(self, rows: Iterator[Row], sheet: Sheet, /) -> Iterator[Line]:
+        """Yield a line for each location of a row. Packs are added to the units of their base product."""
+        found = zip(self._codes, self.target.find_products(list(self._codes.values())), strict=True)
+        named = {number: product for number, product in found if product}
+        yield from packs.add_up_counts(self._split_by_location(rows), named, sheet, self.target)
+
+    def _split_by_location(self, rows: Iterator[Row]) -> Iterator[Line]:
         for row in rows:
             if row.line.refused or not self._stocks:
                 yield row.line

@@ -16,7 +16,7 @@ from store_manager.spreadsheets.formats.cells import is_empty, read_code
 from store_manager.spreadsheets.layout.guesses import PARENT_TYPES, UNTRACKED_TYPES
 from store_manager.spreadsheets.layout.names import fold_name, rate_in
 from store_manager.spreadsheets.measures import MEASURES, OTHER_MEASURES
-from store_manager.spreadsheets.readers import units
+from store_manager.spreadsheets.readers import packs, units
 from store_manager.spreadsheets.readers.by_location import ValuesByLocation
 from store_manager.spreadsheets.readers.lines import NO_OPTION, GoodsReader
 from store_manager.spreadsheets.readers.markup import plain_text
@@ -106,6 +106,7 @@ class ProductReader(GoodsReader):
         scale = self._read_unit(row, shared)
         self._read_stock(row, scale)
         row.copy("supplier_sku", "pack_size", "purchase_cost")
+        packs.read_content(row, self.target)
         if self._repeats is None:
             self._skip_if_copy(row)
         elif "sku" in row.values:
@@ -372,6 +373,8 @@ class ProductReader(GoodsReader):
             row.values.setdefault("tracked", False)  # the program only says that there are some
         elif (is_service or has_no_tracker) and (row.get("on_hand") or 0) <= 0:
             row.values.setdefault("tracked", False)
+        if "pack_of" in row.filled:  # its stock is that of its base product
+            return
         if row.values.get("tracked") is False:
             row.notes.append(Fault("untracked"))
             return

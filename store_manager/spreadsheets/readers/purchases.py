@@ -13,6 +13,7 @@ from store_manager.models.locations import MAIN
 from store_manager.services.common.texts import identity_of
 from store_manager.spreadsheets.faults import Fault
 from store_manager.spreadsheets.purchase_columns import OWN_ORDERS
+from store_manager.spreadsheets.readers import packs
 from store_manager.spreadsheets.readers.costs import SupplierReader
 from store_manager.spreadsheets.readers.rows import Row, Skip
 from store_manager.spreadsheets.sheets import Line, Sheet, WrongCell
@@ -39,14 +40,19 @@ _OF_THE_ORDER = ("supplier", "order_status", "freight", "location")
 class _OrderReader(SupplierReader):
     """What orders and deliveries share. Each row first becomes a line with one item."""
 
+    _size = 1
+    """The units in each piece of the last item: more than 1 if its row names a pack."""
+
     def read_item(self, row: Row) -> dict[str, Any] | None:
         """Return the product and the cost of a row; None if it names no product of the store."""
         if (product := self.require_product(row)) is None:
             return None
+        product, self._size = packs.unpack(row, product, self.target)
         if not product.tracked:
             row.report("sku", Fault("no_stock_kept", name=product.name))
         row.values["sku"] = product.sku
         cost = self._read_cost_or_free(row, product)
+        cost = self.round(Decimal(cost) / self._size) if cost and self._size > 1 else cost
         return {"sku": product.sku} if cost is None else {"sku": product.sku, "unit_cost": cost}
 
     def _read_cost_or_free(self, row: Row, product: Product) -> str | None:
@@ -62,7 +68,7 @@ class _OrderReader(SupplierReader):
         units: int = row.values.pop(field, 0)
         if units < 0:
             row.report(field, Fault("negative_units", text=units))
-        return max(units, 0)
+        return max(units, 0) * self._size
 
     def less_rejected(self, row: Row, received: int) -> int:
         """Return the received units that the shop has kept."""

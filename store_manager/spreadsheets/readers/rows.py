@@ -15,7 +15,7 @@ from store_manager.spreadsheets.sheets import SOURCES, Line, Sheet, WrongCell
 
 _ESSENTIAL = frozenset(
     {"", "sku", "id", "handle", "name", "price", "currency", "option", "unit", "price_per", "by_weight", "open_price"}
-    | {"surcharge"}
+    | {"surcharge", "pack_of", "pack_units"}
 )
 """The fields whose wrong cell costs the whole product. Without any other field, a product can still be sold."""
 

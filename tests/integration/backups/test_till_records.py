@@ -75,6 +75,8 @@ def work_a_day(front, side, early):
     new = {"items": side.items(3), "payments": [{"method": "CARD"}], "till": "side"}
     side.post(f"/orders/{side.sell_units()['order_id']}/exchanges", {"returned": side.items(), **new})
     side.post("/returns", {"items": side.items(), "method": "CASH", "till": "side"})
+    side.sell_units(items=early.packs)
+    side.take_back(side.sell_units(items=early.packs), items=early.packs)
     front.move_cash("OUT", "5.00")
     front.post(f"{front.shift()}/closing", {"counted": "150.00", "left_in_drawer": "100.00"})
     front.post(
@@ -158,6 +160,8 @@ def story(database, settings, cassandra, tmp_path_factory):  # noqa: PLR0915 - o
         early.order = front.post("/orders", {"items": front.items()})
         group = {"kind": "group", "parts": [{"count": 3, "products": [front.product_id]}], "price": "27.00"}
         seen.promotion = front.post("/promotions", {"name": "Trio", "code": "TRIO", **group})
+        pack = {"sku": "DUO", "name": "Duo", "price": "18.00", "pack_of": side.product_id, "pack_units": 2}
+        early.packs = [{"product_id": side.post("/products", pack)["product_id"], "quantity": 1}]
         side.sell_units()
         seen.erased, seen.store_ids = add_and_erase_customer(side), [remove_store_id(database, own)]
         seen.spent_twice, changed = busy.sell_card("20.00")["code"], sly.sell_units(2)

@@ -103,11 +103,10 @@ def test_an_order_of_packs_is_changed_handed_over_given_up_and_repeated(api, can
 
 
 def test_an_offline_sale_of_packs_is_booked_once_and_beyond_the_stock(api, can, pack):
-    key, body = uuid4().hex, offline(item(pack, 6, unit_price="9.99"), expected_total="59.94")
-    first = api.call("POST", "/sales", key=key, **body)
-    again = api.call("POST", "/sales", key=key, **body | {"sold_at": offline()["sold_at"]})
-    assert again["order_id"] == first["order_id"]
-    assert [pick(flag, "kind expected actual") for flag in first["flags"]] == [["STOCK", "30", "36"]]
+    key, two = uuid4().hex, item(pack, 2, unit_price="9.99")
+    assert api.sell(two, key=key)["order_id"] == api.call("POST", "/sales", key=key, **offline(two))["order_id"]
+    first = api.call("POST", "/sales", **offline(item(pack, 4, unit_price="9.99"), expected_total="39.96"))
+    assert [pick(flag, "kind expected actual") for flag in first["flags"]] == [["STOCK", "18", "24"]]
     assert available(api, can) == 0
 
 
@@ -142,23 +141,26 @@ def test_values_that_do_not_fit_a_pack_are_refused(api, can, pack):
     assert can["product_id"] in str(api.call("POST", "/stocks", 422, **item(pack)))
 
 
-def test_no_pack_is_created_while_older_servers_may_run(api, can, during_upgrade_to_1_2):
+@pytest.mark.usefixtures("during_upgrade_to_1_2")
+def test_no_pack_is_created_while_older_servers_may_run(api, can):
     assert pack_of(api, can, 409)["code"] == "UPGRADE_UNFINISHED"
 
 
 def test_a_promotion_counts_packs_and_leaves_out_those_of_a_promoted_can(api, can, pack):
     try:
-        for product in (can, pack):
-            api.post("/promotions", PROMO)
+        api.call("POST", "/promotions", name="Half", kind="each", products=[can["product_id"]], percent=50)
+        parts = [{"count": 3, "products": [pack["product_id"]]}]
+        api.call("POST", "/promotions", name="3 for 2", kind="group", parts=parts, percent=100, discounted=1)
         assert api.sell(item(pack, 2), apply_promotions=True)["total"] == "19.98"
         assert api.sell(item(pack, 3), apply_promotions=True)["total"] == "19.98"
+        assert available(api, can) == 0
     finally:
         remove_promotions()
 
 
 def test_a_pack_is_created_by_a_batch(api, can):
     line = {"sku": uuid4().hex, "name": "Case", "price": "30.00", "pack_of": can["product_id"], "pack_units": 24}
-    for outcome in ("CREATED", "UNCHANGED"):
+    for outcome in ("created", "unchanged"):
         assert api.post("/batches/products", {"lines": [line]})["lines"][0]["outcome"] == outcome
     api.sell(item(api.get(f"/products?sku={line['sku']}")["products"][0]))
     assert available(api, can) == 6

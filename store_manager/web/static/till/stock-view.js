@@ -33,7 +33,10 @@ const UNLIKELY_PIECES = 10_000;
 
 /** @param {{till: Till, path: string[]}} props */
 export function StockView({ till, path: [id] }) {
-  useScanField(till, { label: t("scan"), onProduct: (productId) => go("stock", till.copy.catalogue.get(productId)?.pack_of ?? productId) });
+  useScanField(till, {
+    label: t("scan"),
+    onProduct: (productId) => go("stock", till.copy.catalogue.get(productId)?.pack_of ?? productId),
+  });
   return id ? h(OneStock, { key: `${id} ${till.location}`, till, id }) : h(LowStock, { key: till.location, till });
 }
 

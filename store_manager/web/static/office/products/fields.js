@@ -86,7 +86,8 @@ export function ProductFields({ values, measured, isNew }) {
           ),
         ),
       ),
-    !isPack && may("report_margins") &&
+    !isPack &&
+      may("report_margins") &&
       section(
         "buying",
         ["supplier", "supplier_sku", "pack_size", "purchase_cost"],

@@ -51,9 +51,12 @@ export function OneProduct({ productId, isUncounted }) {
       h("a", { class: "button quiet", href: href("labels", productId) }, t("print_label")),
       product.family
         ? may("batch_products") && h("a", { class: "button quiet", href: familyUrl(product.family) }, t("add_variant"))
-        : may("create_product") && !product.pack_of &&
+        : may("create_product") &&
+            !product.pack_of &&
             h("a", { class: "button quiet", href: `${href("products", "new")}?like=${productId}` }, t("copy")),
-      may("create_product") && mayHavePacks(product) && h("a", { class: "button quiet", href: `${href("products", "pack")}?of=${productId}` }, t("add_pack")),
+      may("create_product") &&
+        mayHavePacks(product) &&
+        h("a", { class: "button quiet", href: `${href("products", "pack")}?of=${productId}` }, t("add_pack")),
       may("retire_product") && h(Action, { run: retire, class: "danger" }, t("retire")),
     );
 

@@ -73,7 +73,11 @@ export function PackContent({ pack }) {
     { class: "card stack" },
     h("h2", null, t("pack_content")),
     loaded(load, (base) =>
-      h("a", { href: href("products", base.product_id) }, t("pack_holds", { units: pack.pack_units, name: nameOf(base) })),
+      h(
+        "a",
+        { href: href("products", base.product_id) },
+        t("pack_holds", { units: pack.pack_units, name: nameOf(base) }),
+      ),
     ),
   );
 }

@@ -91,7 +91,8 @@ function CartLine({ till, cart, line, total, available, isNewest, isRetired, isO
   const notes = [
     line.priceBefore && t("price_changed", { before: money(line.priceBefore) }),
     isRetired && t("retired"),
-    available !== undefined && t("only_in_stock", { quantity: quantityText(Math.floor(available / (product.pack_units ?? 1)), product.unit) }),
+    available !== undefined &&
+      t("only_in_stock", { quantity: quantityText(Math.floor(available / (product.pack_units ?? 1)), product.unit) }),
   ];
   return h(
     "li",
