@@ -22,7 +22,7 @@ from store_manager.spreadsheets.layout import confirmation, kinds
 from store_manager.spreadsheets.layout.headers import HeaderRow, Table, find_header
 from store_manager.spreadsheets.options import COMMAND_LIMITS, Hints, Limits, Target
 from store_manager.spreadsheets.readers import lines as line_readers
-from store_manager.spreadsheets.readers.costs import CostReader, DeliveryReader
+from store_manager.spreadsheets.readers.costs import CostReader, DeliveryReader, SupplierReader
 from store_manager.spreadsheets.readers.customers import CustomerReader
 from store_manager.spreadsheets.readers.gift_cards import GiftCardReader
 from store_manager.spreadsheets.readers.history import HistoryReader
@@ -99,6 +99,7 @@ def read(
             reader_class = ArrivalReader if layout.kind == kinds.ARRIVAL else _READERS[layout.kind.name]
             with _explained(layout):
                 reader = reader_class(layout, hints, target)
+            _note_codes(sheet, values, reader)
             for line in reader.combine(_read_rows(sheet, values, reader), sheet):
                 sheet.add(line)
             layout.notes += [*notes, *reader.places.list_notes()]
@@ -155,6 +156,13 @@ def _copy_rows(sheet: Sheet, values: ValueReader, limits: Limits) -> None:
                 raise Fault("too_many_rows", limit=f"{limits.rows:,}")
             sheet.cells.add((number, cells))
             values.observe(cells)
+
+
+def _note_codes(sheet: Sheet, values: ValueReader, reader: line_readers.LineReader) -> None:
+    """Let a reader that compares rows with their products see all codes first, so that it reads them together."""
+    if isinstance(reader, line_readers.CountReader | SupplierReader):
+        for number, cells in sheet.cells:
+            reader.note_codes(Row(sheet, values, number, cells))
 
 
 def _read_rows(sheet: Sheet, values: ValueReader, reader: line_readers.LineReader) -> Iterator[Row]:

@@ -42,9 +42,8 @@ class SupplierReader(GoodsReader):
         self._waiting: deque[tuple[int, list[dict[str, str]]]] = deque()
         self._found: dict[int, dict[str, Product]] = {}
 
-    def survey(self, row: Row) -> None:
-        """Note the codes of a row."""
-        super().survey(row)
+    def note_codes(self, row: Row) -> None:
+        """Note the codes of a row. Called for all rows before `read`."""
         codes = [{key: code} for key in ("sku", "barcode") if (code := row.get(key))]
         if in_name := _CODE_IN_NAME.match(row.raw("name")):
             codes.append({"sku": in_name[1]})

@@ -310,9 +310,8 @@ class CountReader(GoodsReader):
         self._codes: dict[int, dict[str, str]] = {}
         """By row: what names its product."""
 
-    def survey(self, row: Row) -> None:
-        """Note the code of a row, which may be that of a pack."""
-        super().survey(row)
+    def note_codes(self, row: Row) -> None:
+        """Note the code of a row, which may be that of a pack. Called for all rows before `read`."""
         if key := next((key for key in ("sku", "barcode") if row.get(key)), None):
             self._codes[row.number] = {key: row.get(key)}
 

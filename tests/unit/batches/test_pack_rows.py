@@ -25,8 +25,13 @@ def test_delivered_packs_add_units_at_their_share_of_the_cost():
     assert (line["sku"], line["delta"], line["unit_cost"]) == ("CAN", 12, "0.50")
 
 
+def test_a_delivery_without_costs_also_knows_packs():
+    assert values_of("sku,received¶SIX,2", target=STORE) == [{"sku": "CAN", "delta": 12, "reason": "RECEIVED"}]
+
+
 def test_ordered_packs_are_units():
-    [line] = values_of("po number,supplier,sku,quantity ordered,unit cost¶7,Acme,SIX,2,3.00", target=STORE)
+    content = "po number,supplier,sku,quantity ordered,unit cost¶7,Acme,SIX,2,3.00"
+    [line] = values_of(content, target=STORE, kind="purchases")
     assert line["items"] == [{"sku": "CAN", "unit_cost": "0.50", "quantity": 12}]
 
 
