@@ -16,7 +16,7 @@ from store_manager.controllers.consignments import purchase_orders, transfers
 from store_manager.controllers.customers import points, users
 from store_manager.controllers.events import events, webhooks
 from store_manager.controllers.mail import mails
-from store_manager.controllers.money import gift_cards, printers, receipts, till_records, tills
+from store_manager.controllers.money import gift_cards, invoices, printers, receipts, till_records, tills
 from store_manager.controllers.orders import order_changes, sales
 from store_manager.controllers.reports import (
     breakdowns,
@@ -61,6 +61,7 @@ NAMESPACES = (
     batches.ns,
     spreadsheets.ns,
     receipts.ns,
+    invoices.ns,
     tills.ns,
     printers.ns,
     gift_cards.ns,

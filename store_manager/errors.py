@@ -12,7 +12,7 @@ StoreError
 ├── Conflict: SkuTaken, BarcodeTaken, EmailTaken, StockShort, StockFull, CountBelowReserved, OrderStateConflict,
 │             KeyInUse, KeySpent, AccessKeyLimit, ReferenceTaken, TotalChanged, InsufficientBalance, ShiftClosed,
 │             NameTaken, LastOwner, SupplierExists, UpgradeUnfinished, ConsignmentStateConflict, TooManyUnits,
-│             MailNotSetUp, MailNotFailed, TooManyMails, WrongStore
+│             MailNotSetUp, MailNotFailed, TooManyMails, WrongStore, InvoiceExists
 ├── DatabaseUnavailable (nothing was changed): Contended, OrderGivenUp
 └── OutcomeUnknown (a change may have been made)
 ```
@@ -391,6 +391,18 @@ class PrinterSilent(StoreError):
     """The printer did not confirm a job in time, and may have printed all or a part of it."""
 
     code = "PRINTER_SILENT"
+
+
+class InvoiceDetailsMissing(RequestInvalid):
+    """The shop or the buyer lacks a detail that an invoice must have."""
+
+    code = "INVOICE_DETAILS_MISSING"
+
+
+class InvoiceExists(Conflict):
+    """The sale or refund has an invoice already, which names another buyer."""
+
+    code = "INVOICE_EXISTS"
 
 
 class MailNotSetUp(Conflict):

@@ -21,6 +21,7 @@ from store_manager.audit.claims import PRODUCTS, USERS, ClaimCheck, HolderCheck
 from store_manager.audit.consignments import ConsignmentCheck
 from store_manager.audit.findings import Check, Finding, GracePeriod, Severity
 from store_manager.audit.gift_cards import CardCheck
+from store_manager.audit.invoices import InvoiceCheck
 from store_manager.audit.orders import OrderCheck
 from store_manager.audit.reservations import ReservationCheck
 from store_manager.audit.sales import SalesSumCheck
@@ -74,6 +75,7 @@ def plan(grace: GracePeriod) -> list[Check[Any, Any]]:
         ShiftCheck(grace, bookings.checksums),
         JournalCheck(grace, bookings.checksums),
         JournalSumCheck(grace),
+        InvoiceCheck(grace),
     ]
 
 

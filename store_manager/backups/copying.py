@@ -36,7 +36,7 @@ if TYPE_CHECKING:
 
 BEFORE_THE_ORDERS = (
     *("schema_migrations", "recovery_marks", "batches", "changes", "sales_sums", "large_sales_sums"),
-    *("journal_sums", "journal", "shifts", "gift_cards", "stocks", "stock_ledger"),
+    *("invoices", "journal_sums", "journal", "shifts", "gift_cards", "stocks", "stock_ledger"),
 )
 """Each of these tables is read before the tables whose changes it records. All others are read after the orders."""
 
@@ -109,6 +109,9 @@ class StoreCopy:
     def _add(self, table: str, key: tuple[Any, ...], rows: list[RowCopy], *, replaces: bool = False) -> None:
         if table == "stock_ledger":  # later movements are in the copy of the stock, or happened after it
             rows = [row for row in rows if row.values["sequence"] <= self._stocks[key[0]].drained]
+        if table == "invoices":  # the marks of the bookings are read last, so they may name later invoices
+            last = max((row.values["sequence"] for row in rows), default=0)
+            rows = [row for row in rows if row.values.get("invoice_sequence", 0) <= last]
         self._writer.add(table, key, rows, replaces=replaces)
         if rows and table in self._observers:
             self._observers[table](key, rows)

@@ -17,7 +17,7 @@ if TYPE_CHECKING:
     from collections.abc import Iterable, Iterator, Mapping
     from datetime import datetime
 
-BODIES = ("html_body", "text_body")
+BODIES = ("html_body", "text_body", "xml_body")
 
 _CHANGEABLE = Mail.columns_except("mail_id", "version", "change_id")
 _ROWS = VersionedRows(Mail, unlisted=BODIES)

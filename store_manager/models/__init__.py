@@ -13,6 +13,7 @@ from store_manager.models.facts import StoreFact
 from store_manager.models.former_costs import FormerCost
 from store_manager.models.gift_cards import CardOperation, GiftCard
 from store_manager.models.imports import ConfirmedLayout
+from store_manager.models.invoices import Invoice, InvoicedBooking, InvoicePin, InvoiceSeries
 from store_manager.models.journal import JournalDocument, JournalSum
 from store_manager.models.leases import Lease
 from store_manager.models.mails import Mail, MailListing
@@ -108,6 +109,10 @@ MODELS: tuple[type[StoreModel], ...] = (
     Posting,
     JournalDocument,
     JournalSum,
+    Invoice,
+    InvoicedBooking,
+    InvoicePin,
+    InvoiceSeries,
     Mail,
     MailListing,
     UploadedRecord,
@@ -132,6 +137,10 @@ __all__ = [
     "ConsignmentRow",
     "FormerCost",
     "GiftCard",
+    "Invoice",
+    "InvoicePin",
+    "InvoiceSeries",
+    "InvoicedBooking",
     "JournalDocument",
     "JournalSum",
     "LargeSalesSum",

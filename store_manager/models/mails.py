@@ -10,6 +10,7 @@ from store_manager.models.base import TABLE_OPTIONS, StoreModel
 from store_manager.models.exposure import hidden, shown, staff_name
 
 RECEIPT, PURCHASE_ORDER = "RECEIPT", "PURCHASE_ORDER"
+"""The kinds of mail, beside those of `store_manager.models.invoices`."""
 
 WAITING, SENT, FAILED = STATUSES = "WAITING", "SENT", "FAILED"
 DELETED = "DELETED"
@@ -32,8 +33,8 @@ class Mail(StoreModel):
     __options__ = _OPTIONS
 
     mail_id = shown(columns.UUID(partition_key=True), "The mail's id")
-    kind = shown(columns.Text(required=True), "RECEIPT or PURCHASE_ORDER", example=RECEIPT)
-    document_id = shown(columns.UUID(required=True), "The id of the order or the purchase order")
+    kind = shown(columns.Text(required=True), "RECEIPT, PURCHASE_ORDER, INVOICE, CREDIT_NOTE or QUOTE", example=RECEIPT)
+    document_id = shown(columns.UUID(required=True), "The id of the order or the purchase order; random for a quote")
     address = shown(columns.Text(), "The recipient's address", name="to", example="jd@example.ca")
     subject = shown(columns.Text(), "The subject", example="Receipt 7KQ4-M2XD")
     language = shown(columns.Text(), "The language, `en` or `fr`", example="fr")
@@ -48,6 +49,9 @@ class Mail(StoreModel):
     sender_name = hidden(columns.Text())
     html_body = hidden(columns.Text())
     text_body = hidden(columns.Text())
+    xml_name = hidden(columns.Text())
+    xml_body = hidden(columns.Text())
+    """The attached file of an invoice."""
     user_ids = hidden(columns.List(columns.UUID()))
     """The customers whose deletion deletes this mail: the order's, and the one who has the address."""
     location = hidden(columns.Text())

@@ -9,6 +9,7 @@ from cassandra.cqlengine.usertype import UserType
 
 from store_manager.models.base import StoreModel
 from store_manager.models.exposure import writable
+from store_manager.models.parties import detail
 
 EACH, GROUP, SPEND = "each", "group", "spend"
 """The kinds of promotions."""
@@ -99,6 +100,18 @@ class ShopVersion(StoreModel):
     loyalty = writable(columns.UserDefinedType(LoyaltyRule), "How customers earn points; null for no points")
     favourites = columns.List(columns.UUID)
     saved_discounts = columns.List(columns.UserDefinedType(SavedDiscount))
+    street = detail("street")
+    postcode = detail("postcode")
+    city = detail("city")
+    country = detail("country")
+    tax_number = detail("tax_number")
+    invoice_note = writable(
+        columns.Text(),
+        "The last lines of an invoice, such as how to pay",
+        example="IBAN FR76…",
+        minLength=1,
+        maxLength=1000,
+    )
     currency = columns.Text()
     currency_stage = columns.Text()
 

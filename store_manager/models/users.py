@@ -7,6 +7,7 @@ from cassandra.cqlengine import columns
 from store_manager.models.base import StoreModel
 from store_manager.models.exposure import RARELY_SET, hidden, shown, staff_name, writable
 from store_manager.models.listings import Listing, ListingDirectory
+from store_manager.models.parties import detail
 
 DELETED = "DELETED"
 
@@ -56,6 +57,12 @@ class User(StoreModel):
         maxLength=200,
         **RARELY_SET,
     )
+    street = detail("street")
+    postcode = detail("postcode")
+    city = detail("city")
+    country = detail("country")
+    tax_number = detail("tax_number")
+    business_number = detail("business_number")
     pending_email = hidden(columns.Text())
     state = hidden(columns.Text())
     version = hidden(columns.BigInt())

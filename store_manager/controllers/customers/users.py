@@ -6,7 +6,7 @@ from typing import TYPE_CHECKING, Any
 
 from flask_restx import Namespace
 
-from store_manager.errors import EmailTaken, UserNotFound
+from store_manager.errors import EmailTaken, UpgradeUnfinished, UserNotFound
 from store_manager.http import till_records
 from store_manager.http.access import require_exemption_allowed
 from store_manager.http.operations import (
@@ -65,7 +65,7 @@ class Users(StoreResource):
             {201: Answer("The new user", USER, located=True)},
             body=USER_NEW,
             needs=CLERK,
-            refuses=(EmailTaken,),
+            refuses=(EmailTaken, UpgradeUnfinished),
             writes=True,
             keyed=True,
         ),
@@ -112,7 +112,7 @@ class OneUser(StoreResource):
             body=USER_CHANGE,
             if_match=True,
             needs=CLERK,
-            refuses=(UserNotFound, EmailTaken),
+            refuses=(UserNotFound, EmailTaken, UpgradeUnfinished),
             writes=True,
         ),
     )
@@ -136,9 +136,9 @@ class OneUser(StoreResource):
         ),
     )
     def delete(self, user_id: UUID, version: int | None) -> Response:
-        """Delete a user's name, e-mail address and telephone number.
+        """Delete a user's name, addresses and numbers.
 
-        The address is free again. The user's orders stay.
+        The e-mail address is free again. The user's orders stay, and invoices keep their buyer.
         """
         users.delete(user_id, version)
         return nothing()

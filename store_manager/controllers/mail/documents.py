@@ -1,28 +1,31 @@
-"""Composes the mail of a receipt or a purchase order. A caller chooses only its address and language."""
+"""Composes the mail of each kind of document. A caller chooses only its address and language."""
 
 from __future__ import annotations
 
 from typing import TYPE_CHECKING, Any
+from uuid import uuid4
 
 from store_manager.controllers.consignments import printed_orders
 from store_manager.controllers.mail import bodies
+from store_manager.controllers.money import invoice_documents
 from store_manager.controllers.money.receipts import answer_page
 from store_manager.errors import FieldError, RequestInvalid, UserNotFound
 from store_manager.http.contexts import store
 from store_manager.models.mails import PURCHASE_ORDER, RECEIPT
 from store_manager.services.catalogue import suppliers
-from store_manager.services.common import texts
+from store_manager.services.common import texts, upgrades
 from store_manager.services.consignments.purchases import PURCHASE_ORDERS
 from store_manager.services.customers import users
 from store_manager.services.mail import messages
 from store_manager.services.money import receipts
-from store_manager.services.orders import lifecycle
+from store_manager.services.orders import invoices, lifecycle
 from store_manager.services.shop import shop
 
 if TYPE_CHECKING:
     from uuid import UUID
 
     from store_manager.models import User
+    from store_manager.services.orders.baskets import Basket
 
 
 def compose_receipt(
@@ -30,14 +33,38 @@ def compose_receipt(
 ) -> dict[str, Any]:
     """Return the columns of a receipt's mail. Raises `RequestInvalid`, and what reading the receipt raises."""
     order = lifecycle.get(order_id)
-    receipt, customer = receipts.build(order, entry), _find_customer(order.head.user_id)
-    address = _choose_address(to, customer.email if customer else None, "the order has no customer with an address")
-    owner = next(iter(users.find_page(limit=1, cursor=None, email=address).items), None)
+    receipt = receipts.build(order, entry)
     language = lang or receipt.shop.language
     page = answer_page(receipt, {"lang": language, "paper": "a4"}).get_data(as_text=True)
-    return _describe(page, language, receipt.shop.name) | {
-        "kind": RECEIPT,
-        "document_id": order_id,
+    recipient = _address_customer(order.head.user_id, to)
+    return _describe(page, language, receipt.shop.name) | recipient | {"kind": RECEIPT, "document_id": order_id}
+
+
+def compose_invoice(number: str, to: str | None = None, lang: str | None = None) -> dict[str, Any]:
+    """Return the columns of an invoice's mail, with its XML if it has any. Raises `RequestInvalid`, `NotFound`."""
+    invoice = invoices.get(number)
+    language, recipient = lang or invoice.language, _address_customer(lifecycle.get(invoice.order_id).head.user_id, to)
+    mail = _describe(invoice_documents.render_page(invoice, language), language, invoice.seller.name) | recipient
+    if invoice_documents.find_xml_obstacle(invoice) is None:
+        mail |= {"xml_name": f"{invoice.number}.xml", "xml_body": invoice_documents.render_xml(invoice)}
+    return mail | {"kind": invoice.kind, "document_id": invoice.order_id}
+
+
+def compose_quote(basket: Basket, to: str | None, lang: str | None) -> dict[str, Any]:
+    """Return the columns of a quote's mail. Raises `UpgradeUnfinished`, and what pricing the basket raises."""
+    upgrades.TO_1_2.require_finished("A quote by e-mail")
+    quote = invoices.quote(basket)
+    language, recipient = lang or quote.language, _address_customer(basket.user_id, to)
+    mail = _describe(invoice_documents.render_page(quote, language), language, quote.seller.name)
+    return mail | recipient | {"kind": quote.kind, "document_id": uuid4()}
+
+
+def _address_customer(user_id: UUID | None, to: str | None) -> dict[str, Any]:
+    """Return the columns that name the recipient, and the customers whose deletion deletes the mail."""
+    customer = _find_customer(user_id)
+    address = _choose_address(to, customer.email if customer else None, "the order has no customer with an address")
+    owner = next(iter(users.find_page(limit=1, cursor=None, email=address).items), None)
+    return {
         "address": address,
         "recipient_name": customer.name if customer and _is_same(address, customer.email) else None,
         "user_ids": list({user.user_id for user in (customer, owner) if user}),

@@ -10,8 +10,12 @@ from flask_restx import Namespace
 from flask_restx import fields as restx
 
 from store_manager.controllers.mail import documents
+from store_manager.controllers.money.invoices import NUMBER
 from store_manager.controllers.money.receipts import PRINT_OPTIONS
+from store_manager.controllers.orders.order_inputs import BASKET_EXAMPLE, read_basket
+from store_manager.controllers.orders.orders import QUOTE_NEW
 from store_manager.errors import (
+    GiftCardNotFound,
     MailNotFailed,
     MailNotFound,
     MailNotSetUp,
@@ -19,7 +23,9 @@ from store_manager.errors import (
     OrderNotFound,
     OrderStateConflict,
     PurchaseOrderNotFound,
+    ReferenceInvalid,
     TooManyMails,
+    UpgradeUnfinished,
 )
 from store_manager.http.access import require_operation
 from store_manager.http.contexts import store
@@ -40,7 +46,7 @@ if TYPE_CHECKING:
 
     from store_manager.services.common.idempotency_keys import IdempotencyKey
 
-ns = Namespace("mails", path="/", description="Receipts and purchase orders by e-mail")
+ns = Namespace("mails", path="/", description="Receipts, invoices, quotes and purchase orders by e-mail")
 
 
 def _address_field(whose: str) -> TextField:
@@ -74,6 +80,11 @@ PURCHASE_ORDER_MAIL = Input(
     "PurchaseOrderMailNew",
     {"to": _address_field("supplier's"), "lang": PRINT_OPTIONS["lang"]},
     example={"to": "orders@example.ca"},
+)
+_TO_CUSTOMER = {"to": _address_field("customer's"), "lang": PRINT_OPTIONS["lang"]}
+INVOICE_MAIL = Input("InvoiceMailNew", _TO_CUSTOMER, example={"to": "jd@example.ca"})
+QUOTE_MAIL = Input(
+    "QuoteMailNew", {**QUOTE_NEW.model, **_TO_CUSTOMER}, example={**BASKET_EXAMPLE, "to": "jd@example.ca"}
 )
 MAIL_QUERY = page_query(
     "MailQuery",
@@ -139,6 +150,38 @@ class PurchaseOrderMails(StoreResource):
         """
         require_operation(SEES_COST)
         compose = partial(documents.compose_purchase_order, purchase_order_id, **body)
+        return _answer_accepted(outbox.accept(compose, store().settings, key))
+
+
+@ns.route("/invoices/<number>/mails")
+@ns.doc(params=NUMBER)
+class InvoiceMails(StoreResource):
+    """The mails with an invoice."""
+
+    @operation(ns, _requesting("mail_invoice", body=INVOICE_MAIL, needs=CLERK, refuses=(NotFound, *_REFUSALS)))
+    def post(self, number: str, body: dict[str, Any], key: IdempotencyKey | None) -> Response:
+        """Send an invoice or a credit note by e-mail, with its XML attached if it has any."""
+        compose = partial(documents.compose_invoice, number, **body)
+        return _answer_accepted(outbox.accept(compose, store().settings, key))
+
+
+@ns.route("/orders/quote/mails")
+class QuoteMails(StoreResource):
+    """The mails with a quote."""
+
+    @operation(
+        ns,
+        _requesting(
+            "mail_quote",
+            body=QUOTE_MAIL,
+            body_is_optional=False,
+            needs=CLERK,
+            refuses=(ReferenceInvalid, GiftCardNotFound, UpgradeUnfinished, *_REFUSALS),
+        ),
+    )
+    def post(self, body: dict[str, Any], key: IdempotencyKey | None) -> Response:
+        """Send a basket with today's prices by e-mail. This reserves nothing."""
+        compose = partial(documents.compose_quote, read_basket(body), body.get("to"), body.get("lang"))
         return _answer_accepted(outbox.accept(compose, store().settings, key))
 
 

@@ -153,6 +153,7 @@ def letterhead_fields(*, required: bool) -> Fields:
 def _settings_fields(*, required: bool) -> Fields:
     return {
         **letterhead_fields(required=required),
+        **{name: given_field(ShopVersion.column(name), required=required, nullable=True) for name in shop.FOR_INVOICES},
         "prices_include_tax": FlagField(description="Whether prices include taxes", example=False, required=required),
         "cash_step": MoneyField(
             description="The smallest coin, to which tendered cash is rounded; null for no rounding",

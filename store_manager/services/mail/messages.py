@@ -42,6 +42,8 @@ def build(mail: Mail, sender: str) -> bytes:
     content = EmailMessage(SMTP)
     content.set_content(mail.text_body, cte="quoted-printable")
     content.add_alternative(mail.html_body, subtype="html", cte="quoted-printable")
+    if mail.xml_body:
+        content.add_attachment(mail.xml_body.encode(), "application", "xml", filename=mail.xml_name)
     # `EmailMessage` would decode encoded words in a value, and can lose the quotes of a name when it folds a line.
     headers = {
         "From": _write_mailbox(mail.sender_name, sender),

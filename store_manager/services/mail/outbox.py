@@ -17,7 +17,7 @@ from store_manager import clocks
 from store_manager.dao import conditional, listings, mails, metadata
 from store_manager.dao.versioned import MAX_KEYS
 from store_manager.errors import Contended, MailNotFailed, MailNotFound, MailNotSetUp, TooManyMails
-from store_manager.models.mails import DELETED, FAILED, KEPT, RECEIPT, WAITING, Mail
+from store_manager.models.mails import DELETED, FAILED, KEPT, PURCHASE_ORDER, WAITING, Mail
 from store_manager.services.access import callers
 from store_manager.services.common import outcomes, pages, restores, texts
 from store_manager.services.shop import locations
@@ -177,7 +177,7 @@ def _limits_of(mail: Mail, per_caller: int) -> dict[str, tuple[int, str]]:
         f"of {mail.document_id}": (MAX_PER_DOCUMENT, "for this order"),
         f"by {texts.identity_of(caller.name) if caller else ''}": (per_caller, "from you (SMTP_DAILY_LIMIT)"),
     }
-    if mail.kind == RECEIPT:
+    if mail.kind != PURCHASE_ORDER:
         name, _, domain = texts.identity_of_email(mail.address).partition("@")
         mailbox = f"{name.partition('+')[0]}@{domain}"  # jd+1 and jd+2 reach the same person
         limits[f"to {hashlib.sha256(mailbox.encode()).hexdigest()[:16]}"] = MAX_RECEIPTS_PER_ADDRESS, "for this address"

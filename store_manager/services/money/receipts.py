@@ -118,7 +118,7 @@ def build(order: Order, entry: int | None = None) -> Receipt:
 
     Raises `OrderStateConflict` if nothing was paid, and `NotFound` for an unknown entry.
     """
-    booking = _choose(order, entry)
+    booking = choose_booking(order, entry)
     # A receipt never appears without its number, even if recovery has not posted it yet.
     posting = shifts.find_posting(booking) or shifts.post(booking)
     settings = _find_settings(order.terms.shop_version, booking)
@@ -139,7 +139,7 @@ def build(order: Order, entry: int | None = None) -> Receipt:
         number=posting.number if posting else None,
         lines=[_build_line(order, booking.kind, item) for item in booking.items if item.quantity or item.amount],
         discounts=order.terms.discounts if booking.kind == SALE else (),
-        taxes=_list_taxes(order, settings, booking.items),
+        taxes=list_taxes(order, settings, booking.items),
         total=total,
         payments=[ReceiptPayment(one, _find_balance_after(order, one)) for one in payments],
         due=total - paid,
@@ -183,7 +183,8 @@ def _find_settings(version: int, booking: bookings.Booking) -> shop.Shop:
     return settings.at(location)
 
 
-def _choose(order: Order, entry: int | None) -> bookings.Booking:
+def choose_booking(order: Order, entry: int | None) -> bookings.Booking:
+    """Return the booking with this entry, chosen and refused as `build` says."""
     found = bookings.of_order(order)
     if not found:
         raise OrderStateConflict(f"Order {order.number} has no receipt, because nothing was paid.")
@@ -216,7 +217,8 @@ def _build_line(order: Order, kind: str, item: bookings.Item) -> ReceiptLine:
     return ReceiptLine(item.row.as_sold, quantity, amount, list(item.taxes), pricing.measure)
 
 
-def _list_taxes(order: Order, settings: shop.Shop, items: tuple[bookings.Item, ...]) -> list[ReceiptTax]:
+def list_taxes(order: Order, settings: shop.Shop, items: tuple[bookings.Item, ...]) -> list[ReceiptTax]:
+    """Return each tax of these items, with its name in these settings."""
     known, terms = {tax.code: tax for tax in settings.taxes}, order.terms
     return [
         ReceiptTax(

@@ -41,6 +41,9 @@ _IN_COLUMNS = {
 }
 """The settings that are not in the JSON, and their names in a message. A server of version 1.0.0 would drop them."""
 
+FOR_INVOICES = ("street", "postcode", "city", "country", "tax_number", "invoice_note")
+"""These have columns too. A server of version 1.1.0 would drop them."""
+
 
 @dataclass
 class Rate(JsonValue):
@@ -137,6 +140,12 @@ class Shop(JsonValue):
     loyalty: LoyaltyRule | None = None
     favourites: tuple[UUID, ...] = ()
     saved_discounts: tuple[SavedDiscount, ...] = ()
+    street: str | None = None
+    postcode: str | None = None
+    city: str | None = None
+    country: str | None = None
+    tax_number: str | None = None
+    invoice_note: str | None = None
     updated_at: datetime | None = None
     updated_by: str | None = None
     timezone: str | None = None
@@ -281,11 +290,12 @@ def _from_row(row: ShopVersion) -> Shop:
         loyalty=row.loyalty,
         favourites=tuple(row.favourites),
         saved_discounts=tuple(row.saved_discounts),
+        **{name: row[name] for name in FOR_INVOICES},
     )
 
 
 def _insert(shop: Shop) -> bool:
-    names = {*_IN_COLUMNS, "promotions_id"}
+    names = {*_IN_COLUMNS, *FOR_INVOICES, "promotions_id"}
     document = replace(shop, **{name: getattr(Shop, name) for name in names}).encode()
     columns = {name: getattr(shop, name) for name in names - {"promotions"} if getattr(shop, name)}
     return shop_versions.insert(shop.version, document or "{}", **columns)
@@ -363,6 +373,8 @@ def update(apply: Callable[[Shop], Shop]) -> Shop:
         for name, what in _IN_COLUMNS.items():
             if getattr(after, name) != getattr(before, name):
                 upgrades.TO_1_1.require_finished(what)
+        if any(getattr(after, name) != getattr(before, name) for name in FOR_INVOICES):
+            upgrades.TO_1_2.require_finished("A detail for invoices")
         after = replace(after, version=before.version + 1, updated_at=clocks.now(), updated_by=callers.caller_name())
         if after.promotions != before.promotions:  # a list that no version comes to name does no harm
             after.promotions_id = shop_versions.insert_promotions(after.promotions) if after.promotions else None

@@ -1,0 +1,141 @@
+"""An invoice, a credit note or a quote as a page, and the first two as XML by EN 16931 (UN/CEFACT CII)."""
+
+from __future__ import annotations
+
+import re
+from dataclasses import dataclass
+from functools import partial
+from typing import TYPE_CHECKING, NamedTuple
+
+from flask import render_template
+
+from store_manager import money
+from store_manager.controllers.money.money_fields import write_rate
+from store_manager.controllers.money.receipts import FRENCH_NUMBERS, LARGE_UNITS, write_quantity
+from store_manager.errors import Conflict
+from store_manager.http.html import read_texts
+from store_manager.models.invoices import QUOTE
+
+if TYPE_CHECKING:
+    from decimal import Decimal
+
+    from store_manager.models.invoices import Invoice, InvoiceLine
+    from store_manager.models.parties import Party
+
+TEXTS = read_texts("invoice")
+PAPERS = ("a4", "letter")
+
+_LETTER_COUNTRIES = frozenset({"CA", "MX", "US"})
+_UNIT_CODES = {None: "H87", "g": "GRM", "ml": "MLT", "mm": "MMT"}
+"""Of UN/ECE Recommendation 20."""
+_FRENCH_NOTES = ("PMT", "PMD", "AAB")
+"""The subjects on which France demands a sentence: costs of recovery, penalties, and a discount for early payment."""
+_MAX_XML_PLACES = 2
+_NOT_IN_XML = re.compile("[\x00-\x08\x0b\x0c\x0e-\x1f\ufffe\uffff]")
+
+
+class _Vat(NamedTuple):
+    """A category of EN 16931: S is standard, Z zero-rated, E exempt, and O outside VAT."""
+
+    category: str
+    percent: Decimal = money.ZERO
+
+
+@dataclass
+class _VatSum:
+    base: Decimal = money.ZERO
+    amount: Decimal = money.ZERO
+
+
+def render_page(invoice: Invoice, language: str | None = None, paper: str | None = None) -> str:
+    """Return the page. By default it has the invoice's language, and the paper of the seller's country."""
+    language = language or invoice.language
+    texts, places = TEXTS[language], money.decimal_places(invoice.currency)
+    separators = FRENCH_NUMBERS if language == "fr" else {}
+
+    def write_amount(value: Decimal) -> str:
+        exact = max(places, -int(value.normalize().as_tuple().exponent))
+        return f"{value:,.{exact}f}".translate(separators)
+
+    return render_template(
+        "invoice.html",
+        invoice=invoice,
+        language=language,
+        paper=paper or ("letter" if invoice.seller.country in _LETTER_COUNTRIES else "a4"),
+        texts=texts,
+        notes=_list_notes(invoice, language),
+        large_units=LARGE_UNITS,
+        money=write_amount,
+        quantity=partial(write_quantity, language=language),
+        percent=lambda rate: texts["percent"].format(rate=write_rate(rate).translate(separators)),
+        tax_name=lambda tax: (language == "fr" and tax.name_fr) or tax.name or tax.code,
+    )
+
+
+def find_xml_obstacle(invoice: Invoice) -> str | None:
+    """Return why EN 16931 can't express an invoice, or None if it can."""
+    if any(len(line.taxes or ()) > 1 for line in invoice.lines):
+        return "EN 16931 allows one VAT for each line, and a line of this invoice has several taxes"
+    if money.decimal_places(invoice.currency) > _MAX_XML_PLACES:
+        return f"EN 16931 allows two decimal places, and {invoice.currency} has more"
+    return None
+
+
+def render_xml(invoice: Invoice) -> str:
+    """Return the XML. Raises `Conflict` if the standard can't express the invoice."""
+    if obstacle := find_xml_obstacle(invoice):
+        raise Conflict(f"{obstacle}. Use its page.")
+    texts, sums = TEXTS[invoice.language], dict[_Vat, _VatSum]()
+    for line in invoice.lines:
+        one = sums.setdefault(_vat_of(invoice, line), _VatSum())
+        one.base += line.net
+        one.amount += sum((line.taxes or {}).values())
+    reasons = [invoice.exemption, any(line.is_gift_card for line in invoice.lines) and texts["gift_card"]]
+    xml = render_template(
+        "invoice.xml",
+        invoice=invoice,
+        texts=texts,
+        notes=_list_notes(invoice, invoice.language),
+        sums=sums,
+        reasons={"E": "; ".join(filter(None, reasons)), "O": texts["outside_vat"]},
+        unit_codes=_UNIT_CODES,
+        vat_of=partial(_vat_of, invoice),
+        vat_number_of=lambda party: invoice.seller.tax_number and _find_vat_number(party),
+        siren_of=_find_siren,
+        money=lambda value: f"{value:.2f}",
+        exact=lambda value: f"{value.normalize():f}",
+    )
+    return _NOT_IN_XML.sub(" ", xml)
+
+
+def _vat_of(invoice: Invoice, line: InvoiceLine) -> _Vat:
+    if not invoice.seller.tax_number:
+        return _Vat("O")
+    tax = next((one for one in invoice.taxes if one.code in (line.taxes or ())), None)
+    if line.is_gift_card or (tax and tax.exempt):  # the standard forbids O beside other categories
+        return _Vat("E")
+    return _Vat("S", tax.percent) if tax and tax.percent else _Vat("Z")
+
+
+def _find_vat_number(party: Party) -> str | None:
+    """Return the tax number if it is a VAT number, which begins with its country."""
+    number = re.sub(r"[\s.-]", "", party.tax_number or "").upper()
+    return number if number.startswith((party.country, "EL", "XI")) else None
+
+
+def _find_siren(party: Party) -> str | None:
+    """Return the nine digits of a French business, from its SIREN or SIRET."""
+    digits = re.sub(r"[^0-9]", "", party.business_number or "")
+    return digits[:9] if party.country == "FR" and len(digits) in (9, 14) else None
+
+
+def _list_notes(invoice: Invoice, language: str) -> list[tuple[str | None, str]]:
+    """Return the sentences below the amounts, each with its subject code, if it has one."""
+    texts, notes = TEXTS[language], list[tuple[str | None, str]]()
+    if invoice.reductions:
+        notes.append((None, texts["reductions"].format(names=", ".join(invoice.reductions))))
+    if invoice.note:
+        notes.append((None, invoice.note))
+    if invoice.seller.country == "FR" and invoice.kind != QUOTE:
+        notes += [(subject, texts[f"note_{subject}"]) for subject in _FRENCH_NOTES]
+    return notes

@@ -1,0 +1,130 @@
+"""The invoices, their series, and the pins that lead from an order to them."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from store_manager.dao import conditional, listings
+from store_manager.database.queries import param, params, prepare, run_batch
+from store_manager.models.invoices import NO_BOOKING, Invoice, InvoicedBooking, InvoicePin, InvoiceSeries
+
+if TYPE_CHECKING:
+    from uuid import UUID
+
+AFTER_ALL = 2**31 - 1
+
+_INVOICES = Invoice.objects.filter(series=param(), booking=NO_BOOKING)
+_FIND = prepare(_INVOICES.filter(sequence=param()))
+_LAST = prepare(_INVOICES.only(["sequence"]).limit(1))
+_LIST = prepare(_INVOICES.filter(sequence__lt=param("before")).limit(param()))
+_INSERT = prepare(Invoice.objects.if_not_exists().insert())
+
+_FIND_BOOKING = prepare(InvoicedBooking.objects.filter(**params("series", "booking"), sequence=0))
+_LIST_BOOKINGS = prepare(InvoicedBooking.objects.filter(series=param(), booking__gt=NO_BOOKING).limit(None))
+_INSERT_BOOKING = prepare(InvoicedBooking.objects.if_not_exists().insert())
+
+_LIST_PINS = prepare(InvoicePin.objects.filter(order_id=param()))
+_PIN = prepare(InvoicePin.objects.if_not_exists().insert())
+
+_LIST_SERIES = prepare(InvoiceSeries.objects.filter(scope=listings.ALL))
+_ADD_SERIES = prepare(InvoiceSeries.objects.insert())
+
+
+def booking_of(row: Invoice | InvoicePin) -> str:
+    """Return the key of the booking that a row is about."""
+    return f"{row.order_id}/{row.entry}"
+
+
+def find(series: str, sequence: int, *, serial: bool = False) -> Invoice | None:
+    """Return an invoice, or None.
+
+    Consistency: the read level, or SERIAL when asked. Idempotent. Partition: (series).
+    """
+    return _FIND.one(series=series, sequence=sequence, level=conditional.SERIAL if serial else None)
+
+
+def find_pinned(pin: InvoicePin, *, serial: bool = False) -> Invoice | None:
+    """Return the invoice of a pin's booking in its series, or None.
+
+    Consistency: the read level, or SERIAL when asked. Idempotent. Partition: (series).
+    """
+    row = _FIND_BOOKING.one(series=pin.series, booking=booking_of(pin), level=conditional.SERIAL if serial else None)
+    return find(pin.series, row.invoice_sequence, serial=serial) if row else None
+
+
+def find_last_sequence(series: str) -> int:
+    """Return how many invoices a series has.
+
+    Consistency: SERIAL. Idempotent. Partition: (series).
+    """
+    last = _LAST.one(series=series, level=conditional.SERIAL)
+    return int(last.sequence) if last else 0
+
+
+def list_before(series: str, before: int, limit: int) -> list[Invoice]:
+    """Return the invoices before a sequence, the last one first.
+
+    Consistency: the read level. Idempotent. Partition: (series).
+    """
+    return _LIST.all(series=series, before=before, limit=limit)
+
+
+def list_bookings(series: str) -> dict[str, int]:
+    """Return the sequence of each booking of a series.
+
+    Consistency: the read level. Idempotent. Partition: (series).
+    """
+    return {row.booking: row.invoice_sequence for row in _LIST_BOOKINGS.all(series=series)}
+
+
+def insert(invoice: Invoice) -> bool:
+    """Write an invoice unless its number is taken or its booking has one in the series. Return whether it was applied.
+
+    Consistency: LWT on the absence of both rows. Safe to send again. Partition: (series).
+    """
+    booking = InvoicedBooking(
+        series=invoice.series, booking=booking_of(invoice), sequence=0, invoice_sequence=invoice.sequence
+    )
+
+    def was_written() -> bool:
+        row = find(invoice.series, invoice.sequence, serial=True)
+        return row is not None and row.change_id == invoice.change_id
+
+    return conditional.apply(lambda: run_batch([_INSERT.part(invoice), _INSERT_BOOKING.part(booking)]), was_written)
+
+
+def list_pins(order_id: UUID, *, serial: bool = False) -> list[InvoicePin]:
+    """Return the pins of an order, by entry.
+
+    Consistency: the read level, or SERIAL when asked. Idempotent. Partition: (order_id).
+    """
+    return _LIST_PINS.all(order_id=order_id, level=conditional.SERIAL if serial else None)
+
+
+def pin(wanted: InvoicePin) -> InvoicePin:
+    """Write a pin unless its key has one, and return the one that holds.
+
+    Consistency: LWT. Safe to send again. Partition: (order_id).
+    """
+    if conditional.apply(lambda: _PIN.run(wanted), lambda: False):
+        return wanted
+    stored = list_pins(wanted.order_id, serial=True)
+    return next((one for one in stored if (one.entry, one.restore) == (wanted.entry, wanted.restore)), None) or pin(
+        wanted
+    )
+
+
+def list_series() -> list[str]:
+    """Return the series, the newest first.
+
+    Consistency: the read level. Idempotent. Partition: (scope).
+    """
+    return [row.series for row in _LIST_SERIES.all()]
+
+
+def add_series(series: str) -> None:
+    """List a series.
+
+    Consistency: the write level. Idempotent. Partition: (scope).
+    """
+    _ADD_SERIES.run(scope=listings.ALL, series=series)

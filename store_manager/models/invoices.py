@@ -1,0 +1,130 @@
+"""Invoices and credit notes. All rows are inserted once, and never change."""
+
+from __future__ import annotations
+
+from cassandra.cqlengine import columns
+from cassandra.cqlengine.usertype import UserType
+
+from store_manager.models.base import StoreModel
+from store_manager.models.exposure import hidden, shown, staff_name
+from store_manager.models.parties import Party
+
+INVOICE, CREDIT_NOTE, QUOTE = "INVOICE", "CREDIT_NOTE", "QUOTE"
+"""The kinds. A quote has the form of an invoice, but it has no number and is never stored."""
+
+NO_BOOKING = ""
+"""The `booking` of the invoices' own rows, which therefore sort first."""
+
+_WRITER = "store_manager.services.orders.invoices"
+
+
+class InvoiceLine(UserType):
+    """Goods on an invoice. `unit_price` buys `price_per` units. It is without tax, as `discount` and `net` are."""
+
+    sku = columns.Text()
+    name = columns.Text()
+    quantity = columns.BigInt()
+    unit = columns.Text()
+    price_per = columns.Integer()
+    unit_price = columns.Decimal()
+    discount = columns.Decimal()
+    net = columns.Decimal()
+    taxes = columns.Map(columns.Text, columns.Decimal)
+    is_gift_card = columns.Boolean()
+
+
+class InvoiceTax(UserType):
+    """A tax on an invoice, with the shop's registration `number` for it."""
+
+    code = columns.Text()
+    name = columns.Text()
+    name_fr = columns.Text()
+    number = columns.Text()
+    percent = columns.Decimal()
+    base = columns.Decimal()
+    amount = columns.Decimal()
+    exempt = columns.Boolean()
+
+
+class Invoice(StoreModel):
+    """A numbered copy of a booking. Serves: read by number, the last number of a series, `GET /invoices`.
+
+    Partition size: 2 rows for each invoice of a month, of about 600 bytes and 100 more for each line.
+    """
+
+    __table_name__ = "invoices"
+    __written_by__ = _WRITER
+
+    series = shown(columns.Text(partition_key=True), "The month, with a mark after a restore", example="2026-11")
+    booking = hidden(columns.Text(primary_key=True))
+    sequence = shown(columns.Integer(primary_key=True, clustering_order="DESC"), "Its place in the series", example=7)
+    change_id = hidden(columns.UUID())
+    kind = shown(columns.Text(required=True), "INVOICE or CREDIT_NOTE", example=INVOICE)
+    order_id = shown(columns.UUID(required=True), "The order")
+    order_number = shown(columns.Text(required=True), "The order's number", example="7KQ4-M2XD")
+    entry = shown(columns.Integer(required=True), "The first entry of the sale or refund in the order", example=1)
+    corrects = shown(columns.Text(), "The invoice that a credit note corrects", example="2026-11-0003")
+    corrects_issued_on = hidden(columns.Date())
+    location = shown(columns.Text(required=True), "Where the money changed hands", example="main")
+    issued_on = shown(columns.Date(required=True), "Its date, a local day")
+    issued_by = staff_name(columns.Text(), "Who issued it; null if the request needed no key")
+    booked_on = shown(columns.Date(required=True), "The local day of the sale or refund")
+    due_on = shown(columns.Date(), "When `on_account` has to be paid; null if nothing is due")
+    seller = shown(columns.UserDefinedType(Party, required=True), "The shop")
+    buyer = shown(columns.UserDefinedType(Party, required=True), "The buyer, also after the customer was deleted")
+    language = shown(columns.Text(required=True), "Its usual language", example="fr")
+    currency = shown(columns.Text(required=True), "ISO 4217 code of the currency", example="CAD")
+    total = shown(columns.Decimal(required=True), "The amount with taxes; also positive in a credit note")
+    on_account = shown(columns.Decimal(required=True), "The part that went on the customer's account")
+    exemption = hidden(columns.Text())
+    note = hidden(columns.Text())
+    reductions = hidden(columns.List(columns.Text))
+    """The names of the promotions, and the reasons for the discounts."""
+    taxes = hidden(columns.List(columns.UserDefinedType(InvoiceTax)))
+    lines = hidden(columns.List(columns.UserDefinedType(InvoiceLine)))
+
+    @property
+    def number(self) -> str:
+        """The number by which people name it, such as `2026-11-0007`."""
+        return f"{self.series}-{self.sequence:04}"
+
+
+class InvoicedBooking(StoreModel):
+    """Says that a booking has its invoice in this series. Serves: issue each one once, find it by its order."""
+
+    __table_name__ = "invoices"
+    __written_by__ = _WRITER
+
+    series = columns.Text(partition_key=True)
+    booking = columns.Text(primary_key=True)
+    sequence = columns.Integer(primary_key=True, clustering_order="DESC")
+    """Always 0, so that a second row of the booking is refused."""
+    invoice_sequence = columns.Integer()
+
+
+class InvoicePin(StoreModel):
+    """The series in which a booking gets its invoice. Serves: continue there after a crash, the invoices of an order.
+
+    Partition size: 1 row for each invoiced booking of an order, rarely one more after a restore.
+    """
+
+    __table_name__ = "invoice_pins"
+    __written_by__ = _WRITER
+
+    order_id = columns.UUID(partition_key=True)
+    entry = columns.Integer(primary_key=True)
+    restore = columns.Text(primary_key=True)
+    """The time of the store's last restore, or empty. A pin from before a restore only finds, and issues nothing."""
+    series = columns.Text()
+
+
+class InvoiceSeries(StoreModel):
+    """The series that have begun. Serves: `GET /invoices`. Plain, idempotent writes, before the first invoice.
+
+    Partition size: 1 row for each month with invoices, and for each restore.
+    """
+
+    __table_name__ = "invoice_series"
+
+    scope = columns.Text(partition_key=True)
+    series = columns.Text(primary_key=True, clustering_order="DESC")

@@ -1,0 +1,127 @@
+{% macro day(value, prefix="udt") -%}
+<{{ prefix }}:DateTimeString format="102">{{ value | string | replace("-", "") }}</{{ prefix }}:DateTimeString>
+{%- endmacro -%}
+{% macro party(one, is_seller) -%}
+        {% if one.tax_number and not vat_number_of(one) %}<ram:ID>{{ one.tax_number }}</ram:ID>{% endif %}
+        <ram:Name>{{ one.name }}</ram:Name>
+        {%- if one.business_number %}
+        <ram:SpecifiedLegalOrganization>
+          <ram:ID{% if siren_of(one) %} schemeID="0002"{% endif %}>{{ siren_of(one) or one.business_number }}</ram:ID>
+        </ram:SpecifiedLegalOrganization>
+        {%- endif %}
+        <ram:PostalTradeAddress>
+          <ram:PostcodeCode>{{ one.postcode }}</ram:PostcodeCode>
+          <ram:LineOne>{{ one.street }}</ram:LineOne>
+          <ram:CityName>{{ one.city }}</ram:CityName>
+          <ram:CountryID>{{ one.country }}</ram:CountryID>
+        </ram:PostalTradeAddress>
+        {%- if siren_of(one) %}
+        <ram:URIUniversalCommunication><ram:URIID schemeID="0225">{{ siren_of(one) }}</ram:URIID></ram:URIUniversalCommunication>
+        {%- endif %}
+        {%- if vat_number_of(one) %}
+        <ram:SpecifiedTaxRegistration><ram:ID schemeID="VA">{{ vat_number_of(one) }}</ram:ID></ram:SpecifiedTaxRegistration>
+        {%- elif is_seller and one.tax_number %}
+        <ram:SpecifiedTaxRegistration><ram:ID schemeID="FC">{{ one.tax_number }}</ram:ID></ram:SpecifiedTaxRegistration>
+        {%- endif %}
+{%- endmacro -%}
+{% macro category(vat) -%}
+<ram:CategoryCode>{{ vat.category }}</ram:CategoryCode>
+{%- if vat.category != "O" %}<ram:RateApplicablePercent>{{ exact(vat.percent) }}</ram:RateApplicablePercent>{% endif %}
+{%- endmacro -%}
+{% set net = invoice.lines | sum(attribute="net") -%}
+<?xml version="1.0" encoding="UTF-8"?>
+<rsm:CrossIndustryInvoice
+    xmlns:rsm="urn:un:unece:uncefact:data:standard:CrossIndustryInvoice:100"
+    xmlns:ram="urn:un:unece:uncefact:data:standard:ReusableAggregateBusinessInformationEntity:100"
+    xmlns:qdt="urn:un:unece:uncefact:data:standard:QualifiedDataType:100"
+    xmlns:udt="urn:un:unece:uncefact:data:standard:UnqualifiedDataType:100">
+  <rsm:ExchangedDocumentContext>
+    {%- if invoice.seller.country == "FR" %}{# France's code for an invoice of goods #}
+    <ram:BusinessProcessSpecifiedDocumentContextParameter><ram:ID>B1</ram:ID></ram:BusinessProcessSpecifiedDocumentContextParameter>
+    {%- endif %}
+    <ram:GuidelineSpecifiedDocumentContextParameter><ram:ID>urn:cen.eu:en16931:2017</ram:ID></ram:GuidelineSpecifiedDocumentContextParameter>
+  </rsm:ExchangedDocumentContext>
+  <rsm:ExchangedDocument>
+    <ram:ID>{{ invoice.number }}</ram:ID>
+    <ram:TypeCode>{{ 380 if invoice.kind == "INVOICE" else 381 }}</ram:TypeCode>
+    <ram:IssueDateTime>{{ day(invoice.issued_on) }}</ram:IssueDateTime>
+    {%- for subject, note in notes %}
+    <ram:IncludedNote><ram:Content>{{ note }}</ram:Content>{% if subject %}<ram:SubjectCode>{{ subject }}</ram:SubjectCode>{% endif %}</ram:IncludedNote>
+    {%- endfor %}
+  </rsm:ExchangedDocument>
+  <rsm:SupplyChainTradeTransaction>
+    {%- for line in invoice.lines %}
+    <ram:IncludedSupplyChainTradeLineItem>
+      <ram:AssociatedDocumentLineDocument><ram:LineID>{{ loop.index }}</ram:LineID></ram:AssociatedDocumentLineDocument>
+      <ram:SpecifiedTradeProduct>
+        {% if line.sku and not line.is_gift_card %}<ram:SellerAssignedID>{{ line.sku }}</ram:SellerAssignedID>{% endif %}
+        <ram:Name>{{ texts.gift_card if line.is_gift_card else line.name }}</ram:Name>
+      </ram:SpecifiedTradeProduct>
+      <ram:SpecifiedLineTradeAgreement>
+        <ram:NetPriceProductTradePrice>
+          <ram:ChargeAmount>{{ exact(line.unit_price) }}</ram:ChargeAmount>
+          <ram:BasisQuantity unitCode="{{ unit_codes[line.unit] }}">{{ line.price_per }}</ram:BasisQuantity>
+        </ram:NetPriceProductTradePrice>
+      </ram:SpecifiedLineTradeAgreement>
+      <ram:SpecifiedLineTradeDelivery><ram:BilledQuantity unitCode="{{ unit_codes[line.unit] }}">{{ line.quantity }}</ram:BilledQuantity></ram:SpecifiedLineTradeDelivery>
+      <ram:SpecifiedLineTradeSettlement>
+        <ram:ApplicableTradeTax><ram:TypeCode>VAT</ram:TypeCode>{{ category(vat_of(line)) }}</ram:ApplicableTradeTax>
+        {%- if line.discount %}
+        <ram:SpecifiedTradeAllowanceCharge>
+          <ram:ChargeIndicator><udt:Indicator>false</udt:Indicator></ram:ChargeIndicator>
+          <ram:ActualAmount>{{ money(line.discount) }}</ram:ActualAmount>
+          <ram:Reason>{{ texts.discount }}</ram:Reason>
+        </ram:SpecifiedTradeAllowanceCharge>
+        {%- endif %}
+        <ram:SpecifiedTradeSettlementLineMonetarySummation><ram:LineTotalAmount>{{ money(line.net) }}</ram:LineTotalAmount></ram:SpecifiedTradeSettlementLineMonetarySummation>
+      </ram:SpecifiedLineTradeSettlement>
+    </ram:IncludedSupplyChainTradeLineItem>
+    {%- endfor %}
+    <ram:ApplicableHeaderTradeAgreement>
+      <ram:SellerTradeParty>
+        {{ party(invoice.seller, true) }}
+      </ram:SellerTradeParty>
+      <ram:BuyerTradeParty>
+        {{ party(invoice.buyer, false) }}
+      </ram:BuyerTradeParty>
+      <ram:SellerOrderReferencedDocument><ram:IssuerAssignedID>{{ invoice.order_number }}</ram:IssuerAssignedID></ram:SellerOrderReferencedDocument>
+    </ram:ApplicableHeaderTradeAgreement>
+    <ram:ApplicableHeaderTradeDelivery>
+      <ram:ActualDeliverySupplyChainEvent><ram:OccurrenceDateTime>{{ day(invoice.booked_on) }}</ram:OccurrenceDateTime></ram:ActualDeliverySupplyChainEvent>
+    </ram:ApplicableHeaderTradeDelivery>
+    <ram:ApplicableHeaderTradeSettlement>
+      <ram:InvoiceCurrencyCode>{{ invoice.currency }}</ram:InvoiceCurrencyCode>
+      {%- for vat, one in sums.items() %}
+      <ram:ApplicableTradeTax>
+        <ram:CalculatedAmount>{{ money(one.amount) }}</ram:CalculatedAmount>
+        <ram:TypeCode>VAT</ram:TypeCode>
+        {%- if vat.category in reasons %}
+        <ram:ExemptionReason>{{ reasons[vat.category] }}</ram:ExemptionReason>
+        {%- endif %}
+        <ram:BasisAmount>{{ money(one.base) }}</ram:BasisAmount>
+        {{ category(vat) }}
+      </ram:ApplicableTradeTax>
+      {%- endfor %}
+      {%- if invoice.on_account %}
+      <ram:SpecifiedTradePaymentTerms>
+        <ram:Description>{{ texts["on_account_" ~ invoice.kind].format(day=invoice.due_on) }}</ram:Description>
+        {% if invoice.due_on %}<ram:DueDateDateTime>{{ day(invoice.due_on) }}</ram:DueDateDateTime>{% endif %}
+      </ram:SpecifiedTradePaymentTerms>
+      {%- endif %}
+      <ram:SpecifiedTradeSettlementHeaderMonetarySummation>
+        <ram:LineTotalAmount>{{ money(net) }}</ram:LineTotalAmount>
+        <ram:TaxBasisTotalAmount>{{ money(net) }}</ram:TaxBasisTotalAmount>
+        <ram:TaxTotalAmount currencyID="{{ invoice.currency }}">{{ money(invoice.total - net) }}</ram:TaxTotalAmount>
+        <ram:GrandTotalAmount>{{ money(invoice.total) }}</ram:GrandTotalAmount>
+        <ram:TotalPrepaidAmount>{{ money(invoice.total - invoice.on_account) }}</ram:TotalPrepaidAmount>
+        <ram:DuePayableAmount>{{ money(invoice.on_account) }}</ram:DuePayableAmount>
+      </ram:SpecifiedTradeSettlementHeaderMonetarySummation>
+      {%- if invoice.corrects %}
+      <ram:InvoiceReferencedDocument>
+        <ram:IssuerAssignedID>{{ invoice.corrects }}</ram:IssuerAssignedID>
+        <ram:FormattedIssueDateTime>{{ day(invoice.corrects_issued_on, "qdt") }}</ram:FormattedIssueDateTime>
+      </ram:InvoiceReferencedDocument>
+      {%- endif %}
+    </ram:ApplicableHeaderTradeSettlement>
+  </rsm:SupplyChainTradeTransaction>
+</rsm:CrossIndustryInvoice>
