@@ -7,7 +7,7 @@ unexport PYTHONDONTWRITEBYTECODE
 
 PYTHON ?= python3
 NODES ?= 1
-DRILLS ?= backup sample clients crashes histories cassandra5 late_columns repair restore join five_nodes releases firefox camera lost_store unattended labs datacenters growth machines stateful testcontainers
+DRILLS ?= backup sample clients crashes histories cassandra5 late_columns repair restore join five_nodes releases firefox camera invoices lost_store unattended labs datacenters growth machines stateful testcontainers
 VENV := .venv
 BIN := $(VENV)/bin
 INSTALLED := $(VENV)/.installed
@@ -137,6 +137,7 @@ lock: $(INSTALLED)  ## Renew requirements*.lock after a change of pyproject.toml
 	@$(LOCK) --all-build-deps --extra=lab --extra=management --extra=dev --constraint=requirements.lock --output-file=requirements-dev.lock pyproject.toml
 	@$(BIN)/python -c '$(DOCS_EXTRA)' | $(LOCK) --output-file=requirements-docs.lock -
 	@echo 'psycopg[binary,pool]' | $(LOCK) --output-file=$(SHOPS)/bare_server.lock -
+	@echo saxonche | $(LOCK) --output-file=tests/drills/saxon.lock -
 
 .PHONY: venv
 venv: $(INSTALLED)  ## Install the locked packages into .venv

@@ -72,6 +72,7 @@ OPTIONAL_HEADERS = {
 }
 
 THE_PRODUCT = {"product_id": "{{product_id}}"}
+NO_INVOICE = {"number": "2020-01-0001"}
 THE_ORDER = {"order_id": "{{order_id}}"}
 THE_USER = {"user_id": "{{user_id}}"}
 THE_SUPPLIER = {"supplier_id": "{{supplier_id}}"}
@@ -432,6 +433,12 @@ FOLDERS: dict[str, tuple[Step, ...]] = {
         Step("get_receipt", 200, path=THE_ORDER, checks=("answer.kind === 'SALE'",)),
         Step("print_receipt", 200, path=THE_ORDER, query={"paper": "80mm", "lang": "fr"}),
         Step("mail_receipt", 409, name="Mail it without a mail server", path=THE_ORDER),
+        Step("issue_invoice", 422, name="Issue its invoice without the shop's address", path=THE_ORDER),
+        Step("list_invoices", 200),
+        Step("get_invoice", 404, name="Read an invoice that does not exist", path=NO_INVOICE),
+        Step("print_invoice", 404, name="Print an invoice that does not exist", path=NO_INVOICE),
+        Step("export_invoice", 404, name="Save an invoice that does not exist", path=NO_INVOICE),
+        Step("mail_invoice", 409, name="Mail an invoice without a mail server", path=NO_INVOICE),
         Step("get_mail_sending", 200, checks=("answer.missing_settings.includes('SMTP_HOST')",)),
         Step("list_mails", 200),
         Step("get_mail", 404, name="Read a mail that does not exist", path={"mail_id": THE_ORDER["order_id"]}),
@@ -446,6 +453,8 @@ FOLDERS: dict[str, tuple[Step, ...]] = {
             path=THE_PRODUCT,
             checks=("answer.quantity === 9", "answer.reserved === 0"),
         ),
+        Step("print_quote", 200, body=TWO_UNITS),
+        Step("mail_quote", 409, name="Mail a quote without a mail server", body=TWO_UNITS),
         Step("quote_order", 200, body=TWO_UNITS, saves={"total": "answer.total"}),
         Step(
             "make_sale",

@@ -3,11 +3,12 @@
 from __future__ import annotations
 
 from functools import partial
+from itertools import islice
 from typing import TYPE_CHECKING
 
 from store_manager.audit.findings import Check, Code, Finding
-from store_manager.dao import chunks, scans
 from store_manager.dao import invoices as rows
+from store_manager.dao import scans
 from store_manager.models.invoices import Invoice
 from store_manager.services.money import bookings
 from store_manager.services.orders import invoices
@@ -36,7 +37,8 @@ class InvoiceCheck(Check[Invoice, str]):
         """Return what is wrong with a series."""
         found, where, present = list[Finding](), f"invoices {key}", set[int]()
         marked = rows.list_bookings(key)  # first, so that each of these has its invoice by now
-        for some in chunks.split(list(invoices.walk_series(key)), scans.MAX_KEYS):
+        listed = invoices.walk_series(key)
+        while some := list(islice(listed, scans.MAX_KEYS)):
             orders = scans.find_orders({one.order_id for one in some})
             found += [finding for one in some for finding in _judge(one, orders.get(one.order_id))]
             present |= {one.sequence for one in some}

@@ -30,12 +30,16 @@ def converter_of(column: columns.Column) -> Convert | None:
 
 def _converter_of_collection(column: columns.Column, inner: list[Convert | None]) -> Convert:
     if isinstance(column, columns.Map):
-        # Each look-up in the driver's map would serialise the key.
         if any(inner):
-            return lambda items: dict(map(_apply, inner, pair) for pair in getattr(items, "_items", ()))  # type: ignore[misc]
-        return lambda items: {} if items is None else dict(items._items)  # noqa: SLF001
+            return lambda items: dict(map(_apply, inner, pair) for pair in _list_pairs(items))  # type: ignore[misc]
+        return lambda items: dict(_list_pairs(items))
     collect, convert = set if isinstance(column, columns.Set) else list, inner[0]
     return lambda items: collect(map(convert, items or ()) if convert else items or ())
+
+
+def _list_pairs(items: Any) -> Any:
+    """Return the pairs of a map. Each look-up in the driver's would serialise the key; a user type has a dict."""
+    return items.items() if isinstance(items, dict) else getattr(items, "_items", ())
 
 
 def _apply(convert: Convert | None, value: Any) -> Any:

@@ -6,6 +6,7 @@ from typing import TYPE_CHECKING, Any
 
 from store_manager.errors import Conflict, VersionStale
 from store_manager.models.batches import CHANGED
+from store_manager.models.parties import DETAILS
 from store_manager.services.batches.previews import require_as_previewed
 from store_manager.services.batches.resources import ResourceKind
 from store_manager.services.customers import users
@@ -31,7 +32,7 @@ class CustomerKind(ResourceKind):
     resource = users.USERS
     named_by = "email"
     required = ("name",)
-    changeable = ("name", "phone", "tax_exemption", "exempt_from")
+    changeable = ("name", "phone", "tax_exemption", "exempt_from", *DETAILS)
 
     def __init__(self, *, foreign: tuple[str, ...]) -> None:
         self.foreign = foreign

@@ -18,9 +18,8 @@ from store_manager.errors import (
 from store_manager.models.claims import ACTIVE, EMAIL
 from store_manager.models.events import CUSTOMER
 from store_manager.models.exposure import changeable_columns
-from store_manager.models.parties import DETAILS
 from store_manager.models.users import DELETED, User
-from store_manager.services.common import phones, texts, upgrades, words
+from store_manager.services.common import phones, texts, words
 from store_manager.services.common.pages import Page, read_page
 from store_manager.services.indexes import legacy_search
 from store_manager.services.indexes.search import Search
@@ -66,19 +65,12 @@ class _Users(UniqueResource[User]):
 USERS = _Users()
 
 
-def require_storable(values: dict[str, Any]) -> None:
-    """Raise `RequestInvalid` for an unknown tax, and `UpgradeUnfinished` for what an older server would not erase."""
-    shop.require_known(values)
-    if any(values.get(name) for name in DETAILS):
-        upgrades.TO_1_2.require_finished("A customer's address or number")
-
-
 def create(values: dict[str, Any], key: IdempotencyKey | None = None) -> User:
     """Create a user.
 
     Raises `EmailTaken`; with an idempotency key also `KeyReused`, `KeyInUse` and `KeySpent`.
     """
-    require_storable(values)
+    shop.require_known(values)
     return USERS.create(values, key)
 
 
@@ -139,7 +131,7 @@ def change(user_id: UUID, changes: dict[str, Any], version: int | None) -> User:
 
     Raises `UserNotFound`, `VersionStale`, `EmailTaken`.
     """
-    require_storable(changes)
+    shop.require_known(changes)
     return USERS.change(user_id, changes, version)
 
 

@@ -20,6 +20,7 @@ from store_manager.errors import Contended, FieldError, NotFound, RequestInvalid
 from store_manager.models.claims import ACTIVE
 from store_manager.models.locations import MAIN
 from store_manager.models.order_money import JsonValue
+from store_manager.models.parties import DETAILS
 from store_manager.models.shop import LoyaltyRule, Promotion, SavedDiscount, ShopVersion  # noqa: TC001
 from store_manager.services.access import callers
 from store_manager.services.common import scale_labels, texts, upgrades, versions
@@ -267,7 +268,12 @@ def remembered() -> Shop:
 
 
 def require_known(values: dict[str, Any]) -> None:
-    """Raise `RequestInvalid` if the values of a product or customer name a class or tax that the shop lacks."""
+    """Raise `RequestInvalid` if the values of a product or customer name a class or tax that the shop lacks.
+
+    Raises `UpgradeUnfinished` for a customer's details for invoices, which a server of version 1.1.0 would not erase.
+    """
+    if any(values.get(name) for name in DETAILS):
+        upgrades.TO_1_2.require_finished("A customer's address or number")
     if values.get("tax_class") or values.get("exempt_from"):
         current([values.get("tax_class")], taxes=split_codes(values.get("exempt_from")))
 

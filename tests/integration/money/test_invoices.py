@@ -8,6 +8,7 @@ from uuid import UUID, uuid4
 import pytest
 from cassandra.cqlengine.connection import get_session
 
+from store_manager import clocks
 from store_manager.audit.findings import GracePeriod
 from store_manager.audit.invoices import InvoiceCheck
 from store_manager.dao import invoices as rows
@@ -114,7 +115,7 @@ def test_gift_cards_points_promotions_and_offline_sales_keep_their_amounts(api, 
     promoted = api.sell(item, user_id=user_id, apply_promotions=True, payments=payments)
     loading = api.sell(item, gift_cards=loads)
     by_points = api.sell(item, user_id=user_id, payments=[{"method": "STORE_POINTS", "amount": 1}, CARD])
-    sold_at = datetime.now(UTC) - timedelta(days=2)
+    sold_at = clocks.system_time() - timedelta(days=2)
     offline = api.sell(item | {"unit_price": "12.00"}, sold_at=sold_at.isoformat(), key=str(uuid4()))
     found = [issue(api, sale) for sale in (promoted, loading, by_points, offline)]
     assert [each["total"] for each in found] == ["18.00", "41.00", "36.00", "36.00"]

@@ -116,6 +116,9 @@ def test_every_call_of_the_table_is_documented(operations: dict[str, Any]) -> No
         "GET /journal/export",
         *("GET /suppliers", "POST /suppliers"),
         *("POST /orders/{order_id}/mails", "POST /purchase-orders/{purchase_order_id}/mails"),
+        *("POST /orders/{order_id}/invoices", "GET /invoices", "GET /invoices/{number}", "GET /invoices/{number}.html"),
+        *("GET /invoices/{number}.xml", "POST /invoices/{number}/mails"),
+        *("POST /orders/quote.html", "POST /orders/quote/mails"),
         *("GET /mails", "GET /mails/{mail_id}", "POST /mails/{mail_id}/retry"),
         *("GET /mail-sending", "POST /mail-sending/resumption"),
         *("GET /reorder-suggestions", "POST /reorder-suggestions/draft"),
@@ -299,6 +302,8 @@ def test_every_post_takes_an_idempotency_key_unless_its_answer_has_a_secret_that
         if name == "POST /gift-cards/{card_id}/code":  # a repeat gives another code, and moves no money
             continue
         if name in ("POST /mails/{mail_id}/retry", "POST /mail-sending/resumption"):  # a repeat changes nothing
+            continue
+        if operation["tags"] == ["invoices"]:  # a booking has one invoice, and a quote is not stored
             continue
         if name == "POST /catalogue/availability":  # only reads
             continue

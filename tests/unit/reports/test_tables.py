@@ -150,6 +150,7 @@ def test_swagger_says_which_calls_answer_csv(client: Any) -> None:
         "/purchase-orders",
         "/stocks/{product_id}/locations",
         "/mails",
+        "/invoices",
         "/restore/report",
         "/reorder-suggestions",
         "/locations",

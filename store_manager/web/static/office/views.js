@@ -13,6 +13,7 @@ import { may, shop } from "../ui/session.js";
  * @property {Operation} needs
  * @property {boolean} [needsChain] A shop with one location does not have the view.
  * @property {boolean} [needsMail] A store without a mail server does not have the view.
+ * @property {boolean} [needsAddress] A shop without an address for invoices does not have the view.
  * @property {() => Promise<{ View: ComponentType<Route> }>} load
  */
 
@@ -36,6 +37,13 @@ const VIEWS = [
   { name: "purchases", group: "stock", needs: "list_purchase_orders", load: () => import("./purchases/view.js") },
   { name: "suppliers", group: "stock", needs: "create_supplier", load: () => import("./suppliers/view.js") },
   { name: "sales", group: "sales", needs: "list_orders", load: () => import("./sales/view.js") },
+  {
+    name: "invoices",
+    group: "sales",
+    needs: "list_invoices",
+    needsAddress: true,
+    load: () => import("./invoices/view.js"),
+  },
   { name: "promotions", group: "sales", needs: "create_promotion", load: () => import("./promotions/view.js") },
   { name: "gift-cards", group: "sales", needs: "find_gift_card", load: () => import("./gift-cards/view.js") },
   { name: "customers", group: "customers", needs: "list_users", load: () => import("./customers/view.js") },
@@ -51,7 +59,13 @@ const VIEWS = [
 
 /** Return the views that this shop has and the caller may use. */
 export const allowedViews = () =>
-  VIEWS.filter((view) => may(view.needs) && (isChain() || !view.needsChain) && (!view.needsMail || shop()?.sends_mail));
+  VIEWS.filter(
+    (view) =>
+      may(view.needs) &&
+      (isChain() || !view.needsChain) &&
+      (!view.needsMail || shop()?.sends_mail) &&
+      (!view.needsAddress || shop()?.street),
+  );
 
 /** Return the allowed view of this name, or without a name the first one. @param {string} [name] */
 export const viewNamed = (name) => allowedViews().find((view) => !name || view.name === name);

@@ -8,6 +8,7 @@ import { Notice, notify } from "../ui/notice.js";
 import { h, useState } from "../ui/preact.js";
 import { may, shop } from "../ui/session.js";
 import { language, texts } from "../ui/texts.js";
+import { checkCountry, DETAILS, detailFields, usesInvoices } from "./invoices.js";
 
 /** @import { Schema } from "../ui/api.js" */
 /** @import { Values } from "../ui/form.js" */
@@ -54,7 +55,9 @@ export function CustomerForm({ user, typed, onSaved, onClose }) {
   /** @param {Values} values */
   async function onSubmit(values) {
     const { name, phone, email } = values;
-    const wanted = { name, phone, email, ...exemptionOf(values) };
+    checkCountry(values);
+    const details = Object.fromEntries(DETAILS.map((field) => [field, values[field] ?? null]));
+    const wanted = { name, phone, email, ...details, ...exemptionOf(values) };
     const changed = Object.entries(wanted).filter(
       ([field, value]) => value !== (user?.[/** @type {keyof User} */ (field)] ?? null),
     );
@@ -83,6 +86,13 @@ export function CustomerForm({ user, typed, onSaved, onClose }) {
       h(Field, { name: "name", label: t("name"), required: true, maxLength: 200 }),
       h(Field, { name: "phone", label: t("phone"), hint: t("optional"), kind: "tel", maxLength: 40 }),
       h(Field, { name: "email", label: t("email"), hint: t("optional"), kind: "email", maxLength: 254 }),
+      usesInvoices() &&
+        h(
+          "details",
+          null,
+          h("summary", null, texts("invoices")("for_invoices")),
+          h("div", { class: "stack" }, detailFields(false)),
+        ),
       mayExempt && h(Field, { name: "is_exempt", label: t("exempt"), kind: "checkbox" }),
       mayExempt &&
         form.values.is_exempt && [

@@ -1,6 +1,7 @@
 // The slip of a sale that is made. Without the server, it is what the customer gets on paper.
 
 import { printDocument } from "../shared/equipment/printer.js";
+import { InvoiceButton } from "../shared/invoices.js";
 import { priceText } from "../shared/measures.js";
 import { GiftReceipt, printReceipt } from "../shared/orders/printing.js";
 import { dateTime, money, number, quantity as quantityText } from "../ui/formats.js";
@@ -141,6 +142,7 @@ export function LastSale({ till, sale }) {
       h("button", { type: "button", class: sale.isUnprinted ? "quiet next" : "next", onClick: next }, t("next_sale")),
       hasReceipt && h(Action, { class: "quiet", run: () => printReceipt(order.order_id) }, t("print_receipt")),
       hasReceipt && slip.lines.length > 0 && h(GiftReceipt, { orderId: order.order_id }),
+      hasReceipt && h(InvoiceButton, { key: order.order_id, orderId: order.order_id }),
       !hasReceipt && slip.cards.length === 0 && h(Action, { class: "quiet", run: printSlip }, t("print_slip")),
       h(MailLastReceipt, { till, sale }),
     ),

@@ -1,5 +1,6 @@
 // The view of a sale: the basket grows with each scan, is paid, and becomes a slip.
 
+import { usesInvoices } from "../shared/invoices.js";
 import { confirm } from "../ui/dialog.js";
 import { money, number, time } from "../ui/formats.js";
 import { useLeaveQuestion } from "../ui/leaving.js";
@@ -18,12 +19,13 @@ import { slipOf } from "./offline/slips.js";
 import { OtherShopsDialog, otherLocations } from "./other-shops.js";
 import { PaymentStep } from "./payment-step.js";
 import { Picks } from "./picks.js";
+import { QuoteDialog } from "./quote.js";
 import { CustomerDialog, DiscountDialog, SellGiftCard } from "./sale-dialogs.js";
 import { useScanField } from "./scan/scan-field.js";
 
 /**
  * @import {Till} from "./till.js"
- * @typedef {{name: "customer" | "pickup" | "discount" | "gift-card" | "other-shops", location?: string, line?: import("./basket/basket.js").Line}} OpenDialog
+ * @typedef {{name: "customer" | "pickup" | "discount" | "gift-card" | "other-shops" | "quote", location?: string, line?: import("./basket/basket.js").Line}} OpenDialog
  */
 
 const t = texts("counter");
@@ -106,6 +108,7 @@ export function SaleView({ till }) {
     dialog?.name === "other-shops" &&
       h(OtherShopsDialog, { till, onClose, onChoose: (location) => setDialog({ name: "pickup", location }) }),
     dialog?.name === "discount" && h(DiscountDialog, { till, line: dialog.line, onClose }),
+    dialog?.name === "quote" && h(QuoteDialog, { till, onClose }),
     dialog?.name === "gift-card" && h(SellGiftCard, { till, onClose }),
   );
 }
@@ -176,6 +179,7 @@ function Options({ till, open }) {
   const about = [customer?.name, note].filter(Boolean).join(" · ");
   const canReserve = lines.length > 0 && cards.length === 0;
   const showOtherShops = async () => (await prepare(till, { needsOwnStock: false })) && open({ name: "other-shops" });
+  const quote = async () => (await prepare(till, { needsOwnStock: false })) && open({ name: "quote" });
   const reserve = async () => (await prepare(till)) && open({ name: "pickup" });
   /** @param {import("./icons.js").IconName} picture @param {string} name @param {boolean} applies @param {() => unknown} run */
   const option = (picture, name, applies, run) =>
@@ -192,6 +196,7 @@ function Options({ till, open }) {
       till.mayAsk("batch_prices") && option("percent", "discount", lines.length > 0, () => open({ name: "discount" })),
       takesCodes(till) && h(CodeButton, { till, cart }),
       option("pause", "park", !cart.isEmpty, () => till.park().then(() => focusField())),
+      usesInvoices() && till.may("print_quote") && option("sale", "quote", canReserve && isOnline, quote),
       till.may("issue_gift_card") && option("gift", "sell_gift_card", isOnline, () => open({ name: "gift-card" })),
       till.may("place_order") && option("clock", "keep_for_pickup", canReserve, reserve),
       till.may("place_order") &&

@@ -194,6 +194,12 @@ export async function readPage(path, query) {
   return new DOMParser().parseFromString(page, "text/html").body;
 }
 
+/** Return the text of the page that the API makes of a body. @param {string} path @param {object} body */
+export async function makePage(path, body) {
+  const response = await send("POST", path, url(path), { body, headers: { Accept: "text/html" } });
+  return response.text().catch(() => Promise.reject(new Unanswered()));
+}
+
 /** @param {Blob} file @param {string} filename */
 function save(file, filename) {
   const link = document.createElement("a");

@@ -80,6 +80,8 @@ export function View() {
 
 /** @param {Schema<"Mail">} mail */
 const describeMail = ({ kind, document_id, subject, to, queued_at }) => [
-  h("a", { href: href(kind === "RECEIPT" ? "sales" : "purchases", document_id) }, subject),
+  kind === "QUOTE"
+    ? subject
+    : h("a", { href: href(kind === "PURCHASE_ORDER" ? "purchases" : "sales", document_id) }, subject),
   h("div", { class: "soft small" }, `${to} · ${dateTime(queued_at)}`),
 ];

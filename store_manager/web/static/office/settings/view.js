@@ -10,6 +10,7 @@ import { loadShop, useSession } from "../../ui/session.js";
 import { nameOfClass, nameOfTax, signedBy, tillLabel } from "../../ui/shop-names.js";
 import { texts } from "../../ui/texts.js";
 import { Entry, entryList, opener, Section } from "../section.js";
+import { Invoicing } from "./invoices.js";
 import { Locations } from "./locations.js";
 import { Region } from "./region.js";
 import {
@@ -60,6 +61,7 @@ export function View() {
         prices(shop, open),
         tills(shop, open),
         scales(shop, open),
+        h(Invoicing, { shop, open }),
         !isChain() && locations,
         footer(shop),
       ];

@@ -7,6 +7,7 @@ import { may, shop } from "../../ui/session.js";
 import { signedBy, tillName } from "../../ui/shop-names.js";
 import { table } from "../../ui/table.js";
 import { language, texts } from "../../ui/texts.js";
+import { InvoiceButton } from "../invoices.js";
 import { MailReceipt, mayMail, useMails } from "../mail.js";
 import { priceText } from "../measures.js";
 import { decimalOf, figures, methodName, nameUnits, unitsOf } from "./labels.js";
@@ -153,7 +154,8 @@ function Entries({ order }) {
         h("input", { id, value: buyer, onInput, maxLength: 200, autocomplete: "off" }),
       ),
       h(PaperChoice, null),
-      isSold && h("div", { class: "buttons" }, h(GiftReceipt, { orderId: order_id })),
+      isSold &&
+        h("div", { class: "buttons" }, h(GiftReceipt, { orderId: order_id }), h(InvoiceButton, { orderId: order_id })),
     ],
   );
 }

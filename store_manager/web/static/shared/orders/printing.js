@@ -1,6 +1,6 @@
 // Prints the store's documents: receipts on this device's receipt printer if it has one, or through a hidden frame.
 
-import { call, readPage, Unanswered, url } from "../../ui/api.js";
+import { call, makePage, readPage, Unanswered, url } from "../../ui/api.js";
 import { Action } from "../../ui/notice.js";
 import { h, useId } from "../../ui/preact.js";
 import { texts } from "../../ui/texts.js";
@@ -10,11 +10,14 @@ import { printDocument } from "../equipment/printer.js";
 const t = texts("orders");
 
 /** Print a page of the API. Throws `Unanswered` if it is no document. @param {string} path @param {object} [query] */
-async function print(path, query) {
+const print = (path, query) => printFrame({ src: url(path, { paper: paper(), ...query }) });
+
+/** @param {{ src: string } | { srcdoc: string }} source */
+async function printFrame(source) {
   document.getElementById("receipt")?.remove();
   const frame = Object.assign(document.createElement("iframe"), { id: "receipt", className: "unseen", tabIndex: -1 });
   frame.setAttribute("aria-hidden", "true");
-  frame.src = url(path, { paper: paper(), ...query });
+  Object.assign(frame, source);
   await new Promise((resolve) => {
     frame.addEventListener("load", resolve);
     document.body.append(frame);
@@ -71,6 +74,15 @@ export async function printPurchaseOrder(purchase_order_id, lang) {
   await call("GET", "/purchase-orders/{purchase_order_id}", { path: { purchase_order_id } });
   await print(`/purchase-orders/${purchase_order_id}/order.html`, { lang, paper: null });
 }
+
+/** @param {string} number @param {string} [lang] */
+export async function printInvoice(number, lang) {
+  await call("GET", "/invoices/{number}", { path: { number } });
+  await print(`/invoices/${number}.html`, { lang, paper: null });
+}
+
+/** @param {object} basket */
+export const printQuote = async (basket) => printFrame({ srcdoc: await makePage("/orders/quote.html", basket) });
 
 /** @param {{onChosen?: () => void}} props */
 export function PaperChoice({ onChosen }) {

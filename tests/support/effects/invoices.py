@@ -1,0 +1,116 @@
+"""Invoices, quotes, and the details of their parties."""
+
+from unittest.mock import patch
+
+from store_manager.controllers.mail import documents
+from store_manager.services.shop import shop as shop_settings
+from tests.support.effects import Call, Refused, case
+from tests.support.effects.balances import gift_card
+from tests.support.effects.locations import in_chain
+from tests.support.effects.promotions import promote
+from tests.support.invoices import BUYER, SELLER
+from tests.support.locations import NORTH
+from tests.support.mail_servers import SENDER, with_settings
+
+OTHER = {"street": "1, quai Vert", "postcode": "1000", "city": "Bruxelles", "country": "BE", "tax_number": "BE1"}
+OF_CUSTOMER = OTHER | {"business_number": "42"}
+
+
+def paid_order(shop):
+    before = shop_settings.read()
+    shop.callback(shop_settings.change, {name: getattr(before, name) for name in SELLER})
+    shop.send("PATCH", "/shop", SELLER)
+    return shop.order(shop.product(5), steps=["payment"], user_id=shop.user())
+
+
+def invoice(shop):
+    return shop.send("POST", f"{paid_order(shop)}/invoices", {"buyer": BUYER})
+
+
+def allow_mail(shop):
+    shop.enter_context(with_settings(shop.client.application, smtp_host="127.0.0.1", smtp_from=SENDER))
+
+
+@case("change_shop")
+def shop_details(shop):
+    shop.callback(shop_settings.change, dict.fromkeys(shop_settings.FOR_INVOICES))
+    return Call("/shop", {"city": "Lyon"}, OTHER | {"invoice_note": "IBAN"}, only=shop_settings.FOR_INVOICES)
+
+
+@case("create_user")
+def new_customer(_shop):
+    return Call("/users", {"name": "Ada"}, OF_CUSTOMER)
+
+
+@case("change_user")
+def changed_customer(shop):
+    return Call(f"/users/{shop.user()}", {"name": "Ada"}, OF_CUSTOMER)
+
+
+@case("batch_customers")
+def customers(shop):
+    line, vary = {"name": "Ada", "email": f"ada@{shop.word}.example"}, OF_CUSTOMER.items()
+    shop.send("POST", "/users", line)
+    read = f"/users?email={line['email']}"
+    return Call("/batches/customers", {"lines": [line]}, {f"lines.{name}": value for name, value in vary}, read=read)
+
+
+@case("issue_invoice")
+def issue_invoice(shop):
+    vary = {"buyer": BUYER | OTHER, "entry": Refused(9, "NOT_FOUND")}
+    return Call(f"{paid_order(shop)}/invoices", {"buyer": BUYER}, vary, only=("buyer",))
+
+
+@case("list_invoices")
+def list_invoices(shop):
+    first, _ = invoice(shop), invoice(shop)
+    return shop.pages("/invoices", {"?order_id": first["order_id"], "?month": "2020-01"})
+
+
+@case("print_invoice")
+def print_invoice(shop):
+    return Call(f"/invoices/{invoice(shop)['number']}.html?lang=en", vary={"?lang": "fr", "?paper": "letter"})
+
+
+@case("mail_invoice")
+def mail_invoice(shop):
+    allow_mail(shop)
+    vary = {"to": f"jd@{shop.word}.example", "lang": "fr"}
+    return Call(f"/invoices/{invoice(shop)['number']}/mails", {"lang": "en"}, vary, only=("to", "language"))
+
+
+def quote_calls(shop, url, more, vary_more, **options):
+    in_chain(shop)
+    promote(shop, code="TEA")
+    promote(shop, kind="spend", minimum=1)
+    product_id = shop.product()
+    shop.send("PATCH", f"/products/{product_id}", {"prices": {NORTH: 12}})
+    items = [{"product_id": product_id, "quantity": 1}, {"product_id": shop.product(), "quantity": 1}]
+    body = {"items": items, "gift_cards": [{"code": gift_card(shop)["code"], "amount": 5}], "lang": "en", **more}
+    vary = {
+        "items.product_id": shop.product(price=77), "items.quantity": 2, "items.unit_price": 6,
+        "items.unit": Refused("g", "REQUEST_INVALID"), "gift_cards.code": Refused("NONE", "GIFT_CARD_NOT_FOUND"),
+        "gift_cards.amount": 6, "user_id": shop.user(), "location": NORTH, "lang": "fr",
+        "apply_promotions": True, "promotion_codes": ["tea"], **vary_more,
+        "discounts.percent": 20, "discounts.line": 0, "discounts.reason": "Staff",
+    }
+    return [
+        Call(url, body | {"discounts": [{"percent": 10, "reason": "Dent"}]}, vary, **options),
+        Call(url, body | {"discounts": [{"amount": 1, "reason": "Dent"}]}, {"discounts.amount": 2}, **options),
+    ]
+
+
+@case("print_quote")
+def print_quote(shop):
+    return quote_calls(shop, "/orders/quote.html", {}, {"paper": "letter"})
+
+
+@case("mail_quote")
+def mail_quote(shop):
+    allow_mail(shop)
+    describe = documents._describe  # the API shows no mail's content, so the subject carries it here
+    shop.enter_context(
+        patch.object(documents, "_describe", lambda page, *more: describe(page, *more) | {"subject": page})
+    )
+    to, other = ({"to": f"{name}@{shop.word}.example"} for name in ("jd", "other"))
+    return quote_calls(shop, "/orders/quote/mails", to, other, only=("to", "subject"))
