@@ -27,7 +27,7 @@ def test_a_quote_becomes_a_sale_whose_invoice_is_mailed(page, site):
             page.click(button)
         assert page.driver.execute_script(PRINTED).startswith("Devis du")
         pay(page)
-        page.click("Invoice")
+        page.click("Invoice of this sale")
         page.click("Issue the invoice")
         page.check("invoice-buyer")
         page.fill("City", "Paris")
@@ -48,7 +48,7 @@ def test_a_quote_becomes_a_sale_whose_invoice_is_mailed(page, site):
 
         site.post(f"/orders/{order['order_id']}/returns", {"items": [{"product_id": tea["product_id"], "quantity": 1}]})
         page.open(f"/office#/sales/{order['order_id']}")
-        page.click("Invoice")
+        page.click("Invoice of this sale")
         page.click("Issue the credit note for refund 2")
         page.see("Credit note 20")
         page.open("/office#/invoices", language="fr")
@@ -75,7 +75,7 @@ def test_a_shop_sees_no_invoices_until_it_has_an_address(page, site):
         page.click("Save")
         page.see("H2X 1Y4")
         page.open(f"/office#/sales/{order['order_id']}")
-        page.click("Invoice")
+        page.click("Invoice of this sale")
         for label, value in {"Name": "Roy", "Street": "2 Main", "Postal code": "H2X 1Y4", "City": "Laval"}.items():
             page.fill(label, value)
         page.click("Issue the invoice")

@@ -23,7 +23,8 @@ from tests.support.invoices import BUYER, invoicing_shop
 from tests.support.tills import TillClient
 
 RULES = jars.Jar.parse(
-    "org.mustangproject:validator:2.27.0 sha256:98207ef3160cef02e73b3b2ab0288872266c60321c6f0ed9d6ea9dfebf95da23 2147632"
+    "org.mustangproject:validator:2.27.0 "
+    "sha256:98207ef3160cef02e73b3b2ab0288872266c60321c6f0ed9d6ea9dfebf95da23 2147632"
 )
 EUROPEAN = "xslt/en16931schematron/EN16931-CII-validation.xslt"
 FRENCH = "xslt/XP_Z12_014/BR-FR-Flux2-Schematron-CII_V1.4.04.xslt"

@@ -102,15 +102,11 @@ def _draft(
         issued_on=clocks.day_of(clocks.now(), timezone),  # one time zone, so that the dates of a series never go back
         issued_by=callers.caller_name(),
         booked_on=booked_on,
-        due_on=booked_on + timedelta(days=_find_due_days(order)) if is_sale and on_account else None,
+        due_on=booked_on if is_sale and on_account else None,
         buyer=buyer,
         on_account=on_account,
         note=settings.invoice_note,
     )
-
-
-def _find_due_days(order: Order) -> int:
-    return 0
 
 
 def _find_corrected(order: Order, issued: dict[int, Invoice]) -> Invoice | None:

@@ -88,11 +88,21 @@ def quote_calls(shop, url, more, vary_more, **options):
     items = [{"product_id": product_id, "quantity": 1}, {"product_id": shop.product(), "quantity": 1}]
     body = {"items": items, "gift_cards": [{"code": gift_card(shop)["code"], "amount": 5}], "lang": "en", **more}
     vary = {
-        "items.product_id": shop.product(price=77), "items.quantity": 2, "items.unit_price": 6,
-        "items.unit": Refused("g", "REQUEST_INVALID"), "gift_cards.code": Refused("NONE", "GIFT_CARD_NOT_FOUND"),
-        "gift_cards.amount": 6, "user_id": shop.user(), "location": NORTH, "lang": "fr",
-        "apply_promotions": True, "promotion_codes": ["tea"], **vary_more,
-        "discounts.percent": 20, "discounts.line": 0, "discounts.reason": "Staff",
+        "items.product_id": shop.product(price=77),
+        "items.quantity": 2,
+        "items.unit_price": 6,
+        "items.unit": Refused("g", "REQUEST_INVALID"),
+        "gift_cards.code": Refused("NONE", "GIFT_CARD_NOT_FOUND"),
+        "gift_cards.amount": 6,
+        "user_id": shop.user(),
+        "location": NORTH,
+        "lang": "fr",
+        "apply_promotions": True,
+        "promotion_codes": ["tea"],
+        **vary_more,
+        "discounts.percent": 20,
+        "discounts.line": 0,
+        "discounts.reason": "Staff",
     }
     return [
         Call(url, body | {"discounts": [{"percent": 10, "reason": "Dent"}]}, vary, **options),

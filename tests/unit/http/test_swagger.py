@@ -17,6 +17,9 @@ WHO_ANSWERED = {"Coordinator-Node", "Coordinator-Attempts", "Consistency-Level"}
 METHODS = {"get", "post", "put", "patch", "delete"}
 PAYOUT_RECEIPT = "GET /gift-cards/{card_id}/payouts/{payout_id}/receipt"
 NOT_JSON = {
+    "GET /invoices/{number}.html": "text/html",
+    "GET /invoices/{number}.xml": "application/xml",
+    "POST /orders/quote.html": "text/html",
     "GET /purchase-orders/{purchase_order_id}/order.html": "text/html",
     "GET /products/{product_id}/photo": "image/jpeg",
     "GET /products/{product_id}/barcode.svg": "image/svg+xml",
@@ -195,7 +198,8 @@ def test_every_operation_with_a_body_documents_it_and_what_is_refused_of_it(oper
             if not name.endswith(("/spreadsheets", "/photo", "/prints")):  # they take a file
                 assert bodies[0]["schema"]["$ref"].startswith("#/definitions/"), name
             is_optional = re.fullmatch(
-                "POST .*/(mails|payment|fulfilment|cancellations|review|voids|drawer-openings|.*_id./closing)", name
+                "POST .*/((?<!quote/)mails|invoices|payment|fulfilment|cancellations|review|voids|drawer-openings|.*_id./closing)",
+                name,
             )
             assert bodies[0]["required"] == (not is_optional), name
 
@@ -277,6 +281,7 @@ def test_every_get_of_what_is_stored_takes_a_level_and_says_who_answered(operati
             "GET /shop/presets",
             "POST /gift-cards/lookup",
             "POST /orders/quote",
+            "POST /orders/quote.html",
             "POST /catalogue/availability",
             "POST /restore/erasure-checks",
         ):
@@ -303,9 +308,7 @@ def test_every_post_takes_an_idempotency_key_unless_its_answer_has_a_secret_that
             continue
         if name in ("POST /mails/{mail_id}/retry", "POST /mail-sending/resumption"):  # a repeat changes nothing
             continue
-        if operation["tags"] == ["invoices"]:  # a booking has one invoice, and a quote is not stored
-            continue
-        if name == "POST /catalogue/availability":  # only reads
+        if name.endswith(("/availability", "/quote.html", "/invoices")):  # they only read; a booking has one invoice
             continue
         if operation["tags"] == ["printers"]:  # paper and a pulse are never repeated automatically
             continue

@@ -77,7 +77,11 @@ export function InvoiceButton({ orderId }) {
   return [
     usesInvoices() &&
       may("list_invoices") &&
-      h("button", { type: "button", class: "quiet", onClick: () => setOpen(true) }, t("invoice")),
+      h(
+        "button",
+        { type: "button", class: "quiet", "aria-label": t("of_sale"), onClick: () => setOpen(true) },
+        t("invoice"),
+      ),
     isOpen && h(InvoiceDialog, { order_id: orderId, onClose: () => setOpen(false) }),
   ];
 }
