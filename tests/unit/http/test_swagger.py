@@ -198,7 +198,8 @@ def test_every_operation_with_a_body_documents_it_and_what_is_refused_of_it(oper
             if not name.endswith(("/spreadsheets", "/photo", "/prints")):  # they take a file
                 assert bodies[0]["schema"]["$ref"].startswith("#/definitions/"), name
             is_optional = re.fullmatch(
-                "POST .*/((?<!quote/)mails|invoices|payment|fulfilment|cancellations|review|voids|drawer-openings|.*_id./closing)",
+                "POST .*/((?<!quote/)mails|invoices|"
+                "payment|fulfilment|cancellations|review|voids|drawer-openings|.*_id./closing)",
                 name,
             )
             assert bodies[0]["required"] == (not is_optional), name
