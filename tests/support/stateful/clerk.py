@@ -98,11 +98,13 @@ class Clerk:
         ended_sale = {"sale_price": "1.00", "sale_until": ago(hours=1)}
         self.prices = dict(map(self.add_product, ("0.35", "19.99", "50.00"), ({}, {}, ended_sale)))
         self.cheap, self.promoted, self.dear = self.prices
+        pack = {"sku": uuid4().hex, "name": "Three pens", "price": "1.05", "pack_of": self.cheap, "pack_units": 3}
+        self.for_sale = self.prices | {self.as_owner("POST", "/products", pack)["product_id"]: cents(pack["price"])}
         self.promotions = self.add_promotions()
         self.as_owner("PATCH", "/shop", {"loyalty": {"points": POINTS_PER_100_CENTS, "per": "1.00"}})
         self.customers = [self.add_customer(), self.add_customer()]
         self.cards = [self.as_owner("POST", "/gift-cards") for _ in range(2)]
-        self.oracle = Oracle(self.prices, self.promoted, self.read_holdings())
+        self.oracle = Oracle(self.for_sale, self.promoted, self.read_holdings())
 
     # What the owner sets up and sees
 
@@ -253,7 +255,7 @@ class Clerk:
         return [{"product_id": product_id, "quantity": quantity}]
 
     def some_items(self):
-        products = self.random.sample(list(self.prices), self.pick(1, 2))
+        products = self.random.sample(list(self.for_sale), self.pick(1, 2))
         return [item for key in products for item in self.items(key, self.pick(1, 2, 10))]
 
     def some_customer(self):

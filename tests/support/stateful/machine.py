@@ -153,6 +153,10 @@ class StoreMachine(RuleBasedStateMachine):
             for location, units in ((MAIN, 20), (NORTH, 12)):
                 made(post(f"/stocks?location={location}", json={"product_id": product_id, "quantity": units}))
                 product.count_first(location, units, cost)
+        base_id = next(iter(products))
+        pack = {"sku": uuid4().hex, "name": "Two pens", "price": "5.55", "pack_of": base_id, "pack_units": 2}
+        pack_id = made(post("/products", json=pack))["product_id"]
+        products[pack_id] = Product(cents(pack["price"]), products[base_id].rates, pack_of=base_id, pack_units=2)
         customer = {"name": "Zoé", "email": f"{uuid4().hex}@example.ca", "tax_exemption": "Yes" if is_exempt else None}
         self.user_id, self.card = made(post("/users", json=customer))["user_id"], made(post("/gift-cards"))
         self.first_day = clocks.system_time().date() - timedelta(days=1)
@@ -162,8 +166,12 @@ class StoreMachine(RuleBasedStateMachine):
         self.model = Shop(products, preset == "france", 5 if preset == "quebec" else 1, is_exempt, promotions)
         hypothesis.note(str(self.model))
 
-    def add_promotions(self, standard, weighed, untaxed):
-        three_for_two = {"parts": [{"count": 3, "products": [standard, untaxed]}], "percent": 100, "discounted": 1}
+    def add_promotions(self, standard, weighed, untaxed, pack):
+        three_for_two = {
+            "parts": [{"count": 3, "products": [standard, untaxed, pack]}],
+            "percent": 100,
+            "discounted": 1,
+        }
         bodies = [
             {"kind": "spend", "minimum": "10.00", "amount": "1.01", "code": CODE},
             {"kind": "group"} | three_for_two,
@@ -311,7 +319,8 @@ class StoreMachine(RuleBasedStateMachine):
     @invariant()
     def stocks_cards_and_till_agree(self):
         model = self.model
-        for product_id, product in model.products.items():
+        for product_id in model.stocked:
+            product = model.products[product_id]
             stocks = self.get(f"/stocks/{product_id}/locations")["stocks"]
             assert {
                 one["location"]: (one["reserved"], self.compared(product_id, one["quantity"], cents(one["value"])))
@@ -367,6 +376,10 @@ class StoreMachine(RuleBasedStateMachine):
         return self.pick(*range(times)) == 1
 
     def some_products(self):
+        return [self.pick(*self.model.stocked) for _ in range(self.pick(2, 1, 3))]
+
+    def some_for_sale(self):
+        """Return some products, which may be packs."""
         return [self.pick(*self.model.products) for _ in range(self.pick(2, 1, 3))]
 
     def item_of(self, product_id, quantity):
@@ -377,7 +390,7 @@ class StoreMachine(RuleBasedStateMachine):
         return [self.item_of(product_id, self.pick(3, 1, 2, 7)) for product_id in product_ids]
 
     def some_basket(self):
-        items = self.items_of(self.some_products())
+        items = self.items_of(self.some_for_sale())
         discounts = [
             self.pick({"percent": 15}, {"percent": 33}, {"amount": "0.07"}, {"amount": "2.00"}, {"percent": 100})
             | self.pick({}, {"line": len(items) - 1})
@@ -453,7 +466,7 @@ class StoreMachine(RuleBasedStateMachine):
 
     @action()
     def sell_offline(self):
-        basket = {"user_id": self.user_id, "items": self.items_of(self.some_products())} | self.some_promotions()
+        basket = {"user_id": self.user_id, "items": self.items_of(self.some_for_sale())} | self.some_promotions()
         rest = {"payments": [self.last_payment()], "sold_at": (clocks.system_time() - timedelta(hours=1)).isoformat()}
         rest |= self.some_place()
         savings = [
@@ -471,7 +484,7 @@ class StoreMachine(RuleBasedStateMachine):
 
     @order_action(3, lambda order: order.status == "CONFIRMED" and not order.paid)
     def change_items(self, number):
-        body = {"items": self.items_of(dict.fromkeys(self.some_products()))}
+        body = {"items": self.items_of(dict.fromkeys(self.some_for_sale()))}
         self.send_for_order(number, "PUT", "/items", body, Shop.change_items)
 
     @order_action(7, lambda order: order.status == "CONFIRMED")
@@ -507,14 +520,14 @@ class StoreMachine(RuleBasedStateMachine):
     @order_action(2, is_returnable)
     def exchange(self, number):
         returned = self.some_units(number) | {"restock": not self.one_in(3)}
-        body = {"returned": [returned], "items": self.items_of(self.some_products()[:1])} | self.some_way_back()
+        body = {"returned": [returned], "items": self.items_of(self.some_for_sale()[:1])} | self.some_way_back()
         body |= self.some_promotions() | ({} if self.one_in(3) else {"payments": [self.last_payment()]})
         if shown := self.send_for_order(number, "POST", "/exchanges", body, Shop.exchange):
             self.add_order(shown["sale"])
 
     @action()
     def return_without_order(self):
-        items = [item | {"restock": not self.one_in(3)} for item in self.items_of(self.some_products())]
+        items = [item | {"restock": not self.one_in(3)} for item in self.items_of(self.some_for_sale())]
         body = {"user_id": self.user_id, "items": items, "method": "CARD"} | self.some_way_back()
         self.send("POST", "/returns", body, Shop.return_without_order)
 
@@ -525,7 +538,7 @@ class StoreMachine(RuleBasedStateMachine):
 
     @action(2)
     def change_stock(self):
-        kind, product_id = self.pick("counts", "adjustments"), self.pick(*self.model.products)
+        kind, product_id = self.pick("counts", "adjustments"), self.pick(*self.model.stocked)
         values = self.some_change(kind)
         line = {"product_id": product_id} | values
         path, body = ("/stocks", line) if kind == "counts" else (f"/stocks/{product_id}/adjustments", values)
@@ -534,7 +547,7 @@ class StoreMachine(RuleBasedStateMachine):
 
     @action()
     def revalue(self):
-        key, location = self.pick(*self.model.products), self.pick(*LOCATIONS)
+        key, location = self.pick(*self.model.stocked), self.pick(*LOCATIONS)
         path, body = f"/stocks/{key}/revaluations?location={location}", {"unit_cost": self.pick(*UNIT_COSTS)}
         self.send("POST", path, body, lambda shop, _: shop.revalue(key, location, body))
 

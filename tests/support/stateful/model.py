@@ -41,6 +41,8 @@ class Product:
     sale_price: int | None = None
     prices: dict = field(default_factory=dict)  # by location
     stocks: dict = field(default_factory=dict)
+    pack_of: str | None = None  # a pack has no stocks
+    pack_units: int = 1
 
     def charged(self, location):
         price = self.prices.get(location, self.price)
@@ -164,13 +166,28 @@ class Shop:
 
     def reserved(self, product_id, location=MAIN):
         orders = (order for order in self.orders if order.status != "CANCELLED" and order.location == location)
-        return sum(line.waiting for order in orders for line in order.lines if line.product_id == product_id)
+        waiting = (self.unpack(line.product_id, line.waiting) for order in orders for line in order.lines)
+        return sum(units for key, units in waiting if key == product_id)
+
+    @property
+    def stocked(self):
+        return [key for key, product in self.products.items() if not product.pack_of]
+
+    def unpack(self, product_id, quantity):
+        """Return the product whose stock a quantity takes, and the units."""
+        product = self.products.get(product_id)
+        return (
+            (product.pack_of, quantity * product.pack_units) if product and product.pack_of else (product_id, quantity)
+        )
+
+    def stock_units_of(self, items):
+        return sum((Counter(dict([self.unpack(item["product_id"], item["quantity"])])) for item in items), Counter())
 
     def available(self, product_id, location=MAIN):
         return self.stock(product_id, location).units - self.reserved(product_id, location)
 
     def require_stock(self):
-        require(all(self.available(key, place) >= 0 for key in self.products for place in LOCATIONS), "STOCK_SHORT")
+        require(all(self.available(key, place) >= 0 for key in self.stocked for place in LOCATIONS), "STOCK_SHORT")
 
     def change(self, kind, line, location=MAIN):
         product_id = line["product_id"]
@@ -334,7 +351,7 @@ class Shop:
         left, lots = Counter(), order.handed_over if "items" in body else order.fulfilled
         for line, units in _choose_units(order, body.get("items"), lambda line: line.waiting):
             line.handed_over += units
-            left[line.product_id] += units
+            left.update(dict([self.unpack(line.product_id, units)]))
         for product_id in left.keys() - {None}:
             units = left[product_id]
             lots.setdefault(product_id, Lot()).add(units, self.stock(product_id, order.location).take(units))
@@ -403,7 +420,7 @@ class Shop:
         require(order.status == "PAID", INVALID)
         self.orders.append(order)
         if "sold_at" in body:  # an offline sale finds the units that it lacks, or that a later count has taken off
-            for product_id, sold in units_of(body["items"]).items():
+            for product_id, sold in self.stock_units_of(body["items"]).items():
                 stock = self.stock(product_id, order.location)
                 if stock.was_counted:
                     stock.correct(sold)
@@ -502,17 +519,17 @@ class Shop:
         self._pay_back(order, amount, body)
 
     def _return_units(self, order, item, location, chosen=None):
-        amount, product_id = 0, item["product_id"]
+        amount, (product_id, quantity) = 0, self.unpack(item["product_id"], item["quantity"])
         for line, units in _choose_units(order, [item], lambda line: line.handed_over - line.returned):
             line.returned += units
             amount += self._refund_units(line, units, chosen)
         kept = order.handed_over.setdefault(product_id, Lot())
-        if item["quantity"] > kept.units:
+        if quantity > kept.units:
             rest = order.fulfilled.pop(product_id)
             kept.add(rest.units, rest.value)
-        value = kept.take(item["quantity"])
+        value = kept.take(quantity)
         if item["restock"]:
-            self.stock(product_id, location).add(item["quantity"], value)
+            self.stock(product_id, location).add(quantity, value)
         return amount
 
     def take_back(self, order, body):
@@ -522,9 +539,11 @@ class Shop:
 
     def return_without_order(self, body):
         order = self.quote({"apply_promotions": True} | body)
-        for product_id, units in units_of(item for item in body["items"] if item["restock"]).items():
+        for product_id, units in self.stock_units_of(item for item in body["items"] if item["restock"]).items():
             stock = self.stock(product_id, order.location)
-            stock.is_value_predicted &= len(body["items"]) == len(units_of(body["items"]))  # each line is rounded
+            stock.is_value_predicted &= len(body["items"]) == len(
+                self.stock_units_of(body["items"])
+            )  # each line is rounded
             stock.change(units)
         for line in order.lines:
             self._book_return(line, line.payable, line.taxes)

@@ -31,6 +31,8 @@ def draw_sale(rng):
         }
         for _ in range(rng.randint(1, 6))
     ]
+    for line in lines:  # the till counts packs, and the server their units
+        line["packUnits"] = rng.choice([1, 1, 6, 7, 24]) if line["pricePer"] == 1 else 1
     discounts = [
         rng.choice([{"amount": cents()}, {"percent": str(rng.randint(0, 1000) / 10)}])
         | rng.choice([{}, {"line": rng.randrange(len(lines))}])
@@ -47,10 +49,10 @@ def price_on_server(sale):
     priced = pricing.price(
         [
             pricing.Line(
-                line["quantity"],
+                line["quantity"] * line["packUnits"],
                 amount(line["unitPrice"]),
                 {code: Decimal(percent) for code, percent in line["taxes"].items()},
-                line["pricePer"],
+                line["pricePer"] * line["packUnits"],
                 line["isDiscountable"],
             )
             for line in sale["lines"]
