@@ -113,12 +113,13 @@ def save(database: Database, target: Target | Path, *, on_progress: Callable[[st
     manifest = files.Manifest(keyspace, began_at.isoformat())
     with _writing(target, name, manifest) as writer:
         StoreCopy(tables.list_copiers(present), writer, since_us, on_progress).run()
-        if existing and not manifest.columns.keys() & {"products", "orders", "users"}:
+        is_empty = not manifest.columns.keys() & {"products", "orders", "users"}
+        if is_empty and existing and not backup_records.was_empty(place.address_of(existing[0])):
             kept = place.address_of(name) if target.name else place
             raise BackupFailed(f"Keyspace {keyspace} has no products, orders or customers, so {kept} is left as it is")
     address = place.address_of(name)
     if target.is_recorded:
-        backup_records.record_backup(began_at, address)
+        backup_records.record_backup(began_at, address, is_empty=is_empty)
     if not target.name:
         _delete_old(target, keyspace, name, [one for one in existing if one != name])
     return Saved(address, manifest, writer.size_bytes, list_unsaved_tables(database))

@@ -14,6 +14,8 @@ LAST_BACKUP, RESTORING = "last_backup", "restoring"
 LAST_FILE, FAILURE = "last_backup_file", "backup_failure"
 """Two more: where the last good backup is, and why a scheduled one has failed since."""
 
+EMPTY_FILE = "empty_backup_file"
+"""Where the last good backup is, if the shop had no products, orders or customers yet."""
 
 LAST_DOWNLOAD = "last_backup_download"
 """When a backup was last made for a download. Nobody knows where that one is kept, so it ends no alarm."""
@@ -30,11 +32,17 @@ def find_download_time() -> datetime | None:
     return datetime.fromisoformat(made) if made else None
 
 
-def record_backup(began_at: datetime, file: str = "") -> None:
+def record_backup(began_at: datetime, file: str = "", *, is_empty: bool = False) -> None:
     """Record that a verified backup has everything up to this time (naive UTC)."""
     metadata.record(LAST_BACKUP, began_at.isoformat())
     metadata.record(LAST_FILE, file)
+    metadata.record(EMPTY_FILE, file if is_empty else "")
     metadata.record(FAILURE, "")
+
+
+def was_empty(file: str) -> bool:
+    """Tell whether this is the store's last backup, and has no products, orders or customers."""
+    return metadata.find(EMPTY_FILE) == file
 
 
 def record_failure(reason: str) -> None:

@@ -4,6 +4,7 @@ import shutil
 import subprocess
 from dataclasses import replace
 from datetime import timedelta
+from itertools import count
 from unittest.mock import Mock
 
 import pytest
@@ -75,6 +76,22 @@ def test_a_shop_that_was_left_behind_does_not_bury_the_backups_of_the_one_that_m
     assert set(tmp_path.iterdir()) == newer
     metadata.record(backup_records.LAST_BACKUP, "2020-01-02")  # the store died before it recorded its last backup
     assert schedule.save_if_due(quiet)
+
+
+def test_a_new_shop_is_backed_up_while_it_is_empty_but_an_emptied_one_buries_no_backup(
+    keyed, database, tmp_path, monkeypatch
+):
+    target, hours = own_backups.find_target(replace(keyed, backup_to=str(tmp_path))), count()
+
+    def save(*tables):
+        name = f"{keyed.cassandra_keyspace}-2020-01-01T0{next(hours)}0000Z.backup"
+        monkeypatch.setattr(saving.generations, "name_of", lambda *_: name)
+        monkeypatch.setattr(saving.StoreCopy, "run", lambda copy: [*map(copy._copy_table, tables)])
+        return saving.save(database, target, on_progress=quiet)
+
+    assert [bool(one.manifest.rows) for one in (save(), save(), save("products"))] == [False, False, True]
+    with pytest.raises(BackupFailed, match="has no products"):
+        save()
 
 
 def test_run_backs_up_only_before_an_upgrade(keyed, database, tmp_path, monkeypatch):

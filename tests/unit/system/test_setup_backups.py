@@ -65,6 +65,14 @@ def test_a_new_sheet_leaves_the_former_one_valid(disk):
     assert load().backup_public_keys == (*former, sheets.provide_key()[1])
 
 
+def test_the_sheet_names_the_repository_without_its_password(disk, tmp_path, monkeypatch):
+    (tmp_path / ".git").mkdir()
+    (tmp_path / ".git/config").write_text('[remote "origin"]\nurl = https://lea:word@git.example/store.git\n')
+    monkeypatch.setattr(sheets, "__file__", str(tmp_path / "store_manager/setup/sheets.py"))
+    set_up("--name", "Léa", "--backup-to", disk, *QUIET)
+    assert "git clone https://git.example/store.git store-manager" in sheets.PATH.read_text()
+
+
 def test_an_owner_who_declines_is_told_the_risk():
     assert set_up("--name", "Léa", *QUIET).output.count("Without backups") == 1
     assert not sheets.PATH.exists()
